@@ -142,8 +142,8 @@ live: # real processes that serve, at full rate: no request failed, no attempt l
 build-gpu: # the binary with code for GPUs; it starts without one, too
 	kernels/cuda/libcuda/with $(GO) build -ldflags "$(LINK)" -tags gpu -o bin/cohort ./cli/cohort
 
-kernels: # compile the GPU's kernels to the PTX that is committed; needs nvcc
-	@kernels/cuda/ptx.sh
+kernels: # compile the GPU's kernels, or MODULES of them, to the PTX that is committed; needs nvcc
+	@kernels/cuda/ptx.sh $(MODULES)
 
 SBOM = bin/cohort.cdx.json
 sbom: $(BUILD) # the binary's modules and their licences as CycloneDX, bin/cohort.cdx.json

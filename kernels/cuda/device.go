@@ -21,7 +21,7 @@ type Device interface {
 	Write(to Pointer, from []byte) error
 	Read(to []byte, from Pointer) error
 	Fill(p Pointer, value byte, bytes int) error
-	// Launch runs a kernel of src/cohort.cu on blocks of so many threads, each block with shared
+	// Launch runs a kernel of any module in ptx/ on blocks of so many threads, each block with shared
 	// bytes of shared memory. args has the bytes of the kernel's argument struct.
 	Launch(kernel string, blocks, threads, shared int, args []byte) error
 	Close() error

@@ -6,7 +6,7 @@ package cuda
 import "C"
 
 import (
-	_ "embed"
+	"embed"
 	"errors"
 	"fmt"
 	"runtime"
@@ -17,19 +17,14 @@ import (
 	"gorgonia.org/cu"
 )
 
-// The compiled kernels, in PTX: for GPUs with thread-block clusters (compute capability 9.0 and
-// later), and for older ones.
-var (
-	//go:embed ptx/sm_90.ptx
-	clustered string
-	//go:embed ptx/sm_70.ptx
-	plain string
-)
+//go:embed ptx/*.ptx
+var ptxFiles embed.FS
 
 // gpu implements Device with the CUDA driver.
 type gpu struct {
 	context   cu.CUContext
-	module    cu.Module
+	modules   []module
+	loaded    map[string]cu.Module // by file
 	functions map[string]cu.Function
 	limits    Limits
 
@@ -78,7 +73,7 @@ func Open(ordinal int, share float64) (Device, error) {
 	if err != nil {
 		return nil, fmt.Errorf("GPU %d: %w", ordinal, err)
 	}
-	g := &gpu{functions: map[string]cu.Function{}}
+	g := &gpu{loaded: map[string]cu.Module{}, functions: map[string]cu.Function{}}
 	if g.context, err = d.MakeContext(cu.SchedAuto); err != nil {
 		return nil, fmt.Errorf("GPU %d: a context: %w", ordinal, markLost(err))
 	}
@@ -93,17 +88,13 @@ func (g *gpu) open(d cu.Device, share float64) error {
 	if err != nil {
 		return err
 	}
-	source := plain
-	if major >= 9 {
-		source = clustered
+	if g.modules, err = readModules(ptxFiles, 10*major); err != nil {
+		return err
 	}
 	for _, event := range []*cu.Event{&g.begin, &g.end} {
 		if *event, err = cu.MakeEvent(cu.DefaultEvent); err != nil {
 			return err
 		}
-	}
-	if g.module, err = cu.LoadData(source); err != nil {
-		return fmt.Errorf("the kernels: %w", err)
 	}
 	if g.limits.Processors, err = d.Attribute(cu.MultiprocessorCount); err != nil {
 		return err
@@ -194,12 +185,32 @@ func (g *gpu) Fill(p Pointer, value byte, n int) error {
 // function attributes nor occupancy, so they are called directly.
 func handle(f cu.Function) C.CUfunction { return *(*C.CUfunction)(unsafe.Pointer(&f)) }
 
+// loadModuleOf returns the module that has a kernel. It is loaded when the first of its kernels is needed.
+func (g *gpu) loadModuleOf(kernel string) (cu.Module, error) {
+	m, err := moduleOf(g.modules, kernel)
+	if err != nil {
+		return cu.Module{}, err
+	}
+	loaded, known := g.loaded[m.file]
+	if !known {
+		if loaded, err = cu.LoadData(string(m.text)); err != nil {
+			return loaded, fmt.Errorf("%s: %w", m.file, err)
+		}
+		g.loaded[m.file] = loaded
+	}
+	return loaded, nil
+}
+
 // function returns a kernel by name and allows it to use all of the shared memory.
 func (g *gpu) function(name string) (cu.Function, error) {
 	if f, known := g.functions[name]; known {
 		return f, nil
 	}
-	f, err := g.module.Function(name)
+	m, err := g.loadModuleOf(name)
+	if err != nil {
+		return cu.Function{}, err
+	}
+	f, err := m.Function(name)
 	if err != nil {
 		return f, err
 	}

@@ -1,25 +1,34 @@
 #!/usr/bin/env bash
-# Compiles the kernels to PTX, for GPUs with thread-block clusters and for older ones.
+# ptx.sh [MODULE…]: compiles the kernels, or those of some modules, to ptx/MODULE.VARIANT.ptx.
 set -euo pipefail
 export LC_ALL=C
-cd "$(dirname "$0")/src"
+cd "$(dirname "$0")"
 nvcc=${NVCC:-$(command -v nvcc || echo /usr/local/cuda/bin/nvcc)}
 [ -x "$nvcc" ] || {
-  echo "make kernels needs nvcc of CUDA 11.8 or later (Debian: nvidia-cuda-toolkit, of the component non-free)" >&2
+  echo "make kernels needs nvcc of CUDA 12.1 to 12.9" >&2
   exit 1
 }
-flags=(-std=c++17 -O3 -fmad=false -I gpu)
-if command -v g++-11 > /dev/null; then # the newest that CUDA 11.8 takes; Debian installs it with nvcc
-  NVCC_FLAGS="-ccbin g++-11 ${NVCC_FLAGS:-}"
-fi
-version=$("$nvcc" --version | sed -n 's/.*release \(.*\)/\1/p')
-for arch in 90 70; do
-  out=../ptx/sm_$arch.ptx
-  "$nvcc" ${NVCC_FLAGS:-} "${flags[@]}" -arch=compute_$arch -ptx -o "$out.new" cohort.cu
+wanted=" $* "
+release=$("$nvcc" --version | sed -n 's/.*release \(.*\)/\1/p')
+made=$(mktemp -d)
+trap 'rm -rf "$made"' EXIT
+
+# compile NAME SOURCE ARCH VERSION [FLAG…] makes ptx/NAME.ptx. nvcc writes its own version of PTX into the file, which
+# older drivers refuse; so the file gets VERSION, and ptxas checks that it uses nothing newer.
+compile() {
+  local name=$1 source=$2 arch=$3 version=$4
+  [[ $wanted == "  " || $wanted == *" ${name%%.*} "* ]] || return 0
+  local flags=(-std=c++17 -O3 -fmad=false -I src/gpu "-arch=compute_$arch" "${@:5}") files
+  "$nvcc" ${NVCC_FLAGS:-} "${flags[@]}" -ptx -MMD -MF "$made/includes" -o "$made/raw.ptx" "$source"
+  files=$(grep -oE '[^ ]+\.cuh?\b' "$made/includes" | xargs realpath --relative-to=. | sort -u | xargs)
   {
-    echo "// sources: $(cat ./*.cu ./*.cuh gpu/*.cuh | sha256sum | cut -d' ' -f1)"
-    echo "// nvcc $version ${flags[*]} -arch=compute_$arch"
-    grep -vE '^//|^$' "$out.new" # its comments
-  } > "$out"
-  rm "$out.new"
-done
+    echo "// sources: $(cat $files | sha256sum | cut -d' ' -f1) $files"
+    echo "// nvcc $release ${flags[*]}"
+    grep -vE '^\s*//|^$' "$made/raw.ptx" | sed "s/^\.version .*/.version $version/"
+  } > "$made/$name.ptx"
+  "$(dirname "$nvcc")/ptxas" "-arch=sm_$arch" -o /dev/null "$made/$name.ptx"
+  mv "$made/$name.ptx" ptx/
+}
+
+compile dkt.sm_70 src/cohort.cu 70 7.8
+compile dkt.sm_90 src/cohort.cu 90 7.8

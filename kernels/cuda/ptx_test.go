@@ -10,24 +10,18 @@ import (
 	"testing"
 )
 
-// sources is the hash of all that the PTX is made of, as ptx.sh takes it.
-func sources(t *testing.T) string {
+// sourcesLine returns the first line that ptx.sh would write for a module made of these files.
+func sourcesLine(t *testing.T, files []string) string {
 	t.Helper()
 	hash := sha256.New()
-	for _, pattern := range []string{"src/*.cu", "src/*.cuh", "src/gpu/*.cuh"} {
-		files, err := filepath.Glob(pattern)
-		if err != nil || len(files) == 0 {
-			t.Fatalf("%s: %v, %v", pattern, files, err)
+	for _, f := range files {
+		text, err := os.ReadFile(f)
+		if err != nil {
+			t.Fatal(err)
 		}
-		for _, f := range files {
-			text, err := os.ReadFile(f)
-			if err != nil {
-				t.Fatal(err)
-			}
-			_, _ = hash.Write(text)
-		}
+		_, _ = hash.Write(text)
 	}
-	return fmt.Sprintf("%x", hash.Sum(nil))
+	return fmt.Sprintf("// sources: %x %s", hash.Sum(nil), strings.Join(files, " "))
 }
 
 // Kernels of precision bf16, and what they may have.
@@ -38,7 +32,7 @@ var loose = regexp.MustCompile(`\b(add|sub|mul|mad)\.(ftz\.)?f(32|64)\b|\.ftz\b|
 
 func TestThePTXIsThatOfTheSources(t *testing.T) {
 	files, err := filepath.Glob("ptx/*.ptx")
-	if err != nil || len(files) != 2 {
+	if err != nil || len(files) == 0 {
 		t.Fatalf("%v, %v", files, err)
 	}
 	for _, f := range files {
@@ -46,7 +40,8 @@ func TestThePTXIsThatOfTheSources(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := "// sources: " + sources(t) + "\n"; !strings.HasPrefix(string(text), want) {
+		first, _, _ := strings.Cut(string(text), "\n")
+		if words := strings.Fields(first); len(words) < 4 || first != sourcesLine(t, words[3:]) {
 			t.Errorf("%s was made of other sources: make kernels", f)
 		}
 		exact := bf16.ReplaceAllStringFunc(string(text), func(kernel string) string {

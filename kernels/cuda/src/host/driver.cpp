@@ -88,7 +88,7 @@ DRIVER cuCtxDestroy(CUcontext c)
 DRIVER cuModuleLoadData(CUmodule* m, const void* ptx)
 {
     *m = 0;
-    return strstr((const char*)ptx, ".target sm_90") ? CUDA_SUCCESS : CUDA_ERROR_INVALID_PTX;
+    return strstr((const char*)ptx, ".target sm_") ? CUDA_SUCCESS : CUDA_ERROR_INVALID_PTX;
 }
 
 DRIVER cuModuleGetFunction(CUfunction* f, CUmodule, const char* name)
