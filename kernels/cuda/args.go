@@ -85,7 +85,8 @@ type normArgs struct {
 	n        int64
 }
 
-type adamArgs struct {
+// AdamArgs are the arguments of adam in src/point.cuh, which Model.BeginUpdate makes.
+type AdamArgs struct {
 	theta, m, v, grad, rows                                                     Pointer
 	n                                                                           int64
 	width, clip                                                                 int32

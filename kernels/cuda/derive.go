@@ -2,7 +2,6 @@ package cuda
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"cohort/kernels"
@@ -18,10 +17,10 @@ func (e *Engine) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int,
 		return err
 	}
 	to.Reset(e.Shape, len(g.Rows))
-	derived := e.reserve(&e.derived, len(to.Data), 8)
-	e.fill(derived, 0, 8*len(to.Data))
+	derived := e.Reserve(&e.derived, len(to.Data), 8)
+	e.Fill(derived, 0, 8*len(to.Data))
 	if !g.Stays {
-		writeDevice(e, e.reserve(&e.sums, len(g.Data), 8), g.T())
+		Write(e.Queue, e.Reserve(&e.sums, len(g.Data), 8), g.T())
 	}
 	runs := kernels.ShareBlocks(g.Rows, rank, size, nil)
 	if e.Direct() || len(runs) == 0 {
@@ -29,18 +28,18 @@ func (e *Engine) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int,
 	}
 	first := runs[0].First
 	rows := runs[len(runs)-1].End - first
-	e.fill(e.errorMark(), 0xff, 8)
+	e.Fill(e.errorMark(), 0xff, 8)
 	e.writeMaps(g.Rows, g.Asked)
 	e.gatherEmbeddings()
-	slopes := e.reserve(&e.slopes, rows*(e.Width()+e.Embed), 4)
+	slopes := e.Reserve(&e.slopes, rows*(e.Width()+e.Embed), 4)
 	table := e.sumPointer(g, g.T()[first*e.Width():])
-	launchEach(e, "mean_entries", rows*e.Width(),
+	LaunchEach(e.Queue, "mean_entries", rows*e.Width(),
 		meanArgs{slopes, table, e.errorMark(), 1 / kernels.FixedOne, int64(rows * e.Width())})
-	wx := e.paramPointer(&e.params, func(p *kernels.Params) []float32 { return p.Wx(0) })
+	wx := e.paramPointer(func(p *kernels.Params) []float32 { return p.Wx(0) })
 	embeds := slopes + Pointer(4*rows*e.Width())
 	e.product(product{a: slopes, b: wx, c: embeds, rows: rows, depth: e.Width(), width: e.Embed, gated: true})
 	at := func(part []int64) Pointer { return derived + Pointer(8*(cap(to.Data)-cap(part))) }
-	launchEach(e, "door_entries", rows*e.Embed,
+	LaunchEach(e.Queue, "door_entries", rows*e.Embed,
 		fixedArgs{at(to.E()[first*e.Embed:]), embeds, e.errorMark(), int64(rows * e.Embed)})
 	lists := make([]int32, 0, 6*len(runs))
 	for _, r := range runs {
@@ -50,16 +49,16 @@ func (e *Engine) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int,
 	for k := range groups + 1 {
 		lists = append(lists, int32(k*len(runs)/groups))
 	}
-	base := e.reserve(&e.ints, len(lists), 4)
-	writeDevice(e, base, lists)
+	base := e.Reserve(&e.ints, len(lists), 4)
+	Write(e.Queue, base, lists)
 	e.outer(outer{
 		a: e.embedded.at, b: slopes, runs: base, groupsAt: base + Pointer(16*len(runs)), groups: groups,
 		sums: at(to.Wx()), step: 1, height: e.Embed, width: e.Width(), tensor: summed,
 	})
-	launchEach(e, "scatter_rows", rows*e.Width(),
+	LaunchEach(e.Queue, "scatter_rows", rows*e.Width(),
 		scatterArgs{to: at(to.B()), from: table, n: int32(rows), width: int32(e.Width())})
 	if !g.Stays {
-		readDevice(e, to.Data, derived)
+		Read(e.Queue, to.Data, derived)
 	}
 	if err := e.takeError(); err != nil {
 		return err
@@ -73,7 +72,7 @@ func (e *Engine) checkSums(g *kernels.Sums) error {
 	switch {
 	case g.Shape != e.Shape || len(g.Data) != g.Len():
 		return errShape
-	case e.host == nil:
+	case e.model.host == nil:
 		return errNotLoaded
 	}
 	return nil
@@ -95,22 +94,22 @@ func (e *Engine) Mean(g *kernels.Sums, derived *kernels.Derived, out *kernels.Gr
 	}
 	out.Reset(g)
 	if !g.Stays {
-		writeDevice(e, e.sums.at, g.Data)
-		writeDevice(e, e.derived.at, derived.Data)
+		Write(e.Queue, e.sums.at, g.Data)
+		Write(e.Queue, e.derived.at, derived.Data)
 	}
 	e.writeMaps(g.Rows, g.Asked)
 	n := e.ParamCount()
-	whole, grad := e.reserve(&e.whole, n, 8), e.reserve(&e.grad, n, 4)
-	e.fill(whole, 0, 8*n)
-	e.fill(e.errorMark(), 0xff, 8)
+	whole, grad := e.Reserve(&e.whole, n, 8), e.Reserve(&e.model.Grad, n, 4)
+	e.Fill(whole, 0, 8*n)
+	e.Fill(e.errorMark(), 0xff, 8)
 	add := func(part func(*kernels.Params) []float32, from Pointer, own, rows, width int) {
 		args := scatterArgs{
-			to: whole + 2*(e.paramPointer(&e.params, part)-e.params.at), from: from, n: int32(rows), width: int32(width),
+			to: whole + 2*(e.paramPointer(part)-e.model.Params.at), from: from, n: int32(rows), width: int32(width),
 		}
 		if own >= 0 {
 			args.own, args.more = e.own[own], e.own[own+1]
 		}
-		launchEach(e, "scatter_rows", rows*width, args)
+		LaunchEach(e.Queue, "scatter_rows", rows*width, args)
 	}
 	of := func(part []int64) Pointer { return e.derived.at + Pointer(8*(cap(derived.Data)-cap(part))) }
 	if e.Direct() {
@@ -129,7 +128,7 @@ func (e *Engine) Mean(g *kernels.Sums, derived *kernels.Derived, out *kernels.Gr
 	}
 	add((*kernels.Params).Wout, e.sumPointer(g, g.Wout()), 2, len(g.Asked), e.Hidden)
 	add((*kernels.Params).Bout, e.sumPointer(g, g.Bout()), 2, len(g.Asked), 1)
-	launchEach(e, "mean_entries", n, meanArgs{grad, whole, e.errorMark(), kernels.Scale(answers), int64(n)})
+	LaunchEach(e.Queue, "mean_entries", n, meanArgs{grad, whole, e.errorMark(), kernels.Scale(answers), int64(n)})
 	if err := e.takeError(); err != nil {
 		return err
 	}
@@ -138,55 +137,35 @@ func (e *Engine) Mean(g *kernels.Sums, derived *kernels.Derived, out *kernels.Gr
 
 // Norm returns the L2 norm of the last Mean's gradient, summed in the same order as by
 // kernels.Gradient.Norm.
-func (e *Engine) Norm(*kernels.Gradient) (float64, error) {
-	n := e.ParamCount()
-	blocks := make([]float64, (n+255)/256)
-	launchEach(e, "norm_blocks", len(blocks), normArgs{e.reserve(&e.norms, len(blocks), 8), e.grad.at, int64(n)})
-	readDevice(e, blocks, e.norms.at)
-	total := 0.0
-	for _, sum := range blocks {
-		total += sum
-	}
-	return math.Sqrt(total), e.takeError()
-}
+func (e *Engine) Norm(*kernels.Gradient) (float64, error) { return e.model.Norm("norm_blocks") }
 
 // Adam updates the parameters theta and their moments m and v by the last Mean's gradient. It does
 // so on the device. The caller's copies are updated by Settle, which Adam calls itself unless
 // absent is AbsentLater.
 func (e *Engine) Adam(theta, m, v []float32, grad *kernels.Gradient, a kernels.AdamStep, absent kernels.Absent) error {
-	if n := e.ParamCount(); grad.Shape != e.Shape || len(theta) != n || len(m) != n || len(v) != n {
+	if grad.Shape != e.Shape {
 		return errShape
 	}
-	if !e.deviceNewer {
-		writeDevice(e, e.reserve(&e.params, len(theta), 4), theta)
-		writeDevice(e, e.reserve(&e.m, len(m), 4), m)
-		writeDevice(e, e.reserve(&e.v, len(v), 4), v)
-		e.host, e.deviceNewer = &kernels.Params{Shape: e.Shape, Data: theta}, true
-	}
-	args := adamArgs{
-		theta: e.params.at, m: e.m.at, v: e.v.at, grad: e.grad.at, n: int64(len(theta)),
-		beta1: a.Beta1, rest1: 1 - a.Beta1, beta2: a.Beta2, rest2: 1 - a.Beta2,
-		minusRate: -a.Rate, root: a.Root, epsilon: a.Epsilon, minusDecay: -a.Decay,
-	}
-	if a.Shrink != 0 {
-		args.clip, args.shrink = 1, a.Shrink
+	args, err := e.model.BeginUpdate(theta, m, v, a)
+	if err != nil {
+		return err
 	}
 	if absent != kernels.AbsentNever {
-		launchEach(e, "adam_entries", len(theta), args)
+		LaunchEach(e.Queue, "adam_entries", len(theta), args)
 	} else {
 		e.adamRows(args, grad)
 	}
-	if absent == kernels.AbsentLater {
-		return e.takeError()
+	if err := e.takeError(); err != nil || absent == kernels.AbsentLater {
+		return err
 	}
 	return e.Settle(theta, m, v)
 }
 
 // adamRows updates only the LSTM layers and the rows that the gradient has.
-func (e *Engine) adamRows(args adamArgs, grad *kernels.Gradient) {
+func (e *Engine) adamRows(args AdamArgs, grad *kernels.Gradient) {
 	ids := slices.Concat(grad.Rows, grad.Asked)
-	base := e.reserve(&e.ints, len(ids), 4)
-	writeDevice(e, base, ids)
+	base := e.Reserve(&e.ints, len(ids), 4)
+	Write(e.Queue, base, ids)
 	asked := base + Pointer(4*len(grad.Rows))
 	for _, t := range []struct {
 		part     func(*kernels.Params) []float32
@@ -194,15 +173,12 @@ func (e *Engine) adamRows(args adamArgs, grad *kernels.Gradient) {
 		n, width int
 	}{
 		{(*kernels.Params).E, base, len(grad.Rows), e.RowWidth()},
-		{(*kernels.Params).LSTM, 0, 1, len(e.host.LSTM())},
+		{(*kernels.Params).LSTM, 0, 1, len(e.model.host.LSTM())},
 		{(*kernels.Params).Wout, asked, len(grad.Asked), e.Hidden},
 		{(*kernels.Params).Bout, asked, len(grad.Asked), 1},
 	} {
-		part := args
-		at := e.paramPointer(&e.params, t.part) - e.params.at
-		part.theta, part.m, part.v, part.grad = part.theta+at, part.m+at, part.v+at, part.grad+at
-		part.rows, part.n, part.width = t.rows, int64(t.n*t.width), int32(t.width)
-		launchEach(e, "adam_entries", t.n*t.width, part)
+		first := int(e.paramPointer(t.part)-e.model.Params.at) / 4
+		LaunchEach(e.Queue, "adam_entries", t.n*t.width, args.Part(first, t.rows, t.n, t.width))
 	}
 }
 
@@ -210,16 +186,4 @@ func (e *Engine) adamRows(args adamArgs, grad *kernels.Gradient) {
 func (e *Engine) CatchUp(_, _, _ []float32, _ *kernels.Sums) error { return nil }
 
 // Settle copies the device's parameters and moments to the caller's, if they are newer.
-func (e *Engine) Settle(theta, m, v []float32) error {
-	if n := e.ParamCount(); len(theta) != n || len(m) != n || len(v) != n {
-		return errShape
-	}
-	if !e.deviceNewer {
-		return nil
-	}
-	readDevice(e, theta, e.params.at)
-	readDevice(e, m, e.m.at)
-	readDevice(e, v, e.v.at)
-	e.deviceNewer = false
-	return e.takeError()
-}
+func (e *Engine) Settle(theta, m, v []float32) error { return e.model.Settle(theta, m, v) }

@@ -3,10 +3,7 @@
 // what other members or the caller need.
 package cuda
 
-import (
-	"math/bits"
-	"unsafe"
-)
+import "math/bits"
 
 // Pointer is an address in a device's memory.
 type Pointer uint64
@@ -42,83 +39,4 @@ func (l Limits) clusters(blocks int) int { return l.Clusters[bits.TrailingZeros(
 type GPU struct {
 	Name   string
 	Memory int64 // bytes
-}
-
-// buffer is device memory that grows on demand. Growing loses its content.
-type buffer struct {
-	at   Pointer
-	size int
-}
-
-// bytesOf returns the memory of v as bytes.
-func bytesOf[T any](v []T) []byte {
-	if len(v) == 0 {
-		return nil
-	}
-	return unsafe.Slice((*byte)(unsafe.Pointer(&v[0])), len(v)*int(unsafe.Sizeof(v[0])))
-}
-
-// reserve returns the address of b, after growing it to at least n entries of size bytes.
-func (e *Engine) reserve(b *buffer, n, size int) Pointer {
-	if n *= size; n <= b.size || e.err != nil {
-		return b.at
-	}
-	e.free(b)
-	b.at, e.err = e.dev.Alloc(n)
-	if e.err == nil {
-		b.size = n
-	}
-	return b.at
-}
-
-// free returns the memory of b to the device.
-func (e *Engine) free(b *buffer) {
-	if b.size > 0 && e.err == nil {
-		e.err = e.dev.Free(b.at)
-	}
-	*b = buffer{}
-}
-
-// writeDevice copies from to the device, unless an earlier call has failed.
-func writeDevice[T any](e *Engine, to Pointer, from []T) {
-	if e.err == nil && len(from) > 0 {
-		e.err = e.dev.Write(to, bytesOf(from))
-	}
-}
-
-// readDevice copies from the device to to, unless an earlier call has failed.
-func readDevice[T any](e *Engine, to []T, from Pointer) {
-	if e.err == nil && len(to) > 0 {
-		e.err = e.dev.Read(bytesOf(to), from)
-	}
-}
-
-// fill sets device memory to a byte, unless an earlier call has failed.
-func (e *Engine) fill(p Pointer, value byte, bytes int) {
-	if e.err == nil && bytes > 0 {
-		e.err = e.dev.Fill(p, value, bytes)
-	}
-}
-
-// launchKernel runs a kernel on so many blocks, unless an earlier call has failed.
-func launchKernel[T any](e *Engine, kernel string, blocks, threads, shared int, args T) {
-	if e.err == nil && blocks > 0 {
-		e.err = e.dev.Launch(kernel, blocks, threads, shared, bytesOf([]T{args}))
-	}
-}
-
-// launchEach runs a kernel that processes entries independently, on as many threads as are useful.
-func launchEach[T any](e *Engine, kernel string, entries int, args T) {
-	const threads = 256
-	launchKernel(e, kernel, min((entries+threads-1)/threads, 16*e.limits.Processors), threads, 0, args)
-}
-
-// takeError returns the first error of the device calls since it was last called, and clears it.
-// After an error the device's content is unknown, so writeMaps will write its lists again.
-func (e *Engine) takeError() error {
-	err := e.err
-	if err != nil {
-		e.err, e.mapped = nil, [2][]int32{} // it may not be there
-	}
-	return err
 }

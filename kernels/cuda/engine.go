@@ -8,45 +8,32 @@ import (
 	"cohort/kernels"
 )
 
-var (
-	errShape     = errors.New("cuda: parameters or sums have another shape")
-	errNotLoaded = errors.New("cuda: Load comes first")
-	errRefused   = errors.New("cuda: sequences that have no place")
-	errUnsettled = errors.New("cuda: Settle comes before other parameters")
-)
+var errRefused = errors.New("cuda: sequences that have no place")
 
 // Engine computes training steps and evaluations for one shape on a device. Its methods must not
 // be called concurrently. Parameters and moments stay on the device between steps: the caller's
 // copies are up to date only after Settle.
-//
-// Device calls are queued and their errors collected in err; takeError returns the first at the
-// end of a method.
 type Engine struct {
 	kernels.Shape
-	dev     Device
-	limits  Limits
+	*Queue
+	model   *Model
 	checker kernels.Check
 	bf16    bool   // the precision is BF16
 	forms   []form // those that fit on the device; if none, each step is a launch of its own
 	form    form   // of the current wave
 	groups  int    // number of groups that the runs of an outer product are divided into
-	err     error  // first error of a device call since takeError
 	wave    wave
 
 	answers []float32 // memory for the logits of a wave
 
-	host        *kernels.Params // the caller's parameters of the last Load or Adam
-	deviceNewer bool            // the device's parameters are newer than host
-
 	// Memory on the device.
-	params, m, v, grad buffer // in the order of Params.Data
-	whole              buffer // fixed-point sums in the same order
-	ints, maps, found  buffer // lists of a wave; lists of writeMaps; place of each id
-	sums, derived      buffer // laid out as the Data of kernels.Sums and kernels.Derived
-	embedded, table    buffer // embeddings and folded table rows of the step's interactions
-	wout, bout         buffer // rows of the head for the asked ids
-	slopes, dz, logits buffer
-	norms, mark        buffer // mark: see errorMark
+	whole              Buffer // fixed-point sums in the order of Params.Data
+	ints, maps, found  Buffer // lists of a wave; lists of writeMaps; place of each id
+	sums, derived      Buffer // laid out as the Data of kernels.Sums and kernels.Derived
+	embedded, table    Buffer // embeddings and folded table rows of the step's interactions
+	wout, bout         Buffer // rows of the head for the asked ids
+	slopes, dz, logits Buffer
+	mark               Buffer // see errorMark
 	layers             []layer
 
 	mapped [2][]int32 // interactions and questions that maps was written for
@@ -56,7 +43,7 @@ type Engine struct {
 }
 
 // layer is the state of a layer on the device, a row for each step of a sequence.
-type layer struct{ gates, c, tc, h, hd buffer }
+type layer struct{ gates, c, tc, h, hd Buffer }
 
 // New returns an engine for models of shape s on device d. The engine owns the device: Close
 // closes it, but an error of New leaves it open.
@@ -67,38 +54,30 @@ func New(s kernels.Shape, d Device, p Precision) (*Engine, error) {
 	if p != FP32 && (p != BF16 || d.Limits().clusters(8) == 0) {
 		return nil, fmt.Errorf("precision %s: this GPU knows fp32, and from compute capability 9.0 on bf16", p)
 	}
-	e := &Engine{Shape: s, dev: d, limits: d.Limits(), checker: kernels.NewCheck(s), layers: make([]layer, s.Layers)}
+	q := NewQueue(d)
+	e := &Engine{Shape: s, Queue: q, model: NewModel(s, q), checker: kernels.NewCheck(s), layers: make([]layer, s.Layers)}
 	e.bf16, e.forms = p == BF16, fittingForms(e.limits, p, s.Hidden)
 	e.groups = max(1, e.limits.Processors/tileOf(s.Hidden, s.Width()).count(s.Hidden, s.Width()))
 	return e, nil
 }
 
-// Close closes the device.
-func (e *Engine) Close() error { return e.dev.Close() }
+// Load takes the parameters for the next steps, see Model.Load.
+func (e *Engine) Load(p *kernels.Params) error { return e.model.Load(p) }
 
-// Load takes the parameters for the next steps. p must not change until the next Load. If the
-// device has newer values of the same parameters, from Adam, these are used; other parameters need
-// Settle first.
-func (e *Engine) Load(p *kernels.Params) error {
-	if p.Shape != e.Shape || len(p.Data) != e.ParamCount() {
-		return errShape
+// takeError is TakeError of the queue. After an error the device's content is unknown, so writeMaps will write its
+// lists again.
+func (e *Engine) takeError() error {
+	err := e.TakeError()
+	if err != nil {
+		e.mapped = [2][]int32{}
 	}
-	if e.deviceNewer {
-		if &p.Data[0] != &e.host.Data[0] {
-			return errUnsettled
-		}
-		return nil
-	}
-	e.host = p
-	writeDevice(e, e.reserve(&e.params, len(p.Data), 4), p.Data)
-	return e.takeError()
+	return err
 }
 
-// paramPointer returns where part of the parameters lies in b, a buffer in the order of
-// Params.Data. part is a method of Params. The offset follows from the capacities, because part
-// returns a slice of Data.
-func (e *Engine) paramPointer(b *buffer, part func(*kernels.Params) []float32) Pointer {
-	return b.at + Pointer(4*(cap(e.host.Data)-cap(part(e.host))))
+// paramPointer returns where part of the parameters lies on the device. part is a method of
+// Params. The offset follows from the capacities, because part returns a slice of Data.
+func (e *Engine) paramPointer(part func(*kernels.Params) []float32) Pointer {
+	return e.model.Params.at + Pointer(4*(cap(e.model.host.Data)-cap(part(e.model.host))))
 }
 
 // writeMaps writes the lists that say which rows of E and of the head each interaction and
@@ -123,44 +102,44 @@ func (e *Engine) writeMaps(rows, asked []int32) {
 	}
 	ids := len(ints)
 	ints = append(append(ints, rows...), asked...)
-	base := e.reserve(&e.maps, len(ints), 4)
-	writeDevice(e, base, ints)
+	base := e.Reserve(&e.maps, len(ints), 4)
+	Write(e.Queue, base, ints)
 	for k := range at {
 		e.own[k] = base + Pointer(4*at[k])
 	}
-	found := e.reserve(&e.found, e.Rows()+e.Asks(), 4)
+	found := e.Reserve(&e.found, e.Rows()+e.Asks(), 4)
 	e.rows = idsArgs{found, base + Pointer(4*ids), int32(len(rows)), int32(e.Rows())}
 	e.asks = idsArgs{found + Pointer(4*e.Rows()), e.rows.ids + Pointer(4*len(rows)), int32(len(asked)), int32(e.Asks())}
-	launchEach(e, "place_ids", len(rows), e.rows)
-	launchEach(e, "place_ids", len(asked), e.asks)
+	LaunchEach(e.Queue, "place_ids", len(rows), e.rows)
+	LaunchEach(e.Queue, "place_ids", len(asked), e.asks)
 }
 
 // gatherHead computes the head's rows of the asked ids.
 func (e *Engine) gatherHead() {
 	asked := len(e.mapped[1])
-	e.gather(e.reserve(&e.wout, asked*e.Hidden, 4), e.paramPointer(&e.params, (*kernels.Params).Wout), 2, asked, e.Hidden)
-	e.gather(e.reserve(&e.bout, asked, 4), e.paramPointer(&e.params, (*kernels.Params).Bout), 2, asked, 1)
+	e.gather(e.Reserve(&e.wout, asked*e.Hidden, 4), e.paramPointer((*kernels.Params).Wout), 2, asked, e.Hidden)
+	e.gather(e.Reserve(&e.bout, asked, 4), e.paramPointer((*kernels.Params).Bout), 2, asked, 1)
 }
 
 // gather computes n rows, each the sum of the one or two rows of from that the lists own and own+1
 // in e.own name.
 func (e *Engine) gather(to, from Pointer, own, n, width int) {
-	launchEach(e, "gather_rows", n*width, gatherArgs{to, from, e.own[own], e.own[own+1], int32(n), int32(width)})
+	LaunchEach(e.Queue, "gather_rows", n*width, gatherArgs{to, from, e.own[own], e.own[own+1], int32(n), int32(width)})
 }
 
 // foldTable computes the table rows of the step's interactions. Those of a direct model are
 // parameters.
 func (e *Engine) foldTable() {
 	rows := len(e.mapped[0])
-	table := e.reserve(&e.table, rows*e.Width(), 4)
+	table := e.Reserve(&e.table, rows*e.Width(), 4)
 	if e.Direct() {
-		e.gather(table, e.params.at, 0, rows, e.Width())
+		e.gather(table, e.model.Params.at, 0, rows, e.Width())
 		return
 	}
 	e.gatherEmbeddings()
 	e.product(product{
-		a: e.embedded.at, b: e.paramPointer(&e.params, func(p *kernels.Params) []float32 { return p.Wx(0) }),
-		start: e.paramPointer(&e.params, func(p *kernels.Params) []float32 { return p.B(0) }), one: true,
+		a: e.embedded.at, b: e.paramPointer(func(p *kernels.Params) []float32 { return p.Wx(0) }),
+		start: e.paramPointer(func(p *kernels.Params) []float32 { return p.B(0) }), one: true,
 		c: table, rows: rows, depth: e.Embed, width: e.Width(),
 	})
 }
@@ -168,14 +147,14 @@ func (e *Engine) foldTable() {
 // gatherEmbeddings computes the embeddings of the step's interactions.
 func (e *Engine) gatherEmbeddings() {
 	rows := len(e.mapped[0])
-	e.gather(e.reserve(&e.embedded, rows*e.Embed, 4), e.params.at, 0, rows, e.Embed)
+	e.gather(e.Reserve(&e.embedded, rows*e.Embed, 4), e.model.Params.at, 0, rows, e.Embed)
 }
 
 // Logits computes without dropout. It sets z[i], which has the length of seqs[i].In, to the logits
 // of the asked answers. The error is a *kernels.NonFiniteError for the first logit that is not
 // finite.
 func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
-	if e.host == nil {
+	if e.model.host == nil {
 		return errNotLoaded
 	}
 	if err := e.checker.Sequences(seqs); err != nil {
@@ -190,13 +169,13 @@ func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 	e.gatherHead()
 	err := e.waves(seqs, false, func(from int) {
 		e.forward(kernels.Dropout{})
-		logits := e.reserve(&e.logits, e.wave.rows, 4)
+		logits := e.Reserve(&e.logits, e.wave.rows, 4)
 		h := e.headArgs(&e.layers[e.Layers-1].h)
 		h.logits = logits
-		launchEach(e, "head_rows", 16*e.wave.rows, h)
+		LaunchEach(e.Queue, "head_rows", 16*e.wave.rows, h)
 		all := slices.Grow(e.answers[:0], e.wave.rows)[:e.wave.rows]
 		e.answers = all
-		readDevice(e, all, logits)
+		Read(e.Queue, all, logits)
 		for k := range e.wave.seqs {
 			copy(z[from+k], all[e.wave.first[k]:])
 		}

@@ -13,11 +13,11 @@ func (e *Engine) sumPointer(g *kernels.Sums, part []int64) Pointer {
 
 // errorMark returns the address of the word in which kernels mark the first number that left its
 // range: the lowest by tensor, sequence and step.
-func (e *Engine) errorMark() Pointer { return e.reserve(&e.mark, 1, 8) }
+func (e *Engine) errorMark() Pointer { return e.Reserve(&e.mark, 1, 8) }
 
 // headArgs returns the arguments of the head's kernel that training and evaluation have in common.
 // h is the output of the top layer.
-func (e *Engine) headArgs(h *buffer) headArgs {
+func (e *Engine) headArgs(h *Buffer) headArgs {
 	w := &e.wave
 	return headArgs{
 		h: h.at, w: e.wout.at, b: e.bout.at, asks: w.at(w.asks), ids: w.at(w.ids), steps: w.at(w.steps),
@@ -33,7 +33,7 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 	if g.Shape != e.Shape || len(g.Data) != g.Len() {
 		return errShape
 	}
-	if e.host == nil {
+	if e.model.host == nil {
 		return errNotLoaded
 	}
 	if err := e.checker.Places(g); err != nil {
@@ -47,16 +47,16 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 	e.writeMaps(g.Rows, g.Asked)
 	e.foldTable()
 	e.gatherHead()
-	e.fill(e.reserve(&e.sums, len(g.Data), 8), 0, 8*len(g.Data))
-	e.fill(e.errorMark(), 0xff, 8)
+	e.Fill(e.Reserve(&e.sums, len(g.Data), 8), 0, 8*len(g.Data))
+	e.Fill(e.errorMark(), 0xff, 8)
 	err := e.waves(seqs, true, func(int) {
 		e.forward(d)
 		h, w := e.headArgs(e.output(e.Layers-1, d)), &e.wave
-		h.rights, h.dz = w.at(w.rights), e.reserve(&e.dz, w.rows, 4)
+		h.rights, h.dz = w.at(w.rights), e.Reserve(&e.dz, w.rows, 4)
 		h.sums, h.biases = e.sumPointer(g, g.Wout()), e.sumPointer(g, g.Bout())
 		h.answers = e.sumPointer(g, g.Counters()[kernels.CountAnswers:])
 		h.loss = e.sumPointer(g, g.Counters()[kernels.CountLoss:])
-		launchEach(e, "head_rows", 16*w.rows, h)
+		LaunchEach(e.Queue, "head_rows", 16*w.rows, h)
 		e.backward(d, g)
 	})
 	if err == nil {
@@ -69,9 +69,9 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 		return err
 	}
 	if g.Stays {
-		readDevice(e, g.Counters(), e.sumPointer(g, g.Counters()))
+		Read(e.Queue, g.Counters(), e.sumPointer(g, g.Counters()))
 	} else {
-		readDevice(e, g.Data, e.sums.at)
+		Read(e.Queue, g.Data, e.sums.at)
 	}
 	if err := e.takeError(); err != nil {
 		return err
@@ -96,7 +96,7 @@ func (e *Engine) explainRefusal(seqs []kernels.Sequence, g *kernels.Sums) error 
 // rangeError reads the error mark and returns the error that it stands for, if any.
 func (e *Engine) rangeError() error {
 	mark := []uint64{0}
-	readDevice(e, mark, e.mark.at)
+	Read(e.Queue, mark, e.mark.at)
 	if err := e.takeError(); err != nil || mark[0] == ^uint64(0) {
 		return err
 	}

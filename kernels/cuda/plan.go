@@ -111,8 +111,8 @@ func (w *wave) expandOnDevice(e *Engine, cells int) {
 		*l = end
 		end += list(w.rows)
 	}
-	w.base = e.reserve(&e.ints, int(w.cells)+2*cells, 4)
-	writeDevice(e, w.base, w.ints)
+	w.base = e.Reserve(&e.ints, int(w.cells)+2*cells, 4)
+	Write(e.Queue, w.base, w.ints)
 	args := spreadArgs{
 		seqs: w.at(w.sequences), in: w.at(w.in), ask: w.at(w.ask), rows: e.rows, asks: e.asks,
 		places: w.at(w.places), asked: w.at(w.asks), rights: w.at(w.rights), ids: w.at(w.ids), steps: w.at(w.steps),
@@ -123,9 +123,9 @@ func (w *wave) expandOnDevice(e *Engine, cells int) {
 	}
 	if cells > 0 {
 		args.cells = w.at(w.cells)
-		e.fill(args.cells, 0xff, 8*cells)
+		e.Fill(args.cells, 0xff, 8*cells)
 	}
-	launchKernel(e, "spread_sequences", min(len(w.seqs), 16*e.limits.Processors), 64, 0, args)
+	Launch(e.Queue, "spread_sequences", min(len(w.seqs), 16*e.limits.Processors), 64, 0, args)
 }
 
 // groupRuns partitions the runs of the outer products into at most n groups, one for each block of

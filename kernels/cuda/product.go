@@ -36,7 +36,7 @@ func (e *Engine) product(p product) {
 	if p.bf16 && e.bf16 { // its blocks are as large
 		kernel = "tensor" + strings.TrimPrefix(kernel, "product")
 	}
-	launchKernel(e, kernel, (p.rows+high-1)/high*((p.width+wide-1)/wide), threads, shared, args)
+	Launch(e.Queue, kernel, (p.rows+high-1)/high*((p.width+wide-1)/wide), threads, shared, args)
 }
 
 // tile is the number of threads that a block of an outer product has down and across. Each thread
@@ -92,7 +92,7 @@ func (e *Engine) outer(p outer) {
 		kernel, t, threads = "tensor_outer", tile{64 / 8, 128 / 8}, 256
 	}
 	tiles := t.count(p.height, p.width)
-	launchKernel(e, kernel, tiles*p.groups, threads, 4*2*tileTall*(tileHigh+tileWide), outerArgs{
+	Launch(e.Queue, kernel, tiles*p.groups, threads, 4*2*tileTall*(tileHigh+tileWide), outerArgs{
 		a: p.a, b: p.b, runs: p.runs, groups: p.groupsAt, sums: p.sums, worst: e.errorMark(),
 		step: int32(p.step), height: int32(p.height), width: int32(p.width),
 		down: int32(t.down), across: int32(t.across), tiles: int32(tiles), tensor: int32(p.tensor),

@@ -7,7 +7,7 @@ import "cohort/kernels"
 func (e *Engine) layerArgs(l int) layerArgs {
 	s, w := &e.layers[l], &e.wave
 	return layerArgs{
-		u:     e.paramPointer(&e.params, func(p *kernels.Params) []float32 { return p.U(l) }),
+		u:     e.paramPointer(func(p *kernels.Params) []float32 { return p.U(l) }),
 		cells: w.at(w.cells), first: w.at(w.ticks), gates: s.gates.at, c: s.c.at, tc: s.tc.at,
 		hidden: int32(e.Hidden), units: int32(e.form.units),
 	}
@@ -26,34 +26,34 @@ func (e *Engine) forward(d kernels.Dropout) {
 	w := &e.wave
 	for l := range e.layers {
 		s := &e.layers[l]
-		for _, b := range []*buffer{&s.c, &s.tc, &s.h} {
-			e.reserve(b, w.rows*e.Hidden, 4)
+		for _, b := range []*Buffer{&s.c, &s.tc, &s.h} {
+			e.Reserve(b, w.rows*e.Hidden, 4)
 		}
 		start, starts := e.table.at, w.at(w.places)
-		gates := e.reserve(&s.gates, w.rows*e.Width(), 4)
+		gates := e.Reserve(&s.gates, w.rows*e.Width(), 4)
 		if l > 0 {
 			start, starts = gates, 0
 			e.product(product{
-				a: e.output(l-1, d).at, b: e.paramPointer(&e.params, func(p *kernels.Params) []float32 { return p.Wx(l) }),
-				start: e.paramPointer(&e.params, func(p *kernels.Params) []float32 { return p.B(l) }), one: true,
+				a: e.output(l-1, d).at, b: e.paramPointer(func(p *kernels.Params) []float32 { return p.Wx(l) }),
+				start: e.paramPointer(func(p *kernels.Params) []float32 { return p.B(l) }), one: true,
 				c: gates, rows: w.rows, depth: e.Hidden, width: e.Width(), bf16: true,
 			})
 		}
 		if e.form.cluster > 0 {
 			f := e.form
-			launchKernel(e, f.kernel("forward"), f.cluster*w.clusters, f.threads(), f.forwardShared(e.Hidden),
+			Launch(e.Queue, f.kernel("forward"), f.cluster*w.clusters, f.threads(), f.forwardShared(e.Hidden),
 				forwardArgs{e.layerArgs(l), start, s.h.at, hasTableBelow(l)})
 		} else {
 			e.forwardSteps(l, start, starts)
 		}
 		if d.Rate > 0 {
-			e.applyDropout(e.reserve(&s.hd, w.rows*e.Hidden, 4), s.h.at, 0, 0, l, d)
+			e.applyDropout(e.Reserve(&s.hd, w.rows*e.Hidden, 4), s.h.at, 0, 0, l, d)
 		}
 	}
 }
 
 // output returns h after dropout of layer l.
-func (e *Engine) output(l int, d kernels.Dropout) *buffer {
+func (e *Engine) output(l int, d kernels.Dropout) *Buffer {
 	if d.Rate > 0 {
 		return &e.layers[l].hd
 	}
@@ -71,14 +71,14 @@ func (e *Engine) applyDropout(to, from, froms, factor Pointer, l int, d kernels.
 	if d.Rate > 0 {
 		args.drop = dropArgs{d.Seed, kernels.PurposeDropout + uint32(l), d.Epoch, d.DropThreshold(), d.Gain(), 1}
 	}
-	launchEach(e, "scale_rows", w.rows*((e.Hidden+3)/4), args)
+	LaunchEach(e.Queue, "scale_rows", w.rows*((e.Hidden+3)/4), args)
 }
 
 // backward replaces the gates of all layers by their gradients, beginning from dz, and adds all
 // gradients to the sums.
 func (e *Engine) backward(d kernels.Dropout, g *kernels.Sums) {
 	w := &e.wave
-	head := e.reserve(&e.slopes, w.rows*e.Hidden, 4)
+	head := e.Reserve(&e.slopes, w.rows*e.Hidden, 4)
 	e.applyDropout(head, e.wout.at, w.at(w.asks), e.dz.at, e.Layers-1, d)
 	for l := e.Layers - 1; l >= 0; l-- {
 		s := &e.layers[l]
@@ -88,7 +88,7 @@ func (e *Engine) backward(d kernels.Dropout, g *kernels.Sums) {
 		}
 		if e.form.cluster > 0 {
 			f := e.form
-			launchKernel(e, f.kernel("backward"), f.cluster*w.clusters, f.threads(), f.backwardShared(e.Hidden),
+			Launch(e.Queue, f.kernel("backward"), f.cluster*w.clusters, f.threads(), f.backwardShared(e.Hidden),
 				backwardArgs{e.layerArgs(l), head, sums, w.at(w.ids), w.at(w.steps), e.errorMark(), hasTableBelow(l)})
 		} else {
 			e.backwardSteps(l, head, sums, places)
@@ -105,7 +105,7 @@ func (e *Engine) backward(d kernels.Dropout, g *kernels.Sums) {
 		outer.sums, outer.tensor = e.sumPointer(g, g.Wx(l)), tensorWx
 		e.outer(outer)
 		e.product(product{
-			a: s.gates.at, b: e.paramPointer(&e.params, func(p *kernels.Params) []float32 { return p.Wx(l) }),
+			a: s.gates.at, b: e.paramPointer(func(p *kernels.Params) []float32 { return p.Wx(l) }),
 			c: head, rows: w.rows, depth: e.Width(), width: e.Hidden, gated: true, bf16: true,
 		})
 		if d.Rate > 0 {
@@ -136,7 +136,7 @@ func (e *Engine) forwardSteps(l int, start, starts Pointer) {
 		first = false
 		args := e.stepArgs(l, rows, n)
 		args.start, args.starts = start, starts
-		launchEach(e, "tick_forward", n*e.Hidden, args)
+		LaunchEach(e.Queue, "tick_forward", n*e.Hidden, args)
 	})
 }
 
@@ -147,7 +147,7 @@ func (e *Engine) backwardSteps(l int, head, sums, places Pointer) {
 	e.wave.eachStep(true, func(rows Pointer, n int) {
 		args := e.stepArgs(l, rows, n)
 		args.head, args.sums, args.places = head, sums, places
-		launchEach(e, "tick_backward", n*e.Hidden, args)
+		LaunchEach(e.Queue, "tick_backward", n*e.Hidden, args)
 		if left -= n; left > 0 {
 			e.product(product{
 				a: s.gates.at, b: u, start: head, c: head, shiftC: 1,

@@ -1,0 +1,120 @@
+package cuda
+
+import (
+	"errors"
+	"math"
+
+	"cohort/kernels"
+)
+
+var (
+	errShape     = errors.New("cuda: parameters or sums have another shape")
+	errNotLoaded = errors.New("cuda: Load comes first")
+	errUnsettled = errors.New("cuda: Settle comes before other parameters")
+)
+
+// Model is the parameters of a model on a device, with their moments and their mean gradient, each in the order of
+// Params.Data. They stay there between steps: the caller's copies are up to date only after Settle.
+type Model struct {
+	Params, Grad Buffer
+
+	queue       *Queue
+	shape       kernels.Shape
+	m, v, norms Buffer
+	host        *kernels.Params // the caller's parameters of the last Load or BeginUpdate
+	deviceNewer bool            // the device's parameters are newer than host
+}
+
+// NewModel returns a model of shape s that has no parameters yet.
+func NewModel(s kernels.Shape, q *Queue) *Model { return &Model{queue: q, shape: s} }
+
+// Load takes the parameters for the next steps. p must not change until the next Load. If the
+// device has newer values of the same parameters, from an update, these are used; other parameters need
+// Settle first.
+func (d *Model) Load(p *kernels.Params) error {
+	if p.Shape != d.shape || len(p.Data) != d.shape.ParamCount() {
+		return errShape
+	}
+	if d.deviceNewer {
+		if &p.Data[0] != &d.host.Data[0] {
+			return errUnsettled
+		}
+		return nil
+	}
+	d.host = p
+	Write(d.queue, d.queue.Reserve(&d.Params, len(p.Data), 4), p.Data)
+	return d.queue.TakeError()
+}
+
+// CheckLoaded returns an error if the model has no parameters.
+func (d *Model) CheckLoaded() error {
+	if d.host == nil {
+		return errNotLoaded
+	}
+	return nil
+}
+
+// Norm returns the L2 norm of the gradient, summed in the same order as by kernels.Norm. kernel is the name that the
+// caller's module has for norm of src/point.cuh.
+func (d *Model) Norm(kernel string) (float64, error) {
+	n := d.shape.ParamCount()
+	blocks := make([]float64, (n+255)/256)
+	LaunchEach(d.queue, kernel, len(blocks), normArgs{d.queue.Reserve(&d.norms, len(blocks), 8), d.Grad.at, int64(n)})
+	Read(d.queue, blocks, d.norms.at)
+	total := 0.0
+	for _, sum := range blocks {
+		total += sum
+	}
+	return math.Sqrt(total), d.queue.TakeError()
+}
+
+// BeginUpdate makes the device's copies of the parameters theta and their moments m and v the ones that count, and
+// returns the arguments of Adam for all entries.
+func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs, error) {
+	q, n := d.queue, d.shape.ParamCount()
+	if len(theta) != n || len(m) != n || len(v) != n {
+		return AdamArgs{}, errShape
+	}
+	if !d.deviceNewer {
+		Write(q, q.Reserve(&d.Params, n, 4), theta)
+		Write(q, q.Reserve(&d.m, n, 4), m)
+		Write(q, q.Reserve(&d.v, n, 4), v)
+		if err := q.TakeError(); err != nil {
+			return AdamArgs{}, err
+		}
+		d.host, d.deviceNewer = &kernels.Params{Shape: d.shape, Data: theta}, true
+	}
+	args := AdamArgs{
+		theta: d.Params.at, m: d.m.at, v: d.v.at, grad: d.Grad.at, n: int64(n),
+		beta1: a.Beta1, rest1: 1 - a.Beta1, beta2: a.Beta2, rest2: 1 - a.Beta2,
+		minusRate: -a.Rate, root: a.Root, epsilon: a.Epsilon, minusDecay: -a.Decay,
+	}
+	if a.Shrink != 0 {
+		args.clip, args.shrink = 1, a.Shrink
+	}
+	return args, nil
+}
+
+// Part returns the arguments for n rows of a tensor that begins at entry first. rows lists them on the device; 0 means
+// the first n.
+func (a AdamArgs) Part(first int, rows Pointer, n, width int) AdamArgs {
+	at := Pointer(4 * first)
+	a.theta, a.m, a.v, a.grad = a.theta+at, a.m+at, a.v+at, a.grad+at
+	a.rows, a.n, a.width = rows, int64(n*width), int32(width)
+	return a
+}
+
+// Settle copies the device's parameters and moments to the caller's, if they are newer.
+func (d *Model) Settle(theta, m, v []float32) error {
+	if n := d.shape.ParamCount(); len(theta) != n || len(m) != n || len(v) != n {
+		return errShape
+	}
+	if !d.deviceNewer {
+		return nil
+	}
+	Read(d.queue, theta, d.Params.at)
+	Read(d.queue, m, d.m.at)
+	Read(d.queue, v, d.v.at)
+	d.deviceNewer = false
+	return d.queue.TakeError()
+}

@@ -1,0 +1,93 @@
+package cuda
+
+import "unsafe"
+
+// Queue makes an engine's calls of a device. After a call has failed it makes no more, until TakeError has returned the
+// error, so that an engine need not check each call.
+type Queue struct {
+	dev    Device
+	limits Limits
+	err    error
+	word   Buffer // that Peak reads
+}
+
+// NewQueue returns a queue of calls of d.
+func NewQueue(d Device) *Queue { return &Queue{dev: d, limits: d.Limits()} }
+
+// Close closes the device.
+func (q *Queue) Close() error { return q.dev.Close() }
+
+// TakeError returns the first error of the calls since it was last called, and clears it.
+func (q *Queue) TakeError() error {
+	err := q.err
+	q.err = nil
+	return err
+}
+
+// Buffer is device memory that grows on demand. Growing loses its content.
+type Buffer struct {
+	at   Pointer
+	size int
+}
+
+// At returns the buffer's address.
+func (b *Buffer) At() Pointer { return b.at }
+
+// Reserve returns the address of b, after growing it to at least n entries of size bytes.
+func (q *Queue) Reserve(b *Buffer, n, size int) Pointer {
+	if n *= size; n <= b.size || q.err != nil {
+		return b.at
+	}
+	if b.size > 0 {
+		q.err = q.dev.Free(b.at)
+	}
+	if *b = (Buffer{}); q.err == nil {
+		b.at, q.err = q.dev.Alloc(n)
+	}
+	if q.err == nil {
+		b.size = n
+	}
+	return b.at
+}
+
+// bytesOf returns the memory of v as bytes.
+func bytesOf[T any](v []T) []byte {
+	if len(v) == 0 {
+		return nil
+	}
+	return unsafe.Slice((*byte)(unsafe.Pointer(&v[0])), len(v)*int(unsafe.Sizeof(v[0])))
+}
+
+// Write copies from to the device.
+func Write[T any](q *Queue, to Pointer, from []T) {
+	if q.err == nil && len(from) > 0 {
+		q.err = q.dev.Write(to, bytesOf(from))
+	}
+}
+
+// Read copies from the device to to.
+func Read[T any](q *Queue, to []T, from Pointer) {
+	if q.err == nil && len(to) > 0 {
+		q.err = q.dev.Read(bytesOf(to), from)
+	}
+}
+
+// Fill sets device memory to a byte.
+func (q *Queue) Fill(p Pointer, value byte, bytes int) {
+	if q.err == nil && bytes > 0 {
+		q.err = q.dev.Fill(p, value, bytes)
+	}
+}
+
+// Launch runs a kernel on so many blocks. args mirrors the kernel's argument struct.
+func Launch[T any](q *Queue, kernel string, blocks, threads, shared int, args T) {
+	if q.err == nil && blocks > 0 {
+		q.err = q.dev.Launch(kernel, blocks, threads, shared, bytesOf([]T{args}))
+	}
+}
+
+// LaunchEach runs a kernel that processes entries independently, on as many threads as are useful.
+func LaunchEach[T any](q *Queue, kernel string, entries int, args T) {
+	const threads = 256
+	Launch(q, kernel, min((entries+threads-1)/threads, 16*q.limits.Processors), threads, 0, args)
+}
