@@ -86,41 +86,7 @@ func (e *Engine) checkSequences(seqs []kernels.Sequence) error {
 	if !e.w.loaded {
 		return errNotLoaded
 	}
-	if err := e.checker.Sequences(seqs); err != nil {
-		return err
-	}
-	for _, q := range seqs {
-		if len(q.Items) != len(q.In)+1 {
-			return fmt.Errorf("sequence %d has %d interactions and %d items", q.ID, len(q.In), len(q.Items))
-		}
-		if err := checkKnown(&q); err != nil {
-			return err
-		}
-		if e.shape.Clocks != NoClock && (len(q.Asked) != len(q.Items) || len(q.Answered) != len(q.Items)) {
-			return fmt.Errorf("sequence %d has %d answers, and %d and %d times of them", q.ID, len(q.Items), len(q.Asked), len(q.Answered))
-		}
-		for t, n := range q.Items {
-			if n < 0 {
-				return fmt.Errorf("sequence %d, answer %d: item %d", q.ID, t, n)
-			}
-		}
-	}
-	return nil
-}
-
-// checkKnown returns an error if Known is not as kernels.Sequence says.
-func checkKnown(q *kernels.Sequence) error {
-	if q.Known != nil && len(q.Known) != len(q.In) {
-		return fmt.Errorf("sequence %d has %d interactions, and says of %d what is known", q.ID, len(q.In), len(q.Known))
-	}
-	least := int32(0)
-	for t, n := range q.Known {
-		if n < least || int(n) > t+1 {
-			return fmt.Errorf("sequence %d, answer %d: %d answers are known, want %d to %d", q.ID, t+1, n, least, t+1)
-		}
-		least = n
-	}
-	return nil
+	return e.step.Check(seqs)
 }
 
 // HideItems says whether the questions of Logits are on the skill alone from now on, as if nobody knew
@@ -159,12 +125,7 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, _ kernels
 	if err := e.checkSequences(seqs); err != nil {
 		return err
 	}
-	for _, q := range seqs {
-		if len(q.Right) != len(q.In) {
-			return fmt.Errorf("sequence %d has %d interactions and %d answers", q.ID, len(q.In), len(q.Right))
-		}
-	}
-	if err := e.step.covers(seqs); err != nil {
+	if err := e.step.Covers(seqs); err != nil {
 		return err
 	}
 	parts := e.dealer.Deal(seqs, len(e.threads))

@@ -11,50 +11,27 @@ import (
 // step is the gradients of a step: sums of all members, in fixed point, and their mean. Only the
 // skills and items of the step's answers have rows.
 type step struct {
-	shape         kernels.Shape
-	skills, items kernels.Places // in ascending order, so that all members have the same rows
-	seen          []bool         // all false between calls
-	data          []int64        // the sums; then the counters
-	sums          view[int64]
-	room          []float32 // of mean
-	mean          []float32 // behind a row of zeros, the gradient of skills that do not occur
-	gradients     []int32   // of each skill, its row of the mean, or -1
-	order         []int32   // 0, 1, 2 …
-	gradient      view[float32]
+	StepRows
+	data      []int64 // the sums; then the counters
+	sums      view[int64]
+	room      []float32 // of mean
+	mean      []float32 // behind a row of zeros, the gradient of skills that do not occur
+	gradients []int32   // of each skill, its row of the mean, or -1
+	order     []int32   // 0, 1, 2 …
+	gradient  view[float32]
 }
 
 func newStep(s kernels.Shape) step {
-	return step{
-		shape: s, skills: kernels.NewPlaces(s.Skills), items: kernels.NewPlaces(s.Items + 1),
-		seen: make([]bool, max(s.Skills, s.Items+1)), gradients: make([]int32, s.Skills),
-	}
+	return step{StepRows: NewStepRows(s), gradients: make([]int32, s.Skills)}
 }
 
 // assignRows gives a row to what occurs in the sequences.
 func (s *step) assignRows(seqs []kernels.Sequence) {
-	skills := int32(s.shape.Skills)
-	s.collect(&s.skills, func(occurs func(id int32)) {
-		for k := range seqs {
-			occurs(seqs[k].In[0] % skills)
-			for _, id := range seqs[k].Ask {
-				occurs(id)
-			}
-		}
-	})
-	s.collect(&s.items, func(occurs func(id int32)) {
-		occurs(0)
-		for k := range seqs {
-			for _, id := range seqs[k].Items {
-				if int(id) <= s.shape.Items {
-					occurs(id)
-				}
-			}
-		}
-	})
-	s.data = slices.Grow(s.data[:0], s.length())[:s.length()]
+	s.Assign(seqs)
+	s.data = slices.Grow(s.data[:0], s.Len())[:s.Len()]
 	s.sums = s.viewOf(s.data)
 	h := s.shape.Hidden
-	s.room = resize(s.room, h+s.length()-kernels.CountLen)
+	s.room = resize(s.room, h+s.Len()-kernels.CountLen)
 	clear(s.room[:h])
 	s.mean = s.room[h:]
 	for id := range s.gradients {
@@ -66,48 +43,8 @@ func (s *step) assignRows(seqs []kernels.Sequence) {
 	s.gradient = viewRows(s.shape, len(s.skills.IDs), len(s.items.IDs), s.mean)
 }
 
-// collect sets places to the ids that each calls occurs with, in ascending order.
-func (s *step) collect(places *kernels.Places, each func(occurs func(id int32))) {
-	places.Clear()
-	each(func(id int32) { s.seen[id] = true })
-	for id, here := range s.seen {
-		if here {
-			places.Add(int32(id))
-		}
-	}
-	clear(s.seen)
-}
-
-// length returns the length of the sums and counters.
-func (s *step) length() int {
-	h := s.shape.Hidden
-	all := kernels.CountLen
-	for _, t := range s.shape.Tensors() {
-		all += t.Len()
-	}
-	return all - h*(s.shape.Skills-len(s.skills.IDs)+s.shape.Items+1-len(s.items.IDs))
-}
-
 func (s *step) viewOf(data []int64) view[int64] {
 	return viewRows(s.shape, len(s.skills.IDs), len(s.items.IDs), data)
-}
-
-// covers returns an error unless the step has a row for all that occurs in the sequences.
-func (s *step) covers(seqs []kernels.Sequence) error {
-	for k := range seqs {
-		q := &seqs[k]
-		missing := s.skills.Find(q.In[0]%int32(s.shape.Skills)) < 0
-		for _, id := range q.Ask {
-			missing = missing || s.skills.Find(id) < 0
-		}
-		for _, id := range q.Items {
-			missing = missing || int(id) <= s.shape.Items && s.items.Find(id) < 0
-		}
-		if missing {
-			return fmt.Errorf("rekt: sequence %d is not of the step that has begun", q.ID)
-		}
-	}
-	return nil
 }
 
 // sums are the gradients of one thread, laid out as those of the step, except that the matrices of

@@ -1,0 +1,136 @@
+package rekt
+
+import (
+	"fmt"
+
+	"cohort/kernels"
+)
+
+// StepRows are the rows of Es and Ei that the sums of a step have: those of its answers, in ascending order, so that
+// all members have the same, whichever engine they compute with.
+type StepRows struct {
+	shape         kernels.Shape
+	checker       kernels.Check
+	skills, items kernels.Places
+	seen          []bool // all false between calls
+}
+
+// NewStepRows returns the rows for steps of models of shape s.
+func NewStepRows(s kernels.Shape) StepRows {
+	return StepRows{
+		shape: s, checker: kernels.NewCheck(s), skills: kernels.NewPlaces(s.Skills), items: kernels.NewPlaces(s.Items + 1),
+		seen: make([]bool, max(s.Skills, s.Items+1)),
+	}
+}
+
+// Skills returns the rows of Es that have sums.
+func (s *StepRows) Skills() *kernels.Places { return &s.skills }
+
+// Items returns the rows of Ei that have sums.
+func (s *StepRows) Items() *kernels.Places { return &s.items }
+
+// Assign gives a row to what occurs in the sequences, which Check has accepted.
+func (s *StepRows) Assign(seqs []kernels.Sequence) {
+	skills := int32(s.shape.Skills)
+	s.collect(&s.skills, func(occurs func(id int32)) {
+		for k := range seqs {
+			occurs(seqs[k].In[0] % skills)
+			for _, id := range seqs[k].Ask {
+				occurs(id)
+			}
+		}
+	})
+	s.collect(&s.items, func(occurs func(id int32)) {
+		occurs(0)
+		for k := range seqs {
+			for _, id := range seqs[k].Items {
+				if int(id) <= s.shape.Items {
+					occurs(id)
+				}
+			}
+		}
+	})
+}
+
+// collect sets places to the ids that each calls occurs with, in ascending order.
+func (s *StepRows) collect(places *kernels.Places, each func(occurs func(id int32))) {
+	places.Clear()
+	each(func(id int32) { s.seen[id] = true })
+	for id, here := range s.seen {
+		if here {
+			places.Add(int32(id))
+		}
+	}
+	clear(s.seen)
+}
+
+// Len returns the length of the sums and counters.
+func (s *StepRows) Len() int {
+	h := s.shape.Hidden
+	all := kernels.CountLen
+	for _, t := range s.shape.Tensors() {
+		all += t.Len()
+	}
+	return all - h*(s.shape.Skills-len(s.skills.IDs)+s.shape.Items+1-len(s.items.IDs))
+}
+
+// Covers returns an error unless the sequences, which Check has accepted, have their answers, and the step has a row
+// for all that occurs in them.
+func (s *StepRows) Covers(seqs []kernels.Sequence) error {
+	for k := range seqs {
+		q := &seqs[k]
+		if len(q.Right) != len(q.In) {
+			return fmt.Errorf("sequence %d has %d interactions and %d answers", q.ID, len(q.In), len(q.Right))
+		}
+		missing := s.skills.Find(q.In[0]%int32(s.shape.Skills)) < 0
+		for _, id := range q.Ask {
+			missing = missing || s.skills.Find(id) < 0
+		}
+		for _, id := range q.Items {
+			missing = missing || int(id) <= s.shape.Items && s.items.Find(id) < 0
+		}
+		if missing {
+			return fmt.Errorf("rekt: sequence %d is not of the step that has begun", q.ID)
+		}
+	}
+	return nil
+}
+
+// Check returns an error if the shape has no weights for a sequence.
+func (s *StepRows) Check(seqs []kernels.Sequence) error {
+	if err := s.checker.Sequences(seqs); err != nil {
+		return err
+	}
+	for _, q := range seqs {
+		if len(q.Items) != len(q.In)+1 {
+			return fmt.Errorf("sequence %d has %d interactions and %d items", q.ID, len(q.In), len(q.Items))
+		}
+		if err := checkKnown(&q); err != nil {
+			return err
+		}
+		if s.shape.Clocks != NoClock && (len(q.Asked) != len(q.Items) || len(q.Answered) != len(q.Items)) {
+			return fmt.Errorf("sequence %d has %d answers, and %d and %d times of them", q.ID, len(q.Items), len(q.Asked), len(q.Answered))
+		}
+		for t, n := range q.Items {
+			if n < 0 {
+				return fmt.Errorf("sequence %d, answer %d: item %d", q.ID, t, n)
+			}
+		}
+	}
+	return nil
+}
+
+// checkKnown returns an error if Known is not as kernels.Sequence says.
+func checkKnown(q *kernels.Sequence) error {
+	if q.Known != nil && len(q.Known) != len(q.In) {
+		return fmt.Errorf("sequence %d has %d interactions, and says of %d what is known", q.ID, len(q.In), len(q.Known))
+	}
+	least := int32(0)
+	for t, n := range q.Known {
+		if n < least || int(n) > t+1 {
+			return fmt.Errorf("sequence %d, answer %d: %d answers are known, want %d to %d", q.ID, t+1, n, least, t+1)
+		}
+		least = n
+	}
+	return nil
+}
