@@ -20,7 +20,7 @@ var layers = []string{
 	"coordinator/wire kernels/vector",
 	"coordinator/access coordinator/memory",
 	"kernels/cpu kernels/cuda kernels/rekt dkt/metric dkt/tune dkt/onnx dkt/input dkt/sequence dkt/simulate dataplane/batch dataplane/predictions coordinator/state coordinator/gossip coordinator/client worker/supervise",
-	"coordinator/pki worker/device kernels/kerneltest dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective",
+	"coordinator/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective",
 	"dataplane/archive coordinator/attempts coordinator/blobs coordinator/service dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/fetch dataplane/quality coordinator/alert/notify coordinator/metrics coordinator/login coordinator/login/logintest",
 	"dataplane/source/files dataplane/source/kafka dataplane/source/postgres dataplane/table/tabletest coordinator/alert/watch coordinator/audit coordinator/rejoin coordinator/retention coordinator/trainingdata coordinator/erasure",
 	"dataplane/source dataplane/source/kafka/kafkatest coordinator/httpapi worker/train worker/train/traintest",

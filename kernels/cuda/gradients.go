@@ -103,8 +103,10 @@ func (e *Engine) rangeError() error {
 	if mark[0]>>56 == refused {
 		return errRefused
 	}
-	names := [...]string{"", "logit", "Wout", "table", "bias", "U", "Wx", "a summed gradient"}
-	return &kernels.NonFiniteError{
-		Tensor: names[mark[0]>>56], Sequence: uint32(mark[0] >> 24), Step: int(mark[0]&(1<<24-1)) - 1,
-	}
+	return RangeError(mark[0], "", "logit", "Wout", "table", "bias", "U", "Wx", "a summed gradient")
+}
+
+// RangeError returns the error for a mark that bad of src/arith.cuh has set. tensors has the name of each number.
+func RangeError(mark uint64, tensors ...string) error {
+	return &kernels.NonFiniteError{Tensor: tensors[mark>>56], Sequence: uint32(mark >> 24), Step: int(mark&(1<<24-1)) - 1}
 }

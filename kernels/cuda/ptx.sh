@@ -32,3 +32,4 @@ compile() {
 
 compile dkt.sm_70 src/cohort.cu 70 7.8
 compile dkt.sm_90 src/cohort.cu 90 7.8
+compile rekt.sm_70 rektcuda/src/rekt.cu 70 7.8

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -55,8 +56,8 @@ func kernelFolder() string {
 // kept in the temporary folder under the hash of its source.
 var compiled = sync.OnceValues(func() (string, error) { //nolint:gochecknoglobals // once a process
 	hash := sha256.New()
-	err := filepath.WalkDir(kernelFolder(), func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
+	err := filepath.WalkDir(filepath.Dir(kernelFolder()), func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || !strings.Contains(path, "/src/") { // those of all modules
 			return err
 		}
 		text, err := os.ReadFile(path)

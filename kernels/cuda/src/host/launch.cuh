@@ -2,6 +2,8 @@
 #pragma once
 #include "../cohort.cu"
 
+#include "../../rektcuda/src/rekt.cu"
+
 static const int mostShared = 227 << 10;
 
 static const Kernel* find(const char* name)

@@ -1,0 +1,205 @@
+// Package rektcuda computes the training steps of a model of the architecture rekt on a GPU, with the same bits as
+// package rekt does on the processor. DESIGN.md says how.
+package rektcuda
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"cohort/kernels"
+	"cohort/kernels/cuda"
+	"cohort/kernels/rekt"
+)
+
+var errNotBegun = errors.New("rektcuda: Begin comes first")
+
+// mostUnits is the number of threads that a block may have, each of which computes one unit.
+const mostUnits = 1024
+
+// Engine computes training steps and evaluations for one shape on a device. Its methods must not be called
+// concurrently. A step is Begin, Gradients, Reduce, Norm if it is wanted, and Update. Parameters and moments stay on
+// the device between steps: the caller's copies are up to date only after Settle.
+type Engine struct {
+	*cuda.Queue
+	shape     kernels.Shape
+	limits    cuda.Limits
+	model     *cuda.Model
+	checker   kernels.Check
+	hideItems bool
+	wave      wave
+
+	rows rekt.StepRows
+	// data has the step's sums, laid out as on the processor, then the counters, then the error mark: the word in which
+	// kernels mark the first number that left its range.
+	data []int64
+	// alone says that the step has no other members, so that its sums stay on the device.
+	alone bool
+
+	sums       cuda.Buffer // as data
+	ids        cuda.Buffer // of the rows of the sums: skills, then items
+	transposed cuda.Buffer
+}
+
+// New returns an engine for models of shape s on device d. The engine owns the device: Close closes it, but an error of
+// New leaves it open.
+func New(s kernels.Shape, d cuda.Device) (*Engine, error) {
+	if s.Architecture != rekt.Name || s.Hidden > mostUnits {
+		return nil, fmt.Errorf("rektcuda: a shape of architecture %q with %d units, want rekt and at most %d", s.Architecture, s.Hidden, mostUnits)
+	}
+	if err := s.Check(); err != nil {
+		return nil, err
+	}
+	q := cuda.NewQueue(d)
+	return &Engine{Queue: q, shape: s, limits: d.Limits(), model: cuda.NewModel(s, q), checker: kernels.NewCheck(s), rows: rekt.NewStepRows(s)}, nil
+}
+
+// Load takes the parameters for the next steps, see cuda.Model.Load.
+func (e *Engine) Load(p *kernels.Params) error { return e.model.Load(p) }
+
+// HideItems says whether the questions of Logits are on the skill alone from now on.
+func (e *Engine) HideItems(hide bool) { e.hideItems = hide }
+
+// Logits computes without dropout. It sets z[i], which has the length of seqs[i].In, to the logits of the asked answers.
+// The error is a *kernels.NonFiniteError for the first logit that is not finite.
+func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
+	if err := errors.Join(e.model.CheckLoaded(), e.rows.Check(seqs), e.checker.Room(seqs, z)); err != nil {
+		return err
+	}
+	args := e.modelArgs()
+	if e.hideItems {
+		args.hideItems = 1
+	}
+	var all []float32
+	for done := 0; done < len(seqs); done += len(e.wave.sequences) {
+		e.writeWave(seqs[done:], &args)
+		e.forward(args)
+		all = slices.Grow(all[:0], int(args.n))[:args.n]
+		cuda.Read(e.Queue, all, args.logits)
+		for k, s := range e.wave.sequences {
+			copy(z[done+k], all[s.first+1:s.end])
+		}
+	}
+	if err := e.TakeError(); err != nil {
+		return err
+	}
+	return e.checker.Logits(seqs, z)
+}
+
+// Begin begins a step on the sequences of all members: it loads the weights p. The moments of Adam are for other
+// architectures.
+func (e *Engine) Begin(p *kernels.Params, _, _ []float32, seqs []kernels.Sequence) error {
+	if err := errors.Join(e.Load(p), e.rows.Check(seqs)); err != nil {
+		return err
+	}
+	e.rows.Assign(seqs)
+	n := e.rows.Len() + 1
+	e.data = slices.Grow(e.data[:0], n)[:n]
+	e.Reserve(&e.sums, cap(e.data), 8)
+	ids := slices.Concat(e.rows.Skills().IDs, e.rows.Items().IDs)
+	cuda.Write(e.Queue, e.Reserve(&e.ids, e.shape.Skills+e.shape.Items+1, 4), ids)
+	return e.TakeError()
+}
+
+// Gradients runs forward and backward over this member's sequences of the step that Begin has begun, and computes its
+// sums. The error is a *kernels.NonFiniteError if a number left its range.
+func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels.Reduction) error {
+	if e.data == nil {
+		return errNotBegun
+	}
+	if err := e.rows.Check(seqs); err != nil {
+		return err
+	}
+	if err := e.rows.Covers(seqs); err != nil {
+		return err
+	}
+	args := e.trainingArgs(d)
+	e.Fill(e.sums.At(), 0, 8*e.markIndex())
+	e.Fill(args.worst, 0xff, 8)
+	cuda.LaunchEach(e.Queue, "rekt_transpose", e.matrixEntries(), args)
+	for done := 0; done < len(seqs); done += len(e.wave.sequences) {
+		e.writeWave(seqs[done:], &args)
+		e.forward(args)
+		e.backward(args)
+	}
+	_, members := r.Seat()
+	if e.alone = members == 1; e.alone {
+		return e.readSums(e.counterIndex())
+	}
+	return e.readSums(0)
+}
+
+// counterIndex and markIndex return where the counters and the error mark lie in data.
+func (e *Engine) counterIndex() int { return e.markIndex() - kernels.CountLen }
+func (e *Engine) markIndex() int    { return len(e.data) - 1 }
+
+// sumPointer returns where an entry of data lies on the device.
+func (e *Engine) sumPointer(index int) cuda.Pointer { return e.sums.At() + cuda.Pointer(8*index) }
+
+// readSums reads data from an index on, and returns the error of the device or the one that the error mark stands for.
+func (e *Engine) readSums(from int) error {
+	cuda.Read(e.Queue, e.data[from:], e.sumPointer(from))
+	mark := uint64(e.data[e.markIndex()])
+	if err := e.TakeError(); err != nil || mark == ^uint64(0) {
+		return err
+	}
+	// These are the values of Fault in src/wave.cuh.
+	return cuda.RangeError(mark, "logit", "the head", "Wo", "the question", "the weights of an LSTM", "the embeddings", "a gradient")
+}
+
+// Counters returns the counters: this member's after Gradients, those of all members after Reduce.
+func (e *Engine) Counters() []int64 { return e.data[e.counterIndex():e.markIndex()] }
+
+// Reduce adds the members' sums up and computes the mean gradient, which stays on the device.
+func (e *Engine) Reduce(r kernels.Reduction) error {
+	if e.data == nil {
+		return errNotBegun
+	}
+	shared := e.data[:e.markIndex()]
+	if e.alone {
+		shared = e.Counters()
+	}
+	r.Start(shared)
+	if err := r.Wait(); err != nil {
+		return err
+	}
+	answers := e.Counters()[kernels.CountAnswers]
+	if answers <= 0 {
+		return fmt.Errorf("rekt: a step of %d answers has no mean gradient", answers)
+	}
+	if !e.alone {
+		cuda.Write(e.Queue, e.sums.At(), shared)
+	}
+	s, sums, n := e.shape, e.sumTensors(), e.counterIndex()
+	e.Fill(e.Reserve(&e.model.Grad, s.ParamCount(), 4), 0, 4*s.ParamCount())
+	cuda.LaunchEach(e.Queue, "rekt_mean_gradient", n, meanArgs{
+		to: e.model.Grad.At(), params: e.model.Params.At(), sums: sums.es, ids: e.ids.At(), worst: e.sumPointer(e.markIndex()),
+		scale: kernels.Scale(answers), n: int64(n), clocks: int64(sums.clocks-sums.es) / 8,
+		skillRows: int32(len(e.rows.Skills().IDs)), itemRows: int32(len(e.rows.Items().IDs)),
+		skills: int32(s.Skills), items: int32(s.Items), hidden: int32(s.Hidden),
+	})
+	return e.readSums(e.markIndex())
+}
+
+// Norm returns the L2 norm of the mean gradient.
+func (e *Engine) Norm() (float64, error) { return e.model.Norm("rekt_norm") }
+
+// Update applies Adam to the parameters p and their moments m and v on the device. Rows of items that do not occur in the
+// step stay as they are.
+func (e *Engine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, _ bool) error {
+	all, err := e.model.BeginUpdate(p.Data, m, v, a)
+	if err != nil {
+		return err
+	}
+	s, items := e.shape, len(e.rows.Items().IDs)
+	ei, rest := s.Skills*s.Hidden, (s.Skills+s.Items+1)*s.Hidden
+	cuda.LaunchEach(e.Queue, "rekt_update", max(ei, items*s.Hidden, len(p.Data)-rest), updateArgs{
+		skills: all.Part(0, 0, ei, 1),
+		items:  all.Part(ei, e.ids.At()+cuda.Pointer(4*len(e.rows.Skills().IDs)), items, s.Hidden),
+		rest:   all.Part(rest, 0, len(p.Data)-rest, 1),
+	})
+	return e.TakeError()
+}
+
+// Settle copies the device's parameters and moments to the caller's, if they are newer.
+func (e *Engine) Settle(p *kernels.Params, m, v []float32) error { return e.model.Settle(p.Data, m, v) }

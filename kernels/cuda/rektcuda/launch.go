@@ -1,0 +1,95 @@
+package rektcuda
+
+import (
+	"cohort/kernels"
+	"cohort/kernels/cuda"
+)
+
+// streams is the number of LSTMs: of the student, the skill and the item.
+const streams = 3
+
+// tensorsAt returns where the tensors lie in a vector in the order of Params.Data, whose entries have so many bytes, and
+// that has so many rows of Es and Ei.
+func (e *Engine) tensorsAt(at cuda.Pointer, bytes, skills, items int) (t tensors) {
+	t.es = at
+	t.ei = t.es + cuda.Pointer(bytes*skills*e.shape.Hidden)
+	at = t.ei + cuda.Pointer(bytes*items*e.shape.Hidden)
+	named := map[string]*cuda.Pointer{"A": &t.a, "student.Wx": &t.lstm, "Wo": &t.wo, "Bo": &t.bo, "Ts": &t.ts, "Ti": &t.ti, "w": &t.w, "b": &t.b}
+	for _, tensor := range e.shape.Tensors()[2:] {
+		if p := named[tensor.Name]; p != nil {
+			*p = at
+		}
+		at += cuda.Pointer(bytes * tensor.Len())
+	}
+	t.clocks = t.b + cuda.Pointer(bytes)
+	return t
+}
+
+// sumTensors returns where the step's sums lie.
+func (e *Engine) sumTensors() tensors {
+	return e.tensorsAt(e.sums.At(), 8, len(e.rows.Skills().IDs), len(e.rows.Items().IDs))
+}
+
+// matrixEntries returns the number of entries of Wx and U of all streams, and of Wo.
+func (e *Engine) matrixEntries() int { return (2*streams + 1) * 4 * e.shape.Hidden * e.shape.Hidden }
+
+// modelArgs returns the arguments of an evaluation, but for those of its waves.
+func (e *Engine) modelArgs() waveArgs {
+	s := e.shape
+	return waveArgs{
+		params: e.tensorsAt(e.model.Params.At(), 4, s.Skills, s.Items+1),
+		hidden: int32(s.Hidden), items: int32(s.Items), clocks: int32(s.Clocks),
+	}
+}
+
+// trainingArgs is modelArgs for the step that has begun.
+func (e *Engine) trainingArgs(d kernels.Dropout) waveArgs {
+	args := e.modelArgs()
+	args.training, args.sums, args.worst = 1, e.sumTensors(), e.sumPointer(e.markIndex())
+	args.count, args.loss = e.sumPointer(e.counterIndex()+kernels.CountAnswers), e.sumPointer(e.counterIndex()+kernels.CountLoss)
+	args.transposed = e.Reserve(&e.transposed, e.matrixEntries(), 4)
+	args.drop = dropout{seed: d.Seed, purpose: kernels.PurposeDropout, epoch: d.Epoch, least: d.DropThreshold(), gain: d.Gain()}
+	if d.Rate > 0 {
+		args.drop.on = 1
+	}
+	return args
+}
+
+// forward computes the wave's states and heads. In training the heads go back at once.
+func (e *Engine) forward(args waveArgs) {
+	n := int(args.n)
+	cuda.LaunchEach(e.Queue, "rekt_plan", streams*n, args)
+	e.launchRows("rekt_start_steps", streams*n, args)
+	e.launchStreams("rekt_forward", args)
+	e.launchRows("rekt_heads", n, args)
+}
+
+// backward adds what forward has left of the wave's losses and gradients to the sums.
+func (e *Engine) backward(args waveArgs) {
+	const answersOfThread = 4 // so that fewer add to the same counters
+	n, h := int(args.n), e.shape.Hidden
+	cuda.LaunchEach(e.Queue, "rekt_add_losses", (n+answersOfThread-1)/answersOfThread, args)
+	cuda.LaunchEach(e.Queue, "rekt_gather_reads", streams*n*h, args)
+	e.launchStreams("rekt_backward", args)
+	e.launchRows("rekt_embed_back", n, args)
+
+	// A thread has 4 × 4 entries. More groups than fill the processors would only add atomics.
+	tiles := e.matrixEntries()/16 + streams*h
+	args.groups = int32(max(1, min(int(args.sequenceCount), 512*e.limits.Processors/tiles)))
+	cuda.LaunchEach(e.Queue, "rekt_add_matrices", tiles*int(args.groups), args)
+}
+
+// launchRows runs a kernel whose blocks have a thread for each unit, and one of so many rows at a time.
+func (e *Engine) launchRows(kernel string, rows int, args waveArgs) {
+	h := e.shape.Hidden
+	cuda.Launch(e.Queue, kernel, min(rows, mostUnits/h*e.limits.Processors), h, 4*4*h, args)
+}
+
+// launchStreams runs a kernel that has a block for each stream of each sequence, with a thread for each unit.
+func (e *Engine) launchStreams(kernel string, args waveArgs) {
+	h := e.shape.Hidden
+	if h == 32 {
+		kernel += "_32" // it keeps U in registers
+	}
+	cuda.Launch(e.Queue, kernel, streams*int(args.sequenceCount), h, 2*4*4*h, args)
+}

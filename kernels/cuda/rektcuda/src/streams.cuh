@@ -1,0 +1,175 @@
+// The LSTMs of the three streams. But for gatherReads, thread u of a block has unit u.
+#pragma once
+
+// startSteps sets x and B + x·Wx of all steps. A block has one at a time.
+DEVICE void startSteps(const Wave& w)
+{
+    const int H = w.hidden;
+    for (int row = block(); row < STREAMS * w.n; row += blocks()) {
+        const int stream = row / w.n, before = w.links[row].before;
+        float x[1] = {}, z[4] = {};
+        if (before >= 0) {
+            const Answer a = w.answers[before];
+            const float embedded = add(add(entry(w.p.es, a.skill), entry(w.p.ei, itemRow(w, a))), entry(w.p.a, a.right));
+            x[0] = dropped(w, keeps(w, w.sequences[a.sequence], before, INPUT + stream), embedded);
+            const float* wx = &w.p.lstm[lstmOffset(stream, H)];
+            for (int g = 0; g < 4; g++)
+                z[g] = entry(wx, 2 * H * 4 + g);
+            multiply(z, share(x), wx);
+        }
+        float* input = &w.inputs[i64(row) * inputWidth(H)];
+        entry(input, 0) = x[0];
+        entry(input, 1) = 0;
+        if (thread() < 4)
+            entry(input, 2) = thread() == 0 && before >= 0;
+        for (int g = 0; g < 4; g++)
+            entry(w.gates, i64(row) * 4 + g) = z[g];
+    }
+}
+KERNEL(rekt_start_steps, 1, MOST_UNITS, Wave, startSteps)
+
+// walk runs the steps of one stream of one sequence, which are the block's, chain by chain; with DIRECTION −1 each
+// chain from its end. fetch(row) reads what a step needs, while the step before it runs. step(row, fetched, continues,
+// product, out) computes it, and writes 4/C rows to out for the next step. If that one continues the chain, its
+// product(sum) continues C chains over these rows times the matrix.
+//
+// If UNITS is not 0, it is H, and a thread keeps its 4H entries of the matrix in registers.
+template <int UNITS, int C, int DIRECTION, typename Fetch, typename Step>
+DEVICE void walk(const Wave& w, const float* matrix, Fetch fetch, Step step)
+{
+    float held[UNITS ? 4 * UNITS : 1] = {};
+    if constexpr (UNITS > 0)
+#pragma unroll
+        for (int k = 0; k < 4 * UNITS; k++)
+            held[k] = entry(matrix, k);
+    auto weight = [&](int k, int c) { return UNITS ? held[k * C + c] : entry(matrix, k * C + c); };
+
+    const Sequence s = w.sequences[block() / STREAMS];
+    const i64 rows = rowOf(w, block() % STREAMS, 0);
+    const int n = s.end - s.first;
+    auto answerAt = [&](int k) { return k < n ? w.order[rows + (DIRECTION > 0 ? s.first + k : s.end - 1 - k)] : -1; };
+
+    int next = answerAt(0), later = answerAt(1), turn = 0;
+    decltype(fetch(0)) coming = {};
+    if (next >= 0)
+        coming = fetch(rows + next);
+    bool continues = false;
+    for (int k = 0; k < n; k++) {
+        const int answer = next;
+        const auto fetched = coming;
+        next = later, later = answerAt(k + 2);
+        if (next >= 0)
+            coming = fetch(rows + next);
+        if (answer >= 0) { // two parts of shared memory take turns, so that one barrier a step is enough
+            float *in = (float*)shared() + turn * 4 * threads(), *out = (float*)shared() + (1 - turn) * 4 * threads();
+            barrier();
+            step(rows + answer, fetched, continues, [&](float (&sum)[C]) { multiplyBy<UNITS>(sum, in, weight); }, out);
+            turn = 1 - turn;
+        }
+        continues = answer >= 0;
+    }
+}
+
+DEVICE Gates gatesOf(const Wave& w, i64 row)
+{
+    return Gates { entry(w.gates, 4 * row), entry(w.gates, 4 * row + 1), entry(w.gates, 4 * row + 2), entry(w.gates, 4 * row + 3) };
+}
+
+DEVICE void setGates(const Wave& w, i64 row, const Gates& y)
+{
+    entry(w.gates, 4 * row) = y.i, entry(w.gates, 4 * row + 1) = y.f, entry(w.gates, 4 * row + 2) = y.g, entry(w.gates, 4 * row + 3) = y.o;
+}
+
+template <int UNITS>
+DEVICE void forward(const Wave& w)
+{
+    const int H = w.hidden;
+    float h = 0, c = 0;
+    walk<UNITS, 4, +1>(
+        w, &w.p.lstm[lstmOffset(block() % STREAMS, H) + H * 4 * H], [&](i64 row) { return gatesOf(w, row); },
+        [&](i64 row, const Gates& start, bool continues, auto product, float* out) {
+            float z[4] = { start.i, start.f, start.g, start.o }, tc;
+            const float before = continues ? c : 0;
+            if (continues) {
+                entry(&w.inputs[row * inputWidth(H)], 1) = h;
+                product(z);
+            }
+            const Gates y = unit<false>(z, before, c, tc, h);
+            entry(out, 0) = h;
+            setGates(w, row, y);
+            entry(w.cBefore, row) = before, entry(w.tc, row) = tc, entry(w.h, row) = h;
+        });
+}
+KERNEL(rekt_forward_32, 1, 32, Wave, forward<32>)
+KERNEL(rekt_forward, 1, MOST_UNITS, Wave, forward<0>)
+
+// gatherReads adds up the gradients of each h, in the order of the answers whose heads read it.
+DEVICE void gatherReads(const Wave& w)
+{
+    const int H = w.hidden;
+    EACH(i, i64(STREAMS) * w.n * H) {
+        const int row = i / H, stream = row / w.n, step = row % w.n;
+        float sum = 0;
+        for (int reader = step; reader >= 0;) {
+            const Links l = w.links[rowOf(w, stream, reader)];
+            if (l.via == step)
+                sum = add(sum, w.dRead[rowOf(w, stream, reader) * H + i % H]);
+            reader = l.via > step ? -1 : l.after; // via never falls along a chain
+        }
+        w.dh[i] = sum;
+    }
+}
+KERNEL(rekt_gather_reads, 1, 256, Wave, gatherReads)
+
+// backward replaces the gates by dG.
+template <int UNITS>
+DEVICE void backward(const Wave& w)
+{
+    struct Saved {
+        Gates y;
+        float tc, cBefore, dh;
+    };
+    float carry = 0;
+    walk<UNITS, 1, -1>(
+        w, transposedMatrix(w, 2 * (block() % STREAMS) + 1),
+        [&](i64 row) { return Saved { gatesOf(w, row), entry(w.tc, row), entry(w.cBefore, row), entry(w.dh, row) }; },
+        [&](i64 row, const Saved& s, bool continues, auto product, float* out) {
+            float after[1] = {}, d[4];
+            if (continues)
+                product(after);
+            else
+                carry = 0;
+            slope(d, s.y, s.tc, s.cBefore, add(s.dh, after[0]), carry);
+            for (int g = 0; g < 4; g++)
+                entry(out, g) = entry(w.gates, 4 * row + g) = d[g];
+        });
+}
+KERNEL(rekt_backward_32, 1, 32, Wave, backward<32>)
+KERNEL(rekt_backward, 1, MOST_UNITS, Wave, backward<0>)
+
+// embedBack adds the gradient of each answer's x to the sums of the embeddings. A block has one answer at a time.
+DEVICE void embedBack(const Wave& w)
+{
+    for (int answer = block(); answer < w.n; answer += blocks()) {
+        const Answer a = w.answers[answer];
+        const Sequence s = w.sequences[a.sequence];
+        float dx = 0;
+#pragma unroll 1
+        for (int stream = 0; stream < STREAMS; stream++) {
+            const int reader = w.links[rowOf(w, stream, answer)].after;
+            if (reader < 0)
+                continue;
+            const Gates d = gatesOf(w, rowOf(w, stream, reader));
+            float part[1] = {};
+            multiply(part, share({ d.i, d.f, d.g, d.o }), transposedMatrix(w, 2 * stream));
+            dx = add(dx, dropped(w, keeps(w, s, answer, INPUT + stream), part[0]));
+        }
+        if (!passes(dx))
+            bad(w.worst, BAD_EMBEDDING, s.id, answer - s.first);
+        const i64 q = fixed(dx);
+        addTo(w.sums.es, a.skillSum, q);
+        addTo(w.sums.ei, a.itemSum, q);
+        addTo(w.sums.a, a.right, q);
+    }
+}
+KERNEL(rekt_embed_back, 1, MOST_UNITS, Wave, embedBack)

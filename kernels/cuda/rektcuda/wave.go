@@ -1,0 +1,134 @@
+package rektcuda
+
+import (
+	"slices"
+	"unsafe"
+
+	"cohort/kernels"
+	"cohort/kernels/cuda"
+	"cohort/kernels/rekt"
+)
+
+// mostAnswers is how many answers a wave has at most, unless one sequence has more. They keep any GPU busy, and
+// validation need not take all of its memory.
+const mostAnswers = 1 << 18
+
+// wave is the sequences that are on the device together, see src/wave.cuh.
+type wave struct {
+	sequences []sequence
+	answers   []answer
+	times     []times
+
+	lists, state cuda.Buffer // what the host writes; what kernels compute
+}
+
+// writeWave makes the wave of as many of the first sequences as the device has memory for, at least one. It writes its
+// lists to the device and sets what args say of it.
+func (e *Engine) writeWave(seqs []kernels.Sequence, args *waveArgs) {
+	w := &e.wave
+	w.sequences, w.answers, w.times = w.sequences[:0], w.answers[:0], w.times[:0]
+	room := e.answerRoom()
+	for k := range seqs {
+		if k > 0 && len(w.answers)+len(seqs[k].Items) > room {
+			break
+		}
+		e.addSequence(&seqs[k], args.training == 1)
+	}
+	n := len(w.answers)
+	args.n, args.sequenceCount = int32(n), int32(len(w.sequences))
+
+	args.times = e.Reserve(&w.lists, n, listBytes)
+	args.answers = args.times + cuda.Pointer(n*timesBytes)
+	args.sequences = args.answers + cuda.Pointer(n*answerBytes)
+	cuda.Write(e.Queue, args.times, w.times)
+	cuda.Write(e.Queue, args.answers, w.answers)
+	cuda.Write(e.Queue, args.sequences, w.sequences)
+
+	at := e.Reserve(&w.state, n, e.stateBytes())
+	for _, part := range stateParts(args) {
+		*part.pointer = at
+		at += cuda.Pointer(4 * n * part.words)
+	}
+}
+
+// addSequence adds a sequence and its answers to the wave.
+func (e *Engine) addSequence(q *kernels.Sequence, training bool) {
+	w, skills := &e.wave, int32(e.shape.Skills)
+	first := len(w.answers)
+	w.answers = slices.Grow(w.answers, len(q.Items))[:first+len(q.Items)]
+	for t, item := range q.Items {
+		a := &w.answers[first+t]
+		*a = answer{sequence: int32(len(w.sequences)), item: item, known: int32(first + t)}
+		if t < len(q.In) && q.In[t] >= skills {
+			a.right = 1
+		}
+		if t == 0 {
+			a.skill, a.label = q.In[0]%skills, kernels.Unasked
+		} else {
+			a.skill = q.Ask[t-1]
+		}
+		if t > 0 && q.Known != nil {
+			a.known = int32(first) + q.Known[t-1]
+		}
+		if !training {
+			continue
+		}
+		if t > 0 {
+			a.label = int16(q.Right[t-1])
+		}
+		a.skillSum = int32(e.rows.Skills().Find(a.skill))
+		if int(item) <= e.shape.Items {
+			a.itemSum = int32(e.rows.Items().Find(item))
+		}
+	}
+	for t := 0; t < len(q.Items) && e.shape.Clocks != rekt.NoClock; t++ {
+		w.times = append(w.times, times{q.Asked[t], q.Answered[t]})
+	}
+	w.sequences = append(w.sequences, sequence{int32(first), int32(len(w.answers)), q.ID})
+}
+
+// Bytes of the host's lists for each answer, of which a sequence has at least one.
+const (
+	timesBytes  = int(unsafe.Sizeof(times{}))
+	answerBytes = int(unsafe.Sizeof(answer{}))
+	listBytes   = timesBytes + answerBytes + int(unsafe.Sizeof(sequence{}))
+)
+
+// statePart is an array that kernels compute, with so many words of four bytes for each answer.
+type statePart struct {
+	pointer *cuda.Pointer
+	words   int
+}
+
+// stateParts returns the arrays of a wave. Those that are read four words at a time come first, which aligns them.
+func stateParts(a *waveArgs) []statePart {
+	h := int(a.hidden)
+	return []statePart{
+		{&a.links, streams * 4},
+		{&a.inputs, streams * (2*h + 4)},
+		{&a.gates, streams * 4 * h},
+		{&a.cBefore, streams * h},
+		{&a.tc, streams * h},
+		{&a.h, streams * h},
+		{&a.dRead, streams * h},
+		{&a.dh, streams * h},
+		{&a.joined, 4 * h},
+		{&a.da, h},
+		{&a.order, streams},
+		{&a.logits, 1},
+	}
+}
+
+// stateBytes returns the size of the state of one answer.
+func (e *Engine) stateBytes() (bytes int) {
+	for _, part := range stateParts(&waveArgs{hidden: int32(e.shape.Hidden)}) {
+		bytes += 4 * part.words
+	}
+	return bytes
+}
+
+// answerRoom returns how many answers the device has memory for, beside parameters, moments, gradient and sums.
+func (e *Engine) answerRoom() int {
+	fixed := 16*e.shape.ParamCount() + 8*cap(e.data) + 4*(e.matrixEntries()+e.shape.Skills+e.shape.Items+1)
+	return min(mostAnswers, (e.limits.Memory-fixed)/(listBytes+e.stateBytes()))
+}
