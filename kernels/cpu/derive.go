@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"unsafe"
 
 	"cohort/kernels"
+	"cohort/kernels/vector"
 )
 
 // deriveBuffers is the memory of DeriveShare, Derive and Mean.
@@ -16,15 +18,15 @@ type deriveBuffers struct {
 	input []float32       // layer 0's input weights, packed backward
 	sums  []int64         // of dWx of layer 0, [panels][E][columns]
 	parts [3][]int64      // sums of dE, dWout and dBout by parameter row, of a model with kinds or levels
-	width int             // of a row of dE: E padded to 8
+	width int             // of a row of dE: E padded to half a panel
 	whole kernels.Derived // memory of Derive, like flat
 	flat  kernels.Gradient
 	scale float64 // factor from a fixed-point sum to the mean over the step's answers
 }
 
 func newDeriveBuffers(d dims) deriveBuffers {
-	v := deriveBuffers{width: roundUp(d.Embed, 8), sums: make([]int64, d.Embed*d.np)}
-	v.input = make([]float32, v.width*d.Width())
+	v := deriveBuffers{width: d.backwardColumns(d.Embed), sums: vector.Allocate[int64](d.Embed * d.np)}
+	v.input = vector.Allocate[float32](v.width * d.Width())
 	return v
 }
 
@@ -67,7 +69,7 @@ func (e *Engine) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int,
 	}
 	v.first = v.runs[0].First
 	if need := (v.runs[len(v.runs)-1].End - v.first) * e.d.gq; len(v.table) < need {
-		v.table = make([]float32, need)
+		v.table = vector.Allocate[float32](need)
 	}
 	e.call = call{sums: g, derived: to, params: p}
 	return e.runPhases(packInput, deriveRows, deriveInputs, storeInputs)
@@ -83,8 +85,7 @@ func (e *Engine) checkSums(p *kernels.Params, g *kernels.Sums) error {
 
 // packInput packs thread k's share of layer 0's input weights.
 func packInput(e *Engine, k int, _ *thread) error {
-	from, to := shareOf(e.derive.width, k, len(e.threads))
-	e.d.packBackward(e.derive.input, e.call.params.Wx(0), e.d.Embed, from, to)
+	e.packBackward(e.derive.input, e.call.params.Wx(0), e.d.Embed, k, len(e.threads))
 	return nil
 }
 
@@ -105,14 +106,13 @@ func deriveRows(e *Engine, k int, t *thread) error {
 					return &kernels.NonFiniteError{Tensor: "the gradient of the table", Step: -1}
 				}
 			}
-			for c, q := range row {
-				t.bias[c] += q
-			}
+			e.ops.AddSums(t.bias, row)
+			t.interleave(i, rows[i*d.gq:])
 		}
-		t.gatedProduct(n, v.width, rows, v.input, t.embedded, v.width)
+		t.gatedProduct(n, v.width, v.input, t.embedded, v.width)
 		for i := range n {
 			to := c.derived.E()[(v.first+first+i)*d.Embed:][:d.Embed]
-			if !t.exact(to, t.embedded[i*v.width:][:d.Embed]) {
+			if !e.ops.Fixed(to, t.embedded[i*v.width:][:d.Embed]) {
 				return &kernels.NonFiniteError{Tensor: "the gradient of E", Step: -1}
 			}
 		}
@@ -127,21 +127,24 @@ func deriveInputs(e *Engine, k int, t *thread) error {
 	d, v := e.d, &e.derive
 	size := d.Embed * d.columns
 	first, last := shareOf(d.panels(), k, len(e.threads))
+	if first == last {
+		return nil
+	}
 	clear(v.sums[first*size : last*size])
+	t.factors.reset()
+	rows := v.runs[len(v.runs)-1].End - v.first
+	t.block = slices.Grow(t.block[:0], rows*d.Embed)[:rows*d.Embed]
 	for _, r := range v.runs {
-		for i, id := range e.call.sums.Rows[r.First:r.End] {
-			copy(t.block[i*d.Embed:], t.embeddingRow(e.call.params, id))
+		for at := r.End - 1; at >= r.First; at-- { // chains run from the last row of the factors to the first
+			embedding := t.block[(at-v.first)*d.Embed:][:d.Embed]
+			copy(embedding, t.embeddingRow(e.call.params, e.call.sums.Rows[at]))
+			t.factors.addLink(unsafe.Pointer(&embedding[0]), unsafe.Pointer(&v.table[(at-v.first)*d.gq+first*d.columns]))
 		}
-		for p := first; p < last; p++ {
-			for i := range r.End - r.First {
-				copy(t.column[i*d.columns:][:d.columns], v.table[(r.First+i-v.first)*d.gq+p*d.columns:])
-			}
-			if !t.addOuterProduct(
-				v.sums[p*size:], d.Embed, r.End-r.First,
-				&t.block[0], d.Embed, &t.column[0], d.columns, t.exact) {
-				return &kernels.NonFiniteError{Tensor: "the gradient of Wx", Step: -1}
-			}
-		}
+		t.factors.lengths = append(t.factors.lengths, r.End-r.First)
+	}
+	t.outer.Exact = true
+	if t.addOuterProducts(v.sums[first*size:], d.Embed, (last-first)*d.columns) >= 0 {
+		return &kernels.NonFiniteError{Tensor: "the gradient of Wx", Step: -1}
 	}
 	return nil
 }
@@ -151,19 +154,13 @@ func deriveInputs(e *Engine, k int, t *thread) error {
 func storeInputs(e *Engine, k int, _ *thread) error {
 	d, v, to := e.d, &e.derive, e.call.derived
 	first, last := shareOf(d.Embed, k, len(e.threads))
-	for r := first; r < last; r++ {
-		row := to.Wx()[r*d.Width():]
-		for at := 0; at < d.np; at += 8 {
-			if u := at % d.hp; u < d.Hidden {
-				from := v.sums[(at/d.columns*d.Embed+r)*d.columns+at%d.columns:]
-				copy(row[at/d.hp*d.Hidden+u:][:min(8, d.Hidden-u)], from)
-			}
+	for r := range d.gateRuns(0, d.panels()) {
+		for row := first; row < last; row++ {
+			copy(to.Wx()[row*d.Width()+r.at:][:r.n], v.sums[(r.panel*d.Embed+row)*d.columns+r.column:])
 		}
 	}
 	for n := 0; k == 0 && n < len(e.threads); n++ {
-		for c, q := range e.threads[n].bias {
-			to.B()[c] += q
-		}
+		e.ops.AddSums(to.B(), e.threads[n].bias)
 	}
 	return nil
 }

@@ -163,7 +163,7 @@ func (l *Lane) advance() {
 			}
 			l.t.product(product{
 				rows: l.active, k: d.Hidden, a: l.layers[k-1].h, aRow: d.hq,
-				b: w.input.forward, start: &l.starts, c: l.z, cRow: d.gq,
+				b: w.input.forward, start: l.starts[:], c: l.z, cRow: d.gq,
 			})
 		}
 		for row := range l.continuing {
@@ -171,7 +171,7 @@ func (l *Lane) advance() {
 		}
 		l.t.product(product{
 			rows: l.continuing, k: d.Hidden, a: s.h, aRow: d.hq,
-			b: w.recurrent.forward, start: &l.starts, c: l.z, cRow: d.gq,
+			b: w.recurrent.forward, start: l.starts[:], c: l.z, cRow: d.gq,
 		})
 		for row := range l.active {
 			l.activate(k, row)

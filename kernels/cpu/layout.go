@@ -1,6 +1,8 @@
 package cpu
 
 import (
+	"iter"
+
 	"cohort/kernels"
 	"cohort/kernels/vector"
 )
@@ -14,8 +16,8 @@ type dims struct {
 	// hp is H padded to 8, and np = 4·hp. hq and gq are the distances, in floats, between rows of
 	// hp units and between rows of np gates.
 	hp, hq, np, gq int
-	heights        []int // rows that a tile may have, descending to 1
-	columns        int   // columns of a tile, and of a panel of packed weights
+	rq             int // distance between rows of a layer's state, see layerState.cells
+	columns        int // of a tile, and of a panel of packed weights
 }
 
 // blockUnits is the number of units in a block of the sums over gates. It is part of the contract:
@@ -30,7 +32,8 @@ func padShape(s kernels.Shape, o vector.Ops) dims {
 	d := dims{Shape: s, hp: roundUp(s.Hidden, 8)}
 	d.np = kernels.Gates * d.hp
 	d.hq, d.gq = oddLines(d.hp), oddLines(d.np)
-	d.heights, d.columns = o.Tiles()
+	d.rq = oddLines(d.np + 2*roundUp(d.hp, 16))
+	_, d.columns = o.Tile()
 	return d
 }
 
@@ -43,61 +46,51 @@ func (d dims) panels() int { return d.np / d.columns }
 // keepBytes returns the length in bytes of a row of dropout bits, one for each unit.
 func (d dims) keepBytes() int { return roundUp(d.Hidden, vector.KeepUnits) / 8 }
 
-// width returns the width of the panel that begins at a column of a matrix of n columns, n a
-// multiple of 8: the widest that fits.
-func (d dims) width(at, n int) int {
-	w := d.columns
-	for w > n-at {
-		w /= 2
-	}
-	return w
+// backwardColumns returns the columns of a matrix of so many rows that is packed backward.
+func (d dims) backwardColumns(rows int) int { return roundUp(rows, d.columns/2) }
+
+// gateRun is a range of columns that are adjacent in a panel and in a row of 4H.
+type gateRun struct {
+	panel, column int // where it begins in the panels
+	at, n         int // where it begins in a row of 4H, and its length
 }
 
-// height returns the height of the next tile when so many rows are left.
-func (d dims) height(rows int) int {
-	for _, h := range d.heights {
-		if h <= rows {
-			return h
+// gateRuns returns the runs of the panels from ≤ i < until, which leave out the padding.
+func (d dims) gateRuns(from, until int) iter.Seq[gateRun] {
+	return func(yield func(gateRun) bool) {
+		for n := from * d.columns; n < until*d.columns; {
+			g, u := n/d.hp, n%d.hp
+			width := min(d.columns-n%d.columns, d.hp-u)
+			if units := min(width, d.Hidden-u); units > 0 && !yield(gateRun{n / d.columns, n % d.columns, g*d.Hidden + u, units}) {
+				return
+			}
+			n += width
 		}
 	}
-	return 1
 }
 
 // packForward copies a matrix of rows × 4H into panels, [np/columns][rows][columns]. It does the
 // panels from ≤ i < until.
 func (d dims) packForward(to, m []float32, rows, from, until int) {
-	c := d.columns
-	for n := from * c; n < until*c; n += 8 {
-		g, u := n/d.hp, n%d.hp
-		units := min(8, d.Hidden-u)
-		if units <= 0 {
-			continue
-		}
-		panel := to[n/c*rows*c+n%c:]
+	for r := range d.gateRuns(from, until) {
+		panel := to[r.panel*rows*d.columns+r.column:]
 		for k := range rows {
-			copy(panel[k*c:k*c+units], m[(k*kernels.Gates+g)*d.Hidden+u:])
+			copy(panel[k*d.columns:][:r.n], m[k*d.Width()+r.at:])
 		}
 	}
 }
 
 // packBackward copies the transpose of a matrix of rows × 4H into panels, each [H units][4
-// gates][width]. The rows, padded to 8, are the columns of the panels. It does the panels that
-// begin at a row from ≤ i < until.
-func (d dims) packBackward(to, m []float32, rows, from, until int) {
-	for at := 0; at < roundUp(rows, 8); {
-		w := d.width(at, roundUp(rows, 8))
-		if at >= from && at < until {
-			panel := to[at*d.Width():]
-			for j := range min(w, rows-at) {
-				row := m[(at+j)*d.Width():]
-				for g := range kernels.Gates {
-					for u, v := range row[g*d.Hidden:][:d.Hidden] {
-						panel[(u*kernels.Gates+g)*w+j] = v
-					}
-				}
-			}
+// gates][width]. The rows are the columns of the panels, of which the last may be half as wide. It
+// does share k of n of the panels.
+func (e *Engine) packBackward(to, m []float32, rows, k, n int) {
+	d := e.d
+	from, until := shareOf(roundUp(rows, d.columns)/d.columns, k, n)
+	for at := from * d.columns; at < until*d.columns; at += d.columns {
+		w := min(d.columns, d.backwardColumns(rows)-at)
+		for g := range kernels.Gates {
+			e.ops.Transpose(to[at*d.Width()+g*w:], kernels.Gates*w, m[at*d.Width()+g*d.Hidden:], d.Width(), min(w, rows-at), d.Hidden)
 		}
-		at += w
 	}
 }
 

@@ -92,7 +92,7 @@ func (p *Predictor) Check(r *Run) error {
 // setLogit sets to to the logit of an asked id for the top layer's h. It sets r.Err if the logit
 // is not finite.
 func (p *Predictor) setLogit(r *Run, h []float32, ask int32, to *float32) {
-	head, bias := p.e.w.headRow(p.e.d, ask)
+	head, bias := p.e.w.headRow(&p.e.d, ask)
 	*to = p.e.ops.Dot(h[:p.e.d.hp], head) + bias
 	if !kernels.Finite(*to) {
 		r.Err = &kernels.NonFiniteError{Tensor: "logit", Step: -1}

@@ -3,6 +3,7 @@ package cpu
 import (
 	"unsafe"
 
+	"cohort/kernels"
 	"cohort/kernels/vector"
 )
 
@@ -11,73 +12,69 @@ import (
 type product struct {
 	rows, k int // rows of C; length of a chain
 	a       []float32
-	aRow    int                    // distance between rows of a
-	b       []float32              // [panels][k][columns]
-	start   *[slots]unsafe.Pointer // where each row of C starts, [np]
+	aRow    int              // distance between rows of a
+	b       []float32        // [panels][k][columns]
+	start   []unsafe.Pointer // where each row of C starts, [np]
 	c       []float32
 	cRow    int // distance between rows of c
 }
 
-// product computes p tile by tile.
+// product computes p, and meanwhile fetches what t.products.Ahead names.
 func (t *thread) product(p product) {
-	d, args := t.e.d, &t.tile
-	for n := range d.panels() {
-		for r := 0; r < p.rows; {
-			h := d.height(p.rows - r)
-			*args = vector.TileArgs{
-				A: &p.a[r*p.aRow], ARow: 4 * p.aRow, AStep: 4, B: &p.b[n*p.k*d.columns], BStep: 4 * d.columns,
-				C: &p.c[r*p.cRow+n*d.columns], CRow: 4 * p.cRow, K: p.k, Start: &p.start[r], At: 4 * n * d.columns,
+	if p.rows == 0 {
+		return
+	}
+	d := t.e.d
+	t.products = vector.ProductArgs{
+		A: &p.a[0], ARow: 4 * p.aRow, B: &p.b[0], BPanel: 4 * p.k * d.columns, C: &p.c[0], CRow: 4 * p.cRow,
+		K: p.k, Rows: p.rows, Columns: d.np, Start: &p.start[0], Ahead: t.products.Ahead,
+	}
+	t.e.ops.Product(&t.products)
+}
+
+// interleave sets row n of t.z to a row of np gradients of gates, unit by unit, as gatedProduct
+// reads them.
+func (t *thread) interleave(n int, gates []float32) {
+	d := t.e.d
+	t.e.ops.Transpose(t.z[n*d.gq:], kernels.Gates, gates, d.hp, kernels.Gates, d.hp)
+}
+
+// gatedProduct multiplies rows of t.z, see interleave, by weights that are packed backward:
+// C[rows][columns] = (P0 + P1) + …, where Pj is a chain from +0 over units 32j to 32j+31, and within
+// a unit over its gates. Meanwhile it fetches what t.products.Ahead names.
+func (t *thread) gatedProduct(rows, columns int, b, c []float32, cRow int) {
+	const block = kernels.Gates * blockUnits
+	d := t.e.d
+	whole := columns / d.columns * d.columns
+	for k := 0; k < d.Width() && rows > 0; k += block {
+		for _, part := range [...]struct{ at, columns int }{{0, whole}, {whole, columns - whole}} {
+			if part.columns == 0 {
+				continue
 			}
-			t.e.ops.Tile(h, args)
-			r += h
+			t.products = vector.ProductArgs{
+				A: &t.z[k], ARow: 4 * d.gq, B: &b[part.at*d.Width()+k*min(d.columns, part.columns)], BPanel: 4 * d.Width() * d.columns,
+				C: &c[part.at], CRow: 4 * cRow, K: min(block, d.Width()-k), Rows: rows, Columns: part.columns, Add: k, Ahead: t.products.Ahead,
+			}
+			t.e.ops.Product(&t.products)
 		}
 	}
 }
 
-// gatedProduct multiplies gradients of gates by weights that are packed backward: C[rows][n] = (P0
-// + P1) + …, where Pj is a chain from +0 over units 32j to 32j+31, and within a unit over its
-// gates. Rows of a are gq apart; n is a multiple of 8.
-func (t *thread) gatedProduct(rows, n int, a []float32, b, c []float32, cRow int) {
-	d, args := t.e.d, &t.tile
-	for at := 0; at < n; {
-		w := d.width(at, n)
-		for r := 0; r < rows; {
-			h := d.height(rows - r)
-			*args = vector.TileArgs{
-				A: &a[r*d.gq], ARow: 4 * d.gq, AStep: 4 * d.hp, B: &b[at*d.Width()],
-				C: &c[r*cRow+at], CRow: 4 * cRow, K: d.Hidden, Block: blockUnits,
-			}
-			t.e.ops.Gated(h, w, args)
-			r += h
-		}
-		at += w
-	}
+// factors are the rows of outer products, in runs that are a chain each; see vector.OuterSum.
+type factors struct {
+	left, right []unsafe.Pointer
+	lengths     []int
 }
 
-// fixedAdder converts src to fixed point and adds it to dst. It returns false if an entry is out
-// of range.
-type fixedAdder func(dst []int64, src []float32) bool
+func (f *factors) reset() { f.left, f.right, f.lengths = f.left[:0], f.right[:0], f.lengths[:0] }
 
-// addOuterProduct computes the sum over steps of a[step][0:rows]·b[step][columns], where each
-// entry is one chain, and adds it to dst by means of add. aStep and bStep are the distances
-// between steps in floats; they are negative if a and b point to the last step, so that the chains
-// run from the last step to the first.
-func (t *thread) addOuterProduct(
-	dst []int64, rows, steps int, a *float32, aStep int, b *float32, bStep int, add fixedAdder,
-) bool {
-	d, args := t.e.d, &t.tile
-	good := true
-	for r := 0; r < rows; {
-		h := d.height(rows - r)
-		*args = vector.TileArgs{
-			A: vector.OffsetPointer(a, 4*r), ARow: 4, AStep: 4 * aStep, B: b, BStep: 4 * bStep,
-			C: &t.chains[0], CRow: 4 * d.columns, K: steps,
-		}
-		t.touches = vector.TouchArgs{P: unsafe.Pointer(&dst[r*d.columns]), Rows: 1, Lines: h * d.columns / 8}
-		t.e.ops.Touch(&t.touches)
-		t.e.ops.Tile(h, args)
-		good = add(dst[r*d.columns:][:h*d.columns], t.chains[:h*d.columns]) && good
-		r += h
-	}
-	return good
+func (f *factors) addLink(left, right unsafe.Pointer) {
+	f.left, f.right = append(f.left, left), append(f.right, right)
+}
+
+// addOuterProducts adds the chains of t.factors to sums, [panels][rows][columns of a panel]. It
+// returns the first run that is out of range, or -1.
+func (t *thread) addOuterProducts(sums []int64, rows, columns int) int {
+	f := &t.factors
+	return t.outer.Add(sums, f.lengths, vector.Factor{Rows: f.right, Width: columns}, vector.Factor{Rows: f.left, Width: rows})
 }

@@ -1,6 +1,9 @@
 package cpu
 
-import "cohort/kernels"
+import (
+	"cohort/kernels"
+	"cohort/kernels/vector"
+)
 
 // rows holds a vector of fixed width for each id that has a place.
 type rows[T int64 | float32] struct {
@@ -18,7 +21,9 @@ func newRows[T int64 | float32](ids, width int) rows[T] {
 func (r *rows[T]) row(id int32) (row []T, fresh bool) {
 	at, fresh := r.Add(id)
 	if need := (at + 1) * r.width; need > len(r.data) {
-		r.data = append(r.data, make([]T, max(need, 3*len(r.data)/2)-len(r.data))...)
+		grown := vector.Allocate[T](max(need, 3*len(r.data)/2))
+		copy(grown, r.data)
+		r.data = grown
 	}
 	return r.place(at), fresh
 }

@@ -27,9 +27,9 @@ func newSums(d dims) *sums {
 		layers: make([]layerSums, d.Layers),
 	}
 	for l := range s.layers {
-		s.layers[l].recurrent = make([]int64, d.Hidden*d.np)
+		s.layers[l].recurrent = vector.Allocate[int64](d.Hidden * d.np)
 		if l > 0 {
-			s.layers[l].input = make([]int64, d.Hidden*d.np)
+			s.layers[l].input = vector.Allocate[int64](d.Hidden * d.np)
 			s.layers[l].bias = make([]int64, d.np)
 		}
 	}
@@ -59,30 +59,29 @@ func zeroedRow(r *rows[int64], id int32) []int64 {
 
 // totalTask sets thread k's share of g, except T, to the sums over all threads.
 func totalTask(e *Engine, k int, _ *thread) error {
-	d, g, n := e.d, e.call.sums, len(e.threads)
-	for l := range d.Layers {
-		d.clearShare(g.U(l), k, n)
-		if l > 0 {
-			d.clearShare(g.Wx(l), k, n)
-		}
-	}
-	if k == 0 {
-		clear(g.Counters())
-		for l := 1; l < d.Layers; l++ {
-			clear(g.B(l))
-		}
-	}
+	g := e.call.sums
 	totalHead(e, k)
+	for i, t := range e.threads {
+		for l, layer := range t.sums.layers {
+			e.addPanels(g.U(l), layer.recurrent, k, i == 0)
+			if l == 0 {
+				continue
+			}
+			if e.addPanels(g.Wx(l), layer.input, k, i == 0); k == 0 {
+				e.addRow(g.B(l), layer.bias, i == 0)
+			}
+		}
+	}
+	if k > 0 {
+		return nil
+	}
+	clear(g.Counters())
 	for _, t := range e.threads {
-		t.sums.addTo(g, k, n)
+		for c, v := range t.sums.counts {
+			g.Counters()[c] += v
+		}
 	}
 	return nil
-}
-
-// clearShare zeroes share k of n of a matrix [H][4H].
-func (d dims) clearShare(to []int64, k, n int) {
-	first, last := shareOf(d.Hidden, k, n)
-	clear(to[first*d.Width() : last*d.Width()])
 }
 
 // totalAll is totalTable and totalTask in one phase.
@@ -101,7 +100,7 @@ func totalTable(e *Engine, k int, _ *thread) error {
 		to, fresh := g.T()[at*d.Width():][:d.Width()], true
 		for _, t := range e.threads {
 			if from := t.sums.table.Find(g.Rows[at]); from >= 0 {
-				d.addRow(to, t.sums.table.place(from), fresh)
+				e.addRow(to, t.sums.table.place(from), fresh)
 				fresh = false
 			}
 		}
@@ -121,8 +120,8 @@ func totalHead(e *Engine, k int) {
 		for _, t := range e.threads {
 			if from := t.sums.head.Find(g.Asked[at]); from >= 0 {
 				row := t.sums.head.place(from)
-				addThreadSums(to, row, fresh)
-				addThreadSums(bias, row[d.hp:], fresh)
+				vector.AddThreadSums(e.ops, to, row, fresh)
+				vector.AddThreadSums(e.ops, bias, row[d.hp:], fresh)
 				fresh = false
 			}
 		}
@@ -133,61 +132,22 @@ func totalHead(e *Engine, k int) {
 	}
 }
 
-// addTo adds share k of n of one thread's sums to g, except the rows of table and head. The layout
-// changes to that of g.
-func (s *sums) addTo(g *kernels.Sums, k, n int) {
-	d := s.d
-	for l, layer := range s.layers {
-		d.addPanels(d.Hidden, g.U(l), layer.recurrent, k, n)
-		if l > 0 {
-			d.addPanels(d.Hidden, g.Wx(l), layer.input, k, n)
-		}
-	}
-	if k > 0 {
-		return
-	}
-	for l := 1; l < d.Layers; l++ {
-		d.addRow(g.B(l), s.layers[l].bias, false)
-	}
-	for c, v := range s.counts {
-		g.Counters()[c] += v
-	}
-}
-
 // addRow adds a row of np to one of 4H; if fresh, the entries of to are undefined and are set
 // instead.
-func (d dims) addRow(to, from []int64, fresh bool) {
+func (e *Engine) addRow(to, from []int64, fresh bool) {
+	d := e.d
 	for g := range kernels.Gates {
-		addThreadSums(to[g*d.Hidden:][:d.Hidden], from[g*d.hp:], fresh)
+		vector.AddThreadSums(e.ops, to[g*d.Hidden:][:d.Hidden], from[g*d.hp:], fresh)
 	}
 }
 
-// addPanels adds share k of n of [panels][rows][columns] to [rows][4H].
-func (d dims) addPanels(rows int, to, from []int64, k, n int) {
-	c := d.columns
-	first, last := shareOf(rows, k, n)
-	for r := first; r < last; r++ {
-		for at := 0; at < d.np; at += 8 {
-			if u := at % d.hp; u < d.Hidden {
-				row := to[r*d.Width()+at/d.hp*d.Hidden+u:][:min(8, d.Hidden-u)]
-				addThreadSums(row, from[(at/c*rows+r)*c+at%c:], false)
-			}
+// addPanels adds thread k's share of [panels][H][columns] to [H][4H], or sets it if fresh.
+func (e *Engine) addPanels(to, from []int64, k int, fresh bool) {
+	d := e.d
+	first, last := shareOf(d.Hidden, k, len(e.threads))
+	for r := range d.gateRuns(0, d.panels()) {
+		for row := first; row < last; row++ {
+			vector.AddThreadSums(e.ops, to[row*d.Width()+r.at:][:r.n], from[(r.panel*d.Hidden+row)*d.columns+r.column:], fresh)
 		}
-	}
-}
-
-// addThreadSums adds sums of a thread to entries of the total; if fresh, these are undefined and
-// are set instead.
-func addThreadSums(to, from []int64, fresh bool) {
-	from = from[:len(to)]
-	switch {
-	case fresh && !vector.FloatSums:
-		copy(to, from)
-		return
-	case fresh:
-		clear(to)
-	}
-	for k, v := range from {
-		to[k] += vector.FixedSum(v)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"cohort/kernels"
+	"cohort/kernels/vector"
 )
 
 // weights are the parameters of a step in the engine's layouts.
@@ -31,7 +32,7 @@ type packed struct {
 
 func newWeights(d dims) weights {
 	w := weights{
-		input: make([]float32, d.np*d.Embed), table: newRows[float32](d.Rows(), d.gq),
+		input: vector.Allocate[float32](d.np * d.Embed), table: newRows[float32](d.Rows(), d.gq),
 		layers: make([]layerWeights, d.Layers),
 	}
 	if d.hp != d.Hidden {
@@ -51,15 +52,14 @@ func newWeights(d dims) weights {
 }
 
 func newPacked(d dims) packed {
-	return packed{forward: make([]float32, d.np*d.Hidden), backward: make([]float32, d.hp*d.Width())}
+	return packed{forward: vector.Allocate[float32](d.np * d.Hidden), backward: vector.Allocate[float32](d.backwardColumns(d.Hidden) * d.Width())}
 }
 
 // pack fills thread k's share of p from a matrix of H × 4H.
-func (p packed) pack(d dims, m []float32, k, threads int) {
-	from, to := shareOf(d.panels(), k, threads)
-	d.packForward(p.forward, m, d.Hidden, from, to)
-	from, to = shareOf(d.hp, k, threads)
-	d.packBackward(p.backward, m, d.Hidden, from, to)
+func (p packed) pack(e *Engine, m []float32, k int) {
+	from, to := shareOf(e.d.panels(), k, len(e.threads))
+	e.d.packForward(p.forward, m, e.d.Hidden, from, to)
+	e.packBackward(p.backward, m, e.d.Hidden, k, len(e.threads))
 }
 
 // Load packs the parameters for the next steps. p must not change until the next Load. The table,
@@ -87,9 +87,9 @@ func loadTask(e *Engine, k int, _ *thread) error {
 	}
 	for l := range w.layers {
 		layer := &w.layers[l]
-		layer.recurrent.pack(d, p.U(l), k, n)
+		layer.recurrent.pack(e, p.U(l), k)
 		if l > 0 {
-			layer.input.pack(d, p.Wx(l), k, n)
+			layer.input.pack(e, p.Wx(l), k)
 		}
 		if k == 0 && len(p.B(l)) > 0 {
 			d.padGates(layer.bias, p.B(l))
@@ -140,7 +140,7 @@ func (w *weights) addHead(d dims, ask int32) {
 }
 
 // headRow returns the head's weights, [hp], and bias for an asked id.
-func (w *weights) headRow(d dims, ask int32) ([]float32, float32) {
+func (w *weights) headRow(d *dims, ask int32) ([]float32, float32) {
 	if d.Levels == 0 {
 		return w.wout[int(ask)*d.hp:][:d.hp], w.params.Bout()[ask]
 	}
@@ -196,7 +196,7 @@ func (t *thread) foldPlaces(from, to int) {
 			copy(t.embed[k*d.Embed:], t.embeddingRow(w.params, x))
 		}
 		t.product(product{
-			rows: len(some), k: d.Embed, a: t.embed, aRow: d.Embed, b: w.input, start: &t.starts,
+			rows: len(some), k: d.Embed, a: t.embed, aRow: d.Embed, b: w.input, start: t.starts[:],
 			c: w.table.data[from*d.gq:], cRow: d.gq,
 		})
 	}

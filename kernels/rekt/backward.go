@@ -73,7 +73,7 @@ func (t *thread) backwardRows(k, depth, from, end int, after bool) {
 	c, s, h := &t.wave.streams[k], &t.streams[k], t.x.width
 	gates, n := &s.gates.at(from)[0], from-c.first[depth]
 	t.backs = vector.BackwardArgs{
-		Gates: gates, Stride: 4 * h, N: h, Copy: gates, Tc: &s.tc.at(from)[0], Head: &s.dh.at(from)[0], Carry: &s.carry.at(n)[0],
+		Gates: gates, Stride: 4 * h, N: h, Tc: &s.tc.at(from)[0], Head: &s.dh.at(from)[0], Carry: &s.carry.at(n)[0],
 		More: end - from - 1, GateRow: 4 * s.gates.width, StateRow: 4 * h,
 	}
 	if depth > 0 {
@@ -88,20 +88,20 @@ func (t *thread) backwardRows(k, depth, from, end int, after bool) {
 // addWeights adds the gradients of the weights of stream k's LSTM, sequence by sequence.
 func (t *thread) addWeights(k int) error {
 	w, c, s, h := &t.wave, &t.wave.streams[k], &t.streams[k], t.x.width
+	t.xs, t.hs, t.dgs = t.xs[:0], t.hs[:0], t.dgs[:0]
+	t.runs.reset()
 	for n := range w.seqs {
-		t.xs, t.hs, t.dgs = t.xs[:0], t.hs[:0], t.dgs[:0]
+		first := len(t.dgs)
 		for _, row := range c.read[w.first[n]:w.first[n+1]] {
 			if row >= 0 {
 				before := int(c.read[c.of[row]])
 				t.xs, t.hs, t.dgs = append(t.xs, s.x.address(int(row), 0)), append(t.hs, s.h.address(before, 0)), append(t.dgs, s.begin[row])
 			}
 		}
-		sums := t.sums.lstm[k]
-		if !t.addOuter(sums, 4*h, 0, h, t.xs, t.dgs) || !t.addOuter(sums, 4*h, h, h+1, t.hs, t.dgs) {
-			return t.fault("the weights of an LSTM", int32(n), -1)
-		}
+		t.runs.add(n, len(t.dgs)-first)
 	}
-	return nil
+	return t.addOuter("the weights of an LSTM", t.sums.lstm[k], vector.Factor{Rows: t.dgs, Width: 4 * h},
+		vector.Factor{Rows: t.xs, Width: h}, vector.Factor{Rows: t.hs, Width: h + 1})
 }
 
 // embedBack adds up the gradients of what each answer gave to the LSTMs, and adds them to those of

@@ -44,7 +44,7 @@ func (r *rows) grow(n int) bool {
 	if need <= len(r.data) {
 		return false
 	}
-	r.data = vector.AllocateHuge(r.width + need)[r.width:]
+	r.data = vector.Allocate[float32](r.width + need)[r.width:]
 	return true
 }
 

@@ -165,11 +165,13 @@ func (t *thread) score() error {
 // those of the streams' h.
 func (t *thread) joinBack() error {
 	w, d, n, h := &t.wave, &t.heads, len(t.wave.asked), t.x.width
+	t.runs.reset()
 	for k := range w.seqs {
-		from, end := w.firstAsked[k], w.firstAsked[k+1]
-		if !t.addOuter(t.sums.head[:4*h*h], h, 0, 4*h, d.eachJoined[from:end], d.eachA[from:end]) {
-			return t.fault("Wo", int32(k), -1)
-		}
+		t.runs.add(k, w.firstAsked[k+1]-w.firstAsked[k])
+	}
+	err := t.addOuter("Wo", t.sums.head[:4*h*h], vector.Factor{Rows: d.eachA[:n], Width: h}, vector.Factor{Rows: d.eachJoined, Width: 4 * h})
+	if err != nil {
+		return err
 	}
 	t.multiply(n, d.a, t.e.w.back, nil, d.joined)
 	for k := range streams {

@@ -13,7 +13,7 @@ type tiles struct {
 }
 
 func newTiles(ops vector.Ops) tiles {
-	_, columns := ops.Tiles()
+	_, columns := ops.Tile()
 	return tiles{ops, columns}
 }
 
@@ -24,7 +24,7 @@ type matrix struct {
 	data []float32
 }
 
-func newMatrix(k, n int) matrix { return matrix{k, n, make([]float32, k*n)} }
+func newMatrix(k, n int) matrix { return matrix{k, n, vector.Allocate[float32](k * n)} }
 
 // pack copies m, [k][n], into the panels.
 func (p matrix) pack(s tiles, m []float32) {
@@ -38,18 +38,9 @@ func (p matrix) pack(s tiles, m []float32) {
 // packTransposed copies the transpose of m, [n][k], into the panels.
 func (p matrix) packTransposed(s tiles, m []float32) {
 	for at := 0; at < p.n; at += s.columns {
-		panel := p.data[at*p.k:]
-		for column := range s.columns {
-			for row, v := range m[(at+column)*p.k:][:p.k] {
-				panel[row*s.columns+column] = v
-			}
-		}
+		s.ops.Transpose(p.data[at*p.k:], s.columns, m[at*p.k:], p.k, s.columns, p.k)
 	}
 }
-
-// cachedWeights is how many bytes of a right factor are multiplied by all rows before the next ones are: they stay in the
-// cache meanwhile.
-const cachedWeights = 64 << 10
 
 // multiply sets the first n rows of c to start + a·b. Each entry is a chain from the entry of its
 // row of start, or from +0 if start is nil.
@@ -58,34 +49,35 @@ func (t *thread) multiply(n int, a rows, b matrix, start []unsafe.Pointer, c row
 		return
 	}
 	t.watch.flop += 2 * n * b.k * b.n
-	columns := t.e.tiles.columns
-	width := max(2, cachedWeights/(4*b.k*columns)) // in panels
-	for at := 0; at < b.n; at += width * columns {
-		t.product = vector.ProductArgs{
-			A: &a.data[0], ARow: 4 * a.width, AStep: 4, B: &b.data[at*b.k], BStep: 4 * columns, BPanel: 4 * b.k * columns,
-			C: &c.data[at], CRow: 4 * c.width, K: b.k, Panels: min(width, (b.n-at)/columns), Rows: n,
-		}
-		if start != nil {
-			t.product.Start, t.product.At = &start[0], 4*at
-		}
-		t.e.tiles.ops.Product(&t.product)
+	t.product = vector.ProductArgs{
+		A: &a.data[0], ARow: 4 * a.width, B: &b.data[0], BPanel: 4 * b.k * t.e.tiles.columns, C: &c.data[0], CRow: 4 * c.width,
+		K: b.k, Rows: n, Columns: b.n, Start: unsafe.SliceData(start),
+	}
+	t.e.tiles.ops.Product(&t.product)
+}
+
+// chainRuns says which rows of the factors of outer products belong to which sequence.
+type chainRuns struct {
+	lengths   []int
+	sequences []int32 // index in wave.seqs
+}
+
+func (c *chainRuns) reset() { c.lengths, c.sequences = c.lengths[:0], c.sequences[:0] }
+
+// add says that the next n rows, if any, are those of a sequence.
+func (c *chainRuns) add(sequence, n int) {
+	if n > 0 {
+		c.lengths, c.sequences = append(c.lengths, n), append(c.sequences, int32(sequence))
 	}
 }
 
-// addOuter adds Σ a[k]ᵀ·b[k] to count rows, from the first on, of a matrix of sums, which lies in panels: [columns of the
-// matrix/columns of a panel][its rows][columns of a panel]. a and b have the address of each row. Each entry is one chain
-// from the last row to the first. It returns false if one is out of range.
-func (t *thread) addOuter(sums []int64, columns, first, count int, a, b []unsafe.Pointer) bool {
-	if len(a) == 0 {
-		return true
+// addOuter adds the gradient of a matrix to its sums, which lie in panels: a chain for each of t.runs, see vector.OuterSum.
+func (t *thread) addOuter(tensor string, sums []int64, right vector.Factor, left ...vector.Factor) error {
+	t.watch.flop += 2 * len(right.Rows) * len(sums)
+	if run := t.outer.Add(sums, t.runs.lengths, right, left...); run >= 0 {
+		return t.fault(tensor, t.runs.sequences[run], -1)
 	}
-	t.watch.flop += 2 * len(a) * count * columns
-	panel := t.e.tiles.columns
-	t.outer = vector.OuterArgs{
-		A: &a[0], B: &b[0], K: len(a), C: &sums[first*panel], CRow: 8 * panel, CPanel: 8 * panel * (len(sums) / columns),
-		Panels: columns / panel, Rows: count,
-	}
-	return t.e.tiles.ops.Outer(&t.outer)
+	return nil
 }
 
 // add converts v to fixed point and adds it to sums. It returns false if an entry is out of range.

@@ -64,17 +64,17 @@ func (s *sums) reset(of *step) {
 
 // total sets share k of the step's sums to those of all threads.
 func (s *step) total(threads []*thread, k int) {
-	n, h, columns := len(threads), s.shape.Hidden, threads[0].e.tiles.columns
+	n, h, tiles := len(threads), s.shape.Hidden, threads[0].e.tiles
 	matrices := len(s.sums.es) + len(s.sums.ei) + len(s.sums.a)
 	rest, counters := matrices+streams*len(s.sums.lstm[0])+4*h*h, len(s.data)-kernels.CountLen
 	for i, t := range threads {
 		from := &t.sums
-		addShare(s.data[:matrices], from.data, k, n, i == 0)
+		tiles.addShare(s.data[:matrices], from.data, k, n, i == 0)
 		for stream := range s.sums.lstm {
-			addPanels(s.sums.lstm[stream], from.lstm[stream], 4*h, columns, k, n, i == 0)
+			tiles.addPanels(s.sums.lstm[stream], from.lstm[stream], 4*h, k, n, i == 0)
 		}
-		addPanels(s.sums.head[:4*h*h], from.head, h, columns, k, n, i == 0)
-		addShare(s.data[rest:counters], from.data[rest:counters], k, n, i == 0)
+		tiles.addPanels(s.sums.head[:4*h*h], from.head, h, k, n, i == 0)
+		tiles.addShare(s.data[rest:counters], from.data[rest:counters], k, n, i == 0)
 	}
 	if k > 0 {
 		return
@@ -88,31 +88,18 @@ func (s *step) total(threads []*thread, k int) {
 }
 
 // addShare adds share k of n of a thread's sums to those of the step; if fresh, it sets them.
-func addShare(to, from []int64, k, n int, fresh bool) {
+func (s tiles) addShare(to, from []int64, k, n int, fresh bool) {
 	first, end := len(to)*k/n, len(to)*(k+1)/n
-	addThreadSums(to[first:end], from[first:end], fresh)
+	vector.AddThreadSums(s.ops, to[first:end], from[first:end], fresh)
 }
 
 // addPanels is addShare for a matrix of so many columns, which the thread has in panels.
-func addPanels(to, from []int64, columns, panel, k, n int, fresh bool) {
-	count := len(to) / columns
+func (s tiles) addPanels(to, from []int64, columns, k, n int, fresh bool) {
+	count, panel := len(to)/columns, s.columns
 	for row := count * k / n; row < count*(k+1)/n; row++ {
 		for at := 0; at < columns; at += panel {
-			addThreadSums(to[row*columns+at:][:panel], from[at*count+row*panel:], fresh)
+			vector.AddThreadSums(s.ops, to[row*columns+at:][:panel], from[at*count+row*panel:], fresh)
 		}
-	}
-}
-
-func addThreadSums(to, from []int64, fresh bool) {
-	if fresh && !vector.FloatSums {
-		copy(to, from)
-		return
-	}
-	if fresh {
-		clear(to)
-	}
-	for k, v := range from[:len(to)] {
-		to[k] += vector.FixedSum(v)
 	}
 }
 

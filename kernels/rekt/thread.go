@@ -37,11 +37,12 @@ type thread struct {
 	zeros             []float32        // [H]
 	starts            []unsafe.Pointer // where the chains of a product begin
 
-	xs, hs, dgs []unsafe.Pointer // of one sequence's steps in a stream, see addWeights
+	xs, hs, dgs []unsafe.Pointer // of the steps of a stream, see addWeights
+	runs        chainRuns
+	outer       *vector.OuterSum
 
 	// Arguments of primitives. They are fields, so that a call allocates nothing.
 	product  vector.ProductArgs
-	outer    vector.OuterArgs
 	forwards vector.ForwardArgs
 	backs    vector.BackwardArgs
 	scales   vector.ScaleArgs
@@ -77,7 +78,7 @@ type stream struct {
 func newThread(e *Engine) *thread {
 	h := e.shape.Hidden
 	t := &thread{
-		e: e, x: rows{width: h}, heads: newHeads(h), zeros: make([]float32, h),
+		e: e, x: rows{width: h}, heads: newHeads(h), zeros: make([]float32, h), outer: vector.NewOuterSum(e.tiles.ops),
 	}
 	t.output.grow(1)
 	for k := range t.streams {

@@ -3,85 +3,76 @@
 package vector
 
 //go:noescape
-func avx2Tile6(p *TileArgs)
+func avx2Product1x1(p *ProductArgs)
 
 //go:noescape
-func avx2Gated6x16(p *TileArgs)
+func avx2Product1x2(p *ProductArgs)
 
 //go:noescape
-func avx2Gated6x8(p *TileArgs)
+func avx2Product1x4(p *ProductArgs)
 
 //go:noescape
-func avx2Tile4(p *TileArgs)
-
-//go:noescape
-func avx2Gated4x16(p *TileArgs)
-
-//go:noescape
-func avx2Gated4x8(p *TileArgs)
-
-//go:noescape
-func avx2Tile2(p *TileArgs)
-
-//go:noescape
-func avx2Gated2x16(p *TileArgs)
-
-//go:noescape
-func avx2Gated2x8(p *TileArgs)
-
-//go:noescape
-func avx2Tile1(p *TileArgs)
-
-//go:noescape
-func avx2Gated1x16(p *TileArgs)
-
-//go:noescape
-func avx2Gated1x8(p *TileArgs)
-
-//go:noescape
-func avx2Product6x1(p *ProductArgs)
-
-//go:noescape
-func avx2Outer6x1(p *OuterArgs)
-
-//go:noescape
-func avx2Product5x1(p *ProductArgs)
-
-//go:noescape
-func avx2Outer5x1(p *OuterArgs)
-
-//go:noescape
-func avx2Product4x1(p *ProductArgs)
-
-//go:noescape
-func avx2Outer4x1(p *OuterArgs)
-
-//go:noescape
-func avx2Product3x1(p *ProductArgs)
-
-//go:noescape
-func avx2Outer3x1(p *OuterArgs)
-
-//go:noescape
-func avx2Product3x2(p *ProductArgs)
+func avx2Outer1x2(p *outerArgs)
 
 //go:noescape
 func avx2Product2x1(p *ProductArgs)
 
 //go:noescape
-func avx2Outer2x1(p *OuterArgs)
-
-//go:noescape
 func avx2Product2x2(p *ProductArgs)
 
 //go:noescape
-func avx2Product1x1(p *ProductArgs)
+func avx2Product2x4(p *ProductArgs)
 
 //go:noescape
-func avx2Outer1x1(p *OuterArgs)
+func avx2Outer2x2(p *outerArgs)
 
 //go:noescape
-func avx2Product1x2(p *ProductArgs)
+func avx2Product3x1(p *ProductArgs)
+
+//go:noescape
+func avx2Product3x2(p *ProductArgs)
+
+//go:noescape
+func avx2Product3x4(p *ProductArgs)
+
+//go:noescape
+func avx2Outer3x2(p *outerArgs)
+
+//go:noescape
+func avx2Product4x1(p *ProductArgs)
+
+//go:noescape
+func avx2Product4x2(p *ProductArgs)
+
+//go:noescape
+func avx2Outer4x2(p *outerArgs)
+
+//go:noescape
+func avx2Product5x1(p *ProductArgs)
+
+//go:noescape
+func avx2Product5x2(p *ProductArgs)
+
+//go:noescape
+func avx2Outer5x2(p *outerArgs)
+
+//go:noescape
+func avx2Product6x1(p *ProductArgs)
+
+//go:noescape
+func avx2Product6x2(p *ProductArgs)
+
+//go:noescape
+func avx2Outer6x2(p *outerArgs)
+
+//go:noescape
+func avx2Pack(p *packArgs)
+
+//go:noescape
+func avx2Transpose(p *transposeArgs)
+
+//go:noescape
+func avx2AddSums(p *addSumsArgs)
 
 //go:noescape
 func avx2SumRows(p *SumRowsArgs)
@@ -143,125 +134,152 @@ func avx2AdamRows(p *AdamRowsArgs)
 //go:noescape
 func avx2Burn(p *burnArgs)
 
-//go:noescape
-func avx2Touch(p *TouchArgs)
+var avx2Products = productKernels{
+	{avx2Product1x1, avx2Product1x2, avx2Product1x4},
+	{avx2Product2x1, avx2Product2x2, avx2Product2x4},
+	{avx2Product3x1, avx2Product3x2, avx2Product3x4},
+	{avx2Product4x1, avx2Product4x2},
+	{avx2Product5x1, avx2Product5x2},
+	{avx2Product6x1, avx2Product6x2},
+}
 
-//go:noescape
-func avx512Tile12(p *TileArgs)
-
-//go:noescape
-func avx512Gated12x32(p *TileArgs)
-
-//go:noescape
-func avx512Gated12x16(p *TileArgs)
-
-//go:noescape
-func avx512Gated12x8(p *TileArgs)
-
-//go:noescape
-func avx512Tile8(p *TileArgs)
-
-//go:noescape
-func avx512Gated8x32(p *TileArgs)
-
-//go:noescape
-func avx512Gated8x16(p *TileArgs)
-
-//go:noescape
-func avx512Gated8x8(p *TileArgs)
-
-//go:noescape
-func avx512Tile4(p *TileArgs)
-
-//go:noescape
-func avx512Gated4x32(p *TileArgs)
-
-//go:noescape
-func avx512Gated4x16(p *TileArgs)
-
-//go:noescape
-func avx512Gated4x8(p *TileArgs)
-
-//go:noescape
-func avx512Tile2(p *TileArgs)
-
-//go:noescape
-func avx512Gated2x32(p *TileArgs)
-
-//go:noescape
-func avx512Gated2x16(p *TileArgs)
-
-//go:noescape
-func avx512Gated2x8(p *TileArgs)
-
-//go:noescape
-func avx512Tile1(p *TileArgs)
-
-//go:noescape
-func avx512Gated1x32(p *TileArgs)
-
-//go:noescape
-func avx512Gated1x16(p *TileArgs)
-
-//go:noescape
-func avx512Gated1x8(p *TileArgs)
-
-//go:noescape
-func avx512Product8x1(p *ProductArgs)
-
-//go:noescape
-func avx512Outer8x1(p *OuterArgs)
-
-//go:noescape
-func avx512Product7x1(p *ProductArgs)
-
-//go:noescape
-func avx512Outer7x1(p *OuterArgs)
-
-//go:noescape
-func avx512Product6x1(p *ProductArgs)
-
-//go:noescape
-func avx512Outer6x1(p *OuterArgs)
-
-//go:noescape
-func avx512Product5x1(p *ProductArgs)
-
-//go:noescape
-func avx512Outer5x1(p *OuterArgs)
-
-//go:noescape
-func avx512Product4x1(p *ProductArgs)
-
-//go:noescape
-func avx512Outer4x1(p *OuterArgs)
-
-//go:noescape
-func avx512Product3x1(p *ProductArgs)
-
-//go:noescape
-func avx512Outer3x1(p *OuterArgs)
-
-//go:noescape
-func avx512Product3x2(p *ProductArgs)
-
-//go:noescape
-func avx512Product2x1(p *ProductArgs)
-
-//go:noescape
-func avx512Outer2x1(p *OuterArgs)
-
-//go:noescape
-func avx512Product2x2(p *ProductArgs)
+var avx2Outers = outerKernels{
+	avx2Outer1x2,
+	avx2Outer2x2,
+	avx2Outer3x2,
+	avx2Outer4x2,
+	avx2Outer5x2,
+	avx2Outer6x2,
+}
 
 //go:noescape
 func avx512Product1x1(p *ProductArgs)
 
 //go:noescape
-func avx512Outer1x1(p *OuterArgs)
+func avx512Product1x2(p *ProductArgs)
 
 //go:noescape
-func avx512Product1x2(p *ProductArgs)
+func avx512Product1x4(p *ProductArgs)
+
+//go:noescape
+func avx512Outer1x2(p *outerArgs)
+
+//go:noescape
+func avx512Product2x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product2x2(p *ProductArgs)
+
+//go:noescape
+func avx512Product2x4(p *ProductArgs)
+
+//go:noescape
+func avx512Outer2x2(p *outerArgs)
+
+//go:noescape
+func avx512Product3x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product3x2(p *ProductArgs)
+
+//go:noescape
+func avx512Product3x4(p *ProductArgs)
+
+//go:noescape
+func avx512Outer3x2(p *outerArgs)
+
+//go:noescape
+func avx512Product4x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product4x2(p *ProductArgs)
+
+//go:noescape
+func avx512Product4x4(p *ProductArgs)
+
+//go:noescape
+func avx512Outer4x2(p *outerArgs)
+
+//go:noescape
+func avx512Product5x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product5x2(p *ProductArgs)
+
+//go:noescape
+func avx512Product5x4(p *ProductArgs)
+
+//go:noescape
+func avx512Outer5x2(p *outerArgs)
+
+//go:noescape
+func avx512Product6x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product6x2(p *ProductArgs)
+
+//go:noescape
+func avx512Product6x4(p *ProductArgs)
+
+//go:noescape
+func avx512Outer6x2(p *outerArgs)
+
+//go:noescape
+func avx512Product7x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product7x2(p *ProductArgs)
+
+//go:noescape
+func avx512Outer7x2(p *outerArgs)
+
+//go:noescape
+func avx512Product8x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product8x2(p *ProductArgs)
+
+//go:noescape
+func avx512Outer8x2(p *outerArgs)
+
+//go:noescape
+func avx512Product9x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product9x2(p *ProductArgs)
+
+//go:noescape
+func avx512Outer9x2(p *outerArgs)
+
+//go:noescape
+func avx512Product10x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product10x2(p *ProductArgs)
+
+//go:noescape
+func avx512Outer10x2(p *outerArgs)
+
+//go:noescape
+func avx512Product11x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product11x2(p *ProductArgs)
+
+//go:noescape
+func avx512Outer11x2(p *outerArgs)
+
+//go:noescape
+func avx512Product12x1(p *ProductArgs)
+
+//go:noescape
+func avx512Product12x2(p *ProductArgs)
+
+//go:noescape
+func avx512Outer12x2(p *outerArgs)
+
+//go:noescape
+func avx512Pack(p *packArgs)
 
 //go:noescape
 func avx512SumRows(p *SumRowsArgs)
@@ -310,3 +328,33 @@ func avx512Mean(p *meanArgs)
 
 //go:noescape
 func avx512Burn(p *burnArgs)
+
+var avx512Products = productKernels{
+	{avx512Product1x1, avx512Product1x2, avx512Product1x4},
+	{avx512Product2x1, avx512Product2x2, avx512Product2x4},
+	{avx512Product3x1, avx512Product3x2, avx512Product3x4},
+	{avx512Product4x1, avx512Product4x2, avx512Product4x4},
+	{avx512Product5x1, avx512Product5x2, avx512Product5x4},
+	{avx512Product6x1, avx512Product6x2, avx512Product6x4},
+	{avx512Product7x1, avx512Product7x2},
+	{avx512Product8x1, avx512Product8x2},
+	{avx512Product9x1, avx512Product9x2},
+	{avx512Product10x1, avx512Product10x2},
+	{avx512Product11x1, avx512Product11x2},
+	{avx512Product12x1, avx512Product12x2},
+}
+
+var avx512Outers = outerKernels{
+	avx512Outer1x2,
+	avx512Outer2x2,
+	avx512Outer3x2,
+	avx512Outer4x2,
+	avx512Outer5x2,
+	avx512Outer6x2,
+	avx512Outer7x2,
+	avx512Outer8x2,
+	avx512Outer9x2,
+	avx512Outer10x2,
+	avx512Outer11x2,
+	avx512Outer12x2,
+}

@@ -1,12 +1,6 @@
 package vector
 
-import (
-	"math"
-
-	sys "golang.org/x/sys/cpu"
-
-	"cohort/kernels"
-)
+import sys "golang.org/x/sys/cpu"
 
 //go:generate go run ./gen
 
@@ -24,42 +18,6 @@ type avx2 struct{ portable }
 type avx512 struct{ avx2 }
 
 var _, _ Ops = avx2{}, avx512{}
-
-func (avx2) Tiles() (heights []int, columns int) { return []int{6, 4, 2, 1}, 16 }
-
-func (avx2) Tile(rows int, p *TileArgs) {
-	switch rows {
-	case 6:
-		avx2Tile6(p)
-	case 4:
-		avx2Tile4(p)
-	case 2:
-		avx2Tile2(p)
-	default:
-		avx2Tile1(p)
-	}
-}
-
-func (avx2) Gated(rows, columns int, p *TileArgs) {
-	switch [2]int{rows, columns} {
-	case [2]int{6, 16}:
-		avx2Gated6x16(p)
-	case [2]int{4, 16}:
-		avx2Gated4x16(p)
-	case [2]int{2, 16}:
-		avx2Gated2x16(p)
-	case [2]int{1, 16}:
-		avx2Gated1x16(p)
-	case [2]int{6, 8}:
-		avx2Gated6x8(p)
-	case [2]int{4, 8}:
-		avx2Gated4x8(p)
-	case [2]int{2, 8}:
-		avx2Gated2x8(p)
-	default:
-		avx2Gated1x8(p)
-	}
-}
 
 // The kernels for rows count in vector registers, not in units.
 func (avx2) Forward(p *ForwardArgs)   { p.N /= 8; avx2Forward(p) }
@@ -83,10 +41,6 @@ func (o avx2) Fixed(dst []int64, src []float32) bool {
 	return o.portable.Fixed(dst[whole:], src[whole:]) && good
 }
 
-// fitsFixedPoint reports whether a float32 magnitude, given by its bits, can be converted to fixed
-// point.
-func fitsFixedPoint(worst uint64) bool { return worst < uint64(math.Float32bits(kernels.FixedLimit)) }
-
 func (o avx2) Mean(dst []float32, src []int64, scale float64) bool {
 	whole := len(src) &^ 3
 	good := true
@@ -97,8 +51,6 @@ func (o avx2) Mean(dst []float32, src []int64, scale float64) bool {
 	}
 	return o.portable.Mean(dst[whole:], src[whole:], scale) && good
 }
-
-func (avx2) Touch(p *TouchArgs) { avx2Touch(p) }
 
 // Dot uses the kernel for whole groups of 8; the engine's rows are padded to that.
 func (o avx2) Dot(a, b []float32) float32 {

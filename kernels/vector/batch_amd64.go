@@ -29,12 +29,3 @@ func (o avx512) FixRows(p *FixRowsArgs) bool {
 	avx512FixRows(p)
 	return allFit(&p.worst)
 }
-
-// allFit reports whether magnitudes, given by their bits, can be converted to fixed point.
-func allFit(worst *[16]uint32) bool {
-	good := true
-	for _, bits := range worst {
-		good = good && fitsFixedPoint(uint64(bits))
-	}
-	return good
-}

@@ -2,4 +2,4 @@
 
 package vector
 
-func allocateHuge(n int) []float32 { return make([]float32, n) }
+func adviseHugePages([]byte) {}

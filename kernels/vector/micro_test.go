@@ -17,7 +17,7 @@ func BenchmarkRow(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	z, gates, copied := f(4*units), f(4*units), f(4*units)
+	z, gates := f(4*units), f(4*units)
 	before, c, tc, h, head, after, carry := f(units), f(units), f(units), f(units), f(units), f(units), f(units)
 	keep := make([]byte, 32)
 	dst, src := make([]int64, 800), make([]float32, 800)
@@ -26,7 +26,7 @@ func BenchmarkRow(b *testing.B) {
 			o.Forward(&ForwardArgs{Z: z, Stride: 4 * units, N: units, Gates: gates, Before: before, C: c, Tc: tc, H: h})
 		},
 		"backward": func() {
-			o.Backward(&BackwardArgs{Gates: gates, Stride: 4 * units, N: units, Copy: copied, Before: before, Tc: tc, Head: head, After: after, Carry: carry})
+			o.Backward(&BackwardArgs{Gates: gates, Stride: 4 * units, N: units, Before: before, Tc: tc, Head: head, After: after, Carry: carry})
 		},
 		"scale": func() { o.Scale(&ScaleArgs{c, h, units, &keep[0], 0.5, 2}) },
 		"keep":  func() { o.Keep(&KeepArgs{&keep[0], 4, 1, 2, 3, 4, 5, 6}) },

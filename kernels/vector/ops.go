@@ -2,11 +2,7 @@
 // same bits on every path (portable Go, AVX2, AVX-512), and threads to run them on.
 package vector
 
-import (
-	"unsafe"
-
-	"cohort/kernels"
-)
+import "cohort/kernels"
 
 // KeepUnits is the number of units whose dropout is drawn at once.
 const KeepUnits = 64
@@ -16,16 +12,12 @@ const KeepUnits = 64
 // concurrent use. Where the arguments are a struct, the caller owns it and must not rely on its
 // content afterwards: an implementation may change it.
 type Ops interface {
-	// Tiles returns the heights that tiles may have, descending to 1, and the width of a panel.
-	Tiles() (heights []int, columns int)
-	// Tile computes a tile of a product, rows × the width of a panel.
-	Tile(rows int, p *TileArgs)
-	// Gated computes a tile of a product over gates, in blocks of units.
-	Gated(rows, columns int, p *TileArgs)
-	// Product computes a whole product.
+	// Tile returns the size of the largest part of a product that is computed at once. A panel is as wide.
+	Tile() (rows, columns int)
+	// Product computes a product.
 	Product(p *ProductArgs)
-	// Outer adds a sum of outer products in fixed point. It returns false if an entry is out of range.
-	Outer(p *OuterArgs) bool
+	// Transpose sets dst[n·dstRow + r] to src[r·srcRow + n] for so many rows r and columns n.
+	Transpose(dst []float32, dstRow int, src []float32, srcRow, rows, columns int)
 	// SumRows, DropRows, AddRows, PositiveRows, DotRows and AdamRows compute all rows of a batch, see their arguments.
 	SumRows(p *SumRowsArgs)
 	DropRows(p *DropRowsArgs)
@@ -52,39 +44,20 @@ type Ops interface {
 	// Fixed converts src to fixed point and adds it to dst. It returns false if an entry is out of
 	// range.
 	Fixed(dst []int64, src []float32) bool
+	// AddSums adds src to dst.
+	AddSums(dst, src []int64)
 	// Mean sets dst = FromFixed(src, scale). It returns false if an entry reaches SumLimit.
 	Mean(dst []float32, src []int64, scale float64) bool
 	// Dot returns the product of a and b in the order of the contract's logits: 16 chains that are
 	// added up pairwise.
 	Dot(a, b []float32) float32
-	// Touch prefetches memory that will soon be read.
-	Touch(p *TouchArgs)
 	// Adam updates parameters and their moments by grad.
 	Adam(theta, m, v, grad []float32, s *AdamScalars)
 	// Burn does so many rounds of independent FMAs and returns the number of operations.
 	Burn(rounds int) (flop int)
-}
 
-// TileArgs are the arguments of Tile and Gated. Strides and At are in bytes; strides may be
-// negative.
-//
-// Tile computes C[r][n] as the chain over k, ascending, of fma(A[r][k], B[k][n], acc). It starts
-// from the row at Start[r] + At, or from +0 if Start is nil.
-//
-// Gated computes C = (P0 + P1) + …, where Pj is a chain from +0 over Block units, and within a
-// unit over its gates. K is the number of units. The gates of A are AStep apart, its units are
-// adjacent floats, and B is packed as [unit][4][columns].
-type TileArgs struct {
-	A           *float32
-	ARow, AStep int // between rows of A, and between its steps along the chain
-	B           *float32
-	BStep       int
-	C           *float32
-	CRow        int
-	K           int
-	Start       *unsafe.Pointer
-	At          int
-	Block       int
+	pack(p *packArgs)
+	outer(p *outerArgs) bool // returns false if a chain is out of range
 }
 
 // ForwardArgs are the arguments of Forward, for N units. The pre-activations Z become Gates, and C,
@@ -101,17 +74,17 @@ type ForwardArgs struct {
 	More, GateRow, StateRow, HRow int
 }
 
-// BackwardArgs are the arguments of Backward, for N units. Gates are replaced by dG, which is also
-// written to Copy. The gradient of h is Head + After. Carry is dc·f of the following step and
+// BackwardArgs are the arguments of Backward, for N units. Gates are replaced by dG.
+// The gradient of h is Head + After. Carry is dc·f of the following step and
 // becomes that of this one. After is nil at a sequence's last step, Before (C of the step before)
 // is nil at its first.
 //
-// With More, as many further rows follow: GateRow and StateRow are the bytes from one to the next of Gates and Copy, and of
+// With More, as many further rows follow: GateRow and StateRow are the bytes from one to the next of Gates, and of
 // all others. N is then a multiple of GroupUnits.
 type BackwardArgs struct {
-	Gates                                *float32
-	Stride, N                            int
-	Copy, Before, Tc, Head, After, Carry *float32
+	Gates                          *float32
+	Stride, N                      int
+	Before, Tc, Head, After, Carry *float32
 
 	More, GateRow, StateRow int
 }
@@ -161,13 +134,6 @@ type meanArgs struct {
 	n     int
 	scale float64
 	union uint64 // bits from 53 on are set if an entry is out of range
-}
-
-// TouchArgs are the arguments of Touch, which fetches Lines of 64 bytes from the start of each row;
-// rows are Stride bytes apart.
-type TouchArgs struct {
-	P                   unsafe.Pointer
-	Rows, Stride, Lines int
 }
 
 // dotArgs: out = a·b over n groups of 8 entries.

@@ -15,53 +15,12 @@ var _ Ops = portable{}
 // OffsetPointer returns a pointer to what lies offset bytes after p.
 func OffsetPointer[T any](p *T, offset int) *T { return (*T)(unsafe.Add(unsafe.Pointer(p), offset)) }
 
-// portableColumns is the width of a panel. Tiles have one row.
-const portableColumns = 16
+const (
+	portableColumns = 16 // of a tile
+	pointerSize     = int(unsafe.Sizeof(uintptr(0)))
+)
 
-func (portable) Tiles() (heights []int, columns int) { return []int{1}, portableColumns }
-
-func (portable) Tile(rows int, p *TileArgs) {
-	for r := range rows {
-		c := unsafe.Slice(OffsetPointer(p.C, r*p.CRow), portableColumns)
-		var acc [portableColumns]float32
-		if p.Start != nil {
-			start := *OffsetPointer(p.Start, r*pointerSize)
-			copy(acc[:], unsafe.Slice((*float32)(unsafe.Add(start, p.At)), portableColumns))
-		}
-		for k := range p.K {
-			addChain(acc[:], *OffsetPointer(p.A, r*p.ARow+k*p.AStep), OffsetPointer(p.B, k*p.BStep))
-		}
-		copy(c, acc[:])
-	}
-}
-
-const pointerSize = int(unsafe.Sizeof(uintptr(0)))
-
-func (portable) Gated(rows, columns int, p *TileArgs) {
-	for r := range rows {
-		c := unsafe.Slice(OffsetPointer(p.C, r*p.CRow), columns)
-		for first := 0; first < p.K; first += p.Block {
-			acc := make([]float32, columns)
-			for k := kernels.Gates * first; k < kernels.Gates*min(first+p.Block, p.K); k++ {
-				a := *OffsetPointer(p.A, r*p.ARow+k%kernels.Gates*p.AStep+k/kernels.Gates*4)
-				addChain(acc, a, OffsetPointer(p.B, k*4*columns))
-			}
-			for n, v := range acc {
-				if first > 0 {
-					v = c[n] + v
-				}
-				c[n] = v
-			}
-		}
-	}
-}
-
-// addChain moves a row of chains on by a link: acc = fma(a, b, acc) for each entry.
-func addChain(acc []float32, a float32, b *float32) {
-	for n, v := range unsafe.Slice(b, len(acc)) {
-		acc[n] = kernels.FMA(a, v, acc[n])
-	}
-}
+func (portable) Tile() (rows, columns int) { return 8, portableColumns }
 
 // gatesOf returns the four gates of a row of units; they are stride bytes apart.
 func gatesOf(z *float32, stride, units int) (g [kernels.Gates][]float32) {
@@ -110,14 +69,14 @@ func (portable) forward(p *ForwardArgs) {
 func (o portable) Backward(p *BackwardArgs) {
 	o.backward(p)
 	for ; p.More > 0; p.More-- {
-		movePointers(p.GateRow, &p.Gates, &p.Copy)
+		movePointers(p.GateRow, &p.Gates)
 		movePointers(p.StateRow, &p.Before, &p.Tc, &p.Head, &p.After, &p.Carry)
 		o.backward(p)
 	}
 }
 
 func (portable) backward(p *BackwardArgs) {
-	z, double := gatesOf(p.Gates, p.Stride, p.N), gatesOf(p.Copy, p.Stride, p.N)
+	z := gatesOf(p.Gates, p.Stride, p.N)
 	fma := kernels.FMA
 	for u := range p.N {
 		i, f, g, o := z[0][u], z[1][u], z[2][u], z[3][u]
@@ -135,9 +94,6 @@ func (portable) backward(p *BackwardArgs) {
 		}
 		z[2][u] = float32(dc*i) * fma(-g, g, 1)
 		*OffsetPointer(p.Carry, 4*u) = dc * f
-		for k := range double {
-			double[k][u] = z[k][u]
-		}
 	}
 }
 
@@ -201,8 +157,6 @@ func (portable) Mean(dst []float32, src []int64, scale float64) bool {
 	}
 	return good
 }
-
-func (portable) Touch(*TouchArgs) {}
 
 // lanes is the number of partial sums of a logit.
 const lanes = 16

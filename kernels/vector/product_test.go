@@ -3,73 +3,154 @@ package vector
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"unsafe"
 
 	"cohort/kernels"
 )
 
-// Whatever the sizes, each entry of a product is the chain of the contract.
+func drawFloats(r *rand.Rand, n int) []float32 {
+	v := make([]float32, n)
+	for k := range v {
+		v[k] = float32(r.NormFloat64())
+	}
+	return v
+}
+
+// Whatever the sizes, each entry of a product is the chain of the contract, and nothing beside the product is written.
 func TestProductsAreChains(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	draw := func(n int) []float32 {
-		v := make([]float32, n)
-		for k := range v {
-			v[k] = float32(r.NormFloat64())
-		}
-		return v
-	}
 	for path, o := range pathsUnderTest(t) {
-		_, columns := o.Tiles()
-		for rows := 1; rows < 28; rows++ {
-			panels, k := 1+r.IntN(4), 1+r.IntN(9)
-			width := panels * columns
-			a, b, c, begin := draw(rows*k), draw(k*width), make([]float32, rows*width), draw(width+8)
-			starts := make([]unsafe.Pointer, rows)
-			for n := range starts {
-				starts[n] = unsafe.Pointer(&begin[n%4])
+		_, panel := o.Tile()
+		for n := range 56 {
+			rows, columns, k := 1+n/2, panel/2*(1+r.IntN(10)), 1+r.IntN(10)
+			if n%2 == 0 && rows <= 12 {
+				columns = panel / 2 * 7 // tiles of each width
 			}
-			sums := make([]int64, rows*width)
-			sums[0] = 5
+			if n == 27 {
+				k = 130 // B is cut, to stay in the cache
+			}
+			cRow := columns + 3
+			a, b, c, begin := drawFloats(r, rows*k), drawFloats(r, k*columns), drawFloats(r, rows*cRow), drawFloats(r, columns+8)
 			p := ProductArgs{
-				A: &a[0], ARow: 4 * k, AStep: 4, B: &b[0], BStep: 4 * width, BPanel: 4 * columns, C: &c[0], CRow: 4 * width,
-				K: k, Panels: panels, Rows: rows, Start: &starts[0], At: 16,
+				A: &a[0], ARow: 4 * k, B: &b[0], BPanel: 4 * k * panel, C: &c[0], CRow: 4 * cRow, K: k, Rows: rows, Columns: columns,
+				At: 16, Add: r.IntN(2), Ahead: AheadOf(a),
 			}
-			o.Product(&p)
-			stepsA, stepsB := make([]unsafe.Pointer, k), make([]unsafe.Pointer, k)
-			turned := make([]float32, 1+rows*k) // A by step, the last one first
-			for m := range k {
-				for n := range rows {
-					turned[1+m*rows+n] = a[n*k+k-1-m]
+			if r.IntN(3) > 0 {
+				starts := make([]unsafe.Pointer, rows)
+				for row := range starts {
+					starts[row] = unsafe.Pointer(&begin[row%4])
 				}
-				stepsA[m], stepsB[m] = unsafe.Pointer(&turned[m*rows]), unsafe.Pointer(&b[(k-1-m)*width])
+				p.Start = &starts[0]
 			}
-			outer := func() bool {
-				return o.Outer(&OuterArgs{A: &stepsA[0], B: &stepsB[0], K: k, AtA: 4, C: &sums[0], CRow: 8 * width, CPanel: 8 * columns, Panels: panels, Rows: rows})
-			}
-			good := outer()
-			for n := range c {
-				chain, sum := begin[4+n/width%4+n%width], float32(0)
+			want := slices.Clone(c)
+			for entry := range rows * columns {
+				row, column, chain := entry/columns, entry%columns, float32(0)
+				if p.Start != nil {
+					chain = begin[4+row%4+column]
+				}
+				left := column / panel * panel
 				for m := range k {
-					x, y := a[n/width*k+m], b[m*width+n%width]
-					chain, sum = kernels.FMA(x, y, chain), kernels.FMA(x, y, sum)
+					chain = kernels.FMA(a[row*k+m], b[left*k+m*min(panel, columns-left)+column-left], chain)
 				}
-				q, _ := kernels.ToFixed(sum)
-				if n == 0 {
-					q += 5
+				if p.Add != 0 {
+					chain += c[row*cRow+column]
 				}
-				if c[n] != chain || sums[n] != q || !good {
-					t.Fatalf("%s, %d rows, %d panels, entry %d: %g and %d, want %g and %d", path, rows, panels, n, c[n], sums[n], chain, q)
+				want[row*cRow+column] = chain
+			}
+			if o.Product(&p); !slices.Equal(c, want) {
+				t.Fatalf("%s: %d × %d entries, chains of %d: got %v, want %v", path, rows, columns, k, c, want)
+			}
+		}
+	}
+}
+
+// drawFactor returns a factor of so many rows, and its entries.
+func drawFactor(r *rand.Rand, rows, width int) (Factor, [][]float32) {
+	f, entries := Factor{Width: width}, make([][]float32, rows)
+	for k := range entries {
+		entries[k] = drawFloats(r, width)
+		f.Rows = append(f.Rows, unsafe.Pointer(&entries[k][0]))
+	}
+	return f, entries
+}
+
+// Each run of rows is a chain of its own from its last row to its first, also where runs are packed in several groups.
+func TestOuterProductsAreAChainForEachRun(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 3))
+	for path, o := range pathsUnderTest(t) {
+		_, panel := o.Tile()
+		s := NewOuterSum(o)
+		for width := 1; width < 27; width++ {
+			lengths, links, columns := []int{1 + r.IntN(10), 1 + r.IntN(10), 1}, 0, panel*(1+r.IntN(2))
+			if width == 1 {
+				lengths = []int{3, groupLinks + 1, groupLinks / 2, 5, 2}
+			}
+			for _, n := range lengths {
+				links += n
+			}
+			first, a := drawFactor(r, links, width)
+			second, more := drawFactor(r, links, 2)
+			right, b := drawFactor(r, links, columns)
+			rows := width + 2
+			sums := slices.Repeat([]int64{5}, rows*columns+1)
+			want := slices.Clone(sums)
+			for entry := range rows * columns {
+				row, column, end := entry/panel%rows, entry/panel/rows*panel+entry%panel, 0
+				for _, n := range lengths {
+					end += n
+					chain := float32(0)
+					for k := end - 1; k >= end-n; k-- {
+						chain = kernels.FMA(slices.Concat(a[k], more[k])[row], b[k][column], chain)
+					}
+					q, _ := kernels.ToFixed(chain)
+					want[entry] += q
 				}
 			}
-			for _, beyond := range []float32{1 << 16, -1 << 18, float32(math.NaN())} {
-				turned[1+r.IntN(len(a))] = beyond
-				for m := range b {
-					b[m] = 1
-				}
-				if outer() {
-					t.Fatalf("%s: %g was converted", path, beyond)
-				}
+			if bad := s.Add(sums, lengths, right, first, second); bad >= 0 || !slices.Equal(sums, want) {
+				t.Fatalf("%s, %d × %d sums, runs of %v: run %d is out of range; got %v, want %v", path, rows, columns, lengths, bad, sums, want)
+			}
+		}
+	}
+}
+
+func TestTheRunThatIsOutOfRangeIsNamed(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 4))
+	for path, o := range pathsUnderTest(t) {
+		_, panel := o.Tile()
+		s := NewOuterSum(o)
+		for n, beyond := range []float32{1 << 16, -1 << 18, float32(math.NaN()), 1 << 15, float32(math.Inf(1)), -1 << 15} {
+			left, a := drawFactor(r, 3, 14)
+			right, b := drawFactor(r, 3, 2*panel)
+			run := n % 3
+			clear(b[run])
+			a[run][r.IntN(14)], b[run][r.IntN(2*panel)] = beyond, 1
+			if got := s.Add(make([]int64, 14*2*panel), []int{1, 1, 1}, right, left); got != run {
+				t.Errorf("%s: %g in run %d was found in run %d", path, beyond, run, got)
+			}
+		}
+	}
+}
+
+func TestTransposeAndAddSumsAreThePortableOnes(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 5))
+	for path, o := range pathsUnderTest(t) {
+		for n := range 200 {
+			rows, columns := 1+n%10, 1+n/10
+			src, got := drawFloats(r, rows*(columns+1)), drawFloats(r, columns*(rows+2))
+			want := slices.Clone(got)
+			portable{}.Transpose(want, rows+2, src, columns+1, rows, columns)
+			if o.Transpose(got, rows+2, src, columns+1, rows, columns); !slices.Equal(got, want) {
+				t.Fatalf("%s: the transpose of %d × %d is %v, want %v", path, rows, columns, got, want)
+			}
+			terms, sums := make([]int64, n), make([]int64, n+1)
+			for k := range terms {
+				terms[k] = r.Int64()
+				sums[k] = -terms[k]
+			}
+			if o.AddSums(sums, terms); slices.Max(sums) != 0 || slices.Min(sums) != 0 {
+				t.Fatalf("%s: %d numbers and their negatives are %v", path, n, sums)
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func TestFurtherRowsHaveThePortableBits(t *testing.T) {
 					return &v[at-(more+1)*width]
 				}
 				z, c, tc, h := next(gateRow), next(units), next(units), next(hRow)
-				before, head, after, carry, copied := next(units), next(units), next(units), next(units), next(gateRow)
+				before, head, after, carry := next(units), next(units), next(units), next(units)
 				if n%4 > 1 {
 					before, after = nil, nil
 				}
@@ -74,7 +74,7 @@ func TestFurtherRowsHaveThePortableBits(t *testing.T) {
 					More: more, GateRow: 4 * gateRow, StateRow: 4 * units, HRow: 4 * hRow,
 				})
 				o.Backward(&BackwardArgs{
-					Gates: z, Stride: 4 * units, N: units, Copy: copied, Before: before, Tc: tc, Head: head, After: after, Carry: carry,
+					Gates: z, Stride: 4 * units, N: units, Before: before, Tc: tc, Head: head, After: after, Carry: carry,
 					More: more, GateRow: 4 * gateRow, StateRow: 4 * units,
 				})
 				return v

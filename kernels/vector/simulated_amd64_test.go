@@ -11,7 +11,7 @@ type simulated struct {
 	s *simulator
 }
 
-func (simulated) Tiles() (heights []int, columns int) { return avx512{}.Tiles() }
+func (simulated) Tile() (rows, columns int) { return avx512{}.Tile() }
 
 // simulatedPaths returns the paths that every machine can test.
 func simulatedPaths() map[Path]Ops {
@@ -21,9 +21,9 @@ func simulatedPaths() map[Path]Ops {
 // run calls a function of the path with its only argument.
 func run[Args any](o simulated, name string, p *Args) { o.s.call("avx512"+name, unsafe.Pointer(p)) }
 
-// block returns the function for a block of so many rows and panels, or nil.
-func block[Args any](o simulated, kind string, rows, panels int) func(p *Args) {
-	name := fmt.Sprintf("%s%dx%d", kind, rows, panels)
+// tileKernel returns the function for a tile of so many rows and vectors, or nil.
+func tileKernel[Args any](o simulated, kind string, rows, vectors int) func(p *Args) {
+	name := fmt.Sprintf("%s%dx%d", kind, rows, vectors)
 	if o.s.code["avx512"+name] == nil {
 		return nil
 	}
@@ -31,21 +31,24 @@ func block[Args any](o simulated, kind string, rows, panels int) func(p *Args) {
 }
 
 func (o simulated) Product(p *ProductArgs) {
-	var all productKernels
-	for rows := range avx512Products {
-		all = append(all, [2]func(*ProductArgs){block[ProductArgs](o, "Product", rows+1, 1), block[ProductArgs](o, "Product", rows+1, 2)})
+	all := make(productKernels, len(avx512Products))
+	for rows := range all {
+		for size := range all[rows] {
+			all[rows][size] = tileKernel[ProductArgs](o, "Product", rows+1, 1<<size)
+		}
 	}
-	all.run(p)
+	all.run(p, 32)
 }
 
-func (o simulated) Outer(p *OuterArgs) bool {
-	var all []func(*OuterArgs)
-	for rows := range avx512Outers {
-		all = append(all, block[OuterArgs](o, "Outer", rows+1, 1))
+func (o simulated) outer(p *outerArgs) bool {
+	all := make(outerKernels, len(avx512Outers))
+	for rows := range all {
+		all[rows] = tileKernel[outerArgs](o, "Outer", rows+1, 2)
 	}
-	return runOuter(o, all, p)
+	return all.run(o, p)
 }
 
+func (o simulated) pack(p *packArgs)                 { run(o, "Pack", p) }
 func (o simulated) SumRows(p *SumRowsArgs)           { run(o, "SumRows", p) }
 func (o simulated) DropRows(p *DropRowsArgs)         { run(o, "DropRows", p) }
 func (o simulated) AddRows(p *DropRowsArgs)          { run(o, "AddRows", p) }

@@ -234,7 +234,7 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		s.write(last, d, w)
 	}
 	switch op {
-	case "VZEROUPPER":
+	case "VZEROUPPER", "PREFETCHT0", "PREFETCHT1":
 	case "MOVQ":
 		s.put(last, s.word(o[0], arg, 8), 8)
 	case "MOVLQSX":
@@ -273,6 +273,8 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		return s.cmp != 0
 	case "JG":
 		return s.cmp > 0
+	case "JGE":
+		return s.cmp >= 0
 	case "JLT":
 		return s.cmp < 0
 	case "LEAQ":
@@ -305,6 +307,19 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		}
 		n := max(w, width(o[0]))
 		s.write(last, s.read(o[0], n), n)
+	case "VMOVUPS.Z": // lanes that the mask lacks are not read
+		d := [64]byte{}
+		for k := range w / 4 {
+			if s.k[num(o[1])]>>k&1 == 1 {
+				set32(&d, k, *(*uint32)(unsafe.Add(s.addr(o[0]), 4*k)))
+			}
+		}
+		s.write(last, d, w)
+	case "VPMOVD2M":
+		s.k[num(last)] = 0
+		for k := range 16 {
+			s.k[num(last)] |= uint64(s.z[num(o[0])][4*k+3]>>7) << k
+		}
 	case "VBROADCASTSS", "VPBROADCASTD":
 		a, d := s.read(o[0], 4), [64]byte{}
 		for k := range w / 4 {
@@ -317,7 +332,7 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 			copy(d[8*k:], a[:8])
 		}
 		s.write(last, d, w)
-	case "VFMADD231PS", "VFMADD213PS", "VFMADD213PS.BCST":
+	case "VFMADD231PS", "VFMADD231PS.BCST", "VFMADD213PS", "VFMADD213PS.BCST":
 		var a [64]byte
 		if strings.HasSuffix(op, "BCST") {
 			x := s.read(o[0], 4)
@@ -330,7 +345,7 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		b, c, d := s.read(o[1], w), s.read(last, w), [64]byte{}
 		for k := range w / 4 {
 			v := float32(0)
-			if op == "VFMADD231PS" {
+			if strings.HasPrefix(op, "VFMADD231PS") {
 				v = kernels.FMA(f32(a, k), f32(b, k), f32(c, k))
 			} else {
 				v = kernels.FMA(f32(b, k), f32(c, k), f32(a, k))

@@ -2,6 +2,7 @@ package vector
 
 import (
 	"math"
+	"slices"
 
 	"cohort/kernels"
 )
@@ -21,12 +22,29 @@ func AddGradients(o Ops, dst []int64, src []float32) bool {
 	return true
 }
 
-// FixedSum returns an entry of a thread's sums in fixed point. Only in the negative control does it
-// have to convert.
-func FixedSum(v int64) int64 {
-	if !FloatSums {
-		return v
+// AddThreadSums adds sums of a thread to those of a step; if fresh, these are undefined and are set instead. In the negative
+// control it converts them to fixed point first.
+func AddThreadSums(o Ops, dst, src []int64, fresh bool) {
+	src = src[:len(dst)]
+	switch {
+	case FloatSums:
+		if fresh {
+			clear(dst)
+		}
+		for k, v := range src {
+			q, _ := kernels.ToFixed(math.Float32frombits(uint32(v)))
+			dst[k] += q
+		}
+	case fresh:
+		copy(dst, src)
+	default:
+		o.AddSums(dst, src)
 	}
-	q, _ := kernels.ToFixed(math.Float32frombits(uint32(v)))
-	return q
 }
+
+// fitsFixedPoint reports whether a float32 magnitude, given by its bits, can be converted to fixed
+// point.
+func fitsFixedPoint(worst uint64) bool { return worst < uint64(math.Float32bits(kernels.FixedLimit)) }
+
+// allFit reports whether magnitudes, given by their bits, can be converted to fixed point.
+func allFit(worst *[16]uint32) bool { return fitsFixedPoint(uint64(slices.Max(worst[:]))) }

@@ -12,40 +12,24 @@ type isa struct {
 	name   string
 	reg    string // first letter of its vector registers
 	floats int    // in a register
-	rows   []int  // heights of tiles
-	panels []panel
-	most   int // rows of a block, see blocks
+	height int    // most rows of a tile
 }
 
-// panel is the width of a tile: a number of vector registers.
-type panel struct {
-	reg     string
-	floats  int // in a register
-	vectors int
-}
-
-func (p panel) columns() int { return p.floats * p.vectors }
-
-func avx2() isa {
-	return isa{"avx2", "Y", 8, []int{6, 4, 2, 1}, []panel{{"Y", 8, 2}, {"Y", 8, 1}}, 6}
-}
-
-// avx512 can end in a panel of 8 columns, which half registers hold without waste.
-func avx512() isa {
-	return isa{"avx512", "Z", 16, []int{12, 8, 4, 2, 1}, []panel{{"Z", 16, 2}, {"Z", 16, 1}, {"Y", 8, 1}}, 8}
-}
+func avx2() isa   { return isa{"avx2", "Y", 8, 6} }
+func avx512() isa { return isa{"avx512", "Z", 16, 12} }
 
 func (i isa) wide() bool { return i.reg == "Z" }
 
 // assembler collects functions and the constants that they use.
 type assembler struct {
 	isa
-	text  bytes.Buffer
-	data  bytes.Buffer
-	names map[uint32]string // of constants in memory, by their bits
-	longs map[string]bool   // constants made of 8-byte words, by name
-	held  map[uint32]string // registers that hold constants, by their bits
-	decls []decl
+	text   bytes.Buffer
+	data   bytes.Buffer
+	names  map[uint32]string // of constants in memory, by their bits
+	longs  map[string]bool   // constants made of 8-byte words, by name
+	held   map[uint32]string // registers that hold constants, by their bits
+	decls  []decl
+	tables bytes.Buffer // Go source of the tables of kernels
 }
 
 type decl struct{ name, args string }
@@ -62,6 +46,12 @@ func (a *assembler) declare(out *bytes.Buffer) {
 	for _, d := range a.decls {
 		fmt.Fprintf(out, "\n//go:noescape\nfunc %s(p *%s)\n", d.name, d.args)
 	}
+	out.Write(a.tables.Bytes())
+}
+
+// table declares a variable that lists kernels. Its name begins with that of the instruction set.
+func (a *assembler) table(name, kind, entries string) {
+	fmt.Fprintf(&a.tables, "\nvar %s%s = %s{\n%s}\n", a.name, name, kind, entries)
 }
 
 func (a *assembler) op(format string, args ...any) {
@@ -71,12 +61,13 @@ func (a *assembler) op(format string, args ...any) {
 func (a *assembler) label(name string) { fmt.Fprintf(&a.text, "%s:\n", name) }
 
 // function begins a function with a single pointer argument, which it loads into AX. Its name
-// begins with that of the instruction set.
-func (a *assembler) function(name, args string) {
+// begins with that of the instruction set; it returns the whole name.
+func (a *assembler) function(name, args string) string {
 	d := decl{a.name + strings.ToUpper(name[:1]) + name[1:], args}
 	a.decls = append(a.decls, d)
 	fmt.Fprintf(&a.text, "\n// func %s(p *%s)\nTEXT ·%s(SB), NOSPLIT, $0-8\n", d.name, d.args, d.name)
 	a.op("MOVQ p+0(FP), AX")
+	return d.name
 }
 
 func (a *assembler) end() {

@@ -37,13 +37,10 @@ func writeFiles() error {
 // assembleKernels returns an assembler with every kernel of an instruction set.
 func assembleKernels(i isa) *assembler {
 	a := &assembler{isa: i, names: map[uint32]string{}, longs: map[string]bool{}, held: map[uint32]string{}}
-	for _, rows := range i.rows {
-		a.tile(rows)
-		for _, p := range i.panels {
-			a.gated(rows, p)
-		}
-	}
 	a.products()
+	a.pack()
+	a.transpose()
+	a.addSums()
 	a.sumRows()
 	a.dropRows("dropRows", false)
 	a.dropRows("addRows", true)
@@ -64,6 +61,5 @@ func assembleKernels(i isa) *assembler {
 	a.adam()
 	a.adamRows()
 	a.burn()
-	a.touch()
 	return a
 }

@@ -79,11 +79,11 @@ func (a *assembler) more(field int, lists ...[]int) {
 	a.label("end")
 }
 
-// backward uses BackwardArgs{gates, stride, n, copy, before, tc, head, after, carry}.
+// backward uses BackwardArgs{gates, stride, n, before, tc, head, after, carry}.
 func (a *assembler) backward() {
 	a.function("backward", "BackwardArgs")
 	a.label("row")
-	a.load("SI", "DX", "CX", "R14", "DI", "R11", "R12", "R13", "R15")
+	a.load("SI", "DX", "CX", "DI", "R11", "R12", "R13", "R15")
 	a.gates()
 	z := func(n int) string { return a.v(n) }
 	a.spread(1, z(15))
@@ -129,14 +129,8 @@ func (a *assembler) backward() {
 		for k, p := range gateRows() {
 			a.op("VMOVUPS %s, (%s)(BX*1)", z([]int{11, 12, 13, 9}[k]), p)
 		}
-		a.op("VMOVUPS %s, (R14)", z(11))
-		a.op("VMOVUPS %s, (R14)(DX*1)", z(12))
-		a.op("VMOVUPS %s, (R14)(DX*2)", z(13))
-		a.op("LEAQ (R14)(DX*2), AX")
-		a.op("VMOVUPS %s, (AX)(DX*1)", z(9))
-		a.op("ADDQ $%d, R14", a.bytes())
 	})
-	a.more(9, []int{0, 3}, []int{4, 5, 6, 7, 8})
+	a.more(8, []int{0}, []int{3, 4, 5, 6, 7})
 	a.end()
 }
 
@@ -366,27 +360,5 @@ func (a *assembler) burn() {
 	}
 	a.op("DECQ CX")
 	a.op("JNZ loop")
-	a.end()
-}
-
-// touch uses TouchArgs{p, rows, stride, lines}: it prefetches so many cache lines from the start
-// of each row.
-func (a *assembler) touch() {
-	if a.wide() {
-		return
-	}
-	a.function("touch", "TouchArgs")
-	a.load("SI", "CX", "DX", "R8")
-	a.label("row")
-	a.op("MOVQ SI, DI")
-	a.op("MOVQ R8, BX")
-	a.label("line")
-	a.op("PREFETCHT1 (DI)")
-	a.op("ADDQ $64, DI")
-	a.op("DECQ BX")
-	a.op("JNZ line")
-	a.op("ADDQ DX, SI")
-	a.op("DECQ CX")
-	a.op("JNZ row")
 	a.end()
 }

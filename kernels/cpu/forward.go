@@ -1,0 +1,106 @@
+package cpu
+
+import (
+	"unsafe"
+
+	"cohort/kernels"
+	"cohort/kernels/vector"
+)
+
+// forward runs layer l over the wave and, in the top layer, computes the head.
+func (t *thread) forward(l int) error {
+	for _, k := range t.wave.ticks {
+		t.products.Ahead = t.state[l].ahead(k)
+		t.preActivate(l, k)
+		for n := range k.end - k.first {
+			t.activate(l, n, k.first+n)
+		}
+		if l < t.e.d.Layers-1 {
+			continue
+		}
+		if err := t.computeHeads(k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// preActivate sets t.z to the pre-activations of a tick. It leaves out first steps in layer 0:
+// their pre-activations are the table rows themselves.
+func (t *thread) preActivate(l int, k tick) {
+	d, w, s := t.e.d, &t.wave, &t.state[l]
+	layer := &t.e.w.layers[l]
+	if l > 0 {
+		for n := range k.end - k.first {
+			t.starts[n] = unsafe.Pointer(&layer.bias[0])
+		}
+		t.product(product{
+			rows: k.end - k.first, k: d.Hidden, a: t.outputs(l - 1)[k.first*d.hq:], aRow: d.hq,
+			b: layer.input.forward, start: t.starts[:], c: t.z, cRow: d.gq,
+		})
+	}
+	for n, c := range w.cells[k.first:k.starting] {
+		t.starts[n] = unsafe.Pointer(t.chainStart(l, n, c))
+		copy(t.operand[n*d.hq:][:d.hp], s.h[int(c.before)*d.hq:])
+	}
+	t.product(product{
+		rows: k.starting - k.first, k: d.Hidden, a: t.operand, aRow: d.hq,
+		b: layer.recurrent.forward, start: t.starts[:], c: t.z, cRow: d.gq,
+	})
+}
+
+// chainStart returns where the recurrent chains of a tick's nth cell start: at the table row in
+// layer 0, else at the product with the layer below, in t.z.
+func (t *thread) chainStart(l, n int, c cell) *float32 {
+	if l > 0 {
+		return &t.z[n*t.e.d.gq]
+	}
+	table := &t.e.w.table
+	return &table.data[table.Find(t.wave.seqs[c.seq].In[c.step])*table.width]
+}
+
+// activate computes the gates and the state of a tick's nth cell, which has this row, from its
+// pre-activations, then dropout.
+func (t *thread) activate(l, n, row int) {
+	d, s, c := &t.e.d, &t.state[l], t.wave.cells[row]
+	h, args := s.h[row*d.hq:], &t.forwards
+	*args = vector.ForwardArgs{Z: &t.z[n*d.gq], Stride: 4 * d.hp, N: d.hp, Gates: &s.gates(row)[0], C: s.c(row), Tc: s.tc(row), H: &h[0]}
+	if c.step > 0 {
+		args.Before = s.c(int(c.before))
+	} else {
+		args.Z = t.chainStart(l, n, c)
+	}
+	t.e.ops.Forward(args)
+	if t.drop.Rate == 0 {
+		return
+	}
+	t.keeps = vector.KeepArgs{
+		Dst: &s.keep[row*d.keepBytes()], N: d.keepBytes() * 8 / vector.KeepUnits, Key0: t.drop.Seed, Key1: kernels.PurposeDropout + uint32(l),
+		C0: t.drop.Epoch, C1: t.wave.seqs[c.seq].ID, C2: uint32(c.step), Least: t.drop.DropThreshold(),
+	}
+	t.e.ops.Keep(&t.keeps)
+	if l < d.Layers-1 {
+		t.applyDropout(l, row, s.hd[row*d.hq:], h, 1)
+	} else {
+		t.applyDropout(l, row, t.topOutput[n*d.hq:], h, 1)
+	}
+}
+
+// outputs returns h after dropout, [rows][hq], of a layer below the top.
+func (t *thread) outputs(l int) []float32 {
+	if t.drop.Rate == 0 {
+		return t.state[l].h
+	}
+	return t.state[l].hd
+}
+
+// applyDropout sets dst to (src·factor)·s for the units that dropout keeps in this row of layer l,
+// with s = 1/(1−rate), and to +0 for the others. Without dropout dst = src·factor.
+func (t *thread) applyDropout(l, row int, dst, src []float32, factor float32) {
+	d := &t.e.d
+	t.scales = vector.ScaleArgs{Dst: &dst[0], Src: &src[0], N: d.hp, Factor: factor}
+	if t.drop.Rate > 0 {
+		t.scales.Keep, t.scales.Gain = &t.state[l].keep[row*d.keepBytes()], t.drop.Gain()
+	}
+	t.e.ops.Scale(&t.scales)
+}

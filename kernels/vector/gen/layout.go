@@ -1,0 +1,90 @@
+package main
+
+// pack uses packArgs{rows, n, at, dst, dstRow, dstPiece, width, pieces, mask, lastMask}. It reads the lanes of a mask and
+// writes whole registers.
+func (a *assembler) pack() {
+	a.function("pack", "packArgs")
+	a.load("R8", "R9", "R10", "DX", "R11", "R12", "R13", "R14", "SI", "DI")
+	for k, mask := range []string{"SI", "DI"} {
+		if a.op("VMOVUPS (%s), %s", mask, a.v(1+k)); a.wide() {
+			a.op("VPMOVD2M Z%d, K%[1]d", 1+k)
+		}
+	}
+	move := func(mask int) {
+		if a.wide() {
+			a.op("VMOVUPS.Z (SI), K%d, Z0", mask)
+		} else {
+			a.op("VMASKMOVPS (SI), Y%d, Y0", mask)
+		}
+		a.op("VMOVUPS %s, (DI)", a.v(0))
+	}
+	a.label("row")
+	a.op("MOVQ -8(R8)(R9*8), SI")
+	a.op("ADDQ R10, SI")
+	a.op("MOVQ DX, DI")
+	a.op("MOVQ R14, CX")
+	a.op("DECQ CX")
+	a.op("JZ last")
+	a.label("piece")
+	move(1)
+	a.op("ADDQ R13, SI")
+	a.op("ADDQ R12, DI")
+	a.op("DECQ CX")
+	a.op("JNZ piece")
+	a.label("last")
+	move(2)
+	a.op("ADDQ R11, DX")
+	a.op("DECQ R9")
+	a.op("JNZ row")
+	a.end()
+}
+
+// transpose uses transposeArgs{dst, dstRow, src, srcRow, n}: four rows of n groups of 8 floats. Both paths use it.
+func (a *assembler) transpose() {
+	if a.wide() {
+		return
+	}
+	a.function("transpose", "transposeArgs")
+	a.load("DI", "R8", "SI", "R9", "CX")
+	a.op("LEAQ (R8)(R8*2), R10")
+	a.op("LEAQ (R9)(R9*2), R11")
+	a.label("loop")
+	for k, row := range []string{"(SI)", "(SI)(R9*1)", "(SI)(R9*2)", "(SI)(R11*1)"} {
+		a.op("VMOVUPS %s, Y%d", row, k)
+	}
+	for k := 0; k < 4; k += 2 {
+		a.op("VUNPCKLPS Y%d, Y%d, Y%d", k+1, k, 4+k)
+		a.op("VUNPCKHPS Y%d, Y%d, Y%d", k+1, k, 5+k)
+	}
+	a.op("LEAQ (DI)(R8*4), DX")
+	for k, index := range []string{"", "(R8*1)", "(R8*2)", "(R10*1)"} { // column k in the lower half, k + 4 in the upper
+		a.op("VSHUFPS $%#x, Y%d, Y%d, Y%d", []int{0x44, 0xee}[k%2], 6+k/2, 4+k/2, k)
+		a.op("VMOVUPS X%d, (DI)%s", k, index)
+		a.op("VEXTRACTF128 $1, Y%d, (DX)%s", k, index)
+	}
+	a.op("LEAQ (DX)(R8*4), DI")
+	a.op("ADDQ $32, SI")
+	a.op("DECQ CX")
+	a.op("JNZ loop")
+	a.end()
+}
+
+// addSums uses addSumsArgs{dst, src, n}: dst += src for n groups of 8 int64. Both paths use it.
+func (a *assembler) addSums() {
+	if a.wide() {
+		return
+	}
+	a.function("addSums", "addSumsArgs")
+	a.load("DI", "SI", "CX")
+	a.label("loop")
+	for k := range 2 {
+		a.op("VMOVDQU %d(SI), Y%d", 32*k, k)
+		a.op("VPADDQ %d(DI), Y%d, Y%d", 32*k, k, k)
+		a.op("VMOVDQU Y%d, %d(DI)", k, 32*k)
+	}
+	a.op("ADDQ $64, SI")
+	a.op("ADDQ $64, DI")
+	a.op("DECQ CX")
+	a.op("JNZ loop")
+	a.end()
+}

@@ -1,0 +1,123 @@
+package main
+
+import (
+	"fmt"
+
+	"cohort/kernels"
+)
+
+// The fields of outerArgs, in bytes.
+const (
+	outerA = 8 * iota
+	outerB
+	outerC
+	outerLengths
+	outerChains
+	outerTiles
+	outerAhead
+	outerAheadAt
+	outerPairs
+	outerWorst
+)
+
+// packSlack is vector.packSlack: so many floats follow each tile of the left factor.
+const packSlack = 16
+
+// outer generates a kernel for outerArgs: for so many tiles, one below another, it computes each chain from +0 and adds it to
+// C in fixed point. It joins worst with the magnitudes of the chains, and returns the function's name.
+func (a *assembler) outer(t tile) string {
+	name := a.function(t.name("outer"), "outerArgs")
+	a.op("MOVQ %d(AX), SI", outerA)
+	a.op("MOVQ %d(AX), DX", outerC)
+	a.op("MOVQ %d(AX), R8", outerLengths)
+	a.op("MOVQ %d(AX), R10", outerAhead)
+	a.op("MOVQ %d(AX), R14", outerPairs)
+	a.label("tile")
+	a.op("MOVQ %d(AX), BX", outerB)
+	a.op("MOVQ %d(AX), R9", outerChains)
+	a.op("LEAQ %d(DX), DI", 4*t.rows*a.bytes())
+	a.label("chain")
+	a.clearTile(t)
+	a.op("MOVQ -8(R8)(R9*8), CX")
+	a.chains(t, operands{
+		left:  func(k, r int) (string, bool) { return fmt.Sprintf("%d(SI)", 4*(k*a.height+r)), r%2 == 0 },
+		right: func(k, v int) string { return fmt.Sprintf("%d(BX)", (2*k+v)*a.bytes()) },
+		advance: func(links int) {
+			a.op("ADDQ $%d, SI", 4*a.height*links)
+			a.op("ADDQ $%d, BX", 2*a.bytes()*links)
+		},
+		prefetch: func() {
+			a.op("PREFETCHT1 (DI)") // the sums of the next tile
+			a.op("ADDQ $%d, DI", 4*a.floats)
+			a.prefetchPair(func() {
+				a.op("MOVQ (R10)(R14*8), R12")
+				a.op("ADDQ %d(AX), R12", outerAheadAt)
+			})
+		},
+	})
+	a.fixedConstants(t)
+	for n := range t.rows * t.vectors {
+		a.addAccumulator(t, n)
+	}
+	a.keepWorst(t)
+	a.op("DECQ R9")
+	a.op("JNZ chain")
+	a.op("ADDQ $%d, DX", 4*t.rows*a.bytes())
+	a.op("ADDQ $%d, SI", 4*packSlack)
+	a.op("DECQ %d(AX)", outerTiles)
+	a.op("JNZ tile")
+	a.op("MOVQ R14, %d(AX)", outerPairs)
+	a.end()
+	return name
+}
+
+// fixedConstants loads what addAccumulator needs into the registers above the accumulators.
+func (a *assembler) fixedConstants(t tile) {
+	free := t.rows * t.vectors
+	if a.wide() {
+		a.op("VBROADCASTSS %s, %s", a.constant(kernels.FixedOne), a.v(free))
+		a.op("VBROADCASTSS %s, %s", a.word(0x7fffffff), a.v(free+1))
+		return
+	}
+	a.op("VBROADCASTSD %s, %s", a.long("one30", 0x41d0000000000000), a.v(free))
+	a.op("VBROADCASTSD %s, %s", a.long("magic", 0x4338000000000000), a.v(free+1))
+}
+
+// addAccumulator converts accumulator n to fixed point, adds it to the tile of C at DX, and leaves its magnitude.
+func (a *assembler) addAccumulator(t tile, n int) {
+	free := t.rows * t.vectors
+	y, low, high := a.v(n), free+2, free+3
+	if a.wide() {
+		a.op("VMULPS %s, %s, %s", a.v(free), y, a.v(low))
+		a.op("VANDPS %s, %s, %s", a.v(free+1), y, y)
+		a.op("VEXTRACTF64X4 $1, %s, %s", a.v(low), a.half(high))
+		a.op("VCVTPS2QQ %s, %s", a.half(low), a.v(low))
+		a.op("VCVTPS2QQ %s, %s", a.half(high), a.v(high))
+	} else {
+		a.op("VEXTRACTF128 $1, %s, %s", y, a.half(high))
+		a.op("VCVTPS2PD %s, %s", a.half(n), a.v(low))
+		a.op("VCVTPS2PD %s, %s", a.half(high), a.v(high))
+		a.op("VANDPS %s, %s, %s", a.long("magnitude", 0x7fffffff7fffffff, 0x7fffffff7fffffff, 0x7fffffff7fffffff, 0x7fffffff7fffffff), y, y)
+		for _, half := range []int{low, high} {
+			a.op("VFMADD213PD %s, %s, %s", a.v(free+1), a.v(free), a.v(half))
+			a.op("VPSUBQ %s, %s, %s", a.v(free+1), a.v(half), a.v(half))
+		}
+	}
+	for k, half := range []int{low, high} {
+		at := (2*n + k) * a.bytes()
+		a.op("VPADDQ %d(DX), %s, %s", at, a.v(half), a.v(half))
+		a.op("VMOVUPS %s, %d(DX)", a.v(half), at)
+	}
+}
+
+// keepWorst joins the magnitudes of all accumulators with worst, lane by lane.
+func (a *assembler) keepWorst(t tile) {
+	all := t.rows * t.vectors
+	for step := 1; step < all; step *= 2 {
+		for n := 0; n+step < all; n += 2 * step {
+			a.op("VPMAXUD %s, %s, %s", a.v(n+step), a.v(n), a.v(n))
+		}
+	}
+	a.op("VPMAXUD %d(AX), %s, %s", outerWorst, a.v(0), a.v(0))
+	a.op("VMOVUPS %s, %d(AX)", a.v(0), outerWorst)
+}

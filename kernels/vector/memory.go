@@ -1,0 +1,29 @@
+package vector
+
+import "unsafe"
+
+const (
+	cacheLine = 64
+	hugePage  = 2 << 20
+)
+
+// Allocate returns n zeros that begin at a cache line, on huge pages if the system grants them. The kernels stride through more
+// small pages than the processor's TLB holds.
+func Allocate[T float32 | int64](n int) []T {
+	size := int(unsafe.Sizeof(T(0)))
+	all := make([]T, n+cacheLine/size)
+	bytes := unsafe.Slice((*byte)(unsafe.Pointer(&all[0])), len(all)*size)
+	before := func(boundary uintptr) int { return int(-uintptr(unsafe.Pointer(&all[0])) & (boundary - 1)) }
+	if first := before(hugePage); first+hugePage <= len(bytes) {
+		adviseHugePages(bytes[first:][:(len(bytes)-first)&^(hugePage-1)])
+	}
+	return all[before(cacheLine)/size:][:n:n]
+}
+
+// alignedFloats returns v if it has at least n floats, else more than that, from Allocate.
+func alignedFloats(v []float32, n int) []float32 {
+	if n <= len(v) {
+		return v
+	}
+	return Allocate[float32](n + n/4)
+}

@@ -1,0 +1,170 @@
+package vector
+
+import (
+	"slices"
+	"unsafe"
+)
+
+// Factor is a factor of outer products: the address of each of its rows, and how many floats these have.
+type Factor struct {
+	Rows  []unsafe.Pointer
+	Width int
+}
+
+// OuterSum adds sums of outer products in fixed point, which is what the gradient of a matrix of weights is. It copies the
+// factors into memory of its own, in the order in which the kernels read them. It is for one goroutine at a time.
+type OuterSum struct {
+	// Exact says that the sums are integers in the negative control, too.
+	Exact bool
+
+	ops           Ops
+	height, width int       // of a tile
+	left          []float32 // [tiles][links][height]
+	right         []float32 // [links][width]: one panel
+	packs         packArgs
+	args          outerArgs
+}
+
+// NewOuterSum returns an OuterSum that computes with o.
+func NewOuterSum(o Ops) *OuterSum {
+	s := &OuterSum{ops: o}
+	s.height, s.width = o.Tile()
+	return s
+}
+
+// groupLinks is about how many rows of the factors are packed at a time. The sums are passed through once for each group, and
+// the packed left factor once for each panel: it must stay in the second-level cache.
+const groupLinks = 400
+
+// Add takes the rows of all factors in runs of the lengths, each at least 1. For each run it adds to sums[r][n] the chain from
+// +0 of fma(left[k][r], right[k][n], acc), from the run's last row k to its first. The left factors stand side by side, so that
+// sums has a row for each float of their rows. The width of right is whole panels, in which sums lies: [panels][rows][columns
+// of a tile]. Add returns the first run with a chain that is out of range, or -1; sums are then undefined.
+func (s *OuterSum) Add(sums []int64, lengths []int, right Factor, left ...Factor) int {
+	for first, row := 0, 0; first < len(lengths); {
+		end, links := first+1, lengths[first]
+		for ; end < len(lengths) && links+lengths[end] <= groupLinks; end++ {
+			links += lengths[end]
+		}
+		if !s.addGroup(sums, lengths[first:end], row, links, right, left) {
+			for ; first < end-1 && s.addGroup(sums, lengths[first:first+1], row, lengths[first], right, left); first++ {
+				row += lengths[first]
+			}
+			return first
+		}
+		first, row = end, row+links
+	}
+	return -1
+}
+
+// addGroup does what Add does for the runs in so many rows from the first on. It returns false if a chain is out of range.
+func (s *OuterSum) addGroup(sums []int64, lengths []int, first, links int, right Factor, left []Factor) bool {
+	s.packLeft(first, links, left)
+	s.right = alignedFloats(s.right, links*s.width)
+	rows, p, good := right.Rows[first:first+links], &s.args, true
+	for column := 0; column < right.Width; column += s.width {
+		s.packs = packArgs{
+			rows: &rows[0], n: links, at: 4 * column, dst: &s.right[0], dstRow: 4 * s.width, dstPiece: 2 * s.width,
+			width: 2 * s.width, pieces: 2, mask: firstLanes(s.width / 2), lastMask: firstLanes(s.width / 2),
+		}
+		s.ops.pack(&s.packs)
+		*p = outerArgs{b: &s.right[0], lengths: &lengths[0], chains: len(lengths), links: links, exact: s.Exact}
+		if column+s.width < right.Width {
+			p.ahead, p.aheadAt, p.pairs = &rows[0], 4*(column+s.width), links
+		}
+		tile := 0
+		for _, f := range left {
+			p.a, p.c, p.rows = &s.left[tile*(s.height*links+packSlack)], &sums[0], f.Width
+			good = s.ops.outer(p) && good
+			sums, tile = sums[f.Width*s.width:], tile+s.tilesOf(f)
+		}
+	}
+	return good
+}
+
+// tilesOf returns how many tiles lie one below another for a left factor.
+func (s *OuterSum) tilesOf(f Factor) int { return (f.Width + s.height - 1) / s.height }
+
+// packLeft sets s.left to so many rows of the factors from the first on.
+func (s *OuterSum) packLeft(first, links int, left []Factor) {
+	size, tiles := s.height*links, 0
+	for _, f := range left {
+		tiles += s.tilesOf(f)
+	}
+	s.left = alignedFloats(s.left, tiles*(size+packSlack))
+	at := 0
+	for _, f := range left {
+		n := s.tilesOf(f)
+		s.packs = packArgs{
+			rows: &f.Rows[first], n: links, dst: &s.left[at], dstRow: 4 * s.height, dstPiece: 4 * (size + packSlack),
+			width: 4 * s.height, pieces: n, mask: firstLanes(s.height), lastMask: firstLanes(f.Width - (n-1)*s.height),
+		}
+		s.ops.pack(&s.packs)
+		at += n * (size + packSlack)
+	}
+}
+
+// outerArgs are the arguments of outer: it adds one panel of sums, c, which has so many rows. a has the left factor's tiles,
+// each [links][height of a tile] and packSlack floats more; b is [links][columns of a tile]. The links are those of so many
+// chains, whose lengths are listed from the last chain to the first.
+type outerArgs struct {
+	a, b    *float32
+	c       *int64
+	lengths *int
+	chains  int
+	tiles   int // that a kernel computes
+
+	// So many pairs of cache lines are prefetched, at an offset from each of the addresses. outer leaves the number of those
+	// that it has not fetched.
+	ahead          *unsafe.Pointer
+	aheadAt, pairs int
+
+	worst       [16]uint32 // bits of the largest magnitudes
+	rows, links int
+	exact       bool
+}
+
+func (o portable) outer(p *outerArgs) bool { return outerRowByRow(o, p) }
+
+// outerRowByRow is outer for a path without a kernel of its own, and for the negative control.
+func outerRowByRow(o Ops, p *outerArgs) bool {
+	height, width := o.Tile()
+	column, chains, good := make([]float32, p.links), make([]float32, width), true
+	var product ProductArgs
+	for r := range p.rows {
+		for k := range column {
+			column[k] = *OffsetPointer(p.a, 4*(r/height*(height*p.links+packSlack)+k*height+r%height))
+		}
+		sums, k := unsafe.Slice(OffsetPointer(p.c, 8*r*width), width), 0
+		for _, links := range slices.Backward(unsafe.Slice(p.lengths, p.chains)) {
+			product = ProductArgs{A: &column[k], B: OffsetPointer(p.b, 4*k*width), C: &chains[0], K: links, Rows: 1, Columns: width}
+			o.Product(&product)
+			if k += links; p.exact {
+				good = o.Fixed(sums, chains) && good
+			} else {
+				good = AddGradients(o, sums, chains) && good
+			}
+		}
+	}
+	return good
+}
+
+// outerKernels are the functions of a path for tiles of so many rows, less one.
+type outerKernels []func(p *outerArgs)
+
+// run does what outer does on the path o.
+func (k outerKernels) run(o Ops, p *outerArgs) bool {
+	if FloatSums {
+		return outerRowByRow(o, p)
+	}
+	height, width := o.Tile()
+	whole, rest := p.rows/height, p.rows%height
+	if p.tiles = whole; whole > 0 {
+		k[height-1](p)
+	}
+	if rest > 0 {
+		p.a, p.c, p.tiles = OffsetPointer(p.a, 4*whole*(height*p.links+packSlack)), OffsetPointer(p.c, 8*whole*height*width), 1
+		k[rest-1](p)
+	}
+	return allFit(&p.worst)
+}
