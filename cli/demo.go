@@ -63,7 +63,8 @@ mean, and there are no study and no folds; --set gates.auc=0.75, --set tune.tria
 and --set cross_validate.folds=3 bring them back.
 
 The model is of kind rekt, which reads items. With --item "", with --inputs, or where
---set names what only DKT has, such as model.layers or train.gpu, it is of kind dkt.
+--set names train.gpu or what only DKT has, such as model.layers, it is of kind dkt,
+unless --set names model.kind.
 
 With --data-dir, what has not changed since the last time is not run again, and a
 model is compared with the one that is in production there. The columns default to

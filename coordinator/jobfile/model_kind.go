@@ -32,6 +32,10 @@ type modelKind struct {
 	contributions int
 	// cpuOnly says that no GPU trains it.
 	cpuOnly bool
+	// gpuOnRequest says that train.gpu: auto leaves it to the processor: a GPU is not known to be faster.
+	gpuOnRequest bool
+	// checkTraining adds the faults of train that only this kind has; it may be nil.
+	checkTraining func(d *decoder, t *TrainSpec)
 }
 
 // ModelSize is how large a model is. Parameters for items, and for further inputs, are not counted: the cluster's state
@@ -94,6 +98,16 @@ func (m ModelSpec) MaxAnswers() int { return MaxContributions / m.kind().contrib
 // UsesGPU reports whether a GPU can train the model.
 func (m ModelSpec) UsesGPU() bool {
 	return !m.kind().cpuOnly && (m.Engine == "" || m.Engine == "kernels")
+}
+
+// GPUNeed returns the share of a GPU, in percent, that each worker of the job's training asks for, and whether the
+// processor will do instead. The file must have been checked.
+func (s *Spec) GPUNeed() (percent int, orCPU bool) {
+	percent, orCPU, _ = s.Train.GPUShare()
+	if !s.Model.UsesGPU() || orCPU && s.Model.kind().gpuOnRequest {
+		return 0, false
+	}
+	return percent, orCPU
 }
 
 // Size returns how large the model is for data with so many skills; zero for a kind that this release does not know.

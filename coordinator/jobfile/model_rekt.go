@@ -2,13 +2,14 @@ package jobfile
 
 // Repetition-aware knowledge tracing: LSTMs for the student, the skill and the item.
 var _ = defineModel(modelKind{
-	name: ReKT, items: true, mastery: true, contributions: 2, cpuOnly: true,
+	name: ReKT, items: true, mastery: true, contributions: 2, gpuOnRequest: true,
 	defaults: func(s *Spec) {
 		s.Model = ModelSpec{Kind: ReKT, Hidden: 32, Dropout: 0.3}
 		s.Train.Schedule, s.Train.Epochs, s.Train.Patience, s.Train.Batch, s.Train.LR = Falling, fallingEpochs, 0, 0, 0
 	},
-	check:    checkReKT,
-	unserved: func(ModelSpec) string { return "" },
+	check:         checkReKT,
+	checkTraining: checkReKTTraining,
+	unserved:      func(ModelSpec) string { return "" },
 	size: func(m ModelSpec, skills int64) ModelSize {
 		return ModelSize{Parameters: skills * int64(m.Hidden), Units: int64(m.Hidden)}
 	},
@@ -31,5 +32,14 @@ func checkReKT(d *decoder, m *ModelSpec) {
 		if f.set {
 			d.at(f.path, "is for kind dkt; a model of kind rekt has hidden and dropout alone")
 		}
+	}
+}
+
+func checkReKTTraining(d *decoder, t *TrainSpec) {
+	if t.Precision == "bf16" {
+		d.at("train.precision", "bf16 is for kind dkt: a model of kind rekt trains in fp32")
+	}
+	if t.Lazy {
+		d.at("train.lazy", "is for kind dkt: a model of kind rekt leaves out items that do not occur in any case")
 	}
 }

@@ -301,14 +301,8 @@ func (d *decoder) checkRates(s *TrainSpec) {
 
 // checkKindOfTraining checks the settings of the training that not all kinds of models have.
 func (d *decoder) checkKindOfTraining(s *Spec) {
-	if d.bad["model.kind"] || !s.Model.kind().cpuOnly {
-		return
-	}
-	if _, orCPU, ok := s.Train.GPUShare(); ok && !orCPU {
-		d.at("train.gpu", "is for kind dkt: processors train a model of kind %s", s.Model.Kind)
-	}
-	if s.Train.Lazy {
-		d.at("train.lazy", "is for kind dkt: a model of kind %s leaves out items that do not occur in any case", s.Model.Kind)
+	if check := s.Model.kind().checkTraining; check != nil && !d.bad["model.kind"] {
+		check(d, &s.Train)
 	}
 }
 

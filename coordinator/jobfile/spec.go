@@ -114,8 +114,9 @@ type TrainSpec struct {
 	Seed        uint32  `yaml:"seed" json:"seed"`
 	Precision   string  `yaml:"precision" json:"precision"` // fp32 | bf16, on a GPU's tensor cores; results differ
 	Kernels     string  `yaml:"kernels" json:"kernels"`     // auto | avx512 | avx2 | portable; the result is the same to the bit
-	// GPU is what each worker needs of a GPU. With auto it takes a free one, or else the CPU. A
-	// share of a GPU's memory (0.25; 1) makes it wait for one. none uses the CPU.
+	// GPU is what each worker needs of a GPU. With auto it takes a free one, or else the CPU; a model
+	// of kind rekt takes the CPU. A share of a GPU's memory (0.25; 1) makes it wait for one. none uses
+	// the CPU.
 	GPU string `yaml:"gpu" json:"gpu,omitempty"`
 }
 

@@ -37,6 +37,9 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if spec.Mastered.Right > 0 && run.Level < stagekind.Clocks {
 		return nil, errors.New("mastered needs the cluster's upgrade to be finished: cohort operator upgrade")
 	}
+	if percent, _ := spec.GPUNeed(); percent > 0 && spec.Model.Kind == jobfile.ReKT && run.Level < stagekind.ReKTOnGPUs {
+		return nil, errors.New("train.gpu for a model of kind rekt needs the cluster's upgrade to be finished: cohort operator upgrade")
+	}
 	switch spec.Kind {
 	case "train":
 		return expandTrain(spec)
@@ -94,12 +97,9 @@ func trainStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[stri
 	})
 }
 
-// withGPU returns the stage with the GPU share that the job file asks for, if a GPU can train the
-// model.
+// withGPU returns the stage with the GPU share that the job file asks for.
 func withGPU(spec jobfile.Spec, s wire.Stage) wire.Stage {
-	if spec.Model.UsesGPU() {
-		s.GPU, s.OrCPU, _ = spec.Train.GPUShare() // the file was checked
-	}
+	s.GPU, s.OrCPU = spec.GPUNeed()
 	return s
 }
 

@@ -1,10 +1,14 @@
 package schedule_test
 
 import (
+	"bytes"
+	"slices"
 	"strings"
 	"testing"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/schedule"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -53,4 +57,36 @@ func TestWhoDoesWithoutAGPUStartsAnyway(t *testing.T) {
 	c.decide()
 	c.expect("a free GPU is taken", [2]int{100, 0}, c.gpus("first"))
 	c.expect("else the processor", [2]int{0, 0}, c.gpus("second"))
+}
+
+func TestAModelOfKindReKTGetsAGPUOnlyOnRequest(t *testing.T) {
+	const file = "kind: train\nname: n\ndata: {events: e.csv, columns: {student: a, skill: b, correct: c, item: d, time: e}}\n"
+	train := func(level int, set ...string) (wire.Stage, error) {
+		spec, err := jobfile.ParseSpec("job.yaml", []byte(file), set...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stages, err := schedule.Expand(spec, schedule.Run{Level: level})
+		if err != nil {
+			return wire.Stage{}, err
+		}
+		return stages[slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Name == "train" })], nil
+	}
+	if s, err := train(wire.FeatureLevel, "model.kind=dkt"); err != nil || s.GPU != 100 || !s.OrCPU {
+		t.Errorf("dkt with auto asks for %d %%, or the processor: %v; %v", s.GPU, s.OrCPU, err)
+	}
+	auto, err := train(stagekind.ReKTOnGPUs-1, "model.kind=rekt")
+	if err != nil || auto.GPU != 0 {
+		t.Errorf("rekt with auto asks for %d %%; %v", auto.GPU, err)
+	}
+	half, err := train(stagekind.ReKTOnGPUs, "model.kind=rekt", "train.gpu=0.5")
+	if err != nil || half.GPU != 50 || half.OrCPU {
+		t.Errorf("rekt with 0.5 asks for %d %%, or the processor: %v; %v", half.GPU, half.OrCPU, err)
+	}
+	if !bytes.Equal(half.Settings, auto.Settings) || half.Version != auto.Version {
+		t.Errorf("on a GPU it is another training, which workers of the release before may not know: %s, %s", half.Settings, auto.Settings)
+	}
+	if _, err := train(stagekind.ReKTOnGPUs-1, "model.kind=rekt", "train.gpu=0.5"); err == nil || !strings.Contains(err.Error(), "upgrade") {
+		t.Errorf("while the release before may return: %v", err)
+	}
 }

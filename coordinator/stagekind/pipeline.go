@@ -52,6 +52,11 @@ const Clocks = 11
 // Predictions is the feature level from which on tests and evaluations store their predictions of single answers.
 const Predictions = 11
 
+// ReKTOnGPUs is the feature level from which on job files may ask for a GPU for a model of kind rekt: coordinators of the
+// release before refuse such a file. It raised no version, since a worker that can't use its GPU computes the same bits on
+// the processor.
+const ReKTOnGPUs = 12
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes},

@@ -2,6 +2,7 @@ package train
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"log/slog"
 	"strings"
@@ -15,19 +16,20 @@ import (
 )
 
 // trainOnGPUs trains with all members of r. Those of the given ranks have half a GPU each.
-func trainOnGPUs(t *testing.T, r *round, change func(*Env, *wire.Assignment), ranks ...int) ([]wire.TaskResult, []error) {
-	t.Helper()
+func trainOnGPUs(
+	ctx context.Context, r *round, s wire.TrainSettings, change func(*Env, *wire.Assignment), ranks ...int,
+) ([]wire.TaskResult, []error) {
 	results, errs := make([]wire.TaskResult, len(r.Hubs)), make([]error, len(r.Hubs))
 	all := make([]func(), len(r.Hubs))
 	for rank := range r.Hubs {
-		env, a := r.env(rank), r.assignment(rank, traintest.Settings())
+		env, a := r.env(rank), r.assignment(rank, s)
 		for _, with := range ranks {
 			if rank == with {
 				a.Task.Granted.GPUs[1] = 50
 				change(&env, &a)
 			}
 		}
-		all[rank] = func() { results[rank], errs[rank] = Train(t.Context(), env, a) }
+		all[rank] = func() { results[rank], errs[rank] = Train(ctx, env, a) }
 	}
 	var wg sync.WaitGroup
 	for _, train := range all {
@@ -42,7 +44,7 @@ func TestGPUsAndProcessorsTrainTogether(t *testing.T) {
 	want := decode(t, result).Weights
 	for _, members := range []int{1, 3} {
 		r := newRound(t, members, traintest.NewStudents(80))
-		results, errs := trainOnGPUs(t, r, func(env *Env, _ *wire.Assignment) {
+		results, errs := trainOnGPUs(t.Context(), r, traintest.Settings(), func(env *Env, _ *wire.Assignment) {
 			device := kerneltest.GPU(t, false)
 			env.GPU = func(ordinal int, share float64) (cuda.Device, error) {
 				if ordinal != 1 || share != 0.5 {
@@ -62,11 +64,55 @@ func TestGPUsAndProcessorsTrainTogether(t *testing.T) {
 	}
 }
 
+// launchCounter is a device that counts its launches.
+type launchCounter struct {
+	cuda.Device
+	launches int
+}
+
+func (d *launchCounter) Launch(kernel string, blocks, threads, shared int, args []byte) error {
+	d.launches++
+	return d.Device.Launch(kernel, blocks, threads, shared, args)
+}
+
+// A GPU begins a training of kind rekt alone. From its first checkpoint a processor and a GPU go on together, and come to
+// the model of processors.
+func TestAGPUTrainsReKTAloneAndBesideAProcessor(t *testing.T) {
+	t.Parallel()
+	device := &launchCounter{Device: kerneltest.GPU(t, true)}
+	withDevice := func(env *Env, _ *wire.Assignment) {
+		env.GPU = func(int, float64) (cuda.Device, error) { return device, nil }
+	}
+	first := newRound(t, 1, traintest.NewStudents(80))
+	first.students.WithItems(t, first.blobs)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	first.onSave = func(wire.Checkpoint) { cancel() }
+	if _, errs := trainOnGPUs(ctx, first, traintest.ReKT(), withDevice, 0); len(first.checkpoints) == 0 {
+		t.Fatalf("there is no checkpoint: %v", errs[0])
+	}
+	alone := device.launches
+	next := newRound(t, 2, first.students)
+	next.blobs, next.Round.From = first.blobs, first.checkpoints[0].Hash
+	results, errs := trainOnGPUs(t.Context(), next, traintest.ReKT(), withDevice, 1)
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	for rank, result := range results {
+		if got, file := decode(t, result).Weights, result.Outputs["weights"]; got != rektWeights || file != rektFile {
+			t.Errorf("member %d has weights %s in %s, want %s in %s", rank, got, file, rektWeights, rektFile)
+		}
+	}
+	if alone == 0 || device.launches == alone {
+		t.Errorf("the GPU has run %d kernels alone, %d in all", alone, device.launches)
+	}
+}
+
 func TestAGPUThatFailsIsDoneWithoutWhereTheJobSaysSo(t *testing.T) {
 	broken := errors.New("it fell off the bus")
 	for _, orCPU := range []bool{true, false} {
 		var log bytes.Buffer
-		_, errs := trainOnGPUs(t, newRound(t, 1, traintest.NewStudents(80)), func(env *Env, a *wire.Assignment) {
+		_, errs := trainOnGPUs(t.Context(), newRound(t, 1, traintest.NewStudents(80)), traintest.Settings(), func(env *Env, a *wire.Assignment) {
 			env.GPU = func(int, float64) (cuda.Device, error) { return nil, broken }
 			env.Logger = slog.New(slog.NewTextHandler(&log, nil))
 			a.Stage.OrCPU = orCPU

@@ -1,6 +1,7 @@
 package train
 
 import (
+	"cmp"
 	"fmt"
 
 	"cohort/coordinator/jobfile"
@@ -10,6 +11,7 @@ import (
 	"cohort/dkt/input"
 	"cohort/kernels"
 	"cohort/kernels/cpu"
+	"cohort/kernels/cuda"
 )
 
 var _ = registerKind("", modelKind{shape: dktShape, open: openDKT, windows: func(int) int { return 1 }})
@@ -39,13 +41,12 @@ func openDKT(
 		}
 		return lstmEngine{dkt.NetworkOf(e, shape), e, e.Path()}, nil
 	}
-	switch e, err := openGPUEngine(env, a, shape, t.Precision); {
-	case err == nil && e != nil:
-		return e, nil
-	case err != nil && !a.Stage.OrCPU:
-		return nil, fmt.Errorf("train.gpu: %w", err)
-	case err != nil:
-		env.Logger.Warn("the processor trains: the GPU can't", "err", err)
+	onGPU := func(d cuda.Device) (Engine, error) {
+		e, err := cuda.New(shape, d, cmp.Or(cuda.Precision(t.Precision), cuda.FP32))
+		return lstmEngine{dkt.NetworkOf(e, shape), e, pathGPU}, err
+	}
+	if e, err := openGPUEngine(env, a, onGPU); e != nil || err != nil {
+		return e, err
 	}
 	e, err := cpu.New(shape, cpu.Options{Threads: threads, Path: pathOf(env, t)})
 	if err != nil {

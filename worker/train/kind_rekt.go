@@ -6,6 +6,9 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/kernels"
+	"cohort/kernels/cpu"
+	"cohort/kernels/cuda"
+	"cohort/kernels/cuda/rektcuda"
 	"cohort/kernels/rekt"
 )
 
@@ -17,8 +20,21 @@ func rektShape(m jobfile.ModelSpec, c *Corpus) kernels.Shape {
 	return s
 }
 
-// openReKT returns an engine on as many threads as the task was granted cores.
+// rektOnGPU is the Engine of a model of kind rekt on a GPU.
+type rektOnGPU struct{ *rektcuda.Engine }
+
+// Path implements Engine.
+func (rektOnGPU) Path() cpu.Path { return pathGPU }
+
+// openReKT returns an engine on the task's GPU if it was granted one, else on as many threads as it was granted cores.
 func openReKT(env Env, a wire.Assignment, s kernels.Shape, _ jobfile.ModelSpec, t jobfile.TrainSpec) (Engine, error) {
+	onGPU := func(d cuda.Device) (Engine, error) {
+		e, err := rektcuda.New(s, d)
+		return rektOnGPU{e}, err
+	}
+	if e, err := openGPUEngine(env, a, onGPU); e != nil || err != nil {
+		return e, err
+	}
 	e, err := rekt.New(s, rekt.Options{Threads: a.Task.Granted.Cores, Path: pathOf(env, t)})
 	if err != nil {
 		return nil, fmt.Errorf("kernels: %w", err)

@@ -3,6 +3,7 @@ package train
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"cohort/coordinator/jobfile"
@@ -88,22 +89,26 @@ func (e lstmEngine) Close() error { return e.backend.Close() } //nolint:wrapchec
 // pathGPU is the Path of engines on a GPU.
 const pathGPU cpu.Path = "cuda"
 
-// openGPUEngine returns an engine on the GPU that the task was granted, or nil if it was granted
-// none.
-func openGPUEngine(env Env, a wire.Assignment, shape kernels.Shape, precision string) (Engine, error) {
+// openGPUEngine returns the engine that newEngine makes on the GPU that the task was granted. It returns nil if the
+// processor is to compute: the task was granted no GPU, or may do without one that can't be opened.
+func openGPUEngine(env Env, a wire.Assignment, newEngine func(cuda.Device) (Engine, error)) (Engine, error) {
 	ordinal := slices.IndexFunc(a.Task.Granted.GPUs[:], func(percent int) bool { return percent > 0 })
 	if ordinal < 0 {
 		return nil, nil
 	}
 	d, err := env.GPU(ordinal, float64(a.Task.Granted.GPUs[ordinal])/100)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		var e Engine
+		if e, err = newEngine(d); err == nil {
+			return e, nil
+		}
+		err = errors.Join(err, d.Close())
 	}
-	e, err := cuda.New(shape, d, cmp.Or(cuda.Precision(precision), cuda.FP32))
-	if err != nil {
-		return nil, errors.Join(err, d.Close())
+	if !a.Stage.OrCPU {
+		return nil, fmt.Errorf("train.gpu: %w", err)
 	}
-	return lstmEngine{dkt.NetworkOf(e, shape), e, pathGPU}, nil
+	env.Logger.Warn("the processor trains: the GPU can't", "err", err)
+	return nil, nil
 }
 
 // NewEngine returns the engine for a task. The caller closes it.

@@ -10,14 +10,16 @@ import (
 	"cohort/worker/train/traintest"
 )
 
+// The hashes of the weights that traintest.ReKT comes to with 80 students, and of their file.
+const (
+	rektWeights = "4d83b5ed65dd6e8074beeb33a12064d7094b401897bab740b9df365d1027a4d9"
+	rektFile    = "632a76a50867887c124d68fc76c4bddad404971e0417da8932702f1130558f6c"
+)
+
 // A job for a model of kind rekt has one hash, whichever kernels and however many members compute it,
 // also after a restart in the middle.
 func TestReKTHasOneHash(t *testing.T) {
 	t.Parallel()
-	const (
-		weights = "4d83b5ed65dd6e8074beeb33a12064d7094b401897bab740b9df365d1027a4d9"
-		file    = "632a76a50867887c124d68fc76c4bddad404971e0417da8932702f1130558f6c"
-	)
 	numbers := []int{1, 2, 3}
 	if testing.Short() {
 		numbers = []int{3} // one trains below, and two go on
@@ -34,8 +36,8 @@ func TestReKTHasOneHash(t *testing.T) {
 			t.Fatal(err)
 		}
 		for rank, result := range results {
-			if got, f := decode(t, result).Weights, result.Outputs["weights"]; got != weights || f != file {
-				t.Errorf("member %d of %d: weights %s in %s, want %s in %s", rank, members, got, f, weights, file)
+			if got, f := decode(t, result).Weights, result.Outputs["weights"]; got != rektWeights || f != rektFile {
+				t.Errorf("member %d of %d: weights %s in %s, want %s in %s", rank, members, got, f, rektWeights, rektFile)
 			}
 		}
 	}
@@ -53,8 +55,8 @@ func TestReKTHasOneHash(t *testing.T) {
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
-	if got := decode(t, results[0]).Weights; got != weights {
-		t.Errorf("after a restart %s, want %s", got, weights)
+	if got := decode(t, results[0]).Weights; got != rektWeights {
+		t.Errorf("after a restart %s, want %s", got, rektWeights)
 	}
 }
 
