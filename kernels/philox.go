@@ -24,17 +24,13 @@ const (
 // Philox returns four random words: Philox4x32-10 (Salmon et al., SC 2011), ten rounds over the
 // counter ctr. It is a pure function without state, so that any member can draw any number.
 func Philox(key [2]uint32, ctr [4]uint32) [4]uint32 {
+	c0, c1, c2, c3, k0, k1 := ctr[0], ctr[1], ctr[2], ctr[3], key[0], key[1] // variables stay in registers, arrays do not
 	for range 10 {
-		a := uint64(ctr[0]) * PhiloxM0
-		b := uint64(ctr[2]) * PhiloxM1
-		ctr = [4]uint32{
-			uint32(b>>32) ^ ctr[1] ^ key[0], uint32(b),
-			uint32(a>>32) ^ ctr[3] ^ key[1], uint32(a),
-		}
-		key[0] += PhiloxW0
-		key[1] += PhiloxW1
+		a, b := uint64(c0)*PhiloxM0, uint64(c2)*PhiloxM1
+		c0, c1, c2, c3 = uint32(b>>32)^c1^k0, uint32(b), uint32(a>>32)^c3^k1, uint32(a)
+		k0, k1 = k0+PhiloxW0, k1+PhiloxW1
 	}
-	return ctr
+	return [4]uint32{c0, c1, c2, c3}
 }
 
 // Uniform maps a random word to the open interval (0, 1): (r + 0.5)·2^-32.

@@ -68,9 +68,7 @@ func (e *Engine) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int,
 		return nil
 	}
 	v.first = v.runs[0].First
-	if need := (v.runs[len(v.runs)-1].End - v.first) * e.d.gq; len(v.table) < need {
-		v.table = vector.Allocate[float32](need)
-	}
+	v.table = vector.Resize(v.table, (v.runs[len(v.runs)-1].End-v.first)*e.d.gq)
 	e.call = call{sums: g, derived: to, params: p}
 	return e.runPhases(packInput, deriveRows, deriveInputs, storeInputs)
 }
@@ -133,7 +131,7 @@ func deriveInputs(e *Engine, k int, t *thread) error {
 	clear(v.sums[first*size : last*size])
 	t.factors.reset()
 	rows := v.runs[len(v.runs)-1].End - v.first
-	t.block = slices.Grow(t.block[:0], rows*d.Embed)[:rows*d.Embed]
+	t.block = vector.Resize(t.block, rows*d.Embed)
 	for _, r := range v.runs {
 		for at := r.End - 1; at >= r.First; at-- { // chains run from the last row of the factors to the first
 			embedding := t.block[(at-v.first)*d.Embed:][:d.Embed]

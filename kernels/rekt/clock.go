@@ -62,44 +62,24 @@ func (w waits) forgotten() (row int) {
 }
 
 // packClocks computes the tables that follow from the parameters of clocks.
-func (w *weights) packClocks(s kernels.Shape) {
+func (w *weights) packClocks(t tiles, s kernels.Shape) {
 	copy(w.ends.at(0), w.params.w)
 	if s.Clocks == NoClock {
 		return
 	}
 	h, p := s.Hidden, &w.params
-	lost := [streams]rows{} // up to each length
-	for k := range lost {
-		lost[k] = rows{width: h}
-		lost[k].grow(forgetRows + 1)
-		clear(lost[k].at(0))
-		for n := range forgetRows {
-			before, now := lost[k].at(n), lost[k].at(n+1)
-			for u := range now {
-				now[u] = kernels.FMA(p.forget[k][n*h+u], p.forget[k][n*h+u], before[u])
-			}
+	var change [streams][]float32 // of w by a pause of each length: less than 0 by what is lost up to there
+	for k := range change {
+		change[k] = make([]float32, (forgetRows+1)*h)
+		for at, f := range p.forget[k] {
+			change[k][h+at] = -kernels.FMA(f, f, -change[k][at])
 		}
 	}
-	for a := range forgetRows + 1 {
-		for b := range forgetRows + 1 {
-			for c := range forgetRows + 1 {
-				to := w.ends.at((a*(forgetRows+1)+b)*(forgetRows+1) + c)
-				for u := range to {
-					to[u] = float32(float32(p.w[u]-lost[student].at(a)[u])-lost[skill].at(b)[u]) - lost[item].at(c)[u]
-				}
-			}
-		}
+	for at := range change[student] {
+		change[student][at] += p.w[at%h]
 	}
-	for a := range pauseRows {
-		for b := range pauseRows {
-			for c := range pauseRows {
-				to := w.rhythm.at((a*pauseRows+b)*pauseRows + c)
-				for u := range to {
-					to[u] = float32(p.rhythm[student][a*h+u]+p.rhythm[skill][b*h+u]) + p.rhythm[item][c*h+u]
-				}
-			}
-		}
-	}
+	w.sumCombinations(t, w.ends, change[student], change[skill], change[item])
+	w.sumCombinations(t, w.rhythm, p.rhythm[student], p.rhythm[skill], p.rhythm[item])
 }
 
 // deriveForgetting replaces the sums of dz·r by pause, of which each lowers the logit, by the gradients of the roots of

@@ -15,10 +15,10 @@ func (t *thread) forward(k int) {
 		return
 	}
 	t.dropOut(c.steps(), s.x.by(t.order), t.x.by(c.of), c.of, placeInput+k)
-	bias := unsafe.Pointer(&t.e.w.params.lstm[k][2*h*4*h])
-	t.starts = t.starts[:0]
-	for range c.steps() {
-		t.starts = append(t.starts, bias)
+	t.starts = resize(t.starts, c.steps())
+	t.starts[0] = unsafe.Pointer(&t.e.w.params.lstm[k][2*h*4*h]) // the bias
+	for n := 1; n < len(t.starts); n *= 2 {
+		copy(t.starts[n:], t.starts[:n])
 	}
 	t.multiply(c.steps(), s.x, w.x, t.starts, s.gates)
 	for d := range len(c.first) - 1 {

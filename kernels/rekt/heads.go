@@ -136,8 +136,8 @@ func (t *thread) score() error {
 			return t.faultAt("logit", k)
 		}
 		t.sums.counters[kernels.CountLoss] += q
-		t.add(t.sums.b, d.slope[k:k+1])
 	}
+	t.addUp(t.sums.b, d.slope[:n])
 	t.sums.counters[kernels.CountAnswers] += int64(n)
 
 	output, a, s := d.output.by(t.order), d.a.by(t.order), &t.sums

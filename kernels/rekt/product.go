@@ -3,6 +3,7 @@ package rekt
 import (
 	"unsafe"
 
+	"cohort/kernels"
 	"cohort/kernels/vector"
 )
 
@@ -80,7 +81,14 @@ func (t *thread) addOuter(tensor string, sums []int64, right vector.Factor, left
 	return nil
 }
 
-// add converts v to fixed point and adds it to sums. It returns false if an entry is out of range.
-func (t *thread) add(sums []int64, v []float32) bool {
-	return vector.AddGradients(t.e.tiles.ops, sums, v)
+// addUp converts all of v, which is in range, to fixed point and adds it to the one entry of sum.
+func (t *thread) addUp(sum []int64, v []float32) {
+	for k, x := range v {
+		if vector.FloatSums {
+			vector.AddGradients(t.e.tiles.ops, sum, v[k:])
+			continue
+		}
+		q, _ := kernels.ToFixed(x)
+		sum[0] += q
+	}
 }

@@ -2,7 +2,6 @@ package rekt
 
 import (
 	"fmt"
-	"slices"
 
 	"cohort/kernels"
 	"cohort/kernels/vector"
@@ -28,10 +27,10 @@ func newStep(s kernels.Shape) step {
 // assignRows gives a row to what occurs in the sequences.
 func (s *step) assignRows(seqs []kernels.Sequence) {
 	s.Assign(seqs)
-	s.data = slices.Grow(s.data[:0], s.Len())[:s.Len()]
+	s.data = vector.Resize(s.data, s.Len())
 	s.sums = s.viewOf(s.data)
 	h := s.shape.Hidden
-	s.room = resize(s.room, h+s.Len()-kernels.CountLen)
+	s.room = vector.Resize(s.room, h+s.Len()-kernels.CountLen)
 	clear(s.room[:h])
 	s.mean = s.room[h:]
 	for id := range s.gradients {
@@ -57,7 +56,7 @@ type sums struct {
 
 // reset lays the sums out for a step and sets them to zero.
 func (s *sums) reset(of *step) {
-	s.data = slices.Grow(s.data[:0], len(of.data))[:len(of.data)]
+	s.data = vector.Resize(s.data, len(of.data))
 	clear(s.data)
 	s.view, s.counters = of.viewOf(s.data), s.data[len(s.data)-kernels.CountLen:]
 }

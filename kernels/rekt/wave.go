@@ -80,14 +80,16 @@ func (w *wave) addAnswers(s kernels.Shape, q *kernels.Sequence) {
 	begin := int32(len(w.skill))
 	w.skills.clear(s.Skills)
 	w.items.clear(1 + int(slices.Max(q.Items)))
+	skills := int32(s.Skills)
 	for t, n := range q.Items {
-		a, skills, right := begin+int32(t), int32(s.Skills), int32(0)
-		of := q.In[0] % skills
+		a, of, right := begin+int32(t), int32(0), int32(0)
 		if t > 0 {
 			of = q.Ask[t-1]
+		} else {
+			of = q.In[0] % skills
 		}
-		if t < len(q.In) {
-			right = q.In[t] / skills
+		if t < len(q.In) && q.In[t] >= skills { // a model of this kind has no further kinds of answers
+			right = 1
 		}
 		row := n
 		if int(n) > s.Items {
@@ -107,30 +109,26 @@ func (w *wave) addAnswers(s kernels.Shape, q *kernels.Sequence) {
 	}
 }
 
-// lastAnswers has the last answer on each skill or item.
+// lastAnswers has the last answer on each skill or item of the current sequence.
 type lastAnswers struct {
-	kernels.Places
-	ids  int     // that there is room for
-	last []int32 // by place
+	last []int32 // by id: the answer, plus 1; 0 if there is none
+	ids  []int32 // that have one
 }
 
 // clear forgets all answers and makes room for so many ids.
 func (l *lastAnswers) clear(ids int) {
-	if l.Clear(); l.ids < ids {
-		l.ids = 2 * ids
-		l.Places = kernels.NewPlaces(l.ids)
+	for _, id := range l.ids {
+		l.last[id] = 0
+	}
+	if l.ids = l.ids[:0]; len(l.last) < ids {
+		l.last = make([]int32, 2*ids)
 	}
 }
 
 // replace returns the last answer on an id, or -1, and makes answer a the last one.
 func (l *lastAnswers) replace(id, a int32) int32 {
-	at, fresh := l.Add(id)
-	if fresh {
-		l.last = append(l.last[:at], a)
-		return -1
-	}
-	before := l.last[at]
-	l.last[at] = a
+	before := l.last[id] - 1
+	l.last[id], l.ids = a+1, append(l.ids, id)
 	return before
 }
 

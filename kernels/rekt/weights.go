@@ -1,6 +1,9 @@
 package rekt
 
-import "cohort/kernels"
+import (
+	"cohort/kernels"
+	"cohort/kernels/vector"
+)
 
 // weights are the loaded parameters in the forms in which products read them.
 type weights struct {
@@ -12,6 +15,9 @@ type weights struct {
 	starts rows   // (Bo + Ts[g]) + Ti[g'] at row g·itemGaps + g', where the head's chains begin
 	rhythm rows   // what is added to them by the pauses, see waits.rhythm; empty without clocks
 	ends   rows   // w less what is forgotten in the pauses, see waits.forgotten; without clocks w alone
+
+	order   []int32 // 0, 1, 2 …
+	rowSums vector.SumRowsArgs
 }
 
 // lstmWeights are the weights of one stream's LSTM, and their transposes for the way back.
@@ -44,16 +50,28 @@ func (w *weights) pack(s tiles, shape kernels.Shape, k, n int) {
 			to.hBack.packTransposed(s, m[4*h*h:])
 			continue
 		}
-		w.packClocks(shape)
+		w.packClocks(s, shape)
 		w.join.pack(s, w.params.head)
 		w.back.packTransposed(s, w.params.head)
-		for g := range skillGaps {
-			for item := range itemGaps {
-				row := w.starts.at(g*itemGaps + item)
-				for u := range row {
-					row[u] = float32(w.params.head[4*h*h+u]+w.params.ts[g*h+u]) + w.params.ti[item*h+u]
-				}
+		w.sumCombinations(s, w.starts, w.params.head[4*h*h:], w.params.ts, w.params.ti)
+	}
+}
+
+// sumCombinations sets a row of to for each combination of a row of a, of b and of c, those of c changing fastest, to (a + b) + c.
+func (w *weights) sumCombinations(s tiles, to rows, a, b, c []float32) {
+	h := to.width
+	n := len(c) / h
+	for len(w.order) < n {
+		w.order = append(w.order, int32(len(w.order)))
+	}
+	for i := 0; i < len(a); i += h {
+		for j := 0; j < len(b); j += h {
+			w.rowSums = vector.SumRowsArgs{
+				Rows: n, Groups: h / vector.GroupUnits, Dst: to.by(w.order),
+				A: rows{0, a[i:]}.by(w.order), B: rows{0, b[j:]}.by(w.order), C: rows{h, c}.by(w.order),
 			}
+			s.ops.SumRows(&w.rowSums)
+			to = to.from(n)
 		}
 	}
 }

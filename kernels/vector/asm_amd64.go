@@ -66,7 +66,10 @@ func avx2Product6x2(p *ProductArgs)
 func avx2Outer6x2(p *outerArgs)
 
 //go:noescape
-func avx2Pack(p *packArgs)
+func avx2PackTiles(p *packTilesArgs)
+
+//go:noescape
+func avx2PackPanel(p *packPanelArgs)
 
 //go:noescape
 func avx2Transpose(p *transposeArgs)
@@ -279,7 +282,10 @@ func avx512Product12x2(p *ProductArgs)
 func avx512Outer12x2(p *outerArgs)
 
 //go:noescape
-func avx512Pack(p *packArgs)
+func avx512PackTiles(p *packTilesArgs)
+
+//go:noescape
+func avx512PackPanel(p *packPanelArgs)
 
 //go:noescape
 func avx512SumRows(p *SumRowsArgs)

@@ -9912,42 +9912,68 @@ linked:
 	VZEROUPPER
 	RET
 
-// func avx512Pack(p *packArgs)
-TEXT ·avx512Pack(SB), NOSPLIT, $0-8
+// func avx512PackTiles(p *packTilesArgs)
+TEXT ·avx512PackTiles(SB), NOSPLIT, $0-8
 	MOVQ p+0(FP), AX
 	MOVQ 0(AX), R8
 	MOVQ 8(AX), R9
-	MOVQ 16(AX), R10
-	MOVQ 24(AX), DX
-	MOVQ 32(AX), R11
-	MOVQ 40(AX), R12
-	MOVQ 48(AX), R13
-	MOVQ 56(AX), R14
-	MOVQ 64(AX), SI
-	MOVQ 72(AX), DI
+	MOVQ 16(AX), DX
+	MOVQ 24(AX), R12
+	MOVQ 32(AX), R14
+	MOVQ 40(AX), SI
+	MOVQ 48(AX), DI
 	VMOVUPS (SI), Z1
 	VPMOVD2M Z1, K1
 	VMOVUPS (DI), Z2
 	VPMOVD2M Z2, K2
 row:
 	MOVQ -8(R8)(R9*8), SI
-	ADDQ R10, SI
 	MOVQ DX, DI
 	MOVQ R14, CX
-	DECQ CX
-	JZ last
-piece:
-	VMOVUPS.Z (SI), K1, Z0
+	SUBQ $2, CX
+	JLT one
+two:
+	VMOVUPS.Z 0(SI), K1, Z0
 	VMOVUPS Z0, (DI)
-	ADDQ R13, SI
-	ADDQ R12, DI
-	DECQ CX
-	JNZ piece
-last:
-	VMOVUPS.Z (SI), K2, Z0
+	VMOVUPS.Z 48(SI), K1, Z0
+	VMOVUPS Z0, (DI)(R12*1)
+	ADDQ $96, SI
+	LEAQ (DI)(R12*2), DI
+	SUBQ $2, CX
+	JGE two
+one:
+	ADDQ $2, CX
+	JZ rest
+	VMOVUPS.Z 0(SI), K1, Z0
 	VMOVUPS Z0, (DI)
-	ADDQ R11, DX
+	VMOVUPS.Z 48(SI), K2, Z0
+	VMOVUPS Z0, (DI)(R12*1)
+	JMP next
+rest:
+	VMOVUPS.Z 0(SI), K2, Z0
+	VMOVUPS Z0, (DI)
+next:
+	ADDQ $48, DX
 	DECQ R9
+	JNZ row
+	VZEROUPPER
+	RET
+
+// func avx512PackPanel(p *packPanelArgs)
+TEXT ·avx512PackPanel(SB), NOSPLIT, $0-8
+	MOVQ p+0(FP), AX
+	MOVQ 0(AX), R8
+	MOVQ 8(AX), CX
+	MOVQ 16(AX), R9
+	MOVQ 24(AX), DI
+row:
+	MOVQ -8(R8)(CX*8), SI
+	VMOVUPS 0(SI)(R9*1), Z0
+	VMOVUPS Z0, 0(DI)
+	VMOVUPS 64(SI)(R9*1), Z1
+	VMOVUPS Z1, 64(DI)
+	ADDQ $128, DI
+	DECQ CX
 	JNZ row
 	VZEROUPPER
 	RET

@@ -2,19 +2,26 @@ package vector
 
 import "unsafe"
 
-// packSlack is how many floats pack may write beyond a piece.
+// packSlack is how many floats follow each tile of a packed left factor: packTiles may write there.
 const packSlack = 16
 
-// packArgs are the arguments of pack, which copies n rows, from the last to the first, and cuts each into pieces, from the byte
-// at on. A piece is width bytes, the lanes of mask; the last one has those of lastMask, and is filled with zeros. Rows and
-// pieces get distances of their own in dst. What follows a piece there, up to a register, is overwritten.
-type packArgs struct {
-	rows             *unsafe.Pointer
-	n, at            int
-	dst              *float32
-	dstRow, dstPiece int
-	width, pieces    int
-	mask, lastMask   *int32
+// packTilesArgs are the arguments of packTiles, which copies n rows, from the last to the first, and cuts each into pieces as
+// long as a tile is high: so many whole ones, which have the lanes of mask, and a rest with those of restMask. The pieces of a
+// tile follow one another in dst, and tiles are so many bytes apart.
+type packTilesArgs struct {
+	rows           *unsafe.Pointer
+	n              int
+	dst            *float32
+	tile, whole    int
+	mask, restMask *int32
+}
+
+// packPanelArgs are the arguments of packPanel, which copies the columns of a panel, from the byte at on, of n rows, from the
+// last to the first.
+type packPanelArgs struct {
+	rows  *unsafe.Pointer
+	n, at int
+	dst   *float32
 }
 
 // laneMasks has, from index 16 − n on, the mask of the first n lanes.
@@ -23,16 +30,21 @@ var laneMasks = [32]int32{-1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1
 // firstLanes returns a mask of the first n lanes of a register.
 func firstLanes(n int) *int32 { return &laneMasks[16-n] }
 
-func (portable) pack(p *packArgs) {
+func (o portable) packTiles(p *packTilesArgs) {
+	height, _ := o.Tile()
 	for k, row := range unsafe.Slice(p.rows, p.n) {
-		for piece := range p.pieces {
-			dst := unsafe.Slice(OffsetPointer(p.dst, (p.n-1-k)*p.dstRow+piece*p.dstPiece), p.width/4)
-			for n := range dst {
-				if dst[n] = 0; piece < p.pieces-1 || *OffsetPointer(p.lastMask, 4*n) != 0 {
-					dst[n] = *(*float32)(unsafe.Add(row, p.at+piece*p.width+4*n))
-				}
+		for n := range (p.whole + 1) * height {
+			if n < p.whole*height || *OffsetPointer(p.restMask, 4*(n%height)) != 0 {
+				*OffsetPointer(p.dst, n/height*p.tile+4*((p.n-1-k)*height+n%height)) = *(*float32)(unsafe.Add(row, 4*n))
 			}
 		}
+	}
+}
+
+func (portable) packPanel(p *packPanelArgs) {
+	dst := unsafe.Slice(p.dst, p.n*portableColumns)
+	for k, row := range unsafe.Slice(p.rows, p.n) {
+		copy(dst[(p.n-1-k)*portableColumns:], unsafe.Slice((*float32)(unsafe.Add(row, p.at)), portableColumns))
 	}
 }
 

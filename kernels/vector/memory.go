@@ -20,10 +20,10 @@ func Allocate[T float32 | int64](n int) []T {
 	return all[before(cacheLine)/size:][:n:n]
 }
 
-// alignedFloats returns v if it has at least n floats, else more than that, from Allocate.
-func alignedFloats(v []float32, n int) []float32 {
-	if n <= len(v) {
-		return v
+// Resize returns n entries of undefined content: in the memory of v if that is enough, else from Allocate, with room to grow.
+func Resize[T float32 | int64](v []T, n int) []T {
+	if n > cap(v) {
+		v = Allocate[T](n + n/4)
 	}
-	return Allocate[float32](n + n/4)
+	return v[:n]
 }

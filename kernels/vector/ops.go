@@ -56,7 +56,8 @@ type Ops interface {
 	// Burn does so many rounds of independent FMAs and returns the number of operations.
 	Burn(rounds int) (flop int)
 
-	pack(p *packArgs)
+	packTiles(p *packTilesArgs)
+	packPanel(p *packPanelArgs)
 	outer(p *outerArgs) bool // returns false if a chain is out of range
 }
 

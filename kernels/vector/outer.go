@@ -21,7 +21,8 @@ type OuterSum struct {
 	height, width int       // of a tile
 	left          []float32 // [tiles][links][height]
 	right         []float32 // [links][width]: one panel
-	packs         packArgs
+	tiles         packTilesArgs
+	panel         packPanelArgs
 	args          outerArgs
 }
 
@@ -32,9 +33,9 @@ func NewOuterSum(o Ops) *OuterSum {
 	return s
 }
 
-// groupLinks is about how many rows of the factors are packed at a time. The sums are passed through once for each group, and
-// the packed left factor once for each panel: it must stay in the second-level cache.
-const groupLinks = 400
+// groupLinks is about how many rows of the factors are packed at a time. A panel of so many stays in the first-level cache
+// while the tiles of the left factor pass by, and short runs share a pass through the sums.
+const groupLinks = 128
 
 // Add takes the rows of all factors in runs of the lengths, each at least 1. For each run it adds to sums[r][n] the chain from
 // +0 of fma(left[k][r], right[k][n], acc), from the run's last row k to its first. The left factors stand side by side, so that
@@ -60,14 +61,11 @@ func (s *OuterSum) Add(sums []int64, lengths []int, right Factor, left ...Factor
 // addGroup does what Add does for the runs in so many rows from the first on. It returns false if a chain is out of range.
 func (s *OuterSum) addGroup(sums []int64, lengths []int, first, links int, right Factor, left []Factor) bool {
 	s.packLeft(first, links, left)
-	s.right = alignedFloats(s.right, links*s.width)
+	s.right = Resize(s.right, links*s.width)
 	rows, p, good := right.Rows[first:first+links], &s.args, true
 	for column := 0; column < right.Width; column += s.width {
-		s.packs = packArgs{
-			rows: &rows[0], n: links, at: 4 * column, dst: &s.right[0], dstRow: 4 * s.width, dstPiece: 2 * s.width,
-			width: 2 * s.width, pieces: 2, mask: firstLanes(s.width / 2), lastMask: firstLanes(s.width / 2),
-		}
-		s.ops.pack(&s.packs)
+		s.panel = packPanelArgs{&rows[0], links, 4 * column, &s.right[0]}
+		s.ops.packPanel(&s.panel)
 		*p = outerArgs{b: &s.right[0], lengths: &lengths[0], chains: len(lengths), links: links, exact: s.Exact}
 		if column+s.width < right.Width {
 			p.ahead, p.aheadAt, p.pairs = &rows[0], 4*(column+s.width), links
@@ -91,15 +89,15 @@ func (s *OuterSum) packLeft(first, links int, left []Factor) {
 	for _, f := range left {
 		tiles += s.tilesOf(f)
 	}
-	s.left = alignedFloats(s.left, tiles*(size+packSlack))
+	s.left = Resize(s.left, tiles*(size+packSlack))
 	at := 0
 	for _, f := range left {
 		n := s.tilesOf(f)
-		s.packs = packArgs{
-			rows: &f.Rows[first], n: links, dst: &s.left[at], dstRow: 4 * s.height, dstPiece: 4 * (size + packSlack),
-			width: 4 * s.height, pieces: n, mask: firstLanes(s.height), lastMask: firstLanes(f.Width - (n-1)*s.height),
+		s.tiles = packTilesArgs{
+			rows: &f.Rows[first], n: links, dst: &s.left[at], tile: 4 * (size + packSlack), whole: n - 1,
+			mask: firstLanes(s.height), restMask: firstLanes(f.Width - (n-1)*s.height),
 		}
-		s.ops.pack(&s.packs)
+		s.ops.packTiles(&s.tiles)
 		at += n * (size + packSlack)
 	}
 }

@@ -2,7 +2,9 @@ package vector
 
 import (
 	"errors"
+	"runtime"
 	"sync"
+	"sync/atomic"
 )
 
 // ErrFloatMode means that foreign code in the process has changed how a thread rounds.
@@ -15,7 +17,9 @@ type Pool struct {
 	phases  []chan func(thread int) error // one for each goroutine of the pool
 	errs    []error                       // of the last phase, by thread
 	running sync.WaitGroup                // goroutines that have not finished the phase
-	exited  sync.WaitGroup                // goroutines that have not ended
+	left    atomic.Int32                  // their number
+	caller  spinner
+	exited  sync.WaitGroup // goroutines that have not ended
 }
 
 // NewPool returns a pool of so many threads, at least one. Close must be called to end its
@@ -23,12 +27,15 @@ type Pool struct {
 func NewPool(threads int) *Pool {
 	p := &Pool{errs: make([]error, max(threads, 1))}
 	for k := 1; k < len(p.errs); k++ {
-		begin := make(chan func(int) error)
+		begin := make(chan func(int) error, 1)
 		p.phases = append(p.phases, begin)
 		p.exited.Go(func() {
+			var s spinner
 			for f := range begin {
 				p.errs[k] = runOnThread(k, f)
 				p.running.Done()
+				p.left.Add(-1)
+				s.await(func() bool { return len(begin) > 0 })
 			}
 		})
 	}
@@ -42,10 +49,12 @@ func (p *Pool) Threads() int { return len(p.errs) }
 // error of the lowest thread that has one.
 func (p *Pool) Run(f func(thread int) error) error {
 	p.running.Add(len(p.phases))
+	p.left.Add(int32(len(p.phases)))
 	for _, begin := range p.phases {
 		begin <- f
 	}
 	p.errs[0] = runOnThread(0, f)
+	p.caller.await(func() bool { return p.left.Load() == 0 })
 	p.running.Wait()
 	for _, err := range p.errs {
 		if err != nil {
@@ -70,4 +79,28 @@ func (p *Pool) Close() {
 	}
 	p.phases = nil
 	p.exited.Wait()
+}
+
+// spinner polls for a moment before its thread goes to sleep: to wake a thread takes longer than the short phases of a small
+// model's step do. It polls the less, the more often that was in vain, as it is where threads share cores.
+type spinner struct{ misses int }
+
+const (
+	spinRounds = 256 // at most, which is about 0.2 ms
+	spinPolls  = 256 // of a round; between rounds other goroutines may run
+	spinMisses = 6   // at most; each halves the rounds
+)
+
+// await returns as soon as ready returns true, or gives up.
+func (s *spinner) await(ready func() bool) {
+	for range spinRounds >> s.misses {
+		for range spinPolls {
+			if ready() {
+				s.misses = max(s.misses-2, 0)
+				return
+			}
+		}
+		runtime.Gosched()
+	}
+	s.misses = min(s.misses+1, spinMisses)
 }

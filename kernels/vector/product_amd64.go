@@ -9,8 +9,10 @@ func (avx512) Product(p *ProductArgs) { avx512Products.run(p, 32) }
 func (o avx2) outer(p *outerArgs) bool   { return avx2Outers.run(o, p) }
 func (o avx512) outer(p *outerArgs) bool { return avx512Outers.run(o, p) }
 
-func (avx2) pack(p *packArgs)   { avx2Pack(p) }
-func (avx512) pack(p *packArgs) { avx512Pack(p) }
+func (avx2) packTiles(p *packTilesArgs)   { avx2PackTiles(p) }
+func (avx512) packTiles(p *packTilesArgs) { avx512PackTiles(p) }
+func (avx2) packPanel(p *packPanelArgs)   { avx2PackPanel(p) }
+func (avx512) packPanel(p *packPanelArgs) { avx512PackPanel(p) }
 
 func (o avx2) Transpose(dst []float32, dstRow int, src []float32, srcRow, rows, columns int) {
 	whole, r := columns&^7, 0

@@ -48,7 +48,8 @@ func (o simulated) outer(p *outerArgs) bool {
 	return all.run(o, p)
 }
 
-func (o simulated) pack(p *packArgs)                 { run(o, "Pack", p) }
+func (o simulated) packTiles(p *packTilesArgs)       { run(o, "PackTiles", p) }
+func (o simulated) packPanel(p *packPanelArgs)       { run(o, "PackPanel", p) }
 func (o simulated) SumRows(p *SumRowsArgs)           { run(o, "SumRows", p) }
 func (o simulated) DropRows(p *DropRowsArgs)         { run(o, "DropRows", p) }
 func (o simulated) AddRows(p *DropRowsArgs)          { run(o, "AddRows", p) }

@@ -53,6 +53,24 @@ func (a *assembler) rowOf(set int, register string) {
 	a.op("ADDQ %d(AX), %s", set, register)
 }
 
+// rowsAhead is how many rows of a batch before their turn rows are prefetched.
+const rowsAhead = 6
+
+// prefetchRows prefetches, of each of the sets, the first group of floats in a row that comes soon. Rows of large tables lie
+// where the processor cannot guess.
+func (a *assembler) prefetchRows(sets ...int) {
+	a.op("ADDQ $%d, R8", rowsAhead)
+	a.op("CMPQ R8, %d(AX)", batchRows)
+	a.op("JGE fetched")
+	for _, set := range sets {
+		a.rowOf(set, "R12")
+		a.op("PREFETCHT0 (R12)")
+		a.op("PREFETCHT0 64(R12)")
+	}
+	a.label("fetched")
+	a.op("SUBQ $%d, R8", rowsAhead)
+}
+
 // skip moves a register on by a group of floats.
 func (a *assembler) skip(registers ...string) {
 	for _, r := range registers {

@@ -1,39 +1,46 @@
 package main
 
-// pack uses packArgs{rows, n, at, dst, dstRow, dstPiece, width, pieces, mask, lastMask}. It reads the lanes of a mask and
-// writes whole registers.
-func (a *assembler) pack() {
-	a.function("pack", "packArgs")
-	a.load("R8", "R9", "R10", "DX", "R11", "R12", "R13", "R14", "SI", "DI")
+// packTiles uses packTilesArgs{rows, n, dst, tile, whole, mask, restMask}. It reads the lanes of a mask and writes whole
+// registers.
+func (a *assembler) packTiles() {
+	a.function("packTiles", "packTilesArgs")
+	a.load("R8", "R9", "DX", "R12", "R14", "SI", "DI")
 	for k, mask := range []string{"SI", "DI"} {
 		if a.op("VMOVUPS (%s), %s", mask, a.v(1+k)); a.wide() {
 			a.op("VPMOVD2M Z%d, K%[1]d", 1+k)
 		}
 	}
-	move := func(mask int) {
+	move := func(mask, piece int) {
 		if a.wide() {
-			a.op("VMOVUPS.Z (SI), K%d, Z0", mask)
+			a.op("VMOVUPS.Z %d(SI), K%d, Z0", 4*a.height*piece, mask)
 		} else {
-			a.op("VMASKMOVPS (SI), Y%d, Y0", mask)
+			a.op("VMASKMOVPS %d(SI), Y%d, Y0", 4*a.height*piece, mask)
 		}
-		a.op("VMOVUPS %s, (DI)", a.v(0))
+		a.op("VMOVUPS %s, (DI)%s", a.v(0), []string{"", "(R12*1)"}[piece])
 	}
 	a.label("row")
 	a.op("MOVQ -8(R8)(R9*8), SI")
-	a.op("ADDQ R10, SI")
 	a.op("MOVQ DX, DI")
 	a.op("MOVQ R14, CX")
-	a.op("DECQ CX")
-	a.op("JZ last")
-	a.label("piece")
-	move(1)
-	a.op("ADDQ R13, SI")
-	a.op("ADDQ R12, DI")
-	a.op("DECQ CX")
-	a.op("JNZ piece")
-	a.label("last")
-	move(2)
-	a.op("ADDQ R11, DX")
+	a.op("SUBQ $2, CX")
+	a.op("JLT one")
+	a.label("two")
+	move(1, 0)
+	move(1, 1)
+	a.op("ADDQ $%d, SI", 8*a.height)
+	a.op("LEAQ (DI)(R12*2), DI")
+	a.op("SUBQ $2, CX")
+	a.op("JGE two")
+	a.label("one")
+	a.op("ADDQ $2, CX")
+	a.op("JZ rest")
+	move(1, 0)
+	move(2, 1)
+	a.op("JMP next")
+	a.label("rest")
+	move(2, 0)
+	a.label("next")
+	a.op("ADDQ $%d, DX", 4*a.height)
 	a.op("DECQ R9")
 	a.op("JNZ row")
 	a.end()
@@ -86,5 +93,21 @@ func (a *assembler) addSums() {
 	a.op("ADDQ $64, DI")
 	a.op("DECQ CX")
 	a.op("JNZ loop")
+	a.end()
+}
+
+// packPanel uses packPanelArgs{rows, n, at, dst}.
+func (a *assembler) packPanel() {
+	a.function("packPanel", "packPanelArgs")
+	a.load("R8", "CX", "R9", "DI")
+	a.label("row")
+	a.op("MOVQ -8(R8)(CX*8), SI")
+	for v := range 2 {
+		a.op("VMOVUPS %d(SI)(R9*1), %s", v*a.bytes(), a.v(v))
+		a.op("VMOVUPS %s, %d(DI)", a.v(v), v*a.bytes())
+	}
+	a.op("ADDQ $%d, DI", 2*a.bytes())
+	a.op("DECQ CX")
+	a.op("JNZ row")
 	a.end()
 }

@@ -38,7 +38,8 @@ func writeFiles() error {
 func assembleKernels(i isa) *assembler {
 	a := &assembler{isa: i, names: map[uint32]string{}, longs: map[string]bool{}, held: map[uint32]string{}}
 	a.products()
-	a.pack()
+	a.packTiles()
+	a.packPanel()
 	a.transpose()
 	a.addSums()
 	a.sumRows()
