@@ -91,6 +91,9 @@ func (a *assembler) product(t tile) string {
 			a.op("ADDQ $%d, BX", step*links)
 		},
 		prefetch: func() {
+			for at := 0; at < unrolled*step && t.rows > 6; at += 64 { // the processor does not fetch B early enough for high tiles
+				a.op("PREFETCHT0 %d(BX)", 1024+at)
+			}
 			a.prefetchPair(func() {
 				a.op("MOVQ %d(AX), R12", productAhead)
 				a.op("ADDQ $128, %d(AX)", productAhead)
