@@ -20,19 +20,23 @@ type Model struct {
 
 	queue       *Queue
 	shape       kernels.Shape
+	n           int // number of parameters
 	m, v, norms Buffer
 	host        *kernels.Params // the caller's parameters of the last Load or BeginUpdate
 	deviceNewer bool            // the device's parameters are newer than host
 }
 
 // NewModel returns a model of shape s that has no parameters yet.
-func NewModel(s kernels.Shape, q *Queue) *Model { return &Model{queue: q, shape: s} }
+func NewModel(s kernels.Shape, q *Queue) *Model { return &Model{queue: q, shape: s, n: s.ParamCount()} }
+
+// Len returns the number of parameters.
+func (d *Model) Len() int { return d.n }
 
 // Load takes the parameters for the next steps. p must not change until the next Load. If the
 // device has newer values of the same parameters, from an update, these are used; other parameters need
 // Settle first.
 func (d *Model) Load(p *kernels.Params) error {
-	if p.Shape != d.shape || len(p.Data) != d.shape.ParamCount() {
+	if p.Shape != d.shape || len(p.Data) != d.n {
 		return errShape
 	}
 	if d.deviceNewer {
@@ -57,9 +61,8 @@ func (d *Model) CheckLoaded() error {
 // Norm returns the L2 norm of the gradient, summed in the same order as by kernels.Norm. kernel is the name that the
 // caller's module has for norm of src/point.cuh.
 func (d *Model) Norm(kernel string) (float64, error) {
-	n := d.shape.ParamCount()
-	blocks := make([]float64, (n+255)/256)
-	LaunchEach(d.queue, kernel, len(blocks), normArgs{d.queue.Reserve(&d.norms, len(blocks), 8), d.Grad.at, int64(n)})
+	blocks := make([]float64, (d.n+255)/256)
+	LaunchEach(d.queue, kernel, len(blocks), normArgs{d.queue.Reserve(&d.norms, len(blocks), 8), d.Grad.at, int64(d.n)})
 	Read(d.queue, blocks, d.norms.at)
 	total := 0.0
 	for _, sum := range blocks {
@@ -71,7 +74,7 @@ func (d *Model) Norm(kernel string) (float64, error) {
 // BeginUpdate makes the device's copies of the parameters theta and their moments m and v the ones that count, and
 // returns the arguments of Adam for all entries.
 func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs, error) {
-	q, n := d.queue, d.shape.ParamCount()
+	q, n := d.queue, d.n
 	if len(theta) != n || len(m) != n || len(v) != n {
 		return AdamArgs{}, errShape
 	}
@@ -106,7 +109,7 @@ func (a AdamArgs) Part(first int, rows Pointer, n, width int) AdamArgs {
 
 // Settle copies the device's parameters and moments to the caller's, if they are newer.
 func (d *Model) Settle(theta, m, v []float32) error {
-	if n := d.shape.ParamCount(); len(theta) != n || len(m) != n || len(v) != n {
+	if len(theta) != d.n || len(m) != d.n || len(v) != d.n {
 		return errShape
 	}
 	if !d.deviceNewer {

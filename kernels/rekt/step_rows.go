@@ -2,6 +2,7 @@ package rekt
 
 import (
 	"fmt"
+	"math/bits"
 
 	"cohort/kernels"
 )
@@ -12,14 +13,15 @@ type StepRows struct {
 	shape         kernels.Shape
 	checker       kernels.Check
 	skills, items kernels.Places
-	seen          []bool // all false between calls
+	seen          []uint64 // a bit for each id; all 0 between calls
+	others        int      // sums beside those of Es and Ei, and counters
 }
 
 // NewStepRows returns the rows for steps of models of shape s.
 func NewStepRows(s kernels.Shape) StepRows {
 	return StepRows{
 		shape: s, checker: kernels.NewCheck(s), skills: kernels.NewPlaces(s.Skills), items: kernels.NewPlaces(s.Items + 1),
-		seen: make([]bool, max(s.Skills, s.Items+1)),
+		seen: make([]uint64, max(s.Skills, s.Items+1)/64+1), others: s.ParamCount() - s.Hidden*(s.Skills+s.Items+1) + kernels.CountLen,
 	}
 }
 
@@ -55,24 +57,17 @@ func (s *StepRows) Assign(seqs []kernels.Sequence) {
 // collect sets places to the ids that each calls occurs with, in ascending order.
 func (s *StepRows) collect(places *kernels.Places, each func(occurs func(id int32))) {
 	places.Clear()
-	each(func(id int32) { s.seen[id] = true })
-	for id, here := range s.seen {
-		if here {
-			places.Add(int32(id))
+	each(func(id int32) { s.seen[id>>6] |= 1 << (id & 63) })
+	for k, word := range s.seen {
+		for ; word != 0; word &= word - 1 {
+			places.Add(int32(64*k + bits.TrailingZeros64(word)))
 		}
 	}
 	clear(s.seen)
 }
 
 // Len returns the length of the sums and counters.
-func (s *StepRows) Len() int {
-	h := s.shape.Hidden
-	all := kernels.CountLen
-	for _, t := range s.shape.Tensors() {
-		all += t.Len()
-	}
-	return all - h*(s.shape.Skills-len(s.skills.IDs)+s.shape.Items+1-len(s.items.IDs))
-}
+func (s *StepRows) Len() int { return s.shape.Hidden*(len(s.skills.IDs)+len(s.items.IDs)) + s.others }
 
 // Covers returns an error unless the sequences, which Check has accepted, have their answers, and the step has a row
 // for all that occurs in them.

@@ -23,6 +23,7 @@ const mostUnits = 1024
 type Engine struct {
 	*cuda.Queue
 	shape     kernels.Shape
+	tensors   []kernels.Tensor
 	limits    cuda.Limits
 	model     *cuda.Model
 	checker   kernels.Check
@@ -51,7 +52,9 @@ func New(s kernels.Shape, d cuda.Device) (*Engine, error) {
 		return nil, err
 	}
 	q := cuda.NewQueue(d)
-	return &Engine{Queue: q, shape: s, limits: d.Limits(), model: cuda.NewModel(s, q), checker: kernels.NewCheck(s), rows: rekt.NewStepRows(s)}, nil
+	return &Engine{
+		Queue: q, shape: s, tensors: s.Tensors(), limits: d.Limits(), model: cuda.NewModel(s, q), checker: kernels.NewCheck(s), rows: rekt.NewStepRows(s),
+	}, nil
 }
 
 // Load takes the parameters for the next steps, see cuda.Model.Load.
@@ -171,7 +174,7 @@ func (e *Engine) Reduce(r kernels.Reduction) error {
 		cuda.Write(e.Queue, e.sums.At(), shared)
 	}
 	s, sums, n := e.shape, e.sumTensors(), e.counterIndex()
-	e.Fill(e.Reserve(&e.model.Grad, s.ParamCount(), 4), 0, 4*s.ParamCount())
+	e.Fill(e.Reserve(&e.model.Grad, e.model.Len(), 4), 0, 4*e.model.Len())
 	cuda.LaunchEach(e.Queue, "rekt_mean_gradient", n, meanArgs{
 		to: e.model.Grad.At(), params: e.model.Params.At(), sums: sums.es, ids: e.ids.At(), worst: e.sumPointer(e.markIndex()),
 		scale: kernels.Scale(answers), n: int64(n), clocks: int64(sums.clocks-sums.es) / 8,

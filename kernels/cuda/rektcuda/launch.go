@@ -15,7 +15,7 @@ func (e *Engine) tensorsAt(at cuda.Pointer, bytes, skills, items int) (t tensors
 	t.ei = t.es + cuda.Pointer(bytes*skills*e.shape.Hidden)
 	at = t.ei + cuda.Pointer(bytes*items*e.shape.Hidden)
 	named := map[string]*cuda.Pointer{"A": &t.a, "student.Wx": &t.lstm, "Wo": &t.wo, "Bo": &t.bo, "Ts": &t.ts, "Ti": &t.ti, "w": &t.w, "b": &t.b}
-	for _, tensor := range e.shape.Tensors()[2:] {
+	for _, tensor := range e.tensors[2:] {
 		if p := named[tensor.Name]; p != nil {
 			*p = at
 		}

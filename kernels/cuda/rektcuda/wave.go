@@ -129,6 +129,6 @@ func (e *Engine) stateBytes() (bytes int) {
 
 // answerRoom returns how many answers the device has memory for, beside parameters, moments, gradient and sums.
 func (e *Engine) answerRoom() int {
-	fixed := 16*e.shape.ParamCount() + 8*cap(e.data) + 4*(e.matrixEntries()+e.shape.Skills+e.shape.Items+1)
+	fixed := 16*e.model.Len() + 8*cap(e.data) + 4*(e.matrixEntries()+e.shape.Skills+e.shape.Items+1)
 	return min(mostAnswers, (e.limits.Memory-fixed)/(listBytes+e.stateBytes()))
 }
