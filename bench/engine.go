@@ -22,12 +22,15 @@ type Engine interface {
 type On struct {
 	Threads int
 	GPU     bool
-	BF16    bool // on the GPU's tensor cores
+	BF16    bool // products in bf16
 }
 
 func (o On) String() string {
 	if o.GPU {
 		return "gpu-" + string(o.precision())
+	}
+	if o.BF16 {
+		return "bf16-" + strconv.Itoa(o.Threads)
 	}
 	return strconv.Itoa(o.Threads)
 }
@@ -42,7 +45,7 @@ func (o On) precision() cuda.Precision {
 // open makes an engine; path is the processor's, empty the best.
 func (o On) open(s kernels.Shape, path cpu.Path) (Engine, error) {
 	if !o.GPU {
-		return cpu.New(s, cpu.Options{Threads: o.Threads, Path: path})
+		return cpu.New(s, cpu.Options{Threads: o.Threads, Path: path, BF16: o.BF16})
 	}
 	d, err := cuda.Open(0, 0)
 	if err != nil {

@@ -36,7 +36,7 @@ func benchFlags(more ...cli.Flag) []cli.Flag {
 func gpuFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: "gpu", Usage: "on the first GPU (of a binary that make build-gpu made)"},
-		&cli.BoolFlag{Name: "bf16", Usage: "there, on its tensor cores (train.precision: bf16)"},
+		&cli.BoolFlag{Name: "bf16", Usage: "products of kind dkt in bf16 (train.precision: bf16)"},
 	}
 }
 

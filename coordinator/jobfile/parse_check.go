@@ -242,7 +242,7 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 	d.oneOf("train.schedule", s.Schedule, "constant", "cosine", Falling)
 	d.oneOf("train.kernels", s.Kernels, "auto", "avx512", "avx2", "portable")
 	if _, _, ok := s.GPUShare(); !ok {
-		d.at("train.gpu", "is %q; it is auto, a share of a GPU's memory above 0 and up to 1, or with fp32 none", s.GPU)
+		d.at("train.gpu", "is %q; it is auto, a share of a GPU's memory above 0 and up to 1, or none", s.GPU)
 	}
 	d.oneOf("train.precision", s.Precision, "fp32", "bf16")
 	if s.LR < 0 || s.LR == 0 && s.Schedule != Falling {

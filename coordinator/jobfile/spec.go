@@ -112,7 +112,7 @@ type TrainSpec struct {
 	Patience    int     `yaml:"patience" json:"patience"`           // epochs without improvement before training stops; 0 is off
 	MinDelta    float64 `yaml:"min_delta" json:"min_delta"`
 	Seed        uint32  `yaml:"seed" json:"seed"`
-	Precision   string  `yaml:"precision" json:"precision"` // fp32 | bf16, on a GPU's tensor cores; results differ
+	Precision   string  `yaml:"precision" json:"precision"` // fp32 | bf16, on a GPU or, with GPU none, on processors; results differ
 	Kernels     string  `yaml:"kernels" json:"kernels"`     // auto | avx512 | avx2 | portable; the result is the same to the bit
 	// GPU is what each worker needs of a GPU. With auto it takes a free one, or else the CPU; a model
 	// of kind rekt takes the CPU. A share of a GPU's memory (0.25; 1) makes it wait for one. none uses
@@ -140,18 +140,23 @@ func (t TrainSpec) WithoutFalling() TrainSpec {
 const fallingEpochs = 6
 
 // GPUShare parses GPU. It returns the share of a GPU in percent, and whether the CPU will do
-// instead, which is never so with bf16. ok is false if GPU is not valid.
+// instead, which with bf16 is so only for none. ok is false if GPU is not valid.
 func (t TrainSpec) GPUShare() (percent int, orCPU, ok bool) {
 	fp32 := t.Precision != "bf16"
 	switch t.GPU {
-	case "", "none":
+	case "":
 		return 0, true, fp32
+	case "none":
+		return 0, true, true
 	case "auto":
 		return 100, fp32, true
 	}
 	share, err := strconv.ParseFloat(t.GPU, 64)
 	return int(math.Ceil(100 * share)), false, err == nil && share > 0 && share <= 1
 }
+
+// BF16OnCPU reports whether processors train in bf16. Their results are neither those of fp32 nor those of a GPU.
+func (t TrainSpec) BF16OnCPU() bool { return t.Precision == "bf16" && t.GPU == "none" }
 
 // FeaturesSpec says how features are computed.
 type FeaturesSpec struct {

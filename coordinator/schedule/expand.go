@@ -40,6 +40,9 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if percent, _ := spec.GPUNeed(); percent > 0 && spec.Model.Kind == jobfile.ReKT && run.Level < stagekind.ReKTOnGPUs {
 		return nil, errors.New("train.gpu for a model of kind rekt needs the cluster's upgrade to be finished: cohort operator upgrade")
 	}
+	if spec.Train.BF16OnCPU() && run.Level < stagekind.BF16OnCPUs {
+		return nil, errors.New("train.precision bf16 with train.gpu none needs the cluster's upgrade to be finished: cohort operator upgrade")
+	}
 	switch spec.Kind {
 	case "train":
 		return expandTrain(spec)
@@ -121,9 +124,12 @@ func testSettings(spec jobfile.Spec, split wire.Split) wire.TestSettings {
 }
 
 // withoutLayout leaves out the number of workers and the use of GPUs. They do not change a bit
-// of the result, so the same training with others has the same key and cached result.
+// of the result, so the same training with others has the same key and cached result. But in bf16 it
+// matters whether processors train.
 func withoutLayout(t jobfile.TrainSpec) jobfile.TrainSpec {
-	t.Workers, t.GPU = jobfile.Workers{}, ""
+	if t.Workers = (jobfile.Workers{}); !t.BF16OnCPU() {
+		t.GPU = ""
+	}
 	return t
 }
 

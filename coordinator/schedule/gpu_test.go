@@ -90,3 +90,30 @@ func TestAModelOfKindReKTGetsAGPUOnlyOnRequest(t *testing.T) {
 		t.Errorf("while the release before may return: %v", err)
 	}
 }
+
+// Processors and GPUs differ in bf16, so neither may get the other's cached result.
+func TestBF16OnProcessorsIsAnotherTraining(t *testing.T) {
+	train := func(level int, gpu string) (wire.Stage, error) {
+		const file = "kind: train\nname: n\ndata: {events: e.csv}\nmodel: {kind: dkt}\ntrain: {precision: bf16}\n"
+		spec, err := jobfile.ParseSpec("job.yaml", []byte(file), "train.gpu="+gpu)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stages, err := schedule.Expand(spec, schedule.Run{Level: level})
+		if err != nil {
+			return wire.Stage{}, err
+		}
+		return stages[slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Name == "train" })], nil
+	}
+	onGPU, err := train(wire.FeatureLevel, "auto")
+	if err != nil || onGPU.GPU != 100 || onGPU.OrCPU {
+		t.Errorf("auto asks for %d %%, or the processor: %v; %v", onGPU.GPU, onGPU.OrCPU, err)
+	}
+	onCPU, err := train(wire.FeatureLevel, "none")
+	if err != nil || onCPU.GPU != 0 || bytes.Equal(onCPU.Settings, onGPU.Settings) {
+		t.Errorf("none asks for %d %% of a GPU, with the settings %s; %v", onCPU.GPU, onCPU.Settings, err)
+	}
+	if _, err := train(stagekind.BF16OnCPUs-1, "none"); err == nil || !strings.Contains(err.Error(), "upgrade") {
+		t.Errorf("while the release before may return: %v", err)
+	}
+}

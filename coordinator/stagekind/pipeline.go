@@ -57,6 +57,10 @@ const Predictions = 11
 // the processor.
 const ReKTOnGPUs = 12
 
+// BF16OnCPUs is the feature level from which on job files may have processors train in bf16. It raised no version, since a
+// worker that can't do that refuses the task and says why.
+const BF16OnCPUs = 12
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes},

@@ -28,14 +28,14 @@ func (t *thread) backward(l int) error {
 		if at > 1 { // the next tick reads c of the one after it
 			t.products.Ahead = t.state[l].ahead(w.ticks[at-2])
 		}
-		t.gatedProduct(k.starting-k.first, columns, layer.recurrent.backward, t.after, d.hq)
+		t.gatedProduct(k.starting-k.first, columns, layer.recurrent, t.after, d.hq)
 		for n, c := range cells {
 			t.afterRow[c.slot] = n
 		}
 		if l == 0 {
 			continue
 		}
-		t.gatedProduct(len(cells), columns, layer.input.backward, t.operand, d.hq)
+		t.gatedProduct(len(cells), columns, layer.input, t.operand, d.hq)
 		for n := range cells {
 			t.applyDropout(l-1, k.first+n, t.state[l-1].head[(k.first+n)*d.hq:], t.operand[n*d.hq:], 1)
 		}
@@ -92,7 +92,7 @@ func (t *thread) addMatrixGradient(l int, name string, sums []int64, inputs []fl
 		}
 		t.factors.lengths = append(t.factors.lengths, len(rows)-lag)
 	}
-	t.outer.Exact = false
+	t.outer.Exact, t.outer.BF16 = false, t.bf16
 	if k := t.addOuterProducts(sums, d.Hidden, d.np); k >= 0 {
 		return &kernels.NonFiniteError{Tensor: name, Sequence: w.seqs[k].ID, Step: -1}
 	}

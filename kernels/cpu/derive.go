@@ -107,7 +107,7 @@ func deriveRows(e *Engine, k int, t *thread) error {
 			e.ops.AddSums(t.bias, row)
 			t.interleave(i, rows[i*d.gq:])
 		}
-		t.gatedProduct(n, v.width, v.input, t.embedded, v.width)
+		t.gatedProduct(n, v.width, packed{backward: v.input}, t.embedded, v.width)
 		for i := range n {
 			to := c.derived.E()[(v.first+first+i)*d.Embed:][:d.Embed]
 			if !e.ops.Fixed(to, t.embedded[i*v.width:][:d.Embed]) {
@@ -140,7 +140,7 @@ func deriveInputs(e *Engine, k int, t *thread) error {
 		}
 		t.factors.lengths = append(t.factors.lengths, r.End-r.First)
 	}
-	t.outer.Exact = true
+	t.outer.Exact, t.outer.BF16 = true, nil
 	if t.addOuterProducts(v.sums[first*size:], d.Embed, (last-first)*d.columns) >= 0 {
 		return &kernels.NonFiniteError{Tensor: "the gradient of Wx", Step: -1}
 	}

@@ -10,10 +10,12 @@ import (
 	"cohort/kernels/vector"
 )
 
-// Options say how an engine computes. None of them changes a bit of the results.
+// Options say how an engine computes. Only BF16 changes a bit of the results.
 type Options struct {
 	Threads int  // number of goroutines that compute a step; 0 means 1
 	Path    Path // empty means Best()
+	// BF16 makes Gradients round the factors of the layers' products, see "bf16 on a processor" in ../DESIGN.md.
+	BF16 bool
 }
 
 // Engine computes training steps and evaluations for one shape. Its methods must not be called
@@ -69,9 +71,9 @@ func New(s kernels.Shape, o Options) (*Engine, error) {
 		return nil, err
 	}
 	e := &Engine{d: padShape(s, prims), path: o.Path, ops: prims}
-	e.w = newWeights(e.d)
+	e.w = newWeights(e.d, o.BF16)
 	for range max(o.Threads, 1) {
-		e.threads = append(e.threads, newThread(e))
+		e.threads = append(e.threads, newThread(e, o.BF16))
 	}
 	e.derive = newDeriveBuffers(e.d)
 	e.zeros = make([]float32, max(s.RowWidth(), s.Hidden))

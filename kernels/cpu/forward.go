@@ -36,7 +36,7 @@ func (t *thread) preActivate(l int, k tick) {
 		}
 		t.product(product{
 			rows: k.end - k.first, k: d.Hidden, a: t.outputs(l - 1)[k.first*d.hq:], aRow: d.hq,
-			b: layer.input.forward, start: t.starts[:], c: t.z, cRow: d.gq,
+			b: layer.input.forward, rounded: t.roundedOf(layer.input), start: t.starts[:], c: t.z, cRow: d.gq,
 		})
 	}
 	for n, c := range w.cells[k.first:k.starting] {
@@ -45,8 +45,17 @@ func (t *thread) preActivate(l int, k tick) {
 	}
 	t.product(product{
 		rows: k.starting - k.first, k: d.Hidden, a: t.operand, aRow: d.hq,
-		b: layer.recurrent.forward, start: t.starts[:], c: t.z, cRow: d.gq,
+		b: layer.recurrent.forward, rounded: t.roundedOf(layer.recurrent), start: t.starts[:], c: t.z, cRow: d.gq,
 	})
+}
+
+// roundedOf returns the weights in bf16 if the running call computes with them. Logits does not: a
+// model is tested as it is served.
+func (t *thread) roundedOf(p packed) *packed {
+	if t.logits != nil {
+		return nil
+	}
+	return p.rounded
 }
 
 // chainStart returns where the recurrent chains of a tick's nth cell start: at the table row in

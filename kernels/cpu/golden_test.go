@@ -26,6 +26,9 @@ type goldenCase struct {
 	decay float32
 }
 
+// bf16 reports whether the case trains in bf16.
+func (c goldenCase) bf16() bool { return strings.HasPrefix(c.name, "bf16") }
+
 // goldenCases cover one and more layers, widths that fill no vector, more than
 // one block of units (32) and of table rows (64), more kinds of answers than wrong
 // and right, all with and without dropout.
@@ -38,6 +41,7 @@ func goldenCases() []goldenCase {
 		{"direct", kernels.Shape{Skills: 5, Hidden: 11, Layers: 2}, 0.25, 0},
 		{"kinds", kernels.Shape{Skills: 21, Embed: 6, Hidden: 9, Layers: 2, Kinds: 10, Levels: 4}, 0.1, 0},
 		{"direct-kinds", kernels.Shape{Skills: 21, Hidden: 9, Layers: 1, Kinds: 10}, 0.1, 0},
+		{"bf16", kernels.Shape{Skills: 9, Embed: 5, Hidden: 39, Layers: 2}, 0.1, 0},
 	}
 }
 
@@ -82,6 +86,7 @@ func train(t *testing.T, c goldenCase, members int, o cpu.Options) []string {
 	for k, s := range seqs {
 		parts[k%members] = append(parts[k%members], s)
 	}
+	o.BF16 = c.bf16()
 	e := open(t, c.shape, o)
 	p := kernels.InitParams(c.shape, 5)
 	n := c.shape.ParamCount()

@@ -49,6 +49,18 @@ func (d dims) keepBytes() int { return roundUp(d.Hidden, vector.KeepUnits) / 8 }
 // backwardColumns returns the columns of a matrix of so many rows that is packed backward.
 func (d dims) backwardColumns(rows int) int { return roundUp(rows, d.columns/2) }
 
+// backwardPanels returns the first column and the width of share k of n of the panels of such a matrix.
+func (d dims) backwardPanels(rows, k, n int) iter.Seq2[int, int] {
+	return func(yield func(at, width int) bool) {
+		from, until := shareOf(roundUp(rows, d.columns)/d.columns, k, n)
+		for at := from * d.columns; at < until*d.columns; at += d.columns {
+			if !yield(at, min(d.columns, d.backwardColumns(rows)-at)) {
+				return
+			}
+		}
+	}
+}
+
 // gateRun is a range of columns that are adjacent in a panel and in a row of 4H.
 type gateRun struct {
 	panel, column int // where it begins in the panels
@@ -85,9 +97,7 @@ func (d dims) packForward(to, m []float32, rows, from, until int) {
 // does share k of n of the panels.
 func (e *Engine) packBackward(to, m []float32, rows, k, n int) {
 	d := e.d
-	from, until := shareOf(roundUp(rows, d.columns)/d.columns, k, n)
-	for at := from * d.columns; at < until*d.columns; at += d.columns {
-		w := min(d.columns, d.backwardColumns(rows)-at)
+	for at, w := range d.backwardPanels(rows, k, n) {
 		for g := range kernels.Gates {
 			e.ops.Transpose(to[at*d.Width()+g*w:], kernels.Gates*w, m[at*d.Width()+g*d.Hidden:], d.Width(), min(w, rows-at), d.Hidden)
 		}

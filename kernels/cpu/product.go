@@ -17,6 +17,8 @@ type product struct {
 	start   []unsafe.Pointer // where each row of C starts, [np]
 	c       []float32
 	cRow    int // distance between rows of c
+	// rounded, if not nil, is b for a product in bf16, whose chains begin at +0 and are added to their start.
+	rounded *packed
 }
 
 // product computes p, and meanwhile fetches what t.products.Ahead names.
@@ -29,7 +31,15 @@ func (t *thread) product(p product) {
 		A: &p.a[0], ARow: 4 * p.aRow, B: &p.b[0], BPanel: 4 * p.k * d.columns, C: &p.c[0], CRow: 4 * p.cRow,
 		K: p.k, Rows: p.rows, Columns: d.np, Start: &p.start[0], Ahead: t.products.Ahead,
 	}
-	t.e.ops.Product(&t.products)
+	if p.rounded == nil {
+		t.e.ops.Product(&t.products)
+		return
+	}
+	for r, start := range p.start[:p.rows] {
+		copy(p.c[r*p.cRow:], unsafe.Slice((*float32)(start), d.np))
+	}
+	t.products.B, t.products.Start, t.products.Add = &p.rounded.forward[0], nil, 1
+	t.bf16.Product(&t.products)
 }
 
 // interleave sets row n of t.z to a row of np gradients of gates, unit by unit, as gatedProduct
@@ -42,20 +52,26 @@ func (t *thread) interleave(n int, gates []float32) {
 // gatedProduct multiplies rows of t.z, see interleave, by weights that are packed backward:
 // C[rows][columns] = (P0 + P1) + …, where Pj is a chain from +0 over units 32j to 32j+31, and within
 // a unit over its gates. Meanwhile it fetches what t.products.Ahead names.
-func (t *thread) gatedProduct(rows, columns int, b, c []float32, cRow int) {
+func (t *thread) gatedProduct(rows, columns int, b packed, c []float32, cRow int) {
 	const block = kernels.Gates * blockUnits
-	d := t.e.d
+	d := &t.e.d
 	whole := columns / d.columns * d.columns
 	for k := 0; k < d.Width() && rows > 0; k += block {
 		for _, part := range [...]struct{ at, columns int }{{0, whole}, {whole, columns - whole}} {
 			if part.columns == 0 {
 				continue
 			}
+			panel, width := part.at*d.Width(), min(d.columns, part.columns)
 			t.products = vector.ProductArgs{
-				A: &t.z[k], ARow: 4 * d.gq, B: &b[part.at*d.Width()+k*min(d.columns, part.columns)], BPanel: 4 * d.Width() * d.columns,
+				A: &t.z[k], ARow: 4 * d.gq, B: &b.backward[panel+k*width], BPanel: 4 * d.Width() * d.columns,
 				C: &c[part.at], CRow: 4 * cRow, K: min(block, d.Width()-k), Rows: rows, Columns: part.columns, Add: k, Ahead: t.products.Ahead,
 			}
-			t.e.ops.Product(&t.products)
+			if b.rounded == nil {
+				t.e.ops.Product(&t.products)
+				continue
+			}
+			t.products.B = &b.rounded.backward[panel+t.bf16.PanelRows(k)*width]
+			t.bf16.Product(&t.products)
 		}
 	}
 }

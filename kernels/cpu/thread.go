@@ -37,6 +37,7 @@ type thread struct {
 	embed     []float32 // [slots][E]
 	rowSum    []float32 // [RowWidth]: sum of two rows of E, of a model with kinds
 	factors   factors
+	bf16      *vector.BF16 // nil in fp32
 	outer     *vector.OuterSum
 
 	block    []float32 // [rows of the table][E]: their embeddings, for Derive
@@ -74,13 +75,16 @@ func (s *layerState) ahead(k tick) vector.Ahead {
 	return vector.AheadOf(s.cells[k.first*s.d.rq : k.end*s.d.rq])
 }
 
-func newThread(e *Engine) *thread {
+func newThread(e *Engine, bf16 bool) *thread {
 	d, floats := e.d, vector.Allocate[float32]
 	t := &thread{
 		e: e, z: floats(slots * d.gq), operand: floats(slots * d.hq), after: floats(slots * d.hq), carry: floats(slots * d.hq),
 		head: floats(d.hq), topOutput: floats(slots * d.hq), scaled: floats(d.hp + 8), embed: floats(slots * d.Embed),
 		state: make([]layerState, d.Layers), outer: vector.NewOuterSum(e.ops),
 		embedded: floats(slots * d.backwardColumns(d.Embed)), bias: make([]int64, d.Width()),
+	}
+	if bf16 {
+		t.bf16 = vector.NewBF16(e.ops)
 	}
 	if d.Kinds > 0 {
 		t.rowSum = floats(d.RowWidth())

@@ -28,9 +28,11 @@ type layerWeights struct {
 type packed struct {
 	forward  []float32 // [panels][H][columns], the columns are gates
 	backward []float32 // panels of [H units][4][width], the columns are rows of the matrix
+	// rounded has both orders again for training in bf16, each panel where it is above, as vector.BF16 reads it; else nil.
+	rounded *packed
 }
 
-func newWeights(d dims) weights {
+func newWeights(d dims, bf16 bool) weights {
 	w := weights{
 		input: vector.Allocate[float32](d.np * d.Embed), table: newRows[float32](d.Rows(), d.gq),
 		layers: make([]layerWeights, d.Layers),
@@ -43,23 +45,39 @@ func newWeights(d dims) weights {
 	}
 	for l := range w.layers {
 		w.layers[l].bias = make([]float32, d.np)
-		w.layers[l].recurrent = newPacked(d)
+		w.layers[l].recurrent = newPacked(d, bf16)
 		if l > 0 {
-			w.layers[l].input = newPacked(d)
+			w.layers[l].input = newPacked(d, bf16)
 		}
 	}
 	return w
 }
 
-func newPacked(d dims) packed {
-	return packed{forward: vector.Allocate[float32](d.np * d.Hidden), backward: vector.Allocate[float32](d.backwardColumns(d.Hidden) * d.Width())}
+func newPacked(d dims, bf16 bool) packed {
+	p := packed{forward: vector.Allocate[float32](d.np * d.Hidden), backward: vector.Allocate[float32](d.backwardColumns(d.Hidden) * d.Width())}
+	if bf16 {
+		rounded := newPacked(d, false)
+		p.rounded = &rounded
+	}
+	return p
 }
 
 // pack fills thread k's share of p from a matrix of H × 4H.
 func (p packed) pack(e *Engine, m []float32, k int) {
-	from, to := shareOf(e.d.panels(), k, len(e.threads))
-	e.d.packForward(p.forward, m, e.d.Hidden, from, to)
-	e.packBackward(p.backward, m, e.d.Hidden, k, len(e.threads))
+	d, n := e.d, len(e.threads)
+	from, to := shareOf(d.panels(), k, n)
+	d.packForward(p.forward, m, d.Hidden, from, to)
+	e.packBackward(p.backward, m, d.Hidden, k, n)
+	if p.rounded == nil {
+		return
+	}
+	bf16, size := e.threads[k].bf16, d.Hidden*d.columns
+	for at := from * size; at < to*size; at += size {
+		bf16.PackPanel(p.rounded.forward[at:], p.forward[at:][:size], d.columns)
+	}
+	for at, w := range d.backwardPanels(d.Hidden, k, n) {
+		bf16.PackPanel(p.rounded.backward[at*d.Width():], p.backward[at*d.Width():][:w*d.Width()], w)
+	}
 }
 
 // Load packs the parameters for the next steps. p must not change until the next Load. The table,

@@ -66,6 +66,9 @@ func avx2Product6x2(p *ProductArgs)
 func avx2Outer6x2(p *outerArgs)
 
 //go:noescape
+func avx2Round(p *roundArgs)
+
+//go:noescape
 func avx2PackTiles(p *packTilesArgs)
 
 //go:noescape
@@ -282,6 +285,135 @@ func avx512Product12x2(p *ProductArgs)
 func avx512Outer12x2(p *outerArgs)
 
 //go:noescape
+func avx512PairProduct1x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct1x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct1x4(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter1x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct2x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct2x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct2x4(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter2x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct3x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct3x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct3x4(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter3x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct4x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct4x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct4x4(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter4x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct5x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct5x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct5x4(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter5x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct6x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct6x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct6x4(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter6x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct7x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct7x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter7x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct8x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct8x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter8x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct9x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct9x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter9x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct10x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct10x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter10x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct11x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct11x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter11x2(p *outerArgs)
+
+//go:noescape
+func avx512PairProduct12x1(p *ProductArgs)
+
+//go:noescape
+func avx512PairProduct12x2(p *ProductArgs)
+
+//go:noescape
+func avx512PairOuter12x2(p *outerArgs)
+
+//go:noescape
+func avx512PairUp(p *pairArgs)
+
+//go:noescape
 func avx512PackTiles(p *packTilesArgs)
 
 //go:noescape
@@ -363,4 +495,34 @@ var avx512Outers = outerKernels{
 	avx512Outer10x2,
 	avx512Outer11x2,
 	avx512Outer12x2,
+}
+
+var avx512PairProducts = productKernels{
+	{avx512PairProduct1x1, avx512PairProduct1x2, avx512PairProduct1x4},
+	{avx512PairProduct2x1, avx512PairProduct2x2, avx512PairProduct2x4},
+	{avx512PairProduct3x1, avx512PairProduct3x2, avx512PairProduct3x4},
+	{avx512PairProduct4x1, avx512PairProduct4x2, avx512PairProduct4x4},
+	{avx512PairProduct5x1, avx512PairProduct5x2, avx512PairProduct5x4},
+	{avx512PairProduct6x1, avx512PairProduct6x2, avx512PairProduct6x4},
+	{avx512PairProduct7x1, avx512PairProduct7x2},
+	{avx512PairProduct8x1, avx512PairProduct8x2},
+	{avx512PairProduct9x1, avx512PairProduct9x2},
+	{avx512PairProduct10x1, avx512PairProduct10x2},
+	{avx512PairProduct11x1, avx512PairProduct11x2},
+	{avx512PairProduct12x1, avx512PairProduct12x2},
+}
+
+var avx512PairOuters = outerKernels{
+	avx512PairOuter1x2,
+	avx512PairOuter2x2,
+	avx512PairOuter3x2,
+	avx512PairOuter4x2,
+	avx512PairOuter5x2,
+	avx512PairOuter6x2,
+	avx512PairOuter7x2,
+	avx512PairOuter8x2,
+	avx512PairOuter9x2,
+	avx512PairOuter10x2,
+	avx512PairOuter11x2,
+	avx512PairOuter12x2,
 }

@@ -97,3 +97,21 @@ func TestTheAssemblyIsGenerated(t *testing.T) {
 		}
 	}
 }
+
+// Of the kernels for pairs, this one needs no more than AVX-512.
+func TestPairsAreMadeAsThePortablePathMakesThem(t *testing.T) {
+	if !hasAVX512() {
+		t.Skip("this processor has no AVX-512; a simulator runs the kernel in the tests of bf16")
+	}
+	src := make([]float32, 96)
+	for k := range src {
+		src[k] = float32(k)
+	}
+	for _, halves := range []*[32]uint16{&acrossRows, &alongRow} {
+		var got, want [48]float32
+		avx512{}.pairUp(&pairArgs{&got[0], &src[0], 64, 3, halves})
+		if (portable{}).pairUp(&pairArgs{&want[0], &src[0], 64, 3, halves}); got != want {
+			t.Errorf("halves %d: got %x, want %x", *halves, got, want)
+		}
+	}
+}

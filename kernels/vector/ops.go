@@ -58,7 +58,9 @@ type Ops interface {
 
 	packTiles(p *packTilesArgs)
 	packPanel(p *packPanelArgs)
-	outer(p *outerArgs) bool // returns false if a chain is out of range
+	outer(p *outerArgs) bool  // returns false if a chain is out of range
+	round(dst, src []float32) // sets dst to RoundBF16 of src
+	pairOps() pairOps         // nil if the path has none on this machine
 }
 
 // ForwardArgs are the arguments of Forward, for N units. The pre-activations Z become Gates, and C,

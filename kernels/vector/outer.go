@@ -16,6 +16,8 @@ type Factor struct {
 type OuterSum struct {
 	// Exact says that the sums are integers in the negative control, too.
 	Exact bool
+	// BF16, if not nil, rounds the factors and multiplies them.
+	BF16 *BF16
 
 	ops           Ops
 	height, width int       // of a tile
@@ -42,6 +44,9 @@ const groupLinks = 128
 // sums has a row for each float of their rows. The width of right is whole panels, in which sums lies: [panels][rows][columns
 // of a tile]. Add returns the first run with a chain that is out of range, or -1; sums are then undefined.
 func (s *OuterSum) Add(sums []int64, lengths []int, right Factor, left ...Factor) int {
+	if s.BF16 != nil {
+		lengths, right, left = s.BF16.evenRuns(lengths, right, left)
+	}
 	for first, row := 0, 0; first < len(lengths); {
 		end, links := first+1, lengths[first]
 		for ; end < len(lengths) && links+lengths[end] <= groupLinks; end++ {
@@ -60,32 +65,45 @@ func (s *OuterSum) Add(sums []int64, lengths []int, right Factor, left ...Factor
 
 // addGroup does what Add does for the runs in so many rows from the first on. It returns false if a chain is out of range.
 func (s *OuterSum) addGroup(sums []int64, lengths []int, first, links int, right Factor, left []Factor) bool {
-	s.packLeft(first, links, left)
+	tiles, packed := s.packLeft(first, links, left), links // links of the packed factors
+	if s.BF16 != nil {
+		packed, lengths = s.BF16.narrowLinks(s.left, tiles, links, s.height, packSlack), s.BF16.narrowLengths(lengths)
+	}
 	s.right = Resize(s.right, links*s.width)
 	rows, p, good := right.Rows[first:first+links], &s.args, true
 	for column := 0; column < right.Width; column += s.width {
 		s.panel = packPanelArgs{&rows[0], links, 4 * column, &s.right[0]}
-		s.ops.packPanel(&s.panel)
-		*p = outerArgs{b: &s.right[0], lengths: &lengths[0], chains: len(lengths), links: links, exact: s.Exact}
+		if s.ops.packPanel(&s.panel); s.BF16 != nil {
+			s.BF16.narrowLinks(s.right, 1, links, s.width, 0)
+		}
+		*p = outerArgs{b: &s.right[0], lengths: &lengths[0], chains: len(lengths), links: packed, exact: s.Exact}
 		if column+s.width < right.Width {
-			p.ahead, p.aheadAt, p.pairs = &rows[0], 4*(column+s.width), links
+			p.ahead, p.aheadAt, p.fetches = &rows[0], 4*(column+s.width), links
 		}
 		tile := 0
 		for _, f := range left {
-			p.a, p.c, p.rows = &s.left[tile*(s.height*links+packSlack)], &sums[0], f.Width
-			good = s.ops.outer(p) && good
+			p.a, p.c, p.rows = &s.left[tile*(s.height*packed+packSlack)], &sums[0], f.Width
+			good = s.addPanel(p) && good
 			sums, tile = sums[f.Width*s.width:], tile+s.tilesOf(f)
 		}
 	}
 	return good
 }
 
+// addPanel adds a panel of sums from packed factors.
+func (s *OuterSum) addPanel(p *outerArgs) bool {
+	if s.BF16 != nil {
+		return s.BF16.outer(p)
+	}
+	return s.ops.outer(p)
+}
+
 // tilesOf returns how many tiles lie one below another for a left factor.
 func (s *OuterSum) tilesOf(f Factor) int { return (f.Width + s.height - 1) / s.height }
 
-// packLeft sets s.left to so many rows of the factors from the first on.
-func (s *OuterSum) packLeft(first, links int, left []Factor) {
-	size, tiles := s.height*links, 0
+// packLeft sets s.left to so many rows of the factors from the first on, and returns the number of its tiles.
+func (s *OuterSum) packLeft(first, links int, left []Factor) (tiles int) {
+	size := s.height * links
 	for _, f := range left {
 		tiles += s.tilesOf(f)
 	}
@@ -100,6 +118,7 @@ func (s *OuterSum) packLeft(first, links int, left []Factor) {
 		s.ops.packTiles(&s.tiles)
 		at += n * (size + packSlack)
 	}
+	return tiles
 }
 
 // outerArgs are the arguments of outer: it adds one panel of sums, c, which has so many rows. a has the left factor's tiles,
@@ -112,20 +131,20 @@ type outerArgs struct {
 	chains  int
 	tiles   int // that a kernel computes
 
-	// So many pairs of cache lines are prefetched, at an offset from each of the addresses. outer leaves the number of those
+	// Two cache lines are prefetched, so many times, at an offset from each of the addresses. outer leaves the number of those
 	// that it has not fetched.
-	ahead          *unsafe.Pointer
-	aheadAt, pairs int
+	ahead            *unsafe.Pointer
+	aheadAt, fetches int
 
 	worst       [16]uint32 // bits of the largest magnitudes
 	rows, links int
 	exact       bool
 }
 
-func (o portable) outer(p *outerArgs) bool { return outerRowByRow(o, p) }
+func (o portable) outer(p *outerArgs) bool { return outerRowByRow(o, o.Product, p) }
 
 // outerRowByRow is outer for a path without a kernel of its own, and for the negative control.
-func outerRowByRow(o Ops, p *outerArgs) bool {
+func outerRowByRow(o Ops, multiply func(*ProductArgs), p *outerArgs) bool {
 	height, width := o.Tile()
 	column, chains, good := make([]float32, p.links), make([]float32, width), true
 	var product ProductArgs
@@ -136,7 +155,7 @@ func outerRowByRow(o Ops, p *outerArgs) bool {
 		sums, k := unsafe.Slice(OffsetPointer(p.c, 8*r*width), width), 0
 		for _, links := range slices.Backward(unsafe.Slice(p.lengths, p.chains)) {
 			product = ProductArgs{A: &column[k], B: OffsetPointer(p.b, 4*k*width), C: &chains[0], K: links, Rows: 1, Columns: width}
-			o.Product(&product)
+			multiply(&product)
 			if k += links; p.exact {
 				good = o.Fixed(sums, chains) && good
 			} else {
@@ -153,7 +172,7 @@ type outerKernels []func(p *outerArgs)
 // run does what outer does on the path o.
 func (k outerKernels) run(o Ops, p *outerArgs) bool {
 	if FloatSums {
-		return outerRowByRow(o, p)
+		return outerRowByRow(o, o.Product, p)
 	}
 	height, width := o.Tile()
 	whole, rest := p.rows/height, p.rows%height

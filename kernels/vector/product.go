@@ -31,8 +31,8 @@ type ProductArgs struct {
 // Ahead is memory that will be needed soon. A product fetches it bit by bit between its FMAs, where that costs next to
 // nothing; prefetches in a row wait for each other as loads do.
 type Ahead struct {
-	at    uintptr // only prefetches use it, which take any address
-	pairs int     // of cache lines
+	at      uintptr // only prefetches use it, which take any address
+	fetches int     // of two cache lines each
 }
 
 // AheadOf returns the memory of v.
@@ -40,7 +40,10 @@ func AheadOf(v []float32) Ahead {
 	return Ahead{uintptr(unsafe.Pointer(unsafe.SliceData(v))), (len(v) + 31) / 32}
 }
 
-func (portable) Product(p *ProductArgs) {
+func (portable) Product(p *ProductArgs) { portableProduct(p, kernels.FMA) }
+
+// portableProduct computes a product whose chains go on by link.
+func portableProduct(p *ProductArgs, link func(x, y, chain float32) float32) {
 	for at := 0; at < p.Columns; at += portableColumns {
 		width, b := min(portableColumns, p.Columns-at), OffsetPointer(p.B, at/portableColumns*p.BPanel)
 		for r := range p.Rows {
@@ -51,7 +54,7 @@ func (portable) Product(p *ProductArgs) {
 			}
 			for k, x := range unsafe.Slice(OffsetPointer(p.A, r*p.ARow), p.K) {
 				for n, y := range unsafe.Slice(OffsetPointer(b, 4*k*width), width) {
-					chains[n] = kernels.FMA(x, y, chains[n])
+					chains[n] = link(x, y, chains[n])
 				}
 			}
 			c := unsafe.Slice(OffsetPointer(p.C, r*p.CRow+4*at), width)

@@ -30,24 +30,32 @@ func tileKernel[Args any](o simulated, kind string, rows, vectors int) func(p *A
 	return func(p *Args) { run(o, name, p) }
 }
 
-func (o simulated) Product(p *ProductArgs) {
+// products returns the table of a kind of kernels.
+func (o simulated) products(kind string) productKernels {
 	all := make(productKernels, len(avx512Products))
 	for rows := range all {
 		for size := range all[rows] {
-			all[rows][size] = tileKernel[ProductArgs](o, "Product", rows+1, 1<<size)
+			all[rows][size] = tileKernel[ProductArgs](o, kind, rows+1, 1<<size)
 		}
 	}
-	all.run(p, 32)
+	return all
 }
 
-func (o simulated) outer(p *outerArgs) bool {
+// outers returns the table of a kind of kernels.
+func (o simulated) outers(kind string) outerKernels {
 	all := make(outerKernels, len(avx512Outers))
 	for rows := range all {
-		all[rows] = tileKernel[outerArgs](o, "Outer", rows+1, 2)
+		all[rows] = tileKernel[outerArgs](o, kind, rows+1, 2)
 	}
-	return all.run(o, p)
+	return all
 }
 
+func (o simulated) Product(p *ProductArgs)           { o.products("Product").run(p, 32) }
+func (o simulated) outer(p *outerArgs) bool          { return o.outers("Outer").run(o, p) }
+func (o simulated) pairOps() pairOps                 { return o }
+func (o simulated) pairUp(p *pairArgs)               { run(o, "PairUp", p) }
+func (o simulated) pairProduct(p *ProductArgs)       { o.products("PairProduct").run(p, 32) }
+func (o simulated) pairOuter(p *outerArgs) bool      { return o.outers("PairOuter").run(o, p) }
 func (o simulated) packTiles(p *packTilesArgs)       { run(o, "PackTiles", p) }
 func (o simulated) packPanel(p *packPanelArgs)       { run(o, "PackPanel", p) }
 func (o simulated) SumRows(p *SumRowsArgs)           { run(o, "SumRows", p) }

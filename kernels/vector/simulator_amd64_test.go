@@ -46,6 +46,9 @@ func newSimulator(file string) *simulator {
 		} else if m := f.FindStringSubmatch(l); m != nil {
 			name = m[1]
 		} else if name != "" && strings.TrimSpace(l) != "" && !strings.HasPrefix(l, "//") {
+			if _, instruction, encoded := strings.Cut(l, "// "); encoded { // bytes, of an instruction that Go's assembler lacks
+				l = instruction
+			}
 			s.code[name] = append(s.code[name], strings.TrimSpace(l))
 		}
 	}
@@ -312,6 +315,23 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		for k := range w / 4 {
 			if s.k[num(o[1])]>>k&1 == 1 {
 				set32(&d, k, *(*uint32)(unsafe.Add(s.addr(o[0]), 4*k)))
+			}
+		}
+		s.write(last, d, w)
+	case "VPERMT2W":
+		both, index, d := [2][64]byte{s.read(last, w), s.read(o[0], w)}, s.read(o[1], w), [64]byte{}
+		for k := 0; k < 64; k += 2 {
+			copy(d[k:k+2], both[index[k]>>5&1][2*(index[k]&31):])
+		}
+		s.write(last, d, w)
+	case "VDPBF16PS": // as Intel's manual has it: the upper halves first, and no subnormals
+		a, b, d := s.read(o[0], w), s.read(o[1], w), s.read(last, w)
+		for k := range w / 4 {
+			for _, at := range []int{4*k + 2, 4 * k} {
+				factor := func(v [64]byte) float32 {
+					return flushTiny(math.Float32frombits(uint32(le.Uint16(v[at:]))<<16), 0x1p-126)
+				}
+				set32(&d, k, math.Float32bits(flushTiny(kernels.FMA(factor(a), factor(b), flushTiny(f32(d, k), 0x1p-126)), 0x1p-126)))
 			}
 		}
 		s.write(last, d, w)

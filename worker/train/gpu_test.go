@@ -144,3 +144,18 @@ func TestBF16TrainsOnAGPUAlone(t *testing.T) {
 		t.Errorf("twice in bf16 %q, in fp32 %s", hashes, decode(t, exact).Weights)
 	}
 }
+
+func TestBF16OnProcessorsHasOneHashOfItsOwn(t *testing.T) {
+	t.Parallel()
+	s := traintest.Settings()
+	_, exact := trainAlone(t, s)
+	s.Train.Precision, s.Train.GPU = "bf16", "none"
+	_, alone := trainAlone(t, s)
+	results, errs := newRound(t, 3, traintest.NewStudents(80)).run(t.Context(), s)
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	if one, three := decode(t, alone).Weights, decode(t, results[0]).Weights; one != three || one == decode(t, exact).Weights {
+		t.Errorf("in bf16 alone %s, with three members %s; in fp32 %s", one, three, decode(t, exact).Weights)
+	}
+}

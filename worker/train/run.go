@@ -58,7 +58,7 @@ func openJob(ctx context.Context, env Env, a wire.Assignment, s wire.TrainSettin
 	if err != nil {
 		return nil, err
 	}
-	if e.Path() != pathGPU && s.Train.Precision == string(cuda.BF16) {
+	if e.Path() != pathGPU && s.Train.Precision == string(cuda.BF16) && !s.Train.BF16OnCPU() {
 		return nil, errors.Join(inputf("train.precision bf16 is a GPU's, and this worker has none free"), e.Close())
 	}
 	env.Logger.Info("loaded", "skills", len(data.Skills), "train_sequences", len(data.Parts[sequence.Train].Seqs),

@@ -28,6 +28,7 @@ type assembler struct {
 	names  map[uint32]string // of constants in memory, by their bits
 	longs  map[string]bool   // constants made of 8-byte words, by name
 	held   map[uint32]string // registers that hold constants, by their bits
+	pairs  bool              // products multiply pairs of bf16
 	decls  []decl
 	tables bytes.Buffer // Go source of the tables of kernels
 }

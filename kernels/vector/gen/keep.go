@@ -43,7 +43,7 @@ func (a *assembler) keep() {
 	free := [2]int{spare, spare + 1}
 	for n := range philoxRounds {
 		for k := range pair {
-			pair[k], free[k] = a.round(pair[k], free[k], key, factor)
+			pair[k], free[k] = a.philoxRound(pair[k], free[k], key, factor)
 		}
 		for w, step := range []uint32{kernels.PhiloxW0, kernels.PhiloxW1} {
 			if n+1 < philoxRounds {
@@ -70,9 +70,9 @@ func (a *assembler) equal(word uint64) []uint64 {
 	return all
 }
 
-// round generates one round of Philox: c0 = high1 ^ c1 ^ key0, c1 = low1, c2 = high0 ^ c3 ^ key1, c3 = low0, where 0 and 1
+// philoxRound generates one round of Philox: c0 = high1 ^ c1 ^ key0, c1 = low1, c2 = high0 ^ c3 ^ key1, c3 = low0, where 0 and 1
 // are the products of c0 and c2. It returns the registers in which the words are then, and the free one.
-func (a *assembler) round(c counters, free, key, factor int) (counters, int) {
+func (a *assembler) philoxRound(c counters, free, key, factor int) (counters, int) {
 	a.op("VPMULUDQ %s, %s, %s", a.v(factor), a.v(c[0]), a.v(free))
 	a.op("VPMULUDQ %s, %s, %s", a.v(factor+1), a.v(c[2]), a.v(c[0]))
 	a.op("VPSRLQ $32, %s, %s", a.v(free), a.v(c[2]))

@@ -38,6 +38,11 @@ func writeFiles() error {
 func assembleKernels(i isa) *assembler {
 	a := &assembler{isa: i, names: map[uint32]string{}, longs: map[string]bool{}, held: map[uint32]string{}}
 	a.products()
+	if a.pairs = a.wide(); a.pairs {
+		a.products()
+	}
+	a.round()
+	a.pairUp()
 	a.packTiles()
 	a.packPanel()
 	a.transpose()

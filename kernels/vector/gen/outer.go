@@ -16,7 +16,7 @@ const (
 	outerTiles
 	outerAhead
 	outerAheadAt
-	outerPairs
+	outerFetches
 	outerWorst
 )
 
@@ -26,12 +26,12 @@ const packSlack = 16
 // outer generates a kernel for outerArgs: for so many tiles, one below another, it computes each chain from +0 and adds it to
 // C in fixed point. It joins worst with the magnitudes of the chains, and returns the function's name.
 func (a *assembler) outer(t tile) string {
-	name := a.function(t.name("outer"), "outerArgs")
+	name := a.function(a.kernelName("Outer")+t.String(), "outerArgs")
 	a.op("MOVQ %d(AX), SI", outerA)
 	a.op("MOVQ %d(AX), DX", outerC)
 	a.op("MOVQ %d(AX), R8", outerLengths)
 	a.op("MOVQ %d(AX), R10", outerAhead)
-	a.op("MOVQ %d(AX), R14", outerPairs)
+	a.op("MOVQ %d(AX), R14", outerFetches)
 	a.label("tile")
 	a.op("MOVQ %d(AX), BX", outerB)
 	a.op("MOVQ %d(AX), R9", outerChains)
@@ -49,7 +49,7 @@ func (a *assembler) outer(t tile) string {
 		prefetch: func() {
 			a.op("PREFETCHT1 (DI)") // the sums of the next tile
 			a.op("ADDQ $%d, DI", 4*a.floats)
-			a.prefetchPair(func() {
+			a.prefetchLines(func() {
 				a.op("MOVQ (R10)(R14*8), R12")
 				a.op("ADDQ %d(AX), R12", outerAheadAt)
 			})
@@ -66,7 +66,7 @@ func (a *assembler) outer(t tile) string {
 	a.op("ADDQ $%d, SI", 4*packSlack)
 	a.op("DECQ %d(AX)", outerTiles)
 	a.op("JNZ tile")
-	a.op("MOVQ R14, %d(AX)", outerPairs)
+	a.op("MOVQ R14, %d(AX)", outerFetches)
 	a.end()
 	return name
 }

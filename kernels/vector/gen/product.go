@@ -15,7 +15,7 @@ const (
 	productAt
 	productAdd
 	productAhead
-	productPairs
+	productFetches
 	productRounds
 )
 
@@ -25,7 +25,15 @@ const unrolled = 4
 // tile is the part of a product that registers hold at once: so many rows of so many vectors. A panel is two vectors wide.
 type tile struct{ rows, vectors int }
 
-func (t tile) name(kind string) string { return fmt.Sprintf("%s%dx%d", kind, t.rows, t.vectors) }
+// kernelName returns the name of a kind of kernel, or of the table of them, for floats or for pairs of bf16.
+func (a *assembler) kernelName(kind string) string {
+	if a.pairs {
+		return "Pair" + kind
+	}
+	return kind
+}
+
+func (t tile) String() string { return fmt.Sprintf("%dx%d", t.rows, t.vectors) }
 
 // tiles returns the tiles with so many rows: for half a panel, for one and, if the registers hold that, for two. Few rows
 // need two panels, so that there are enough chains at once to hide how long an FMA takes.
@@ -48,19 +56,19 @@ func (a *assembler) products() {
 		products += "},\n"
 		outers += a.outer(tile{rows, 2}) + ",\n"
 	}
-	a.table("Products", "productKernels", products)
-	a.table("Outers", "outerKernels", outers)
+	a.table(a.kernelName("Products"), "productKernels", products)
+	a.table(a.kernelName("Outers"), "outerKernels", outers)
 }
 
 // product generates C[rows][columns] = chains over k of A[rows][k]·B[k][columns] for ProductArgs, for so many rounds of tiles
 // from left to right. It returns the function's name.
 func (a *assembler) product(t tile) string {
-	name := a.function(t.name("product"), "ProductArgs")
+	name := a.function(a.kernelName("Product")+t.String(), "ProductArgs")
 	a.op("MOVQ %d(AX), R13", productAt)
 	a.op("MOVQ %d(AX), R8", productARow)
 	a.op("MOVQ %d(AX), R11", productB)
 	a.op("MOVQ %d(AX), DX", productC)
-	a.op("MOVQ %d(AX), R14", productPairs)
+	a.op("MOVQ %d(AX), R14", productFetches)
 	a.label("tile")
 	a.startChains(t)
 	a.op("MOVQ R11, BX")
@@ -94,7 +102,7 @@ func (a *assembler) product(t tile) string {
 			for at := 0; at < unrolled*step && t.rows > 6; at += 64 { // the processor does not fetch B early enough for high tiles
 				a.op("PREFETCHT0 %d(BX)", 1024+at)
 			}
-			a.prefetchPair(func() {
+			a.prefetchLines(func() {
 				a.op("MOVQ %d(AX), R12", productAhead)
 				a.op("ADDQ $128, %d(AX)", productAhead)
 			})
@@ -105,7 +113,7 @@ func (a *assembler) product(t tile) string {
 	a.op("ADDQ $%d, DX", t.vectors*a.bytes())
 	a.op("DECQ %d(AX)", productRounds)
 	a.op("JNZ tile")
-	a.op("MOVQ R14, %d(AX)", productPairs)
+	a.op("MOVQ R14, %d(AX)", productFetches)
 	a.end()
 	return name
 }
@@ -148,8 +156,8 @@ func (a *assembler) storeChains(t tile) {
 	eachEntry("VMOVUPS %[2]s, %[1]d(CX)")
 }
 
-// prefetchPair prefetches the two cache lines at R12, which find sets, unless R14 says that no pair is left.
-func (a *assembler) prefetchPair(find func()) {
+// prefetchLines prefetches the two cache lines at R12, which find sets, unless R14 says that none are left.
+func (a *assembler) prefetchLines(find func()) {
 	a.op("TESTQ R14, R14")
 	a.op("JZ fetched")
 	a.op("DECQ R14")
@@ -207,7 +215,7 @@ func (a *assembler) clearTile(t tile) {
 // link adds the product of a column of A and a row of B, the kth from here, to the accumulators.
 func (a *assembler) link(t tile, of operands, k int) {
 	free := t.rows * t.vectors
-	if t.rows == 1 || t.vectors == 4 && !a.wide() { // the rows stay in registers, and B passes by
+	if t.rows == 1 && !a.pairs || t.vectors == 4 && !a.wide() { // the rows stay in registers, and B passes by
 		for r := range t.rows {
 			from, _ := of.left(k, r)
 			a.op("VBROADCASTSS %s, %s", from, a.v(free+r))
@@ -229,14 +237,16 @@ func (a *assembler) link(t tile, of operands, k int) {
 	}
 	for r := range t.rows {
 		from, fused := of.left(k, r)
-		fma := "VFMADD231PS.BCST"
-		if !fused || !a.wide() || t.vectors > 2 {
-			y := a.v(free + t.vectors + r%2)
-			a.op("VBROADCASTSS %s, %s", from, y)
-			fma, from = "VFMADD231PS", y
+		if fused && a.wide() && !a.pairs && t.vectors <= 2 {
+			for v := range t.vectors {
+				a.op("VFMADD231PS.BCST %s, %s, %s", from, a.v(free+v), a.accumulator(t, r, v))
+			}
+			continue
 		}
+		y := a.v(free + t.vectors + r%2)
+		a.op("VBROADCASTSS %s, %s", from, y)
 		for v := range t.vectors {
-			a.op("%s %s, %s, %s", fma, from, a.v(free+v), a.accumulator(t, r, v))
+			a.multiplyAdd(y, a.v(free+v), a.accumulator(t, r, v))
 		}
 	}
 }

@@ -1,0 +1,113 @@
+package vector
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"cohort/kernels"
+)
+
+func TestBF16IsTheNearestTiesToEven(t *testing.T) {
+	cases := [][2]uint32{
+		{0x3f800000, 0x3f800000}, {0x3f807fff, 0x3f800000}, {0x3f808001, 0x3f810000}, // 1, and just below and above a tie
+		{0x3f808000, 0x3f800000}, {0xbf818000, 0xbf820000}, {0x3fffffff, 0x40000000}, // ties; a carry into the exponent
+		{0x26800000, 0x26800000}, {0x267fffff, 0}, {0xa67fffff, 0}, {1, 0}, {0x80000000, 0}, // BF16Least and what is below
+		{0x7f7fffff, 0x7f800000}, {0xff800000, 0xff800000}, {0x7f800001, 0xffff0000}, {0x7fffffff, 0xffff0000}, {0xffffffff, 0xffff0000},
+		{0x40490fdb, 0x40490000},
+	}
+	for path, o := range pathsUnderTest(t) {
+		v := make([]float32, len(cases))
+		for k, c := range cases {
+			v[k] = math.Float32frombits(c[0])
+		}
+		o.round(v, v)
+		for k, c := range cases {
+			if got := math.Float32bits(v[k]); got != c[1] {
+				t.Errorf("%s: %08x is rounded to %08x, want %08x", path, c[0], got, c[1])
+			}
+		}
+	}
+}
+
+// openBF16 returns a BF16 of the path, which must not have found fault with its instruction for pairs.
+func openBF16(t *testing.T, path Path, o Ops) *BF16 {
+	t.Helper()
+	b := NewBF16(o)
+	if b.pairs == nil && o.pairOps() != nil {
+		if path != AVX512 {
+			t.Fatalf("%s: products of pairs are not those of FMAs", path)
+		}
+		t.Logf("this processor's VDPBF16PS does not compute what FMAs do, and is not used")
+	}
+	return b
+}
+
+// With pairs or with FMAs, a product in bf16 is the chain of the rounded factors, also where these are tiny.
+func TestProductsInBF16AreChainsOfRoundedFactors(t *testing.T) {
+	r := rand.New(rand.NewPCG(2, 2))
+	for path, o := range pathsUnderTest(t) {
+		_, panel := o.Tile()
+		bf16 := openBF16(t, path, o)
+		for rows := 1; rows < 15; rows++ {
+			columns, k := panel/2*7, []int{1, 2, 9, 12, 35}[rows%5]
+			a, b, packed, c := drawFloats(r, rows*k), drawFloats(r, k*columns), make([]float32, k*columns), make([]float32, rows*columns)
+			for n := 0; rows%3 == 0 && n < max(len(a), len(b)); n++ {
+				for _, v := range [][]float32{a, b} {
+					if n < len(v) {
+						v[n] *= []float32{0x1p-49, 0x1p-70}[r.IntN(2)]
+					}
+				}
+			}
+			for at := 0; at < columns; at += panel {
+				width := min(panel, columns-at)
+				bf16.PackPanel(packed[at*k:][:width*k], b[at*k:][:width*k], width)
+			}
+			bf16.Product(&ProductArgs{
+				A: &a[0], ARow: 4 * k, B: &packed[0], BPanel: 4 * k * panel, C: &c[0], CRow: 4 * columns, K: k, Rows: rows, Columns: columns,
+			})
+			for entry, got := range c {
+				row, column, chain := entry/columns, entry%columns, float32(0)
+				left := column / panel * panel
+				for m := range k {
+					chain = kernels.FMA(RoundBF16(a[row*k+m]), RoundBF16(b[left*k+m*min(panel, columns-left)+column-left]), chain)
+				}
+				if got != chain {
+					t.Fatalf("%s: %d rows, chains of %d: entry %d is %g, want %g", path, rows, k, entry, got, chain)
+				}
+			}
+		}
+	}
+}
+
+func TestOuterProductsInBF16AreThoseOfRoundedFactors(t *testing.T) {
+	r := rand.New(rand.NewPCG(2, 3))
+	for path, o := range pathsUnderTest(t) {
+		_, panel := o.Tile()
+		narrow, exact := NewOuterSum(o), NewOuterSum(o)
+		narrow.BF16 = openBF16(t, path, o)
+		for width := 1; width < 26; width += 1 + width/12*5 {
+			lengths := []int{1 + r.IntN(12), 1, 2, 9}
+			if width == 2 {
+				lengths[0] = groupLinks - 1
+			}
+			links := lengths[0] + 12
+			first, a := drawFactor(r, links, width)
+			second, more := drawFactor(r, links, 3)
+			right, b := drawFactor(r, links, 2*panel)
+			got, want := make([]int64, (width+3)*2*panel), make([]int64, (width+3)*2*panel)
+			bad := narrow.Add(got, lengths, right, first, second)
+			for _, row := range slices.Concat(a, more, b) {
+				portable{}.round(row, row)
+			}
+			if exact.Add(want, lengths, right, first, second); bad >= 0 || !slices.Equal(got, want) {
+				t.Fatalf("%s, %d rows, runs of %v: run %d is out of range; got %v, want %v", path, width+3, lengths, bad, got, want)
+			}
+			b[lengths[0]+2][5] = float32(math.NaN())
+			if bad := narrow.Add(got, lengths, right, first, second); bad != 2 {
+				t.Fatalf("%s: a NaN in run 2 was found in run %d", path, bad)
+			}
+		}
+	}
+}

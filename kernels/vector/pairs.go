@@ -1,0 +1,57 @@
+package vector
+
+import (
+	"math"
+	"unsafe"
+
+	"cohort/kernels"
+)
+
+// pairOps are the primitives of a path that has an instruction for pairs of bf16. A pair takes the place of a float32, and stands
+// for two links of a chain: first that of its upper half, then that of its lower half.
+type pairOps interface {
+	pairUp(p *pairArgs)
+	pairProduct(p *ProductArgs)
+	pairOuter(p *outerArgs) bool
+}
+
+// pairArgs are the arguments of pairUp, which makes n registers of pairs, each of two registers of rounded floats. Registers
+// are step bytes apart in src and in dst, which may be src. halves says which 16 bits of the two go where.
+type pairArgs struct {
+	dst, src *float32
+	step, n  int
+	halves   *[32]uint16
+}
+
+// Values of pairArgs.halves.
+var acrossRows, alongRow = func() (across, along [32]uint16) { //nolint:gochecknoglobals // constant tables
+	for lane := range uint16(16) {
+		across[2*lane+1], across[2*lane] = 2*lane+1, 32+2*lane+1 // the same lane of both registers
+		along[2*lane+1], along[2*lane] = 4*lane+1, 4*lane+3      // neighbours
+	}
+	return across, along
+}()
+
+// pairOps returns the portable path itself: as the reference it multiplies pairs, so that their layouts are tested on any machine.
+func (o portable) pairOps() pairOps { return o }
+
+func (portable) pairUp(p *pairArgs) {
+	for k := range p.n {
+		var pairs [16]float32
+		for n, half := range p.halves {
+			word := math.Float32bits(*OffsetPointer(p.src, (2*k+int(half/32))*p.step+int(half%32/2)*4)) >> (half % 2 * 16) & 0xffff
+			pairs[n/2] = math.Float32frombits(math.Float32bits(pairs[n/2]) | word<<(n%2*16))
+		}
+		copy(unsafe.Slice(OffsetPointer(p.dst, k*p.step), len(pairs)), pairs[:])
+	}
+}
+
+// addPair adds the two links of a pair to a chain.
+func addPair(x, y, chain float32) float32 {
+	upper := func(v float32) float32 { return math.Float32frombits(math.Float32bits(v) & 0xffff0000) }
+	lower := func(v float32) float32 { return math.Float32frombits(math.Float32bits(v) << 16) }
+	return kernels.FMA(lower(x), lower(y), kernels.FMA(upper(x), upper(y), chain))
+}
+
+func (portable) pairProduct(p *ProductArgs)    { portableProduct(p, addPair) }
+func (o portable) pairOuter(p *outerArgs) bool { return outerRowByRow(o, o.pairProduct, p) }
