@@ -145,8 +145,12 @@ func (w *wave) addAsked(s kernels.Shape, q *kernels.Sequence, drop kernels.Dropo
 			known = begin + q.Known[step]
 		}
 		hidden := q.Items[step+1] == 0 || ask == bySkill || ask == toLearn && hidesItem(drop, q.ID, step+1)
-		n := asked{answer: a, row: w.row[a], sequence: sequence, step: int32(step), hidden: hidden}
-		n.via = w.readersBefore(a, known)
+		w.asked = append(w.asked, asked{})
+		n := &w.asked[len(w.asked)-1]
+		n.answer, n.row, n.sequence, n.step, n.hidden = a, w.row[a], sequence, int32(step), hidden
+		if n.via[student], n.via[skill], n.via[item] = a, a, a; known != a {
+			n.via = w.readersBefore(a, known)
+		}
 		gap := func(stream int) int32 {
 			if before := w.streams[stream].before[n.via[stream]]; before >= 0 {
 				return gaps[min(int(known-before), len(gaps)-1)]
@@ -164,7 +168,6 @@ func (w *wave) addAsked(s kernels.Shape, q *kernels.Sequence, drop kernels.Dropo
 				n.waits[k] = pauseLength(s.Clocks, q.Answered[before-begin], q.Asked[step+1])
 			}
 		}
-		w.asked = append(w.asked, n)
 	}
 }
 

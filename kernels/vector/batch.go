@@ -17,7 +17,7 @@ type RowSet struct {
 	Index  *int32
 }
 
-// SumRowsArgs are the arguments of SumRows: Dst = (A + B) + C.
+// SumRowsArgs are the arguments of SumRows: Dst = (A + B) + C. Rows of B are prefetched.
 type SumRowsArgs struct {
 	Rows, Groups int // number of rows, and of groups of GroupUnits units in each; at least 1
 	Dst, A, B, C RowSet
@@ -46,7 +46,7 @@ type DotRowsArgs struct {
 }
 
 // FixRowsArgs are the arguments of FixRows, which converts each row of Src to fixed point and adds it to a row of each set
-// of To, which have int64. A set without an Index has none, nor is there one for an index below 0.
+// of To, which have int64. A set without an Index has none, nor is there one for an index below 0. Rows of To[1] are prefetched.
 type FixRowsArgs struct {
 	Rows, Groups int
 	Src          RowSet

@@ -54,18 +54,21 @@ func (a *assembler) rowOf(set int, register string) {
 }
 
 // rowsAhead is how many rows of a batch before their turn rows are prefetched.
-const rowsAhead = 6
+const rowsAhead = 12
 
-// prefetchRows prefetches, of each of the sets, the first group of floats in a row that comes soon. Rows of large tables lie
-// where the processor cannot guess.
-func (a *assembler) prefetchRows(sets ...int) {
+// prefetchRows prefetches, of each of the sets up to one without an Index, so many bytes of a row that comes soon. Rows of large tables
+// lie where the processor cannot guess.
+func (a *assembler) prefetchRows(bytes int, sets ...int) {
 	a.op("ADDQ $%d, R8", rowsAhead)
 	a.op("CMPQ R8, %d(AX)", batchRows)
 	a.op("JGE fetched")
 	for _, set := range sets {
+		a.op("CMPQ %d(AX), $0", set+setIndex)
+		a.op("JZ fetched")
 		a.rowOf(set, "R12")
-		a.op("PREFETCHT0 (R12)")
-		a.op("PREFETCHT0 64(R12)")
+		for at := 0; at < bytes; at += 64 {
+			a.op("PREFETCHT0 %d(R12)", at)
+		}
 	}
 	a.label("fetched")
 	a.op("SUBQ $%d, R8", rowsAhead)
@@ -80,7 +83,7 @@ func (a *assembler) skip(registers ...string) {
 
 // sumRows uses SumRowsArgs{Rows, Groups, Dst, A, B, C}: Dst = (A + B) + C.
 func (a *assembler) sumRows() {
-	a.batch("sumRows", "SumRowsArgs", []string{"DI", "SI", "DX", "BX"}, func() {}, func() {}, func() {
+	a.batch("sumRows", "SumRowsArgs", []string{"DI", "SI", "DX", "BX"}, func() {}, func() { a.prefetchRows(4*groupUnits, batchSets+2*setSize) }, func() {
 		for v := range a.vectors() {
 			a.op("VMOVUPS %d(SI), %s", v*a.bytes(), a.v(v))
 			a.op("VADDPS %d(DX), %s, %s", v*a.bytes(), a.v(v), a.v(v))
@@ -208,6 +211,7 @@ func (a *assembler) fixRows() {
 		a.op("VBROADCASTSD %s, %s", a.long("one30", 0x41d0000000000000), a.v(most-1))
 		a.op("VBROADCASTSD %s, %s", a.long("magic", 0x4338000000000000), a.v(most-2))
 	}, func() {
+		a.prefetchRows(8*groupUnits, to+setSize)
 		for k, r := range []string{"R9", "R10", "R11"} {
 			set := to + k*setSize
 			a.op("XORQ %s, %s", r, r)

@@ -285,7 +285,7 @@ func (a *assembler) adamRows() {
 	a.batch("adamRows", "AdamRowsArgs", []string{"DI", "SI", "DX", "BX"}, func() {
 		a.adamScalars(scalars)
 		a.op("VBROADCASTSS %d(AX), Y7", scalars+32)
-	}, func() { a.prefetchRows(batchSets, batchSets+setSize, batchSets+2*setSize) }, func() {
+	}, func() { a.prefetchRows(4*groupUnits, batchSets, batchSets+setSize, batchSets+2*setSize) }, func() {
 		for v := range a.vectors() {
 			at := v * a.bytes()
 			a.op("VMOVUPS %d(BX), Y0", at)
