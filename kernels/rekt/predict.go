@@ -85,20 +85,20 @@ func (p *Predictor) itemRow(item int64) []float32 {
 type Memory struct {
 	Answers    []Answer
 	generation int // one more than that of the Memory that this is a clone of
-	student    *cell
-	skills     []skillMemory         // in order of first answers
-	items      map[int64]*itemMemory // see KeepItems
+	student    cell
+	skills     []skillMemory        // in order of first answers
+	items      map[int64]itemMemory // see KeepItems
 }
 
 // itemMemory is the state of an item's LSTM.
 type itemMemory struct {
 	last int // number of the last answer on the item
-	cell *cell
+	cell cell
 }
 
 // KeepItems makes m keep the state of each item that it is asked for, until ForgetItems. Without it, that state is
 // computed anew each time from all answers, so that many answers on one item take the square of their time.
-func (m *Memory) KeepItems() { m.items = map[int64]*itemMemory{} }
+func (m *Memory) KeepItems() { m.items = map[int64]itemMemory{} }
 
 // ForgetItems ends what KeepItems began.
 func (m *Memory) ForgetItems() { m.items = nil }
@@ -107,14 +107,18 @@ func (m *Memory) ForgetItems() { m.items = nil }
 // the one of the same generation. Its later clones share it.
 type cell struct {
 	generation int
-	h, c       []float32
+	units      []float32 // h, then c; nil before the first answer
 }
+
+func (s cell) h() []float32 { return s.units[:len(s.units)/2] }
+
+func (s cell) c() []float32 { return s.units[len(s.units)/2:] }
 
 // skillMemory is the state of a skill's LSTM.
 type skillMemory struct {
 	skill int64
 	last  int // number of the last answer on the skill
-	cell  *cell
+	cell  cell
 }
 
 // Clone returns a Memory to which answers can be added, and m stays as it is.
@@ -136,10 +140,7 @@ func (m *Memory) Frozen() *Memory {
 // Bytes returns about how many bytes a Memory takes.
 func (m *Memory) Bytes() int {
 	n := 128 + int(unsafe.Sizeof(Answer{}))*cap(m.Answers)
-	if m.student != nil {
-		n += (1 + len(m.skills)) * (8*len(m.student.h) + 96)
-	}
-	return n
+	return n + (1+len(m.skills))*(4*len(m.student.units)+int(unsafe.Sizeof(skillMemory{})))
 }
 
 // on returns what the model remembers of a skill, or nil.
@@ -159,9 +160,14 @@ type Lane struct {
 	x         rows      // [1][H]
 	gates, tc []float32 // of a step
 	c         []float32 // that a step reads
+	start     []float32 // of the chains of a question
+	score     vector.ScoreArgs
+	scores    []float32 // see Sigmoids
 
 	// Of all skills, see AskAll.
 	heads, met, begins rows
+	metStates          rows      // h of each skill that was met
+	keep               []byte    // a bit for each unit of heads
 	none               []float32 // h of a student without answers
 	asked              []waits   // of each skill
 	starts             []unsafe.Pointer
@@ -181,18 +187,18 @@ func NewLane(p *Predictor) *Lane {
 	l := &Lane{
 		p: p, t: newThread(p.e), x: rows{width: h}, gates: make([]float32, 4*h), tc: make([]float32, h), c: make([]float32, h),
 		heads: rows{width: h}, met: rows{width: h}, begins: rows{width: h}, none: make([]float32, h),
+		metStates: rows{width: h}, keep: make([]byte, p.Skills()*h/8), start: make([]float32, h),
 	}
 	l.x.grow(1)
 	l.heads.grow(max(p.Skills(), skillGaps))
 	l.t.joined.grow(1)
 	l.t.a.grow(1)
-	l.t.keep = make([]byte, h/8)
 	return l
 }
 
-// step returns the state of stream k after an answer, for m. It reads before, which may be nil, and
+// step returns the state of stream k after an answer, for m. It reads before, and
 // changes it if it is m's.
-func (l *Lane) step(m *Memory, k int, a Answer, before *cell) *cell {
+func (l *Lane) step(m *Memory, k int, a Answer, before cell) cell {
 	t, w, h := l.t, &l.p.e.w, l.p.e.shape.Hidden
 	x, right := l.x.at(0), 0
 	if a.Right {
@@ -201,20 +207,19 @@ func (l *Lane) step(m *Memory, k int, a Answer, before *cell) *cell {
 	t.sum(x, l.p.skillRow(a.Skill), l.p.itemRow(a.Item))
 	t.sum(x, x, w.params.a[right*h:])
 	after := before
-	if before == nil || before.generation != m.generation {
-		made := make([]float32, 2*h)
-		after = &cell{generation: m.generation, h: made[:h:h], c: made[h:]}
+	if before.units == nil || before.generation != m.generation {
+		after = cell{m.generation, make([]float32, 2*h)}
 	}
 	z := rows{4 * h, l.gates}
 	t.starts = append(t.starts[:0], unsafe.Pointer(&w.params.lstm[k][2*h*4*h]))
 	t.multiply(1, l.x, w.lstm[k].x, t.starts, z)
 	t.forwards = vector.ForwardArgs{
-		Z: &l.gates[0], Stride: 4 * h, N: h, Gates: &l.gates[0], C: &after.c[0], Tc: &l.tc[0], H: &after.h[0],
+		Z: &l.gates[0], Stride: 4 * h, N: h, Gates: &l.gates[0], C: &after.c()[0], Tc: &l.tc[0], H: &after.h()[0],
 	}
-	if before != nil {
+	if before.units != nil {
 		t.starts[0] = unsafe.Pointer(&l.gates[0])
-		t.multiply(1, rows{h, before.h}, w.lstm[k].h, t.starts, z)
-		copy(l.c, before.c) // before and after may be the same
+		t.multiply(1, rows{h, before.h()}, w.lstm[k].h, t.starts, z)
+		copy(l.c, before.c()) // before and after may be the same
 		t.forwards.Before = &l.c[0]
 	}
 	l.p.e.tiles.ops.Forward(&t.forwards)
@@ -229,30 +234,29 @@ func (l *Lane) Add(m *Memory, a Answer) {
 	if of := m.on(a.Skill); of != nil {
 		of.last, of.cell = n, l.step(m, skill, a, of.cell)
 	} else {
-		m.skills = append(m.skills, skillMemory{a.Skill, n, l.step(m, skill, a, nil)})
+		m.skills = append(m.skills, skillMemory{a.Skill, n, l.step(m, skill, a, cell{})})
 	}
-	if of := m.items[a.Item]; of != nil {
-		of.last, of.cell = n, l.step(m, item, a, of.cell)
+	if of, kept := m.items[a.Item]; kept {
+		m.items[a.Item] = itemMemory{n, l.step(m, item, a, of.cell)}
 	}
 }
 
 // itemCell returns the state of an item's LSTM and how many answers ago the last one was; nil if there
 // is none. It costs no memory, unless m keeps items: the few answers on an item are read again.
-func (l *Lane) itemCell(m *Memory, id int64) (c *cell, ago int) {
-	of := m.items[id]
-	if of == nil {
-		of = &itemMemory{}
-		for k, a := range m.Answers {
-			if a.Item == id {
-				of.last, of.cell = k, l.step(m, item, a, of.cell)
+func (l *Lane) itemCell(m *Memory, id int64) (c cell, ago int) {
+	of, kept := m.items[id]
+	if !kept {
+		for k := range m.Answers {
+			if m.Answers[k].Item == id {
+				of = itemMemory{k, l.step(m, item, m.Answers[k], of.cell)}
 			}
 		}
 		if m.items != nil {
 			m.items[id] = of
 		}
 	}
-	if of.cell == nil {
-		return nil, 0
+	if of.cell.units == nil {
+		return cell{}, 0
 	}
 	return of.cell, len(m.Answers) - of.last
 }
@@ -270,15 +274,14 @@ func (l *Lane) pause(m *Memory, answer int, q Answer) int {
 	return length
 }
 
-// begin returns where the chains of a question begin.
-func (l *Lane) begin(bySkill, byItem int, w waits) []float32 {
+// begin returns where the chains of a question begin. That may be room, which has H entries.
+func (l *Lane) begin(room []float32, bySkill, byItem int, w waits) unsafe.Pointer {
 	start := l.p.e.w.starts.at(bySkill*itemGaps + byItem)
 	if l.p.e.shape.Clocks == NoClock {
-		return start
+		return unsafe.Pointer(&start[0])
 	}
-	with := make([]float32, len(start))
-	l.t.sum(with, start, l.p.e.w.rhythm.at(w.rhythm()))
-	return with
+	l.t.sum(room, start, l.p.e.w.rhythm.at(w.rhythm()))
+	return unsafe.Pointer(&room[0])
 }
 
 // Ask returns the logit of a question: an answer whose Right is not known. An item of 0 asks for the
@@ -287,38 +290,65 @@ func (l *Lane) Ask(m *Memory, q Answer) float32 {
 	t, h := l.t, l.p.e.shape.Hidden
 	in := t.joined.at(0)
 	clear(in)
-	if m.student != nil {
-		copy(in, m.student.h)
-	}
+	copy(in, m.student.h())
 	bySkill, byItem, w := 0, unknownItem, waits{}
 	if n := len(m.Answers); n > 0 {
 		w[student] = l.pause(m, n-1, q)
 	}
 	if of := m.on(q.Skill); of != nil {
-		copy(in[h:], of.cell.h)
+		copy(in[h:], of.cell.h())
 		bySkill, w[skill] = gapRow(len(m.Answers)-of.last), l.pause(m, of.last, q)
 	}
 	if q.Item != 0 {
 		c, ago := l.itemCell(m, q.Item)
-		if byItem = gapRow(ago); c != nil {
-			copy(in[2*h:], c.h)
+		if byItem = gapRow(ago); c.units != nil {
+			copy(in[2*h:], c.h())
 			w[item] = l.pause(m, len(m.Answers)-ago, q)
 		}
 	}
 	t.sum(in[3*h:], l.p.skillRow(q.Skill), l.p.itemRow(q.Item))
-	t.starts = append(t.starts[:0], unsafe.Pointer(&l.begin(bySkill, byItem, w)[0]))
+	t.starts = append(t.starts[:0], l.begin(l.start, bySkill, byItem, w))
 	t.multiply(1, t.joined, l.p.e.w.join, t.starts, t.a)
+	l.relu(t.a.at(0))
 	return l.logit(t.a.at(0), w)
 }
 
-// logit returns the logit for what goes into the relu, after these pauses.
-func (l *Lane) logit(a []float32, w waits) float32 {
-	keep := l.t.keep
+// relu sets the entries of rows of the head to +0 that are 0 or below.
+func (l *Lane) relu(a []float32) {
+	t, keep := l.t, l.keep[:len(a)/8]
 	for k := range keep {
 		keep[k] = 0xff
 	}
-	copy(l.t.a.at(0), a)
-	return l.t.logit(0, l.p.e.w.ends.at(w.forgotten()), &keep[0], 1)
+	t.positive = vector.PositiveArgs{Keep: &keep[0], Src: &a[0], N: len(a)}
+	t.e.tiles.ops.Positive(&t.positive)
+	t.scales = vector.ScaleArgs{Dst: &a[0], Src: &a[0], N: len(a), Keep: &keep[0], Factor: 1, Gain: 1}
+	t.e.tiles.ops.Scale(&t.scales)
+}
+
+// logit returns the logit for what comes out of the relu, after these pauses.
+func (l *Lane) logit(a []float32, w waits) float32 {
+	e := l.p.e
+	return e.tiles.ops.Dot(a, e.w.ends.at(w.forgotten())) + e.w.params.b[0]
+}
+
+// Sigmoids replaces each logit by kernels.Sigmoid of it.
+func (l *Lane) Sigmoids(z []float32) {
+	n := len(z) / vector.ScoreUnits * vector.ScoreUnits
+	if n == 0 || slices.ContainsFunc(z, func(v float32) bool { return !kernels.Finite(v) }) {
+		n = 0
+	} else {
+		if len(l.scores) < 3*n {
+			l.scores = make([]float32, 3*n)
+		}
+		wrong, loss, slope := l.scores[:n], l.scores[n:], l.scores[2*n:]
+		clear(wrong)
+		l.score = vector.ScoreArgs{Z: &z[0], Right: &wrong[0], Loss: &loss[0], Slope: &slope[0], N: n}
+		l.p.e.tiles.ops.Score(&l.score) // the slope of the loss of a wrong answer is P(correct)
+		copy(z[:n], slope)
+	}
+	for k := n; k < len(z); k++ {
+		z[k] = kernels.Sigmoid(z[k])
+	}
 }
 
 // AskAll sets logits to those of a question on each skill alone, of which the times are not known.
@@ -342,14 +372,14 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 		}
 	}
 	own := l.none
-	if m.student != nil {
-		own = m.student.h
+	if m.student.units != nil {
+		own = m.student.h()
 	}
+	l.begins.grow(2 * len(l.begun)) // the second half has where the chains begin
 	t.starts = t.starts[:0]
-	for _, of := range l.begun {
-		t.starts = append(t.starts, unsafe.Pointer(&l.begin(of.gap, unknownItem, of.waits)[0]))
+	for k, of := range l.begun {
+		t.starts = append(t.starts, l.begin(l.begins.at(len(l.begun)+k), of.gap, unknownItem, of.waits))
 	}
-	l.begins.grow(len(l.begun))
 	t.multiply(len(l.begun), rows{0, own}, p.join[student], t.starts, l.begins)
 
 	l.asked = slices.Grow(l.asked[:0], p.Skills())[:p.Skills()]
@@ -358,16 +388,20 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 		l.starts[s], l.asked[s] = unsafe.Pointer(&l.begins.at(0)[0]), before
 	}
 	l.met.grow(len(m.skills))
+	l.metStates.grow(len(m.skills))
+	t.starts = t.starts[:0]
 	for k := range m.skills {
-		of := &m.skills[k]
+		of, row := &m.skills[k], len(t.starts)
 		if of.skill < 0 {
 			continue
 		}
-		t.starts = append(t.starts[:0], unsafe.Pointer(&l.begins.at(l.metBegun[k])[0]))
-		t.multiply(1, rows{h, of.cell.h}, p.join[skill], t.starts, l.met.from(k))
-		l.starts[of.skill], l.asked[of.skill] = unsafe.Pointer(&l.met.at(k)[0]), l.begun[l.metBegun[k]].waits
+		copy(l.metStates.at(row), of.cell.h())
+		t.starts = append(t.starts, unsafe.Pointer(&l.begins.at(l.metBegun[k])[0]))
+		l.starts[of.skill], l.asked[of.skill] = unsafe.Pointer(&l.met.at(row)[0]), l.begun[l.metBegun[k]].waits
 	}
+	t.multiply(len(t.starts), l.metStates, p.join[skill], t.starts, l.met)
 	t.multiply(p.Skills(), p.questions, p.join[streams], l.starts, l.heads)
+	l.relu(l.heads.data[:p.Skills()*h])
 	for s := range logits {
 		logits[s] = l.logit(l.heads.at(s), l.asked[s])
 	}

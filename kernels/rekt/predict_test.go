@@ -160,6 +160,31 @@ func TestASkillAloneIsAQuestionWithoutAnItem(t *testing.T) {
 	}
 }
 
+func TestSigmoidsAreThoseOfKernels(t *testing.T) {
+	for _, path := range vector.Paths() {
+		predictor, err := NewPredictor(kernels.InitParams(NewShape(5, 6, 32), 1), path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lane := NewLane(predictor)
+		for _, first := range []float32{0, -math.MaxFloat32, 1e-40, float32(math.Inf(1))} {
+			for _, n := range []int{1, 4001, 16, 136} {
+				z := []float32{first}
+				for k := 1; k < n; k++ {
+					z = append(z, float32(2*k-n)*100/float32(n))
+				}
+				got := slices.Clone(z)
+				lane.Sigmoids(got)
+				for k := range z {
+					if want := kernels.Sigmoid(z[k]); math.Float32bits(got[k]) != math.Float32bits(want) {
+						t.Fatalf("%s: of %g it is %g, want %g", path, z[k], got[k], want)
+					}
+				}
+			}
+		}
+	}
+}
+
 // A skill that the model does not know gets predictions that follow its answers.
 func TestUnknownSkillsAndItemsGetPredictions(t *testing.T) {
 	s := NewShape(5, 6, 32)
