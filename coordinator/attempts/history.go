@@ -13,9 +13,8 @@ import (
 // that earlier leaders sealed: Seal adds its own attempts to the index before it commits their
 // segment.
 func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
-	now := v.AttemptLog()
 	through, err := l.index.through()
-	if err != nil || through >= now.Sealed && through <= now.Last {
+	if err != nil || fits(through, v) {
 		return err
 	}
 	l.indexing.Lock()
@@ -24,12 +23,18 @@ func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
 		return err
 	}
 	// An index that is ahead of the log belongs to another log, whose data were lost.
-	if through > now.Last && through > l.State.Read().AttemptLog().Last {
+	if through > v.AttemptLog().Last && through > l.State.Read().AttemptLog().Last {
 		if err := l.index.reset(); err != nil {
 			return err
 		}
 	}
 	return l.addSegments(ctx, l.index, v)
+}
+
+// fits reports whether an index that goes up to a Seq has all segments of v, and nothing that v lacks.
+func fits(through uint64, v *state.View) bool {
+	now := v.AttemptLog()
+	return now.Sealed <= through && through <= now.Last
 }
 
 // addSegments adds the sealed segments of v that an index lacks.
@@ -63,22 +68,31 @@ type history struct {
 	through uint64         // Seq of the last entry in the index, of any student
 	tail    []entry        // the student's entries with a Seq above through
 	ids     map[string]int // last entry of tail with an id
+	sum     progress       // of all entries
 }
 
-// historyOf returns a student's history at the time of v. The index must have all segments of v.
-func (l *Log) historyOf(v *state.View, student string) (h *history, err error) {
+// historyOf returns a student's history at the time of v. It brings the index up to date where that is needed.
+func (l *Log) historyOf(ctx context.Context, v *state.View, student string) (h *history, err error) {
 	h = &history{index: l.index, Student: student, ids: map[string]int{}}
-	var p progress
-	if h.count, p, h.through, err = l.index.last(student); err != nil {
+	if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
 		return nil, err
 	}
-	for _, a := range v.AttemptsOf(student) {
-		if a.Seq <= h.through {
-			continue
+	if !fits(h.through, v) {
+		if err := l.updateIndex(ctx, v); err != nil {
+			return nil, err
 		}
-		e := entryOf(&a, p)
-		p, h.ids[a.ID] = e.progress, len(h.tail)
-		h.tail = append(h.tail, e)
+		if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
+			return nil, err
+		}
+	}
+	tail := v.AttemptsOf(student)
+	h.tail = make([]entry, 0, len(tail))
+	for k := range tail {
+		if a := &tail[k]; a.Seq > h.through {
+			e := entryOf(a, h.sum)
+			h.sum, h.ids[a.ID] = e.progress, len(h.tail)
+			h.tail = append(h.tail, e)
+		}
 	}
 	return h, nil
 }
@@ -96,17 +110,24 @@ func (h *history) position(seq uint64) (uint64, error) {
 }
 
 // entries returns the entries at the positions from ≤ position < to.
-func (h *history) entries(from, to uint64) (found []entry, err error) {
+func (h *history) entries(from, to uint64) ([]entry, error) {
+	return collect(h, from, to, func(e entry) entry { return e })
+}
+
+// collect returns a part of each entry at the positions from ≤ position < to.
+func collect[T any](h *history, from, to uint64, part func(entry) T) ([]T, error) {
 	if from > to || to > h.total() {
 		return nil, missingAttempts(from, to)
 	}
+	found := make([]T, 0, to-from)
+	add := func(e entry) { found = append(found, part(e)) }
 	if from < h.count {
-		if found, err = h.index.window(h.Student, from, min(to, h.count)); err != nil {
+		if err := h.index.window(h.Student, from, min(to, h.count), add); err != nil {
 			return nil, err
 		}
 	}
-	if to > h.count {
-		found = append(found, h.tail[max(from, h.count)-h.count:to-h.count]...)
+	for at := max(from, h.count); at < to; at++ {
+		add(h.tail[at-h.count])
 	}
 	return found, nil
 }

@@ -26,9 +26,9 @@ type index interface {
 	last(student string) (count uint64, p progress, through uint64, err error)
 	// position returns how many of a student's entries have a lower Seq than the given one.
 	position(student string, seq uint64) (uint64, error)
-	// window returns a student's entries at the positions from ≤ position < to, counted among those of
-	// the student.
-	window(student string, from, to uint64) ([]entry, error)
+	// window calls visit with a student's entries at the positions from ≤ position < to, counted among those of
+	// the student. visit must not use the index.
+	window(student string, from, to uint64, visit func(entry)) error
 	// maskWith makes students find their students by the masks of a key, see access.MaskStudent.
 	maskWith(key []byte) error
 	// students returns up to limit students whose masks follow one, in their order, and the Seq of the

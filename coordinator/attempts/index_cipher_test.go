@@ -44,7 +44,7 @@ func fill(t *testing.T, dir string, keys *atrest.Keyring) uint64 {
 	if err := x.add([]wire.Attempt{{Seq: 1, Student: student, ID: "id", Skill: skill}}); err != nil {
 		t.Fatal(err)
 	}
-	found, err := x.window(student, 0, 1)
+	found, err := readWindow(x, student, 0, 1)
 	if err != nil || found[0].Skill != skill {
 		t.Errorf("%v, %v", found, err)
 	}

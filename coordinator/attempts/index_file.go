@@ -279,24 +279,24 @@ func (f *fileIndex) position(student string, seq uint64) (position uint64, err e
 	return position, err
 }
 
-func (f *fileIndex) window(student string, from, to uint64) (found []entry, err error) {
-	err = f.view(func(tx *bolt.Tx) error {
+func (f *fileIndex) window(student string, from, to uint64, visit func(entry)) error {
+	return f.view(func(tx *bolt.Tx) error {
 		prefix, cursor := f.cipher.student(student), tx.Bucket([]byte(bucketAttempts)).Cursor()
-		k, v := cursor.Seek(placeKey(prefix, from))
+		want := placeKey(prefix, from)
+		k, v := cursor.Seek(want)
 		for at := from; at < to; at++ {
-			if !bytes.Equal(k, placeKey(prefix, at)) {
+			if binary.BigEndian.PutUint64(want[len(prefix):], at); !bytes.Equal(k, want) {
 				return missingAttempts(from, to)
 			}
 			e, err := f.readEntry(k, v)
 			if err != nil {
 				return err
 			}
-			found = append(found, e)
+			visit(e)
 			k, v = cursor.Next()
 		}
 		return nil
 	})
-	return found, err
 }
 
 func (f *fileIndex) reset() error {

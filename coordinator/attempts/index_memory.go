@@ -79,14 +79,17 @@ func (m *memoryIndex) position(student string, seq uint64) (uint64, error) {
 	return uint64(k), nil
 }
 
-func (m *memoryIndex) window(student string, from, to uint64) ([]entry, error) {
+func (m *memoryIndex) window(student string, from, to uint64, visit func(entry)) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	all := m.entries[student]
 	if to > uint64(len(all)) || from > to {
-		return nil, missingAttempts(from, to)
+		return missingAttempts(from, to)
 	}
-	return slices.Clone(all[from:to]), nil
+	for _, e := range all[from:to] {
+		visit(e)
+	}
+	return nil
 }
 
 func (m *memoryIndex) reset() error {

@@ -89,11 +89,11 @@ func TestIndexesAgree(t *testing.T) {
 					r.Fatalf("%q came to %+v, want %+v", s, end, p)
 				}
 				from := uint64(rapid.IntRange(0, len(steps)).Draw(r, "from"))
-				got, err := x.window(s, from, n)
+				got, err := readWindow(x, s, from, n)
 				if err != nil || !slices.Equal(steps[from:], got) {
 					r.Fatalf("%q from %d: %v, %+v, want %+v", s, from, err, got, steps[from:])
 				}
-				if _, err := x.window(s, 0, n+1); err == nil {
+				if _, err := readWindow(x, s, 0, n+1); err == nil {
 					r.Fatal("more than there is")
 				}
 				if _, ok, _ := x.seqOf(s, "id0"); ok {
@@ -257,4 +257,10 @@ func TestAGatheredBatchIsBounded(t *testing.T) {
 	if got := l.gather(<-l.requests); len(got) != 4 {
 		t.Errorf("%d requests in a batch, want 4", len(got))
 	}
+}
+
+// readWindow returns the entries that an index visits.
+func readWindow(x index, student string, from, to uint64) (found []entry, err error) {
+	err = x.window(student, from, to, func(e entry) { found = append(found, e) })
+	return found, err
 }

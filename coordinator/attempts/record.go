@@ -85,10 +85,7 @@ func (l *Log) readHistory(ctx context.Context, student string) (*history, error)
 	if v.IsForgotten(student) { // a command would name the student in Raft's log
 		return nil, forgottenError()
 	}
-	if err := l.updateIndex(ctx, v); err != nil {
-		return nil, err
-	}
-	return l.historyOf(v, student)
+	return l.historyOf(ctx, v, student)
 }
 
 // selectNew returns the attempts that the log does not have.

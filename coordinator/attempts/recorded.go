@@ -28,7 +28,7 @@ type Recorded struct {
 func (h *history) upTo(seq uint64) (*Recorded, error) {
 	r := &Recorded{history: h, Seq: seq, Fresh: map[uint64]bool{}}
 	end, err := h.position(seq + 1)
-	if r.End = end; err != nil || end == 0 {
+	if r.End = end; err != nil || end == 0 || h.sum.Disorder == 0 {
 		return r, err
 	}
 	last, err := h.entries(end-1, end)
@@ -70,12 +70,7 @@ func (r *Recorded) Answers(from, to uint64) ([]Answer, error) {
 	if r.order != nil {
 		return r.order.answers[from:to:to], nil
 	}
-	found, err := r.entries(from, to)
-	answers := make([]Answer, len(found))
-	for k := range found {
-		answers[k] = found[k].Answer
-	}
-	return answers, err
+	return collect(r.history, from, to, func(e entry) Answer { return e.Answer })
 }
 
 // Logged is an attempt with an id that was looked for.

@@ -14,11 +14,7 @@ import (
 // HistoryOf returns all attempts of a student. The Recorded covers none of them: From and End are the
 // place of the student's next attempt.
 func (l *Log) HistoryOf(ctx context.Context, student string) (*Recorded, error) {
-	v := l.State.Read()
-	if err := l.updateIndex(ctx, v); err != nil {
-		return nil, err
-	}
-	h, err := l.historyOf(v, student)
+	h, err := l.historyOf(ctx, l.State.Read(), student)
 	if err != nil {
 		return nil, err
 	}

@@ -4,11 +4,7 @@ import "context"
 
 // HistoryThrough returns a student's history up to an entry of the log.
 func (l *Log) HistoryThrough(ctx context.Context, student string, seq uint64) (*Recorded, error) {
-	v := l.State.Read()
-	if err := l.updateIndex(ctx, v); err != nil {
-		return nil, err
-	}
-	h, err := l.historyOf(v, student)
+	h, err := l.historyOf(ctx, l.State.Read(), student)
 	if err != nil {
 		return nil, err
 	}
