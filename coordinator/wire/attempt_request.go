@@ -1,8 +1,10 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/json"
 	"reflect"
+	"unicode/utf8"
 )
 
 // AttemptRequest is an answer that a student has given, as a program sends it.
@@ -26,6 +28,10 @@ type SkillName string
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (n *SkillName) UnmarshalJSON(text []byte) error {
+	if len(text) >= 2 && text[0] == '"' && text[len(text)-1] == '"' && !bytes.ContainsFunc(text[1:len(text)-1], needsDecoding) {
+		*n = SkillName(text[1 : len(text)-1])
+		return nil
+	}
 	var number json.Number
 	if json.Unmarshal(text, (*string)(n)) == nil {
 		return nil
@@ -37,3 +43,6 @@ func (n *SkillName) UnmarshalJSON(text []byte) error {
 	*n = SkillName(number)
 	return nil
 }
+
+// needsDecoding reports whether a character within a JSON string may stand for another one, or is not allowed there.
+func needsDecoding(c rune) bool { return c < ' ' || c == '"' || c == '\\' || c == utf8.RuneError }

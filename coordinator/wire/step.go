@@ -16,6 +16,12 @@ type StepRequest struct {
 	// Brief says that P of each skill, the one to be asked next and what moved a mastery are not wanted: the reply may lack
 	// them.
 	Brief bool `json:"brief,omitempty"`
+	// Masteries are the skills whose mastery is wanted, in the normal form of names: the reply may lack others. Nil stands for
+	// all.
+	Masteries []string `json:"masteries,omitzero"`
+	// Recall is how many answers before From the reply is about, too, although they are not sent: Before and After begin with
+	// these. A replica that does not remember them answers 409.
+	Recall uint64 `json:"recall,omitempty"`
 	// Learned is the hash of the blob with what the questions have learnt since the deployment, see QuestionSums.
 	Learned string `json:"learned,omitempty"`
 	// Uncorrected asks what the model says without correcting its predictions of questions. Other requests go first.
@@ -49,6 +55,10 @@ func (a *Attempt) Step() StepAttempt {
 // StepReply is what a model says after the attempts. It follows from the
 // student's log alone: whatever the replica had kept, the same log gets the same
 // reply, to the last bit.
+//
+// A replica writes the long fields (before, after, p, mastery) last, each on a line of
+// its own that begins with the comma, and the closing brace on the last line. So a
+// gateway can pass them on without reading them. Any other layout is valid, too.
 type StepReply struct {
 	Position uint64             `json:"position"` // attempts of the log that P is after: From + len(Attempts)
 	P        map[string]float64 `json:"p,omitempty"`
@@ -67,6 +77,8 @@ type StepReply struct {
 	AskedUnknown []int `json:"asked_unknown,omitempty"`
 	// Beyond says that At is longer after the last answer than any pause that the model has learnt from.
 	Beyond bool `json:"beyond,omitempty"`
+	// Recalled is Recall of the request. A replica whose release does not know that field leaves it out, and recalls nothing.
+	Recalled uint64 `json:"recalled,omitempty"`
 	// Unknown counts the attempts whose skill the model does not know. They have a
 	// position, and change nothing else.
 	Unknown int `json:"unknown,omitempty"`
@@ -85,6 +97,9 @@ type StepReply struct {
 	// Need, of a 409, is the position that the request must begin at: the start of
 	// a window.
 	Need uint64 `json:"need,omitempty"`
+	// Has, of a 409, is the position of the replica's state of the student; 0: it has none. If that is before From, a request
+	// may begin there instead.
+	Has uint64 `json:"has,omitempty"`
 }
 
 // Mastery is what a student has shown of a skill. Unlike P(correct), a right answer never lowers it, a

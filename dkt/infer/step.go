@@ -7,17 +7,20 @@ import (
 	"cohort/kernels/cpu"
 )
 
-// State is where a student stands after Position answers. It depends only on the answers of the
-// window that ends there, and never changes.
+// Remembered is how many predictions from before its window a state keeps at most, see State.Predicted.
+const Remembered = 100
+
+// State is where a student stands after Position answers. What follows from it depends only on the
+// answers of the window that ends there. It never changes.
 type State struct {
 	Position uint64
 	codes    []int32   // of the window so far
-	before   []float64 // P(correct) of each just before it was given, or -1
+	before   []float64 // P(correct) of each just before it was given, or -1; it may begin with answers before the window
 	cell     []float32 // h and c of the model; nil if it knows no skill of the window's answers
 }
 
 // StateBytes returns about how many bytes a state takes at most.
-func (m *Model) StateBytes() int { return 256 + 12*m.window + 4*m.p.StateLen() }
+func (m *Model) StateBytes() int { return 256 + 12*m.window + 8*Remembered + 4*m.p.StateLen() }
 
 // Bytes returns about how many bytes the state takes.
 func (s *State) Bytes() int { return 128 + 4*cap(s.codes) + 8*cap(s.before) + 4*cap(s.cell) }
@@ -36,6 +39,15 @@ func (s *State) continues(from uint64, codes []int32) bool {
 	return slices.Equal(had, codes[:len(had)])
 }
 
+// Predicted returns P(correct) just before each answer from a position on, or -1. The caller must not change them. ok is false if
+// the state lacks some. It has those of its window, and of up to Remembered answers before it if it was computed through these.
+func (s *State) Predicted(from uint64) (before []float64, ok bool) {
+	if from > s.Position || s.Position-from > uint64(len(s.before)) {
+		return nil, false
+	}
+	return s.before[uint64(len(s.before))-(s.Position-from):], true
+}
+
 // Step is a student's answers on their way through the model. Its Runs may be computed in any
 // order and by any lanes; then Result returns the outcome.
 type Step struct {
@@ -44,6 +56,7 @@ type Step struct {
 	end     uint64
 	window  window     // last window of the step so far
 	before  []float64  // P(correct) of each answer just before it, or -1
+	earlier []float64  // likewise, of answers before the step
 	asked   []askedRun // where the logits of each run belong
 	resumed bool       // it continues from a state
 }
@@ -59,10 +72,6 @@ func (s *Step) From() string {
 // window is a State under construction.
 type window struct {
 	codes []int32
-	// first is the index of codes[0] in Step.before. It is negative if the window began before the
-	// step: then had has the predictions of the answers before.
-	first int
-	had   []float64
 	cell  []float32
 }
 
@@ -88,15 +97,15 @@ func (m *Model) Advance(st *State, from uint64, codes []int32) (s *Step, need ui
 	at := 0
 	switch {
 	case st.continues(from, codes):
-		had := st.before[from-st.windowStart():]
-		at, s.resumed = copy(s.before, had), true
-		s.window = window{codes: slices.Clone(st.codes), first: at - len(st.codes), had: st.before, cell: st.cell}
+		had, _ := st.Predicted(from)
+		at, s.resumed, s.earlier = copy(s.before, had), true, st.before[:len(st.before)-len(had)]
+		s.window = window{codes: slices.Clip(st.codes), cell: st.cell}
 	case start != from:
 		return nil, start, false
 	}
 	for first := true; first || at < len(codes); first = false {
 		if len(s.window.codes) == m.window && at < len(codes) {
-			s.window = window{first: at}
+			s.window = window{}
 		}
 		n := min(len(codes)-at, m.window-len(s.window.codes))
 		m.addRun(s, codes[at:at+n], at, at+n == len(codes))
@@ -132,6 +141,18 @@ func (m *Model) addRun(s *Step, codes []int32, at int, last bool) {
 	s.Runs, s.asked = append(s.Runs, r), append(s.asked, a)
 }
 
+// LeaveOut names the answers, by index in the step, that were given together with the one before. As in training, they are not
+// predicted.
+func (s *Step) LeaveOut(simultaneous func(k int) bool) {
+	for _, a := range s.asked {
+		for k, place := range a.place {
+			if place >= 0 && simultaneous(place) {
+				a.place[k] = -1
+			}
+		}
+	}
+}
+
 // Ask returns P(correct) of questions after the step's answers, when all runs have been computed. codes
 // are those of any answers to the questions, or Unknown, whose P is -1.
 func (s *Step) Ask(codes []int32) []float32 {
@@ -160,9 +181,8 @@ func (s *Step) Result() (st *State, p []float32, before []float64, err error) {
 	}
 	w := s.window
 	st = &State{Position: s.end, codes: w.codes, cell: w.cell}
-	if w.first < 0 {
-		st.before = append(st.before, w.had[:-w.first]...)
-	}
-	st.before = append(st.before, s.before[max(w.first, 0):]...)
+	kept := len(w.codes) + Remembered
+	own := s.before[max(0, len(s.before)-kept):]
+	st.before = slices.Concat(s.earlier[max(0, len(s.earlier)+len(own)-kept):], own)
 	return st, s.m.OfSkills(s.Runs[len(s.Runs)-1].Logits), s.before, nil
 }

@@ -107,17 +107,22 @@ func (n *dktNetwork) step(ctx context.Context, had state, from uint64, answers [
 	if !ok {
 		return outcome{from: "need", need: need}, nil
 	}
+	s.LeaveOut(func(k int) bool { return answers[k].simultaneous })
 	if err := n.run(ctx, false, s.Runs...); err != nil {
 		return o, err
 	}
 	after, p, before, err := s.Result()
+	if err != nil {
+		return o, err //nolint:wrapcheck // that of a run
+	}
+	if q.recall > 0 {
+		if before, ok = after.Predicted(from - q.recall); !ok {
+			window := uint64(n.m.Window())
+			return outcome{from: "need", need: (from - q.recall) / window * window}, nil
+		}
+	}
 	if q.brief {
 		p = nil
 	}
-	for k := range before {
-		if answers[k].simultaneous {
-			before[k] = -1 // as in training, only the first of several answers given together is predicted
-		}
-	}
-	return outcome{from: s.From(), state: dktState{after}, p: p, asked: s.Ask(asked), before: before, unknown: unknown}, err
+	return outcome{from: s.From(), state: dktState{after}, p: p, asked: s.Ask(asked), before: before, unknown: unknown}, nil
 }

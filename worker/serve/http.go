@@ -89,6 +89,9 @@ func writeError(w http.ResponseWriter, status int, code, message string) {
 // only charset that is accepted.
 func contentType(req *http.Request) (string, error) {
 	given := req.Header.Get("Content-Type")
+	if given == "application/json" {
+		return given, nil
+	}
 	kind, params, err := mime.ParseMediaType(given)
 	for key, value := range params {
 		if key != "charset" || !strings.EqualFold(value, "utf-8") {

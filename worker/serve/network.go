@@ -28,7 +28,7 @@ type network interface {
 	close()
 }
 
-// state is where a student stands. It depends on nothing but his answers, and never changes.
+// state is where a student stands. What follows from it depends on nothing but his answers. It never changes.
 type state interface {
 	bytes() int
 	// end returns after how many answers of the student the state is.
@@ -41,6 +41,9 @@ type questions struct {
 	at      int64    // when they are asked, Unix milliseconds; 0: as soon as the last answer came in
 	planned bool     // see wire.StepRequest
 	brief   bool     // likewise
+	recall  uint64   // likewise
+	// masteries returns those of a student's masteries that are wanted; nil: all are.
+	masteries func([]mastery) []mastery
 
 	corrections corrections // by live answers, too; nil: as the model was trained
 	uncorrected bool        // see wire.StepRequest
@@ -55,13 +58,14 @@ type outcome struct {
 	p       []float32 // P(correct) of each skill of the vocabulary
 	more    []ofSkill // the same of skills that the model does not know
 	asked   []float32 // P(correct) of each question, or -1
-	before  []float64 // P(correct) of each answer just before it, or -1
+	before  []float64 // P(correct) of each answer just before it, or -1; those that are recalled come first
 	after   []float32 // mastery of each answer's skill just after it; nil if the model does not say it
 	beyond  bool      // the questions come after a longer pause than any that the model has learnt from
 	unknown int       // number of answers that changed nothing, because the model does not know their skill
-	mastery []mastery // of the skills that the student has met; nil if the model does not say it
+	mastery []mastery // of the skills that the student has met, as far as they are wanted; nil if the model does not say it
 
-	learned     uint64   // see wire.StepReply
+	recalled    uint64   // see wire.StepReply
+	learned     uint64   // likewise
 	uncorrected bool     // likewise
 	mastered    []string // wire.Mastery.Mastered of each skill of mastery; nil if the model makes no promise
 	promised    float64  // see wire.StepReply.MasteredRight

@@ -6,10 +6,12 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"unsafe"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/value"
 	"cohort/dkt/checkpoint"
+	"cohort/dkt/infer"
 	"cohort/kernels"
 	"cohort/kernels/rekt"
 	"cohort/kernels/vector"
@@ -106,7 +108,7 @@ func (n *rektNetwork) readAll(answers []answer) []rekt.Answer {
 type rektState struct {
 	position uint64
 	memory   *rekt.Memory
-	trace    []around  // of each answer of memory
+	trace    []around  // of the last answers: those of memory, and up to infer.Remembered before them
 	mastery  []mastery // of the skills that he has met, in order of first answers
 	// asked is the memory before the last answer and those that were given together with it. More of these may come.
 	asked *rekt.Memory
@@ -114,6 +116,7 @@ type rektState struct {
 
 // around is what the model said just before and just after an answer.
 type around struct {
+	item    int64   // as the model reads it
 	logit   float32 // of P(correct) before it, without the correction of the question; or unpredicted
 	mastery float32 // of its skill after it
 	// mastered says that the model called the skill mastered after the answer to it before.
@@ -124,18 +127,18 @@ type around struct {
 const unpredicted = -math.MaxFloat32
 
 // before returns P(correct) before an answer, or -1.
-func (a around) before(correction float32) float64 {
+func (a around) before(c corrections) float64 {
 	if a.logit == unpredicted {
 		return -1
 	}
-	return float64(kernels.Sigmoid(a.logit + correction))
+	return float64(kernels.Sigmoid(a.logit + c.of(a.item)))
 }
 
 func (s *rektState) end() uint64 { return s.position }
 
 func (s *rektState) bytes() int {
 	const frozen = 1024 // about what asked takes for itself
-	n := 128 + 8*cap(s.trace) + s.memory.Bytes() + frozen
+	n := 128 + int(unsafe.Sizeof(around{}))*cap(s.trace) + s.memory.Bytes() + frozen
 	for _, m := range s.mastery {
 		n += m.bytes()
 	}
@@ -162,7 +165,7 @@ type rektRun struct {
 	steps   bool               // trace and mastery are wanted
 	joins   func(k int) bool   // whether answer k was given together with the one before; set if steps is
 	state   rektState          // at first where the sequence begins, then where it ends
-	trace   []around           // of each answer that the request names
+	trace   []around           // of each answer that the request names or recalls
 	at      rekt.Answer        // when the questions are asked; the zero Answer: as soon as the last answer came in
 	ask     []rekt.Answer      // the request's questions
 	correct corrections        // of these
@@ -170,7 +173,9 @@ type rektRun struct {
 	p       []float32          // likewise; nil: not wanted
 	more    []ofSkill          // likewise
 
-	mastered []string // as in outcome
+	wanted   func([]mastery) []mastery // see questions.masteries
+	mastery  []mastery                 // as in outcome
+	mastered []string                  // likewise
 }
 
 // rektLane computes one run after another.
@@ -187,6 +192,7 @@ func (l rektLane) serve(next func() *rektRun, ended func(*rektRun, error)) error
 		r.state.memory.KeepItems()
 		if r.steps {
 			l.addMoments(r)
+			encodeMasteries(r.state.mastery)
 		} else {
 			for _, a := range r.answers {
 				r.state.makeRoom(r.most)
@@ -204,7 +210,10 @@ func (l rektLane) serve(next func() *rektRun, ended func(*rektRun, error)) error
 			q.Asked, q.Planned = at.Asked, at.Planned
 			r.asked = append(r.asked, l.ask(r, q))
 		}
-		l.addMastered(r, at.Asked)
+		if r.mastery = r.state.mastery; r.wanted != nil {
+			r.mastery = r.wanted(r.mastery)
+		}
+		l.addMastered(r, at)
 		r.state.memory.ForgetItems()
 		ended(r, nil)
 	}
@@ -214,11 +223,9 @@ func (l rektLane) serve(next func() *rektRun, ended func(*rektRun, error)) error
 // askSkills sets P(correct) of each skill, with the times of a question.
 func (l rektLane) askSkills(r *rektRun, at rekt.Answer) {
 	l.AskAllAt(r.state.memory, at, r.p)
-	for k, z := range r.p {
-		r.p[k] = kernels.Sigmoid(z)
-	}
-	for _, m := range r.state.mastery {
-		if m.skill < 0 {
+	l.Sigmoids(r.p)
+	for k := range r.state.mastery {
+		if m := &r.state.mastery[k]; m.skill < 0 {
 			r.more = append(r.more, ofSkill{m.name, l.ask(r, rekt.Answer{Skill: m.skill, Asked: at.Asked, Planned: at.Planned})})
 		}
 	}
@@ -226,21 +233,21 @@ func (l rektLane) askSkills(r *rektRun, at rekt.Answer) {
 
 // ask returns P(correct) of a question.
 func (l rektLane) ask(r *rektRun, q rekt.Answer) float32 {
-	return kernels.Sigmoid(l.Ask(r.state.memory, q) + r.correct.of(q))
+	return kernels.Sigmoid(l.Ask(r.state.memory, q) + r.correct.of(q.Item))
 }
 
-// of returns the correction of a question.
-func (c corrections) of(q rekt.Answer) float32 {
-	if q.Item == 0 {
+// of returns the correction of a question with an item, or without one.
+func (c corrections) of(item int64) float32 {
+	if item == 0 {
 		return 0
 	}
-	return c[q.Item]
+	return c[item]
 }
 
 // makeRoom begins a new memory if the state's is full.
 func (s *rektState) makeRoom(most int) {
 	if len(s.memory.Answers) == most {
-		s.memory, s.trace = &rekt.Memory{}, nil
+		s.memory, s.trace = &rekt.Memory{}, slices.Clone(s.trace[max(0, len(s.trace)-infer.Remembered):])
 		s.memory.KeepItems()
 	}
 }
@@ -287,7 +294,7 @@ func (l rektLane) add(r *rektRun, k int, logit float32) {
 	l.Add(s.memory, a)
 	m.add(s.position, a.Right, l.ask(r, rekt.Answer{Skill: a.Skill, Asked: a.Answered}))
 	s.position++
-	one := around{logit, m.p, l.sayMastered(r, k, m)}
+	one := around{a.Item, logit, m.p, l.sayMastered(r, k, m)}
 	r.trace, s.trace = append(r.trace, one), append(s.trace, one)
 	l.keepMastered(s, r.most)
 }
@@ -329,16 +336,21 @@ func (n *rektNetwork) step(ctx context.Context, had state, from uint64, answers 
 	if correct == nil && !q.uncorrected {
 		correct = n.trained
 	}
-	r := &rektRun{most: n.most, steps: true, correct: correct, ask: n.readAll(q.all), at: rekt.Answer{Asked: q.at, Planned: q.planned}}
+	r := &rektRun{
+		most: n.most, steps: true, correct: correct, ask: n.readAll(q.all), at: rekt.Answer{Asked: q.at, Planned: q.planned}, wanted: q.masteries,
+	}
 	if !q.brief {
 		r.p = make([]float32, n.p.Skills())
 	}
 	at := 0
 	switch s, ok := had.(*rektState); {
-	case ok && s.continues(from, read):
+	case ok && s.continues(from, read) && s.position-from+q.recall <= uint64(len(s.trace)):
 		o.from, at = "state", int(s.position-from)
-		r.trace = slices.Clone(s.trace[len(s.trace)-at:])
-		r.state = rektState{s.position, s.memory.Clone(), slices.Clip(s.trace), slices.Clone(s.mastery), s.asked}
+		r.trace = slices.Clip(s.trace[len(s.trace)-at-int(q.recall):])
+		r.state = rektState{s.position, s.memory.Clone(), slices.Clip(s.trace), s.mastery, s.asked}
+		if at < len(read) {
+			r.state.mastery = append(make([]mastery, 0, len(s.mastery)+1), s.mastery...)
+		}
 	case from == 0:
 		o.from, r.state.memory = "window", &rekt.Memory{}
 	default:
@@ -349,8 +361,9 @@ func (n *rektNetwork) step(ctx context.Context, had state, from uint64, answers 
 	if err := n.run(ctx, q.uncorrected, r); err != nil {
 		return o, err
 	}
+	o.before, o.after = make([]float64, len(r.trace)), make([]float32, len(r.trace))
 	for k, t := range r.trace {
-		o.before, o.after = append(o.before, t.before(correct.of(read[k]))), append(o.after, t.mastery)
+		o.before[k], o.after[k] = t.before(correct), t.mastery
 		if q.uncorrected && n.promised > 0 {
 			o.wasMastered = append(o.wasMastered, t.mastered)
 		}
@@ -358,7 +371,8 @@ func (n *rektNetwork) step(ctx context.Context, had state, from uint64, answers 
 	if given := r.state.memory.Answers; n.clocks != rekt.NoClock && len(given) > 0 {
 		o.beyond = q.at-given[len(given)-1].Answered > n.longest
 	}
-	o.state, o.p, o.more, o.asked, o.mastery = &r.state, r.p, r.more, r.asked, r.state.mastery
+	after := r.state // the cache must not hold on to the run, which refers to the whole request
+	o.state, o.p, o.more, o.asked, o.mastery = &after, r.p, r.more, r.asked, r.mastery
 	o.mastered, o.promised = r.mastered, n.promised
 	return o, nil
 }

@@ -47,6 +47,7 @@ type Replica struct {
 	timeout time.Duration
 	states  *lru.Cache[string, state] // where students stand; one that is lost costs a replay, and changes no answer
 	learned *learnedQuestions
+	buffers sync.Pool // of *[]byte, for replies to steps
 	metrics *metrics
 	log     *slog.Logger
 	server  *Server

@@ -3,7 +3,9 @@ package serve_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -162,6 +164,7 @@ func TestAStepSaysWhatIsAdvised(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		`{"attempts": []}`:                              "student: want",
+		`{"student": "s", "from": 1, "recall": 2}`:      "recall: 2, but only 1",
 		`{"student": 3}`:                                "the step is not as it should be",
 		`{"student": "s", "from": 9e18}`:                "the step is not",
 		`{"student": "s", "from": 2305843009213693952}`: "from: 2305843009213693952 is no position",
@@ -201,5 +204,41 @@ func TestACrowdIsAnsweredAsOneIs(t *testing.T) {
 	close(faults)
 	for f := range faults {
 		t.Error(f)
+	}
+}
+
+// A reply has the masteries that are wanted. Names with decimals, which a gateway may take for others, make all wanted.
+func TestAStepHasTheMasteriesThatAreWanted(t *testing.T) {
+	r := startReplica(t, storeModel(t, ofReKT).config(t))
+	for _, c := range []struct{ met, wanted, got []string }{
+		{met: []string{"7", "a b", "new"}, wanted: nil, got: []string{"7", "a b", "new"}},
+		{met: []string{"7", "a b", "new"}, wanted: []string{}, got: nil},
+		{met: []string{"7", "a b", "ne\u0301w"}, wanted: []string{"7", "n\u00e9w", "ünder"}, got: []string{"7", "ne\u0301w"}},
+		{met: []string{"7", "a b"}, wanted: []string{"7.0"}, got: []string{"7", "a b"}},
+		{met: []string{"7", "8.0"}, wanted: []string{"8"}, got: []string{"7", "8.0"}},
+	} {
+		q := wire.StepRequest{Student: fmt.Sprint(c), Masteries: c.wanted}
+		for _, skill := range c.met {
+			q.Attempts = append(q.Attempts, wire.StepAttempt{Skill: skill})
+		}
+		_, v, err := sendStep(r, q)
+		if got := slices.Sorted(maps.Keys(v.Mastery)); err != nil || !slices.Equal(got, c.got) {
+			t.Errorf("%q of %q: %q, %v", c.wanted, c.met, got, err)
+		}
+	}
+}
+
+// A gateway passes on the long fields without reading them only if they are laid out as wire.StepReply says.
+func TestTheLongFieldsOfAStepHaveLinesOfTheirOwn(t *testing.T) {
+	r := startReplica(t, storeModel(t, ofReKT).config(t))
+	a, _, err := sendStep(r, wire.StepRequest{Student: "s", Attempts: []wire.StepAttempt{{Skill: "7"}, {Skill: "two\nlines"}}})
+	noError(t, err)
+	var begins []string
+	for line := range strings.Lines(a.body) {
+		name, _, _ := strings.Cut(line, ":")
+		begins = append(begins, name)
+	}
+	if d := cmp.Diff([]string{`{"position"`, `,"before"`, `,"after"`, `,"p"`, `,"mastery"`, "}\n"}, begins); d != "" {
+		t.Error(d)
 	}
 }
