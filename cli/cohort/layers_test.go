@@ -18,7 +18,7 @@ var layers = []string{
 	"dataplane/atrest dataplane/mask dataplane/bucket/buckettest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/logtest",
 	"coordinator/wire kernels/vector",
-	"coordinator/access coordinator/memory",
+	"coordinator/access coordinator/direct coordinator/memory",
 	"kernels/cpu kernels/cuda kernels/rekt dkt/metric dkt/tune dkt/onnx dkt/input dkt/sequence dkt/simulate dataplane/batch dataplane/predictions coordinator/state coordinator/gossip coordinator/client worker/supervise",
 	"coordinator/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective",
 	"dataplane/archive coordinator/attempts coordinator/blobs coordinator/service dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/fetch dataplane/quality coordinator/alert/notify coordinator/metrics coordinator/login coordinator/login/logintest",

@@ -14,6 +14,8 @@ import (
 const (
 	maxBody   = 32 << 20
 	maxAnswer = 256 << 20
+
+	maxPresized = 1 << 20 // of an answer that room is made for before it comes
 )
 
 // replicaRequest is a request to a replica. Its whole body is in memory, so that it can be sent
@@ -50,14 +52,19 @@ func (g *Gateway) send(ctx context.Context, r *replica, c replicaRequest) (*repl
 		return nil, err
 	}
 	defer reply.Body.Close() //nolint:errcheck // read only
+	return readResponse(reply, g.maxAnswer)
+}
+
+// readResponse reads a replica's answer, of at most so many bytes, to its end.
+func readResponse(reply *http.Response, most int64) (*replicaResponse, error) {
 	var text bytes.Buffer
-	text.Grow(int(min(max(reply.ContentLength, 0), connBuffer)) + bytes.MinRead)
-	if _, err := text.ReadFrom(io.LimitReader(reply.Body, g.maxAnswer+1)); err != nil {
+	text.Grow(int(min(max(reply.ContentLength, 0), maxPresized)) + bytes.MinRead)
+	if _, err := text.ReadFrom(io.LimitReader(reply.Body, most+1)); err != nil {
 		return nil, err
 	}
-	if int64(text.Len()) > g.maxAnswer {
+	if int64(text.Len()) > most {
 		return nil, &finalError{apiError(wire.CodeInvalid,
-			"the answer is longer than %d bytes: name the skills in params, or send fewer sequences at once", g.maxAnswer)}
+			"the answer is longer than %d bytes: name the skills in params, or send fewer sequences at once", most)}
 	}
 	return &replicaResponse{status: reply.StatusCode, header: reply.Header, body: text.Bytes()}, nil
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cohort/coordinator/attempts"
+	"cohort/coordinator/direct"
 	"cohort/coordinator/state"
 	"cohort/coordinator/trainingdata"
 	"cohort/coordinator/wire"
@@ -63,13 +64,14 @@ const (
 	tableDelay      = 5 * time.Millisecond   // least time between two updates of the table
 	contactInterval = 250 * time.Millisecond // interval between checks for a leader
 	degradedAfter   = 10 * time.Second       // time without a leader from which on the gateway is degraded
+	idleTime        = 30 * time.Second       // after which a connection that is not used is closed
 	reportInterval  = time.Second            // interval between reports to the leader
 )
 
 // Limits of the connections to replicas.
 const (
 	replicaConns = 1024     // to one worker; further requests wait for one of them
-	connBuffer   = 16 << 10 // bytes; most steps and their replies fit, and take one system call each
+	connBuffer   = 16 << 10 // bytes; most requests and their replies fit, and take one system call each
 )
 
 // Gateway forwards requests to replicas and counts their outcomes. Its handlers (see Parts) may run
@@ -77,7 +79,9 @@ const (
 type Gateway struct {
 	Config
 	transport    *http.Transport
-	maxAnswer    int64 // bytes of a replica's answer
+	steps        *direct.Client
+	buffers      sync.Pool // of *[]byte, for views of students
+	maxAnswer    int64     // bytes of a replica's answer
 	table        atomic.Pointer[table]
 	requestCount atomic.Uint64 // number of requests; a hash of it chooses version and replica
 	lastContact  atomic.Int64  // when a leader was last known, Unix nanoseconds
@@ -93,8 +97,9 @@ func New(c Config) *Gateway {
 	g := &Gateway{
 		Config: c, meters: meters{all: map[version]*meter{}}, reports: reports{all: map[string]report{}}, metrics: newMetrics(), maxAnswer: maxAnswer,
 		suspects: newSuspects(),
+		steps:    direct.New(direct.Config{Dial: c.Dial, Conns: replicaConns, Timeout: attemptTimeout}),
 		transport: &http.Transport{
-			DialContext: c.Dial, MaxConnsPerHost: replicaConns, MaxIdleConnsPerHost: replicaConns, IdleConnTimeout: 30 * time.Second,
+			DialContext: c.Dial, MaxConnsPerHost: replicaConns, MaxIdleConnsPerHost: replicaConns, IdleConnTimeout: idleTime,
 			WriteBufferSize: connBuffer, ReadBufferSize: connBuffer, DisableCompression: true,
 		},
 	}
@@ -104,15 +109,19 @@ func New(c Config) *Gateway {
 }
 
 // Close closes idle connections to replicas.
-func (g *Gateway) Close() { g.transport.CloseIdleConnections() }
+func (g *Gateway) Close() {
+	g.transport.CloseIdleConnections()
+	g.steps.CloseIdle(0)
+}
 
 // Run runs the gateway's background tasks until ctx ends: it follows changes of the deployments,
-// checks for a leader and reports live statistics to it.
+// checks for a leader, reports live statistics to it and closes idle connections.
 func (g *Gateway) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	loops.Go(func() { g.followState(ctx) })
 	loops.Go(func() { g.repeat(ctx, contactInterval, g.checkContact) })
 	loops.Go(func() { g.repeat(ctx, reportInterval, func() { g.sendReport(ctx) }) })
+	loops.Go(func() { g.repeat(ctx, idleTime/2, func() { g.steps.CloseIdle(idleTime) }) })
 	loops.Go(func() { g.followSuspects(ctx) })
 	loops.Wait()
 }

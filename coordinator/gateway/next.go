@@ -9,6 +9,7 @@ import (
 	"math"
 	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"cohort/coordinator/wire"
@@ -35,7 +36,9 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	c := newChoice(q)
-	a, err := g.askModel(r.Context(), modelOf(r), history, (*timeline).end, questions{list: c.ask(), at: at, planned: q.At != "", brief: true})
+	a, err := g.askAbout(r.Context(), modelOf(r), history, (*timeline).end, questions{
+		list: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.needed,
+	})
 	if err != nil {
 		return modelFault(err)
 	}
@@ -76,17 +79,19 @@ func modelFault(err error) error {
 type choice struct {
 	wire.NextRequest
 	questions []wire.Question // that may be asked, in the order of the request
-	needed    []string        // skills that others need, sorted
-	waiting   []string        // further skills that need others and are not in the request's list, sorted
-	unknown   map[string]bool // skills that the model does not know, although it may have P(correct) of them
-	recent    map[string]int  // items that the student was asked lately → how many answers came before, of these
-	variety   string          // differs from student to student, and from answer to answer
-	promised  bool            // see heedPromise
-	equals    int             // questions that are about as near to the target as the chosen one
+	needed    []string        // skills that others need, sorted; not nil
+	// asked are the questions whose P(correct) is needed: those of the request, then one on each skill that others need. Last are
+	// further skills of the request, of which the model says whether it knows them.
+	asked    []wire.Question
+	unknown  map[string]bool // skills that the model does not know, although it may have P(correct) of them
+	recent   map[string]int  // items of the request that the student was asked lately → how many answers came before, of these
+	variety  string          // differs from student to student, and from answer to answer
+	promised bool            // see heedPromise
+	equals   int             // questions that are about as near to the target as the chosen one
 }
 
 func newChoice(q wire.NextRequest) *choice {
-	c := &choice{NextRequest: q, questions: q.Items}
+	c := &choice{NextRequest: q, questions: q.Items, needed: []string{}}
 	for _, skill := range q.Skills {
 		c.questions = append(c.questions, wire.Question{Skill: skill})
 	}
@@ -95,18 +100,11 @@ func newChoice(q wire.NextRequest) *choice {
 	}
 	slices.Sort(c.needed)
 	c.needed = slices.Compact(c.needed)
-	c.waiting = c.waitingSkills()
-	return c
-}
-
-// ask returns the questions whose P(correct) is needed: those of the request, then one on each skill that
-// others need. Last are further skills of the request, of which the model says whether it knows them.
-func (c *choice) ask() []wire.Question {
-	all := slices.Clone(c.questions)
-	for _, skill := range slices.Concat(c.needed, c.waiting) {
-		all = append(all, wire.Question{Skill: skill})
+	c.asked = append(make([]wire.Question, 0, len(c.questions)+len(c.needed)+len(q.After)), c.questions...)
+	for _, skill := range slices.Concat(c.needed, c.waitingSkills()) {
+		c.asked = append(c.asked, wire.Question{Skill: skill})
 	}
-	return all
+	return c
 }
 
 // recentAnswers is how many of a student's last answers count as recent.
@@ -115,28 +113,35 @@ const recentAnswers = 100
 // leaveOutRecent finds the items that the student was asked lately.
 func (c *choice) leaveOutRecent(seen *timeline) error {
 	end := seen.end()
+	c.variety, c.recent = seen.Student+"\x00"+strconv.FormatUint(end, 10), map[string]int{}
+	if len(c.Items) == 0 {
+		return nil
+	}
 	answers, err := seen.answers(end-min(end, recentAnswers), end)
 	if err != nil {
 		return err
 	}
-	c.variety, c.recent = fmt.Sprint(seen.Student, "\x00", end), map[string]int{}
-	for k, a := range answers {
-		if a.Item != "" {
-			c.recent[value.Name(a.Item)] = k
+	listed := make(map[string]bool, len(c.Items))
+	for _, q := range c.Items {
+		listed[value.Name(q.Item)] = true
+	}
+	for k := range answers {
+		if item := value.Name(answers[k].Item); listed[item] {
+			c.recent[item] = k
 		}
 	}
 	return nil
 }
 
 // choose returns a question whose P(correct) is nearest to the target, of those that need nothing more and were not
-// asked lately. asked has P(correct) of the questions of ask, below 0 where the model does not know the skill.
+// asked lately. asked has P(correct) of the questions of c.asked, below 0 where the model does not know the skill.
 func (c *choice) choose(asked []float64, shown map[string]wire.Mastery) wire.NextReply {
 	r := wire.NextReply{Target: c.Target, Unknown: c.unknownSkills(asked)}
 	mastery := c.masteries(asked[len(c.questions):], shown)
 	blocked := map[string]bool{}
-	var open []wire.AskedQuestion
+	open := make([]wire.AskedQuestion, 0, len(c.questions))
 	for k, q := range c.questions {
-		if _, known := blocked[q.Skill]; !known {
+		if _, known := blocked[q.Skill]; !known && len(c.After[q.Skill]) > 0 {
 			needs := c.missing(q.Skill, mastery)
 			if blocked[q.Skill] = len(needs) > 0; blocked[q.Skill] {
 				r.Blocked = append(r.Blocked, wire.BlockedSkill{Skill: q.Skill, Needs: needs})
@@ -156,7 +161,7 @@ func (c *choice) choose(asked []float64, shown map[string]wire.Mastery) wire.Nex
 // withoutRecent leaves out questions that the student was asked lately. If all were, the half that was asked longest
 // ago remains.
 func (c *choice) withoutRecent(open []wire.AskedQuestion) []wire.AskedQuestion {
-	var fresh []wire.AskedQuestion
+	fresh := make([]wire.AskedQuestion, 0, len(open))
 	var ages []int
 	for _, q := range open {
 		if at, ok := c.recent[value.Name(q.Item)]; ok {

@@ -23,7 +23,7 @@ func chooseFrom(t *testing.T, body string, shown map[string]wire.Mastery, p ...f
 		t.Fatal(err)
 	}
 	c := newChoice(q)
-	if n := len(c.ask()); n != len(p) {
+	if n := len(c.asked); n != len(p) {
 		t.Fatalf("%d questions for the model, want %d", n, len(p))
 	}
 	c.heedPromise(0)
@@ -75,7 +75,7 @@ func TestUnknownSkillsAreNamedWhereverTheyStand(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := newChoice(q)
-	if d := cmp.Diff([]wire.Question{{Skill: "1"}, {Skill: "sest"}, {Skill: "2.0"}, {Skill: "1"}, {Skill: "mpas"}, {Skill: "stes"}}, c.ask()); d != "" {
+	if d := cmp.Diff([]wire.Question{{Skill: "1"}, {Skill: "sest"}, {Skill: "2.0"}, {Skill: "1"}, {Skill: "mpas"}, {Skill: "stes"}}, c.asked); d != "" {
 		t.Fatal(d)
 	}
 	c.noteUnknown([]int{1, 4, 5})

@@ -85,20 +85,29 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 		q.Target = cmp.Or(q.Target, defaultTarget)
 	}
 	for k := range q.Skills {
-		if q.Skills[k], err = checkName(fmt.Sprintf("skills[%d]", k), value.Name(q.Skills[k]), maxName); err != nil {
+		if q.Skills[k], err = checkListed("skills[%d]", k, q.Skills[k]); err != nil {
 			return q, err
 		}
 	}
 	for k, i := range q.Items {
-		if q.Items[k].Item, err = checkName(fmt.Sprintf("items[%d].item", k), value.Name(i.Item), maxName); err != nil {
+		if q.Items[k].Item, err = checkListed("items[%d].item", k, i.Item); err != nil {
 			return q, err
 		}
-		if q.Items[k].Skill, err = checkName(fmt.Sprintf("items[%d].skill", k), value.Name(i.Skill), maxName); err != nil {
+		if q.Items[k].Skill, err = checkListed("items[%d].skill", k, i.Skill); err != nil {
 			return q, err
 		}
 	}
 	q.After, err = parseAfter(q.After)
 	return q, err
+}
+
+// checkListed returns the normal form of name k of a list. field is a format for k, which only an error needs.
+func checkListed(field string, k int, name string) (string, error) {
+	name = value.Name(name)
+	if checked, err := checkName(field, name, maxName); err == nil {
+		return checked, nil
+	}
+	return checkName(fmt.Sprintf(field, k), name, maxName)
 }
 
 // parseAfter returns prerequisites with names in their normal form, those of a skill sorted.

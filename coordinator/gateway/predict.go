@@ -67,18 +67,42 @@ type questions struct {
 	at      time.Time // when they will be asked; zero: as soon as the last answer came in
 	planned bool      // see wire.StepRequest
 
-	brief       bool   // likewise
-	learned     string // likewise
-	uncorrected bool   // likewise
+	brief       bool     // likewise
+	masteries   []string // likewise
+	learned     string   // likewise
+	uncorrected bool     // likewise
+
+	recall bool // the answers are no news to the replica: they are sent only if it does not remember them
+	newest bool // if the replica knows of later answers, errOvertaken is better than a replay
 }
 
 // request returns the part of a request to a replica that is about questions.
 func (q questions) request() (r wire.StepRequest) {
-	r.Brief, r.Learned, r.Uncorrected = q.brief, q.learned, q.uncorrected
+	r.Brief, r.Masteries, r.Learned, r.Uncorrected = q.brief, q.masteries, q.learned, q.uncorrected
 	if r.Ask, r.Planned = q.list, q.planned; !q.at.IsZero() {
 		r.At = q.at.UnixMilli()
 	}
 	return r
+}
+
+// errOvertaken means that a student has answered again since the history was read.
+var errOvertaken = errors.New("a replica has later answers of the student")
+
+// askAbout is askModel for a request that only reads, with a history that has all answers of its moment. A replica can't go back
+// to before an answer that has come in since, except by computing everything again. So the history is then read once more.
+func (g *Gateway) askAbout(
+	ctx context.Context, name string, history *attempts.Recorded, from func(*timeline) uint64, ask questions,
+) (*modelAnswer, error) {
+	ask.recall, ask.newest = true, true
+	a, err := g.askModel(ctx, name, history, from, ask)
+	if !errors.Is(err, errOvertaken) {
+		return a, err
+	}
+	if history, err = g.Attempts.HistoryOf(ctx, history.Student); err != nil {
+		return nil, &finalError{err}
+	}
+	ask.newest = false
+	return g.askModel(ctx, name, history, from, ask)
 }
 
 // askModel sends the student's answers from a place on to a replica of a model, with questions. from returns the place, which
@@ -109,54 +133,13 @@ func (g *Gateway) askModel(
 	switch {
 	case err != nil:
 		return nil, err
+	case a.status == http.StatusConflict:
+		return nil, errOvertaken
 	case a.status != http.StatusOK:
 		return nil, fmt.Errorf("the model could not answer: %s", errorMessage(a))
 	}
 	a.answer.model = wire.ServedModel{Name: m.name, Version: by.version, Learned: a.answer.Learned}
 	return a.answer, nil
-}
-
-// requestStep sends the student's answers from a place on to a replica. If the replica lacks
-// earlier ones, it gets a second request with all that it asks for. If the replica answers, the
-// response has what it says.
-func (g *Gateway) requestStep(
-	ctx context.Context, r *replica, seen *timeline, from uint64, ask questions,
-) (*replicaResponse, error) {
-	for first := true; ; first = false {
-		window, err := seen.steps(from, seen.end())
-		if err != nil {
-			return nil, &finalError{err}
-		}
-		q := ask.request()
-		q.Student, q.From, q.Attempts = seen.stateKey(), from, window
-		body, err := json.Marshal(q)
-		if err != nil {
-			return nil, &finalError{fmt.Errorf("encode step: %w", err)}
-		}
-		a, err := g.send(ctx, r, replicaRequest{
-			method: http.MethodPost, uri: "/v1/step", header: http.Header{"Content-Type": {"application/json"}}, body: body,
-			timeout: attemptTimeout,
-		})
-		if err != nil || a.status != http.StatusOK && a.status != http.StatusConflict {
-			return a, err
-		}
-		var reply stepReply
-		if err := json.Unmarshal(a.body, &reply); err != nil {
-			return nil, fmt.Errorf("decode a replica's step: %w", err)
-		}
-		switch {
-		case a.status == http.StatusOK && len(reply.Asked) != len(ask.list):
-			return nil, errors.New("a replica runs a release that can't be asked for given questions: finish the upgrade")
-		case a.status == http.StatusOK && reply.Position == seen.end():
-			a.answer = &modelAnswer{stepReply: reply, seen: seen, from: from}
-			return a, nil
-		case a.status == http.StatusOK:
-			return nil, fmt.Errorf("a replica answers for position %d, not %d", reply.Position, seen.end())
-		case !first || reply.Need > seen.end():
-			return nil, errors.New("a replica asks for more than its window")
-		}
-		from = reply.Need
-	}
 }
 
 // errorMessage returns the message of a replica's error response.
@@ -185,8 +168,9 @@ func unknownSkill(skills []string, known map[string]float64) string {
 // countOutcomes counts, for the attempts that are new, what was predicted before each and whether
 // it was correct.
 func (g *Gateway) countOutcomes(t *attempts.Recorded, a *modelAnswer) {
-	for k, p := range a.Before {
-		attempt, ok := a.seen.attemptAt(a.from + uint64(k))
+	for k := range uint64(len(a.Before)) {
+		attempt, ok := a.seen.attemptAt(a.from + k)
+		p := a.Before.value(k)
 		if right, fresh := t.Fresh[attempt]; ok && fresh && p >= 0 {
 			g.meters.get(a.model.Name, a.model.Version).addAnswer(p, right)
 		}

@@ -1,18 +1,92 @@
 package gateway
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strconv"
 
 	"cohort/coordinator/wire"
 )
 
-// stepReply is a wire.StepReply whose parts about each skill stay as the replica has written them. They are by far the
-// longest, and most requests only pass them on. In JSON these fields take the place of those in what is embedded.
+// stepReply is a wire.StepReply whose long fields stay as the replica has written them: most requests only pass them on. In JSON
+// these fields take the place of those in what is embedded.
 type stepReply struct {
 	wire.StepReply
+	Before  numbers         `json:"before"`
+	After   numbers         `json:"after"`
 	P       json.RawMessage `json:"p"`
 	Mastery json.RawMessage `json:"mastery"`
+}
+
+// decodeStep decodes a replica's reply. The result refers to text.
+func decodeStep(text []byte) (s stepReply, err error) {
+	if short, ok := s.cutLongFields(text); ok {
+		text = short
+	} else {
+		s = stepReply{}
+	}
+	if err := json.Unmarshal(text, &s); err != nil {
+		return s, fmt.Errorf("decode a replica's step: %w", err)
+	}
+	return s, nil
+}
+
+// cutLongFields sets the fields that have lines of their own, without reading them, and returns an object of the others. ok is
+// false if the text has another layout than wire.StepReply describes, or may have a number that JSON does not have.
+func (s *stepReply) cutLongFields(text []byte) (short []byte, ok bool) {
+	text, ok = bytes.CutSuffix(text, []byte("\n}\n"))
+	if !ok || bytes.Contains(text, []byte("NaN")) {
+		return nil, false
+	}
+	short, rest, _ := bytes.Cut(text, []byte("\n"))
+	for line := range bytes.SplitSeq(rest, []byte("\n")) {
+		switch name, field, _ := bytes.Cut(line, []byte(":")); string(name) {
+		case `,"before"`:
+			s.Before = splitNumbers(field)
+		case `,"after"`:
+			s.After = splitNumbers(field)
+		case `,"p"`:
+			s.P = field
+		case `,"mastery"`:
+			s.Mastery = field
+		default:
+			return nil, false
+		}
+	}
+	return append(short[:len(short):len(short)], '}'), true
+}
+
+// numbers are probabilities as a replica has written them. A negative one says that there is none.
+type numbers []json.RawMessage
+
+// splitNumbers returns the numbers of a list that is written without spaces.
+func splitNumbers(list []byte) numbers {
+	all := make(numbers, 0, 1+bytes.Count(list, []byte(",")))
+	for rest := bytes.Trim(list, "[]"); len(rest) > 0; {
+		var one []byte
+		one, rest, _ = bytes.Cut(rest, []byte(","))
+		all = append(all, one)
+	}
+	return all
+}
+
+// text returns number k; nil if there is none.
+func (n numbers) text(k uint64) []byte {
+	if k >= uint64(len(n)) || len(n[k]) == 0 || n[k][0] == '-' {
+		return nil
+	}
+	return n[k]
+}
+
+// value returns number k; -1 if there is none.
+func (n numbers) value(k uint64) float64 {
+	p, err := strconv.ParseFloat(string(n.text(k)), 64)
+	if err != nil {
+		return -1
+	}
+	return p
 }
 
 // addTo encodes a reply of the API, an object that has neither p nor mastery, and adds those of a step to it. A step that is
@@ -22,14 +96,19 @@ func (s *stepReply) addTo(reply any) ([]byte, error) {
 	if err != nil || s == nil {
 		return text, err
 	}
-	text = text[:len(text)-1]
+	return s.closeObject(text[:len(text)-1]), nil
+}
+
+// closeObject ends an object that has fields already, with p and mastery of the step. There is room for one byte more.
+func (s *stepReply) closeObject(text []byte) []byte {
+	text = slices.Grow(text, len(`,"p":,"mastery":}`)+len(s.P)+len(s.Mastery)+1)
 	if len(s.P) > 0 {
 		text = append(append(text, `,"p":`...), s.P...)
 	}
 	if len(s.Mastery) > 0 {
 		text = append(append(text, `,"mastery":`...), s.Mastery...)
 	}
-	return append(text, '}'), nil
+	return append(text, '}')
 }
 
 // bySkill decodes a part of a step's reply. A reply without the part has nothing of any skill.

@@ -38,7 +38,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 				return err
 			}
 			s, step := wire.StudentStanding{Student: student, Answers: history.End}, (*stepReply)(nil)
-			a, err := g.askModel(ctx, modelOf(r), history, (*timeline).end, questions{at: time.Now(), planned: true})
+			a, err := g.askAbout(ctx, modelOf(r), history, (*timeline).end, questions{at: time.Now(), planned: true})
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}

@@ -121,6 +121,9 @@ func (t *timeline) mergedAnswers(from, to uint64) (found []attempts.Answer, err 
 
 // steps returns the answers at the places from ≤ place < to, as a replica needs them.
 func (t *timeline) steps(from, to uint64) ([]wire.StepAttempt, error) {
+	if from == to {
+		return []wire.StepAttempt{}, nil
+	}
 	before := from - min(from, 1)
 	all, err := t.answers(before, to)
 	if err != nil {

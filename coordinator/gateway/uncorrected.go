@@ -64,7 +64,7 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 		if at >= uint64(len(a.answer.Before)) {
 			return nil, fmt.Errorf("a replica says nothing of answer %d", place)
 		}
-		before[k].P = float32(a.answer.Before[at])
+		before[k].P = float32(a.answer.Before.value(at))
 		before[k].Mastered = at < uint64(len(a.answer.MasteredBefore)) && a.answer.MasteredBefore[at]
 		last = max(last, place)
 	}

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"cohort/coordinator/attempts"
 	"cohort/coordinator/wire"
 )
 
@@ -61,7 +60,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		end = min(t.end(), before)
 		return end - min(end, uint64(limit)), end
 	}
-	a, why := g.askModel(r.Context(), modelOf(r), history, func(t *timeline) uint64 {
+	a, why := g.askAbout(r.Context(), modelOf(r), history, func(t *timeline) uint64 {
 		if begin, _ := page(t); t.end()-begin <= maxFirstAttempts {
 			return begin // the model also says what it said around each answer of the page
 		}
@@ -81,39 +80,17 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	reply.Answers, reply.FromData, reply.Older = a.seen.end(), uint64(len(a.seen.past)), begin
-	reply.History = newestFirst(answers, begin, a)
 	g.markDegraded(w)
-	text, err := a.addTo(reply)
-	if err != nil {
+	room, _ := g.buffers.Get().(*[]byte)
+	if room == nil {
+		room = new([]byte)
+	}
+	defer g.buffers.Put(room)
+	if *room, err = a.appendView((*room)[:0], &reply, answers); err != nil {
 		return err
 	}
-	writeBody(w, http.StatusOK, text)
+	writeBody(w, http.StatusOK, *room)
 	return nil
-}
-
-// newestFirst returns answers, of which the first is at place begin, with what the model said around them.
-func newestFirst(page []attempts.Answer, begin uint64, a *modelAnswer) []wire.StudentAnswer {
-	all := make([]wire.StudentAnswer, len(page))
-	for k, one := range page {
-		at, source := begin+uint64(k), ""
-		if _, logged := a.seen.attemptAt(at); !logged {
-			source = wire.SourceData
-		}
-		all[len(page)-1-k] = wire.StudentAnswer{
-			At: at, Skill: one.Skill, Item: one.Item, Correct: one.Correct, Time: one.Time, Elapsed: one.Elapsed, Source: source,
-			P: a.around(a.Before, at), Mastery: a.around(a.After, at),
-		}
-	}
-	return all
-}
-
-// around returns the number that belongs to the attempt at a place, from one of the model's lists; nil if
-// the model says nothing.
-func (a *modelAnswer) around(list []float64, at uint64) *float64 {
-	if at < a.from || at-a.from >= uint64(len(list)) || list[at-a.from] < 0 {
-		return nil
-	}
-	return &list[at-a.from]
 }
 
 // pageLimit returns the parameter limit of a request, or a default.
