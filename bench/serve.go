@@ -10,13 +10,16 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"cohort/cli/startup"
+	"cohort/coordinator/direct"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -50,14 +53,16 @@ type Serving struct {
 	model   *infer.Model // nil for a model of another kind than DKT
 	steps   atomic.Int64 // that the replica has been sent
 	given   atomic.Int64 // attempts that the gateway has been sent
-	client  *http.Client
+	taught  bool         // its students have their histories
+	client  *direct.Client
 	bodies  [][]byte
 	codes   [][]int32
+	choices [][]byte // bodies of requests for the next question
 }
 
 // mostConns bounds the connections to a server. Requests that come while all are in use wait for one: their time counts from
 // when they were due.
-const mostConns = 1024
+const mostConns = 128
 
 // bodiesMade is how many different requests there are; nothing keeps the answer to one.
 const bodiesMade = 4096
@@ -65,7 +70,7 @@ const bodiesMade = 4096
 // NewServing starts a replica of an untrained model: what it costs does not depend
 // on the weights.
 func NewServing(ctx context.Context, a Asked) (s *Serving, err error) {
-	s = &Serving{asked: a, client: &http.Client{Transport: &http.Transport{MaxConnsPerHost: mostConns, MaxIdleConnsPerHost: mostConns}}}
+	s = &Serving{asked: a, client: direct.New(direct.Config{Dial: new(net.Dialer).DialContext, Conns: max(mostConns, a.Clients), Timeout: time.Minute})}
 	defer func() { //nolint:contextcheck // the end is bounded by itself
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -102,6 +107,9 @@ func NewServing(ctx context.Context, a Asked) (s *Serving, err error) {
 			return s, err
 		}
 		s.codes, s.bodies = append(s.codes, codes), append(s.bodies, text)
+	}
+	if s.choices, err = encodeChoices(a.Shape.Skills); err != nil {
+		return s, err
 	}
 	return s, s.gateway.start(ctx, a)
 }
@@ -142,7 +150,7 @@ func keepModel(ctx context.Context, blobs lake.Blobs, p *kernels.Params, window 
 
 // Close ends what was started.
 func (s *Serving) Close() error {
-	s.client.CloseIdleConnections()
+	s.client.CloseIdle(0)
 	err := s.gateway.close()
 	if s.replica != nil {
 		err = errors.Join(err, s.replica.Close())
@@ -173,10 +181,11 @@ func (s *Serving) Scenarios() []Scenario {
 			Scenario{Name: name("model/sequences=12"), Run: func(context.Context) ([]Metric, error) { return s.measureModel(12) }})
 	}
 	return append(all,
-		atRate("ping", s.ping), atRate("steps", s.step), atRate("attempts", s.attempt),
-		Scenario{Name: rated("student"), Run: s.besideAttempts(s.view)}, Scenario{Name: rated("next"), Run: s.besideAttempts(s.next)},
-		inTurn("ping", s.ping), inTurn("steps", s.step), inTurn("attempts", s.attempt),
-		inTurn("student", s.view), inTurn("next", s.next),
+		atRate("ping", s.ping), atRate("steps", s.step), s.withHistories(atRate("attempts", s.attempt)),
+		s.withHistories(atRate("student", s.view)), s.withHistories(atRate("next", s.next)),
+		s.withHistories(s.besideAttempts(rated("student+attempts"), s.view)), s.withHistories(s.besideAttempts(rated("next+attempts"), s.next)),
+		inTurn("ping", s.ping), inTurn("steps", s.step), s.withHistories(inTurn("attempts", s.attempt)),
+		s.withHistories(inTurn("student", s.view)), s.withHistories(inTurn("next", s.next)),
 		inTurn("invocations", func(ctx context.Context, k int) error { return s.once(ctx, s.replica.Addr(), k) }),
 		atRate("invocations", func(ctx context.Context, k int) error { return s.once(ctx, s.replica.Addr(), k) }),
 		atRate("gateway", func(ctx context.Context, k int) error { return s.once(ctx, s.gateway.addr, k) }))
@@ -208,43 +217,29 @@ func (s *Serving) once(ctx context.Context, addr string, k int) error {
 	return s.post(ctx, addr+"/invocations", s.bodies[k%len(s.bodies)])
 }
 
-// post sends a request and waits for its answer.
+// post sends a request to HOST:PORT/PATH and waits for its answer.
 func (s *Serving) post(ctx context.Context, url string, body []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+url, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	req.Header.Set("Content-Type", "application/json")
-	return s.do(req)
+	return s.do(ctx, http.MethodPost, url, body)
 }
 
 // ping asks the replica for nothing: what a request costs on this machine whatever it asks.
 func (s *Serving) ping(ctx context.Context, _ int) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.replica.Addr()+"/ping", nil)
-	if err != nil {
-		return err
-	}
-	return s.do(req)
+	return s.do(ctx, http.MethodGet, s.replica.Addr()+"/ping", nil)
 }
 
-// do sends a request and waits for its answer.
-func (s *Serving) do(req *http.Request) error {
-	resp, err := s.client.Do(req)
-	if err != nil {
+// do is post for any method.
+func (s *Serving) do(ctx context.Context, method, url string, body []byte) error {
+	host, _, _ := strings.Cut(url, "/")
+	return s.client.Do(ctx, direct.Request{Method: method, Host: host, Path: url[len(host):], Body: body}, func(resp *http.Response) error {
+		if resp.StatusCode != http.StatusOK {
+			return fmt.Errorf("the server answers %s", resp.Status)
+		}
+		_, err := io.Copy(io.Discard, resp.Body)
 		return err
-	}
-	defer resp.Body.Close() //nolint:errcheck // read only
-	if _, err := io.Copy(io.Discard, resp.Body); err != nil {
-		return err
-	}
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("the replica answers %s", resp.Status)
-	}
-	return nil
+	})
 }
 
-// closed has clients that each ask again as soon as they are answered. The processor time of a request is that of this
-// process, with whoever asks: what else runs on the machine hardly changes it.
+// closed has clients that each ask again as soon as they are answered.
 func (s *Serving) closed(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
 	return func(ctx context.Context) ([]Metric, error) {
 		t, used := Traffic{start: time.Now()}, processorTime()
@@ -260,15 +255,21 @@ func (s *Serving) closed(ask func(ctx context.Context, k int) error) func(ctx co
 			})
 		}
 		wg.Wait()
-		f := t.Sum()
-		found, err := f.metrics()
-		return append(found, Metric{"cpu_us", float64((processorTime() - used).Microseconds()) / float64(f.Requests)}), err
+		return metricsSince(used, t.Sum())
 	}
 }
 
 // open asks at a steady rate.
 func (s *Serving) open(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
 	return func(ctx context.Context) ([]Metric, error) {
-		return StartTraffic(ctx, s.asked.Rate, int(s.asked.Rate*s.asked.Time.Seconds()), ask).Wait().metrics()
+		used := processorTime()
+		return metricsSince(used, StartTraffic(ctx, s.asked.Rate, max(1, int(s.asked.Rate*s.asked.Time.Seconds())), ask).Wait())
 	}
+}
+
+// metricsSince returns the metrics of requests that began when the process had used so much processor time. That of a request
+// includes whoever asks: what else runs on the machine hardly changes it.
+func metricsSince(used time.Duration, f Flow) ([]Metric, error) {
+	found, err := f.metrics()
+	return append(found, Metric{"cpu_us", float64((processorTime() - used).Microseconds()) / float64(f.Requests)}), err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -15,34 +16,77 @@ const candidates = 20
 
 // view reads where a student stands.
 func (s *Serving) view(ctx context.Context, k int) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://%s/v1/students/%d", s.gateway.addr, k%students), nil)
-	if err != nil {
-		return err
-	}
-	return s.do(req)
+	return s.do(ctx, http.MethodGet, s.gateway.addr+"/v1/students/"+strconv.Itoa(k%students), nil)
 }
 
 // next asks which of some items a student should get next.
 func (s *Serving) next(ctx context.Context, k int) error {
-	q := wire.NextRequest{After: map[string][]string{"1": {"0"}}}
-	for n := range candidates {
-		q.Items = append(q.Items, wire.Question{Item: strconv.Itoa((k*7919 + n) % Items), Skill: strconv.Itoa((k + n) % s.asked.Shape.Skills)})
+	return s.post(ctx, s.gateway.addr+"/v1/students/"+strconv.Itoa(k%students)+"/next", s.choices[k%len(s.choices)])
+}
+
+// encodeChoices returns different requests for the next question.
+func encodeChoices(skills int) (bodies [][]byte, err error) {
+	bodies = make([][]byte, bodiesMade)
+	for k := range bodies {
+		q := wire.NextRequest{After: map[string][]string{"1": {"0"}}}
+		for n := range candidates {
+			q.Items = append(q.Items, wire.Question{Item: strconv.Itoa((k*7919 + n) % Items), Skill: strconv.Itoa((k + n) % skills)})
+		}
+		if bodies[k], err = json.Marshal(q); err != nil {
+			return nil, fmt.Errorf("encode request: %w", err)
+		}
 	}
-	body, err := json.Marshal(q)
-	if err != nil {
-		return fmt.Errorf("encode request: %w", err)
-	}
-	return s.post(ctx, fmt.Sprintf("%s/v1/students/%d/next", s.gateway.addr, k%students), body)
+	return bodies, nil
 }
 
 // besideAttempts asks at a steady rate while as many attempts come in.
-func (s *Serving) besideAttempts(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
-	return func(ctx context.Context) ([]Metric, error) {
+func (s *Serving) besideAttempts(name string, ask func(ctx context.Context, k int) error) Scenario {
+	return Scenario{Name: name, Run: func(ctx context.Context) ([]Metric, error) {
 		attempts := StartTraffic(ctx, s.asked.Rate, 0, s.attempt)
 		found, err := s.open(ask)(ctx)
 		if f := attempts.Stop(); err == nil && f.Failed > 0 {
 			return nil, fmt.Errorf("%d attempts failed: %w", f.Failed, f.Faults)
 		}
 		return found, err
+	}}
+}
+
+// withHistories returns a scenario before which the gateway's students have answered, whichever others are run.
+func (s *Serving) withHistories(measured Scenario) Scenario {
+	return Scenario{Name: measured.Name, Run: func(ctx context.Context) ([]Metric, error) {
+		if !s.taught {
+			if err := s.sendHistories(ctx); err != nil {
+				return nil, fmt.Errorf("send histories: %w", err)
+			}
+			s.taught = true
+		}
+		return measured.Run(ctx)
+	}}
+}
+
+// longestHistory is the most attempts that the gateway takes at once.
+const longestHistory = 1000
+
+// sendHistories gives each student from one answer to three sequences of them, a minute apart, and seals them: so they are
+// kept on any day but the first.
+func (s *Serving) sendHistories(ctx context.Context) error {
+	now := time.Now()
+	for student := range students {
+		all := make([]map[string]any, 1+student*min(3*s.asked.Length, longestHistory)/students)
+		for k := range all {
+			_, _, a := s.answerOf(int64(k*students + student))
+			all[k] = map[string]any{
+				"id": "h" + strconv.Itoa(k), "skill": a.Skill, "correct": a.Correct, "item": a.Item,
+				"time_us": now.Add(time.Duration(k-len(all)) * time.Minute).UnixMicro(),
+			}
+		}
+		body, err := json.Marshal(map[string]any{"attempts": all})
+		if err != nil {
+			return fmt.Errorf("encode attempts: %w", err)
+		}
+		if err := s.post(ctx, fmt.Sprintf("%s/v1/students/%d/attempts", s.gateway.addr, student), body); err != nil {
+			return err
+		}
 	}
+	return s.post(ctx, s.gateway.addr+"/v1/attempts/seal", nil)
 }

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"regexp"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -22,13 +24,16 @@ func (p *program) benchServeCommand() *cli.Command {
 		&cli.Float64Flag{Name: "rate", Value: 1000, Usage: "`N` requests a second of the open loop"},
 		&cli.DurationFlag{Name: "time", Value: 2 * time.Second, Usage: "`DURATION` of a repetition"},
 		&cli.BoolFlag{Name: "known", Usage: "students begin with their answers in the data of the gateway's model"},
+		&cli.StringFlag{Name: "only", Usage: "`REGEXP` that the names of the scenarios to run match, such as 'student|next'"},
 	)
 	c := p.command("serve", "", "a replica's latency and rate on loopback, beside its bare model", flags, p.benchServe)
 	c.Description = `One replica in this process answers POST /invocations, which this process asks as
 well. In the closed loop each client asks again when it is answered; in the open
 loop requests come at a rate, and time counts from when each was due. A step is one
-more answer of a student; attempts are the same through the gateway, and durable. A
-ping asks for nothing: no request can be quicker on this machine.
+more answer of a student; attempts are the same through the gateway, and durable.
+student and next read where students stand, who have up to three sequences of answers:
+alone, and beside as many attempts. A ping asks for nothing: no request can be quicker
+on this machine. cpu_us is the processor time of the whole process for a request.
 ` + benchFormat
 	return c
 }
@@ -44,6 +49,10 @@ func (p *program) benchServe(c *cli.Context) (err error) {
 	}
 	if c.Duration("time") < 10*time.Millisecond {
 		return usagef("--time is %v, want at least 10ms", c.Duration("time"))
+	}
+	only, err := regexp.Compile(c.String("only"))
+	if err != nil {
+		return usagef("--only: %v", err)
 	}
 	h := c.Int("hidden")
 	shape := kernels.Shape{Skills: c.Int("skills"), Embed: h, Hidden: h, Layers: 1}
@@ -70,5 +79,9 @@ func (p *program) benchServe(c *cli.Context) (err error) {
 			err = fault
 		}
 	}()
-	return p.benchRun(c, s.Scenarios())
+	scenarios := slices.DeleteFunc(s.Scenarios(), func(one bench.Scenario) bool { return !only.MatchString(one.Name) })
+	if len(scenarios) == 0 {
+		return usagef("--only %q matches no scenario; one is %s", only, s.Scenarios()[0].Name)
+	}
+	return p.benchRun(c, scenarios)
 }
