@@ -86,6 +86,7 @@ STEPS ?= 5000
 emulate: # the GPU's kernels without a GPU: 10,000 random steps and 300 of full width, as the processor computes them
 	$(GO) test -count=1 -timeout 30m ./kernels/kerneltest -run TestTheGPU -rapid.checks=$(STEPS) -wide $$(($(STEPS) / 33))
 	kernels/cuda/libcuda/with emulated $(GO) test -count=1 -tags gpu ./kernels/kerneltest -run TestTheGPU -rapid.checks=100 -wide 4
+	COHORT_GPU_ASYNC=0 kernels/cuda/libcuda/with emulated $(GO) test -count=1 -tags gpu ./kernels/kerneltest -run 'TestTheGPU(Gives|At|IsNear)' -rapid.checks=100 -wide 4
 
 CHAOS = $(GO) test -count=1 -v -parallel 1 -timeout 6h ./bench/chaos
 

@@ -8,9 +8,9 @@ import "math/bits"
 // Pointer is an address in a device's memory.
 type Pointer uint64
 
-// Device is a GPU. Calls take effect in order. Fill and Launch may return before they are done;
-// Read waits for everything before it. When Write returns, the caller may change from. A Device is
-// not safe for concurrent use.
+// Device is a GPU. Calls take effect in order. Free, Write, Fill and Launch may return before they are done, and
+// leave their error to a later call; Read waits for everything before it. When Write returns, the caller may
+// change from. A Device is not safe for concurrent use.
 type Device interface {
 	Limits() Limits
 	Alloc(bytes int) (Pointer, error) // with undefined content
@@ -34,6 +34,11 @@ type Limits struct {
 
 // clusters returns how many clusters of so many blocks run at a time.
 func (l Limits) clusters(blocks int) int { return l.Clusters[bits.TrailingZeros(uint(blocks))] }
+
+// Open opens a GPU in this process, which a fault leaves without any until it ends: see Start. share is as in Options.
+func Open(ordinal int, share float64) (Device, error) {
+	return openGPU(Options{Ordinal: ordinal, Share: share})
+}
 
 // GPU describes a GPU that the driver has found.
 type GPU struct {

@@ -6,9 +6,10 @@ package cuda
 import "C"
 
 import (
-	"embed"
+	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"sync"
 	"time"
@@ -17,14 +18,12 @@ import (
 	"gorgonia.org/cu"
 )
 
-//go:embed ptx/*.ptx
-var ptxFiles embed.FS
-
 // gpu implements Device with the CUDA driver.
 type gpu struct {
 	context   cu.CUContext
 	modules   []module
 	loaded    map[string]cu.Module // by file
+	cache     cubinCache
 	functions map[string]cu.Function
 	limits    Limits
 
@@ -37,12 +36,36 @@ type gpu struct {
 // driver (libcuda/trampolines.c).
 var devices = sync.OnceValues(cu.NumDevices)
 
+// countGPUs returns the number of GPUs, or why the driver can't run the kernels on any.
+func countGPUs() (int, error) {
+	n, err := devices()
+	if err != nil {
+		return 0, fmt.Errorf("the CUDA driver: %w", explainResult(err))
+	}
+	if n == 0 {
+		return 0, nil
+	}
+	if version := cu.Version(); newestISA(version) == 0 {
+		return 0, fmt.Errorf("the driver knows CUDA %s only: %s", cudaName(version), neededDriver(oldestISA))
+	}
+	return n, nil
+}
+
+// checkOrdinal returns an error unless there is a GPU with that number.
+func checkOrdinal(ordinal int) error {
+	n, err := countGPUs()
+	if err == nil && ordinal >= n {
+		return fmt.Errorf("there is no GPU %d: the driver knows %d", ordinal, n)
+	}
+	return err
+}
+
 // GPUs returns the GPUs that this process may use. The error says why the driver, if there is one,
 // offers none.
 func GPUs() ([]GPU, error) {
-	n, err := devices()
+	n, err := countGPUs()
 	if err != nil {
-		return nil, fmt.Errorf("the CUDA driver: %w", err)
+		return nil, err
 	}
 	all := make([]GPU, n)
 	for k := range all {
@@ -63,38 +86,52 @@ func GPUs() ([]GPU, error) {
 	return all, nil
 }
 
-// Open opens GPU number ordinal. The device's memory limit is 90 % of what is free, but not more
-// than 90 % of that share of its total memory; share 0 means all.
-func Open(ordinal int, share float64) (Device, error) {
-	if n, err := devices(); err != nil || ordinal >= n {
-		return nil, errors.Join(fmt.Errorf("there is no GPU %d: the driver knows %d", ordinal, n), err)
+func openGPU(o Options) (Device, error) {
+	if err := checkOrdinal(o.Ordinal); err != nil {
+		return nil, err
 	}
-	d, err := cu.GetDevice(ordinal)
+	d, err := cu.GetDevice(o.Ordinal)
 	if err != nil {
-		return nil, fmt.Errorf("GPU %d: %w", ordinal, err)
+		return nil, fmt.Errorf("GPU %d: %w", o.Ordinal, err)
 	}
 	g := &gpu{loaded: map[string]cu.Module{}, functions: map[string]cu.Function{}}
 	if g.context, err = d.MakeContext(cu.SchedAuto); err != nil {
-		return nil, fmt.Errorf("GPU %d: a context: %w", ordinal, markLost(err))
+		return nil, fmt.Errorf("GPU %d: a context: %w", o.Ordinal, explainResult(err))
 	}
-	if err := g.do(func() error { return g.open(d, share) }); err != nil {
-		return nil, errors.Join(fmt.Errorf("GPU %d: %w", ordinal, err), g.Close())
+	if err := g.do(func() error { return g.open(d, o) }); err != nil {
+		return nil, errors.Join(fmt.Errorf("GPU %d: %w", o.Ordinal, err), g.Close())
 	}
 	return g, nil
 }
 
-func (g *gpu) open(d cu.Device, share float64) error {
+func (g *gpu) open(d cu.Device, o Options) error {
 	major, err := d.Attribute(cu.ComputeCapabilityMajor)
 	if err != nil {
 		return err
 	}
-	if g.modules, err = readModules(ptxFiles, 10*major); err != nil {
+	minor, err := d.Attribute(cu.ComputeCapabilityMinor)
+	if err != nil {
 		return err
+	}
+	g.cache = cubinCache{o.Cache, 10*major + minor, cu.Version()}
+	isa := newestISA(g.cache.driver)
+	if os.Getenv("COHORT_GPU_ASYNC") == "0" {
+		isa = oldestISA
+	}
+	if g.modules, err = readModules(ptxFiles, g.cache.capability, isa); err != nil {
+		return err
+	}
+	if len(g.modules) == 0 {
+		return fmt.Errorf("its compute capability is %d.%d: 7.0 or later is needed", major, minor)
 	}
 	for _, event := range []*cu.Event{&g.begin, &g.end} {
 		if *event, err = cu.MakeEvent(cu.DefaultEvent); err != nil {
 			return err
 		}
+	}
+	// A driver that can't compile fails here, where a task can still take the processor.
+	if _, err := g.loadModuleOf("burn_processors"); err != nil {
+		return err
 	}
 	if g.limits.Processors, err = d.Attribute(cu.MultiprocessorCount); err != nil {
 		return err
@@ -109,10 +146,7 @@ func (g *gpu) open(d cu.Device, share float64) error {
 		}
 	}
 	free, total, err := cu.MemInfo()
-	if share <= 0 {
-		share = 1
-	}
-	g.limits.Memory = int(0.9 * min(float64(free), share*float64(total)))
+	g.limits.Memory = int(0.9 * min(float64(free), cmp.Or(o.Share, 1)*float64(total)))
 	return err
 }
 
@@ -122,9 +156,9 @@ func (g *gpu) do(f func() error) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if err := cu.SetCurrentContext(g.context); err != nil {
-		return markLost(err)
+		return explainResult(err)
 	}
-	return markLost(f())
+	return explainResult(f())
 }
 
 func (g *gpu) Limits() Limits { return g.limits }
@@ -185,22 +219,6 @@ func (g *gpu) Fill(p Pointer, value byte, n int) error {
 // function attributes nor occupancy, so they are called directly.
 func handle(f cu.Function) C.CUfunction { return *(*C.CUfunction)(unsafe.Pointer(&f)) }
 
-// loadModuleOf returns the module that has a kernel. It is loaded when the first of its kernels is needed.
-func (g *gpu) loadModuleOf(kernel string) (cu.Module, error) {
-	m, err := moduleOf(g.modules, kernel)
-	if err != nil {
-		return cu.Module{}, err
-	}
-	loaded, known := g.loaded[m.file]
-	if !known {
-		if loaded, err = cu.LoadData(string(m.text)); err != nil {
-			return loaded, fmt.Errorf("%s: %w", m.file, err)
-		}
-		g.loaded[m.file] = loaded
-	}
-	return loaded, nil
-}
-
 // function returns a kernel by name and allows it to use all of the shared memory.
 func (g *gpu) function(name string) (cu.Function, error) {
 	if f, known := g.functions[name]; known {
@@ -223,9 +241,12 @@ func (g *gpu) function(name string) (cu.Function, error) {
 
 // clusters returns how many clusters of so many blocks run at a time if each block uses all of a
 // processor's shared memory. The driver has to say, because a cluster must lie within one group of
-// processors, and groups differ in size.
+// processors, and groups differ in size. A size that it refuses, as for a part of a GPU, counts as none.
 func (g *gpu) clusters(blocks int) (int, error) {
 	f, err := g.function(fmt.Sprintf("forward_fp32_%d_16", blocks))
+	if resultOf(err) == resultClusterSize {
+		return 0, nil
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -235,7 +256,7 @@ func (g *gpu) clusters(blocks int) (int, error) {
 		blockDimX: 128, blockDimY: 1, blockDimZ: 1, sharedMemBytes: C.uint(g.limits.Shared),
 	}
 	if r := C.cuOccupancyMaxActiveClusters(&n, handle(f), &config); r != 0 {
-		return 0, fmt.Errorf("clusters of %d: %w", blocks, result(r))
+		return 0, nil // a fault shows at the next call, too
 	}
 	return int(n), nil
 }

@@ -7,19 +7,34 @@ import (
 	"slices"
 )
 
-// ErrLost means that a fault has taken the GPU from this process: every further call fails, until the process ends.
-var ErrLost = errors.New("the GPU can't be used any more by this process")
+// ErrLost means that a fault has taken the GPU from the process that used it: every further call of the Device fails.
+var ErrLost = errors.New("the GPU had a fault")
+
+// CUresults that are handled.
+const (
+	resultNewPTX      = 222
+	resultClusterSize = 912
+)
 
 // losingResults are the CUresults after which "the process must be terminated and relaunched", as cuda.h says, and
 // those of memory and links that are broken: 214 and 220.
 func losingResults() []int { return []int{214, 220, 700, 702, 714, 715, 716, 717, 718, 719} }
 
-// markLost wraps ErrLost around an error of the driver after which the GPU can't be used any more.
-func markLost(err error) error {
-	if err == nil || errors.Is(err, ErrLost) || !slices.Contains(losingResults(), resultOf(err)) {
+// explainResult adds to an error of the driver what it means for the user, and ErrLost if the GPU can't be used any more.
+func explainResult(err error) error {
+	switch code := resultOf(err); {
+	case errors.Is(err, ErrLost):
 		return err
+	case slices.Contains(losingResults(), code):
+		return fmt.Errorf("%w: %w", ErrLost, err)
+	case code == 221:
+		return fmt.Errorf("%w: the driver's library libnvidia-ptxjitcompiler is missing", err)
+	case code == 801: // which is also what a trampoline without a target returns
+		return fmt.Errorf("%w: the driver lacks a function: %s", err, neededDriver(oldestISA))
+	case code == 803:
+		return fmt.Errorf("%w: the driver's library and its kernel module differ in version, as after an update without a reboot", err)
 	}
-	return fmt.Errorf("%w: %w", ErrLost, err)
+	return err
 }
 
 // result is the CUresult of a call that package cu lacks.

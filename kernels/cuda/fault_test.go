@@ -10,15 +10,15 @@ func TestWhichFaultsTakeTheGPUFromTheProcess(t *testing.T) {
 	t.Parallel()
 	for code, lost := range map[int]bool{2: false, 201: false, 700: true, 701: false, 716: true, 717: true, 718: true, 719: true, 720: false} {
 		err := fmt.Errorf("kernel forward: %w", result(code))
-		if marked := markLost(err); errors.Is(marked, ErrLost) != lost || !errors.Is(marked, err) {
+		if marked := explainResult(err); errors.Is(marked, ErrLost) != lost || !errors.Is(marked, err) {
 			t.Errorf("result %d: %v", code, marked)
 		}
 	}
-	if err := markLost(nil); err != nil {
+	if err := explainResult(nil); err != nil {
 		t.Errorf("no fault: %v", err)
 	}
 	other := errors.New("no result of the driver")
-	if err := markLost(other); errors.Is(err, ErrLost) {
+	if err := explainResult(other); errors.Is(err, ErrLost) {
 		t.Errorf("%v", err)
 	}
 }

@@ -40,14 +40,22 @@ func (f form) row() int {
 // (src/product.cuh).
 const overread = 12
 
+// channelShared returns the bytes of the two mbarriers that a block of a cluster has (src/channel.cuh).
+func (f form) channelShared() int {
+	if f.cluster > 1 {
+		return 16
+	}
+	return 0
+}
+
 // forwardShared and backwardShared return the shared memory in bytes that a block of src/lstm.cuh
 // needs.
 func (f form) forwardShared(hidden int) int {
 	if f.precision == BF16 {
 		wide := (hidden + 15) / 16 * 8
-		return 4 * wide * (f.threads() + 2*f.slots)
+		return f.channelShared() + 4*wide*(f.threads()+2*f.slots)
 	}
-	return 4 * (hidden*f.threads() + overread*32 + 2*(hidden+overread)*f.row())
+	return f.channelShared() + 4*(hidden*f.threads()+overread*32+2*(hidden+overread)*f.row())
 }
 
 func (f form) backwardShared(hidden int) int {
@@ -59,7 +67,7 @@ func (f form) backwardShared(hidden int) int {
 	if f.cluster > 1 {
 		parts *= 2
 	}
-	return 4 * (weights + (slopes+parts*f.units)*f.row())
+	return f.channelShared() + 4*(weights+(slopes+parts*f.units)*f.row())
 }
 
 // mostThreads returns the number of threads of a block that the kernels are compiled for.

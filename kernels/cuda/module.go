@@ -18,11 +18,38 @@ type module struct {
 	isa    int // its version of PTX: 78 is 7.8
 }
 
+// The versions of PTX that modules have: ptx.sh sets them.
+const (
+	oldestISA = 78 // CUDA 11.8, which brought clusters
+	asyncISA  = 81 // CUDA 12.1, which brought st.async
+)
+
+// newestISA returns the newest of these that a driver knows, or 0. Its version is as CUDA counts: 12010 is 12.1.
+func newestISA(driver int) int {
+	switch {
+	case driver >= 12010:
+		return asyncISA
+	case driver >= 11080:
+		return oldestISA
+	}
+	return 0
+}
+
+func cudaName(driver int) string { return fmt.Sprintf("%d.%d", driver/1000, driver%1000/10) }
+
+// neededDriver says which driver knows a version of PTX.
+func neededDriver(isa int) string {
+	if isa > oldestISA {
+		return "NVIDIA's driver 530 (CUDA 12.1) or later is needed"
+	}
+	return "NVIDIA's driver 520 (CUDA 11.8) or later is needed"
+}
+
 var ptxHeader = regexp.MustCompile(`\n\.version (\d)\.(\d)\n\.target sm_(\d+)\n`)
 
-// readModules returns the modules in the folder ptx that a GPU of some compute capability runs, those for the newest
-// GPUs and drivers first.
-func readModules(files fs.FS, capability int) ([]module, error) {
+// readModules returns the modules in the folder ptx that a GPU of some compute capability runs with a driver that knows
+// PTX up to isa, those for the newest GPUs and drivers first.
+func readModules(files fs.FS, capability, isa int) ([]module, error) {
 	names, err := fs.Glob(files, "ptx/*.ptx")
 	if err != nil {
 		return nil, err
@@ -40,7 +67,7 @@ func readModules(files fs.FS, capability int) ([]module, error) {
 		m := module{file: name, text: text}
 		m.isa, _ = strconv.Atoi(string(header[1]) + string(header[2]))
 		m.target, _ = strconv.Atoi(string(header[3]))
-		if m.target <= capability {
+		if m.target <= capability && m.isa <= isa {
 			all = append(all, m)
 		}
 	}

@@ -44,8 +44,12 @@ func (e *Engine) product(p product) {
 type tile struct{ down, across int }
 
 // Limits of src/outer.cuh: a tile has at most tileHigh × tileWide entries, and shared memory holds
-// two stages of tileTall rows.
-const tileHigh, tileWide, tileTall = 128, 256, 16 + 4
+// two stages of tileTall rows, and tileParked sums for each of 256 threads.
+const (
+	tileHigh, tileWide, tileTall, tileParked = 128, 256, 16 + 1, 6
+
+	tileShared = 4*2*tileTall*(tileHigh+tileWide) + 8*tileParked*256 // bytes
+)
 
 // tileOf returns the tile, of at most 256 threads, that leaves the fewest threads idle for a
 // matrix of height × width; among equals, the one that reads the least.
@@ -92,7 +96,7 @@ func (e *Engine) outer(p outer) {
 		kernel, t, threads = "tensor_outer", tile{64 / 8, 128 / 8}, 256
 	}
 	tiles := t.count(p.height, p.width)
-	Launch(e.Queue, kernel, tiles*p.groups, threads, 4*2*tileTall*(tileHigh+tileWide), outerArgs{
+	Launch(e.Queue, kernel, tiles*p.groups, threads, tileShared, outerArgs{
 		a: p.a, b: p.b, runs: p.runs, groups: p.groupsAt, sums: p.sums, worst: e.errorMark(),
 		step: int32(p.step), height: int32(p.height), width: int32(p.width),
 		down: int32(t.down), across: int32(t.across), tiles: int32(tiles), tensor: int32(p.tensor),

@@ -13,6 +13,20 @@ release=$("$nvcc" --version | sed -n 's/.*release \(.*\)/\1/p')
 made=$(mktemp -d)
 trap 'rm -rf "$made"' EXIT
 
+# assemble NAME GPU does what a driver will do, and fails if a kernel keeps anything in local memory.
+assemble() {
+  "$(dirname "$nvcc")/ptxas" -v "-arch=sm_$2" -o /dev/null "$made/$1.ptx" 2> "$made/report" || {
+    cat "$made/report" >&2
+    return 1
+  }
+  awk -v what="$1 on sm_$2" '
+    /Function properties for/ { kernel = $NF; kernels++ }
+    /bytes stack frame/ && $1 + $5 + $9 > 0 { print what ", " kernel ":" $0; bad++ }
+    /Used [0-9]+ registers/ && $5 > most { most = $5 }
+    END { print what ": " kernels " kernels, " bad + 0 " with spills or a stack, up to " most " registers"; exit bad || !kernels }
+  ' "$made/report"
+}
+
 # compile NAME SOURCE ARCH VERSION [FLAG…] makes ptx/NAME.ptx. nvcc writes its own version of PTX into the file, which
 # older drivers refuse; so the file gets VERSION, and ptxas checks that it uses nothing newer.
 compile() {
@@ -26,10 +40,15 @@ compile() {
     echo "// nvcc $release ${flags[*]}"
     grep -vE '^\s*//|^$' "$made/raw.ptx" | sed "s/^\.version .*/.version $version/"
   } > "$made/$name.ptx"
-  "$(dirname "$nvcc")/ptxas" "-arch=sm_$arch" -o /dev/null "$made/$name.ptx"
+  for gpu in 70 80 90; do
+    if [ $gpu -ge "$arch" ]; then
+      assemble "$name" $gpu
+    fi
+  done
   mv "$made/$name.ptx" ptx/
 }
 
 compile dkt.sm_70 src/cohort.cu 70 7.8
 compile dkt.sm_90 src/cohort.cu 90 7.8
+compile dkt.sm_90.async src/cohort.cu 90 8.1 -DASYNC
 compile rekt.sm_70 rektcuda/src/rekt.cu 70 7.8

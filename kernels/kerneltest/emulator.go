@@ -92,6 +92,13 @@ func GPU(t testing.TB, down bool) cuda.Device {
 		}
 		return openReal(t, ordinal)
 	}
+	return startEmulator(t, down, true)
+}
+
+// startEmulator returns an emulated GPU. Without async it runs the kernels that drivers get which are too old for
+// asynchronous stores.
+func startEmulator(t testing.TB, down, async bool) cuda.Device {
+	t.Helper()
 	if _, err := exec.LookPath("g++"); err != nil {
 		t.Skip("there is no g++ to compile the kernels with for this machine")
 	}
@@ -100,14 +107,15 @@ func GPU(t testing.TB, down bool) cuda.Device {
 		t.Fatal(err)
 	}
 	e := &emulator{errs: &bytes.Buffer{}, spare: map[int][]cuda.Pointer{}, size: map[cuda.Pointer]int{}}
-	if err := e.start(context.WithoutCancel(t.Context()), t.TempDir(), binary, map[bool]string{false: "up", true: "down"}[down]); err != nil {
+	order, stores := map[bool]string{false: "up", true: "down"}[down], map[bool]string{false: "barrier", true: "async"}[async]
+	if err := e.start(context.WithoutCancel(t.Context()), t.TempDir(), binary, order, stores); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = e.stop() })
 	return e
 }
 
-func (e *emulator) start(ctx context.Context, dir, path, order string) error {
+func (e *emulator) start(ctx context.Context, dir, path, order, stores string) error {
 	file, err := os.Create(filepath.Join(dir, "memory"))
 	if err != nil {
 		return err
@@ -120,7 +128,7 @@ func (e *emulator) start(ctx context.Context, dir, path, order string) error {
 	if err != nil {
 		return err
 	}
-	e.cmd = exec.CommandContext(ctx, path, strconv.Itoa(emulatedMemory), order)
+	e.cmd = exec.CommandContext(ctx, path, strconv.Itoa(emulatedMemory), order, stores)
 	e.cmd.ExtraFiles, e.cmd.Stderr = []*os.File{file}, e.errs
 	if e.in, err = e.cmd.StdinPipe(); err != nil {
 		return err

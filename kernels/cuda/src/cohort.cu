@@ -5,6 +5,7 @@
 #include "product.cuh"
 
 #include "cell.cuh"
+#include "channel.cuh"
 #include "tiles.cuh"
 
 #include "lstm.cuh"

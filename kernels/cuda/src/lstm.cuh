@@ -36,7 +36,7 @@ DEVICE void forward(const Forward& p)
     const int own = unitOf<TENSOR>(), slot = groupOf<TENSOR>() * N, spot = groupOf<TENSOR>() * PITCH<N>;
     const int at = rank<CLUSTER>() * l.units + own;
     const bool live = own < l.units && at < H;
-    float* u = (float*)shared(); // [warps][H][8 units][4]; TENSOR: gateTiles
+    float* u = (float*)shared() + Channel<CLUSTER>::FLOATS; // [warps][H][8 units][4]; TENSOR: gateTiles
     const int wide = TENSOR ? (H + 15) / 16 * 8 : H; // rows of h: of units, or of pairs of them
     const int room = wide + (TENSOR ? 0 : SPARE);
     float* hs = u + wide * threads() + (TENSOR ? 0 : SPARE * 32); // [2][room][stride]
@@ -79,11 +79,12 @@ DEVICE void forward(const Forward& p)
     expect(begin);
     for (int r = 0; r < N; r++)
         before[r] = 0;
-    arrive<CLUSTER>();
-    wait<CLUSTER>();
-    for (int tick = begin; tick < end; tick++) {
-        const float* old = hs + (tick - begin) % 2 * room * stride;
-        float* fresh = hs + (1 - (tick - begin) % 2) * room * stride;
+    // Every block that has units receives all rows of h.
+    const auto channel = Channel<CLUSTER>::open(rank<CLUSTER>() * l.units < H ? (TENSOR ? (H + 1) / 2 : H) * slots * 4 : 0);
+    for (int tick = begin; tick < end && channel.takesPart(); tick++) {
+        const int step = tick - begin;
+        const float* old = hs + (1 - step % 2) * room * stride;
+        float* fresh = hs + step % 2 * room * stride;
         float z[N][4];
 #pragma unroll
         for (int r = 0; r < N; r++) {
@@ -102,6 +103,7 @@ DEVICE void forward(const Forward& p)
                 load(w, &wk[k * 32]);
             });
         }
+        channel.release();
         Gates y[N];
         float c[N], tc[N], h[N], on[N];
 #pragma unroll
@@ -119,9 +121,11 @@ DEVICE void forward(const Forward& p)
             turn(on, to);
         }
         if (live && (!TENSOR || at % 2 == 0))
+#pragma unroll
             for (int b = 0; b < CLUSTER; b++)
-                store(of<CLUSTER>(b, &fresh[to * stride + spot]), on);
-        arrive<CLUSTER>(); // which waits for what is written before it: the rest is written now
+                if (b * l.units < H)
+                    channel.send(step, b, &fresh[to * stride + spot], on);
+        channel.flush(step); // the rest is written while h is on its way
 #pragma unroll
         for (int r = 0; r < N; r++)
             if (live && now[r] >= 0) {
@@ -132,8 +136,9 @@ DEVICE void forward(const Forward& p)
                 l.tc[row * H + at] = tc[r];
                 p.h[row * H + at] = h[r];
             }
-        wait<CLUSTER>();
+        channel.receive(step);
     }
+    channel.close();
 }
 
 struct Backward {
@@ -155,7 +160,7 @@ DEVICE void backward(const Backward& p)
     const int depth = (l.units + 3) / 4; // TENSOR: links of 16 gates
     const bool live = own < l.units && at < H;
     const int gates = 4 * l.units + 1; // so that quads begin in different banks
-    float* u = (float*)shared(); // [quads of units m][gates][4]; TENSOR: unitTiles
+    float* u = (float*)shared() + Channel<CLUSTER>::FLOATS; // [quads of units m][gates][4]; TENSOR: unitTiles
     float* ds = u + (TENSOR ? (H + 15) / 16 * depth * 128 : (quads * gates + SPARE) * 4); // [units][4][stride]: dG of this block's units; TENSOR: [units][2][stride] pairs
     float* sums = ds + (TENSOR ? depth * 8 : l.units * 4 + SPARE) * stride; // [2, of one block 1][parts][units][stride]: P of its units
     if (TENSOR) {
@@ -183,6 +188,15 @@ DEVICE void backward(const Backward& p)
     float carry[N];
     bool last[N]; // step of its sequence
     i64 bias[4] = {};
+    const bool keepsBias = CLUSTER > 1 || N < 4; // until the end; 416 threads of 4 slots have no registers for that
+    auto addBias = [&] {
+#pragma unroll
+        for (int g = 0; g < 4; g++) {
+            if (!p.placed)
+                atomicSum(&p.sums[g * H + at], bias[g]);
+            bias[g] = 0;
+        }
+    };
     auto look = [&](int tick) {
 #pragma unroll
         for (int r = 0; r < N; r++)
@@ -212,11 +226,12 @@ DEVICE void backward(const Backward& p)
     // A warp, or a thread, begins with these 32 units of the block, and units m of the layer.
     const int from = TENSOR ? thread() / 32 : own, across = TENSOR ? (H + 15) / 16 : quads, part0 = from / across, unit0 = from % across;
     const int shift = l.units == 64 ? 6 : 5; // a block of several has 32 or 64 units
-    arrive<CLUSTER>();
-    wait<CLUSTER>();
-    for (int tick = end - 1; tick >= begin; tick--) {
-        float* now = sums + (CLUSTER > 1 ? tick % 2 : 0) * parts * l.units * stride;
-        const float* old = sums + (CLUSTER > 1 ? 1 - tick % 2 : 0) * parts * l.units * stride;
+    // A block receives all parts of P for each of its units.
+    const auto channel = Channel<CLUSTER>::open(max(0, min(l.units, H - first)) * parts * slots * 4);
+    for (int tick = end - 1; tick >= begin && channel.takesPart(); tick--) {
+        const int step = end - 1 - tick;
+        float* now = sums + (CLUSTER > 1 ? step % 2 : 0) * parts * l.units * stride;
+        const float* old = sums + (CLUSTER > 1 ? 1 - step % 2 : 0) * parts * l.units * stride;
         if (live) {
             float after[N], d[N][4];
             for (int j = 0; j < parts && tick + 1 < end; j++) {
@@ -249,6 +264,8 @@ DEVICE void backward(const Backward& p)
                 if (!good)
                     bad(p.worst, p.placed ? TABLE : BIAS, p.ids[row], p.steps[row]);
             }
+            if (!keepsBias)
+                addBias();
             for (int g = 0; g < 4; g += TENSOR ? 2 : 1) {
                 float v[N];
                 for (int r = 0; r < N; r++)
@@ -261,14 +278,15 @@ DEVICE void backward(const Backward& p)
         if (tick == begin)
             break;
         expect(tick - 1);
-        barrier();
-        auto placeOf = [&](int m, int part) { // of P, in m's block
+        barrier(); // ds is written, and old is read
+        auto send = [&](int m, int part, const float (&v)[N]) { // P of unit m, to its block
             const int block = CLUSTER == 1 ? 0 : m >> shift;
             part += first / 32;
-            return part < parts ? of<CLUSTER>(block, &now[(part * l.units + m - (block << shift)) * stride + spot]) : (float*)0;
+            if (part < parts && m < H)
+                channel.send(step, block, &now[(part * l.units + m - (block << shift)) * stride + spot], v);
         };
         if constexpr (TENSOR)
-            unitProducts<N>((const uint4*)u, (const u32*)ds, H, depth, part0, unit0, placeOf);
+            unitProducts<N>((const uint4*)u, (const u32*)ds, H, depth, part0, unit0, send);
         // P of each 32 units of this block, for 4 units m at a time.
         for (int part = part0, quad = unit0; !TENSOR && part < (l.units + 31) / 32;) {
             const int m = quad * 4, n = 4 * min(32, min(l.units, H - first) - 32 * part);
@@ -279,17 +297,23 @@ DEVICE void backward(const Backward& p)
                 load(d, &dk[k * stride]);
                 load(w, &wk[k * 4]);
             });
-            if (float* to = placeOf(m, part)) // four units lie in one block
-                for (int c = 0; c < 4 && m + c < H && n > 0; c++)
-                    store(&to[c * stride], sum[c]);
+#pragma unroll
+            for (int c = 0; c < 4; c++) {
+                float v[N]; // aligned, which a row of five is not
+                for (int r = 0; r < N; r++)
+                    v[r] = sum[c][r];
+                send(m + c, part, v);
+            }
             for (quad += threads() / 4; quad >= quads; quad -= quads)
                 part++;
         }
-        arrive<CLUSTER>();
-        wait<CLUSTER>();
+        channel.flush(step);
+        channel.release(); // ds, which the next step writes: to receive P says nothing of warps that send to others
+        channel.receive(step);
     }
-    for (int g = 0; g < 4 && live && !p.placed; g++)
-        atomicSum(&p.sums[g * H + at], bias[g]);
+    channel.close();
+    if (keepsBias && live)
+        addBias();
 }
 
 // More than 256 threads leave too few registers for what is loaded ahead.

@@ -24,7 +24,11 @@ struct Outer {
 };
 
 // A tile is at most HIGH × WIDE; TALL rows are staged at once.
-static const int HIGH = 128, WIDE = 256, TALL = 16, ROOM = TALL + 4;
+static const int HIGH = 128, WIDE = 256, TALL = 16, ROOM = TALL + 1;
+
+// Of a thread's 64 integer sums so many are in shared memory: registers have no room for all beside the chains, and
+// 64 KiB, which is all that a Turing GPU has, no room for more.
+static const int PARKED = 6;
 
 // copyRows brings rows, step apart, to shared memory: n entries of each, from at on, and
 // zeros for those that there are not. A warp has a row.
@@ -66,7 +70,11 @@ DEVICE void outer(const Outer& p)
         copyRows<WIDE>(&bs[buffer * ROOM * WIDE], &p.b[i64(run.b + p.step * row0) * p.width], p.width, p.step, rows, n0, wide);
     };
 
-    i64 total[8][8] = {};
+    i64 *parked = (i64*)(bs + 2 * ROOM * WIDE) + thread(), kept[64 - PARKED]; // parked: [PARKED][256 threads]
+    auto total = [&](int i, int j) -> i64& { return 8 * i + j < PARKED ? parked[(8 * i + j) * 256] : kept[8 * i + j - PARKED]; };
+#pragma unroll
+    for (int i = 0; i < 64; i++)
+        total(i / 8, i % 8) = 0;
     int now = 0;
     for (int r = p.groups[group]; r < p.groups[group + 1]; r++) {
         const Run run = p.runs[r];
@@ -89,19 +97,25 @@ DEVICE void outer(const Outer& p)
             });
         }
         bool good = true;
+#pragma unroll
         for (int i = 0; i < 8; i++)
+#pragma unroll
             for (int j = 0; j < 8; j++) {
                 good = good && passes(sum[i][j]);
-                total[i][j] += fixed(sum[i][j]);
+                total(i, j) += fixed(sum[i][j]);
             }
         if (!good)
             bad(p.worst, p.tensor, run.name, -1);
     }
-    for (int i = 0; live && i < 8; i++)
+    if (!live)
+        return;
+#pragma unroll
+    for (int i = 0; i < 8; i++)
+#pragma unroll
         for (int j = 0; j < 8; j++) {
             const int at = k0 + k + i % 4 + i / 4 * 4 * p.down, to = n0 + n + j % 4 + j / 4 * 4 * p.across;
-            if (at < p.height && to < p.width && total[i][j] != 0)
-                atomicSum(&p.sums[i64(at) * p.width + to], total[i][j]);
+            if (at < p.height && to < p.width && total(i, j) != 0)
+                atomicSum(&p.sums[i64(at) * p.width + to], total(i, j));
         }
 }
 

@@ -82,11 +82,11 @@ DEVICE void unitTiles(uint4* to, const Layer& l, int first, int depth)
     }
 }
 
-// unitProducts hands over, for each unit m of the layer and each 32 units of the block, the
+// unitProducts sends, for each unit m of the layer and each 32 units of the block, the
 // products of N slots: 32, or their sums would depend on how many blocks a cluster has. d is
 // [pairs of gates][slots].
-template <int N, typename Place>
-DEVICE void unitProducts(const uint4* tiles, const u32* d, int H, int depth, int part, int tile, Place place)
+template <int N, typename Send>
+DEVICE void unitProducts(const uint4* tiles, const u32* d, int H, int depth, int part, int tile, Send send)
 {
     const int lane = thread() % 32, down = (H + 15) / 16;
     while (part < (depth + 7) / 8) {
@@ -105,8 +105,7 @@ DEVICE void unitProducts(const uint4* tiles, const u32* d, int H, int depth, int
             float v[N];
             for (int r = 0; r < N; r++)
                 v[r] = sum[r / 2][half * 2 + r % 2];
-            if (float* to = m < H ? place(m, part) : 0)
-                store(to, v);
+            send(m, part, v);
         }
         for (tile += threads() / 32; tile >= down; tile -= down)
             part++;

@@ -1,5 +1,5 @@
-// The part of CUDA that the kernels use. emulate/device.cuh gives the same to a host
-// compiler. All inline PTX is here.
+// The part of CUDA that the kernels use. host/device.cuh gives the same to a host
+// compiler. All inline PTX is here, and in mbarrier.cuh.
 #pragma once
 
 typedef long long i64;

@@ -35,7 +35,7 @@ using std::min;
 #define CLUSTERS 1
 
 // Why a fibre does not run.
-enum Wait { NOTHING, LANES, BLOCK, CLUSTER_, END };
+enum Wait { NOTHING, LANES, BLOCK, CLUSTER_, PHASE, END };
 
 struct Fibre {
     jmp_buf at;
@@ -45,6 +45,7 @@ struct Fibre {
     float given[2]; // to the other lanes, by turns
     u32 part[2][6]; // of the matrices of mma, likewise
     int turn;
+    const void* barrier; // whose PHASE it waits for
 };
 
 struct Grid {
@@ -61,6 +62,10 @@ struct Emulator {
     void (*kernel)(const void*);
     const void* args;
     bool descending;
+    bool async; // the kernels are those of the module with asynchronous stores
+    bool woken; // a phase has ended, so a fibre may come before the one that runs
+    int meetings; // how many barriers of the cluster are over
+    void (*atEnd)(); // checks what a cluster has left behind
 };
 static Emulator emu;
 
@@ -137,7 +142,34 @@ static bool release(int first, int n, Wait why, const char* what)
     return true;
 }
 
-// runCluster runs its blocks to their end.
+// nth is the one of n that runs as number i.
+static int nth(int i, int n) { return emu.descending ? n - 1 - i : i; }
+
+// runWarp runs fibres from first on until they wait for others, or have woken one.
+static void runWarp(int first)
+{
+    do
+        for (int i = 0; i < 32; i++) {
+            emu.now = emu.fibres[first + nth(i, 32)];
+            if (emu.now->wait == NOTHING)
+                pass(emu.home, emu.now->at);
+            if (emu.woken)
+                return;
+        }
+    while (release(first, 32, LANES, "the exchange"));
+}
+
+static void runBlock(int first)
+{
+    const int warps = emu.grid.threads / 32;
+    do
+        for (int i = 0; i < warps && !emu.woken; i++)
+            runWarp(first + 32 * nth(i, warps));
+    while (!emu.woken && release(first, emu.grid.threads, BLOCK, "the barrier"));
+}
+
+// runCluster runs its blocks to their end. The first warp that can run does, so it is as far ahead of the others as the
+// kernel lets it be.
 static void runCluster(int first)
 {
     const Grid& g = emu.grid;
@@ -160,20 +192,18 @@ static void runCluster(int first)
         f->thread = k % g.threads;
         f->block = first + k / g.threads;
     }
-    for (bool more = true; more;) {
-        for (int i = 0; i < all; i++) {
-            emu.now = emu.fibres[emu.descending ? all - 1 - i : i];
-            if (emu.now->wait == NOTHING)
-                pass(emu.home, emu.now->at);
-        }
-        more = false;
-        for (int b = 0; b < g.cluster; b++) {
-            for (int t = 0; t < g.threads; t += 32)
-                more |= release(b * g.threads + t, min(32, g.threads - t), LANES, "the exchange");
-            more |= release(b * g.threads, g.threads, BLOCK, "the barrier");
-        }
-        more |= release(0, all, CLUSTER_, "the cluster's barrier");
+    for (;;) {
+        emu.woken = false;
+        for (int i = 0; i < g.cluster && !emu.woken; i++)
+            runBlock(nth(i, g.cluster) * g.threads);
+        if (emu.woken)
+            continue;
+        if (!release(0, all, CLUSTER_, "the cluster's barrier"))
+            break;
+        emu.meetings++;
     }
+    if (emu.atEnd)
+        emu.atEnd();
     for (int k = 0; k < all; k++)
         if (emu.fibres[k]->wait != END)
             fail("a barrier", emu.fibres[k]->line, 0, all);

@@ -1,11 +1,22 @@
 // A libcuda.so.1 whose one GPU is emulated: what a program made with the tag gpu asks of
 // the driver, so that it can be tried where there is none. Launches are over when they return.
+// Tests make it another driver by the environment:
+//
+//   EMULATED_CUDA=11080      its version; 12010 if not set
+//   EMULATED_COMPILER=11080  that of its compiler of PTX, if it differs
+//   EMULATED_CAPABILITY=86   of the GPU; 90 if not set
+//   EMULATED_CLUSTER=4       larger clusters are refused
+//   EMULATED_LACKS=NAME…     functions that answer as those do that a driver does not have
+//   EMULATED_FAULT=FILE      a launch that finds the file removes it, and has a fault
+//   EMULATED_LOG=FILE        gets a line for each module that is compiled: its version of PTX
 #include "launch.cuh"
 
 #include <chrono>
 #include <cuda.h>
 #include <map>
 #include <mutex>
+#include <string>
+#include <unistd.h>
 
 // What a context had allocated is free when it ends.
 struct CUctx_st {
@@ -19,7 +30,29 @@ static std::mutex one; // at a time: the emulator has one set of fibres
 
 #define DRIVER extern "C" __attribute__((visibility("default"))) CUresult
 
+static bool faulted; // for the rest of the process
+
+static int setting(const char* name, int otherwise)
+{
+    const char* text = getenv(name);
+    return text ? atoi(text) : otherwise;
+}
+
+static int version() { return setting("EMULATED_CUDA", 12010); }
+
+static bool lacks(const char* function)
+{
+    const char* names = getenv("EMULATED_LACKS");
+    return names && strstr(names, function);
+}
+
 DRIVER cuInit(unsigned) { return CUDA_SUCCESS; }
+
+DRIVER cuDriverGetVersion(int* v)
+{
+    *v = version();
+    return CUDA_SUCCESS;
+}
 
 DRIVER cuDeviceGetCount(int* n)
 {
@@ -49,7 +82,10 @@ DRIVER cuDeviceGetAttribute(int* v, CUdevice_attribute which, CUdevice)
 {
     switch (which) {
     case CU_DEVICE_ATTRIBUTE_COMPUTE_CAPABILITY_MAJOR:
-        *v = 9;
+        *v = setting("EMULATED_CAPABILITY", 90) / 10;
+        return CUDA_SUCCESS;
+    case CU_DEVICE_ATTRIBUTE_COMPUTE_CAPABILITY_MINOR:
+        *v = setting("EMULATED_CAPABILITY", 90) % 10;
         return CUDA_SUCCESS;
     case CU_DEVICE_ATTRIBUTE_MULTIPROCESSOR_COUNT:
         *v = 132;
@@ -64,6 +100,8 @@ DRIVER cuDeviceGetAttribute(int* v, CUdevice_attribute which, CUdevice)
 
 DRIVER cuCtxCreate(CUcontext* c, unsigned, CUdevice)
 {
+    if (faulted)
+        return CUDA_ERROR_ILLEGAL_ADDRESS;
     *c = current = new CUctx_st;
     return CUDA_SUCCESS;
 }
@@ -71,7 +109,7 @@ DRIVER cuCtxCreate(CUcontext* c, unsigned, CUdevice)
 DRIVER cuCtxSetCurrent(CUcontext c)
 {
     current = c;
-    return CUDA_SUCCESS;
+    return faulted ? CUDA_ERROR_ILLEGAL_ADDRESS : CUDA_SUCCESS;
 }
 
 DRIVER cuCtxDestroy(CUcontext c)
@@ -85,17 +123,95 @@ DRIVER cuCtxDestroy(CUcontext c)
     return CUDA_SUCCESS;
 }
 
-DRIVER cuModuleLoadData(CUmodule* m, const void* ptx)
+struct CUmod_st {
+    std::string ptx;
+};
+
+struct CUfunc_st {
+    const Kernel* kernel;
+    bool async;
+};
+
+struct CUlinkState_st {
+    std::string cubin;
+};
+
+static CUresult compile(const char* ptx)
 {
-    *m = 0;
-    return strstr((const char*)ptx, ".target sm_") ? CUDA_SUCCESS : CUDA_ERROR_INVALID_PTX;
+    const char* header = strstr(ptx, "\n.version ");
+    int major, minor;
+    if (!header || sscanf(header, " .version %d.%d", &major, &minor) != 2)
+        return CUDA_ERROR_INVALID_PTX;
+    if (setting("EMULATED_COMPILER", version()) < (major + 4) * 1000 + minor * 10) // PTX 8.1 came with CUDA 12.1
+        return CUDA_ERROR_UNSUPPORTED_PTX_VERSION;
+    const char* path = getenv("EMULATED_LOG");
+    if (FILE* log = path ? fopen(path, "a") : 0) {
+        fprintf(log, "%d.%d\n", major, minor);
+        fclose(log);
+    }
+    return CUDA_SUCCESS;
 }
 
-DRIVER cuModuleGetFunction(CUfunction* f, CUmodule, const char* name)
+// A cubin is a header that has a zero in it, and the PTX.
+static std::string cubinHeader(const char* ptx)
 {
-    *f = CUfunction(find(name));
-    return *f ? CUDA_SUCCESS : CUDA_ERROR_NOT_FOUND;
+    char header[64] = "\177ELF";
+    snprintf(header + 5, sizeof header - 5, "%d %zx", version(), std::hash<std::string>()(ptx));
+    return std::string(header, sizeof header);
 }
+
+DRIVER cuLinkCreate(unsigned, CUjit_option*, void**, CUlinkState* s)
+{
+    if (lacks("cuLinkCreate"))
+        return CUDA_ERROR_NOT_SUPPORTED;
+    *s = new CUlinkState_st;
+    return CUDA_SUCCESS;
+}
+
+DRIVER cuLinkAddData(CUlinkState s, CUjitInputType type, void* data, size_t n, const char*, unsigned, CUjit_option*, void**)
+{
+    const char* ptx = (const char*)data;
+    if (type != CU_JIT_INPUT_PTX || ptx[n - 1])
+        return CUDA_ERROR_INVALID_VALUE;
+    s->cubin = cubinHeader(ptx) + ptx;
+    return compile(ptx);
+}
+
+DRIVER cuLinkComplete(CUlinkState s, void** cubin, size_t* n)
+{
+    *cubin = s->cubin.data();
+    *n = s->cubin.size();
+    return CUDA_SUCCESS;
+}
+
+DRIVER cuLinkDestroy(CUlinkState s)
+{
+    delete s;
+    return CUDA_SUCCESS;
+}
+
+DRIVER cuModuleLoadData(CUmodule* m, const void* image)
+{
+    const char* ptx = (const char*)image;
+    if (!strcmp(ptx, "\177ELF")) {
+        ptx += 64;
+        if (cubinHeader(ptx) != std::string((const char*)image, 64))
+            abort(); // nothing says that a driver notices a cubin that is damaged
+    } else if (CUresult r = compile(ptx))
+        return r;
+    *m = new CUmod_st { ptx };
+    return CUDA_SUCCESS;
+}
+
+DRIVER cuModuleGetFunction(CUfunction* f, CUmodule m, const char* name)
+{
+    if (!find(name) || m->ptx.find(".entry " + std::string(name) + "(") == m->ptx.npos)
+        return CUDA_ERROR_NOT_FOUND;
+    *f = new CUfunc_st { find(name), m->ptx.find("st.async") != m->ptx.npos };
+    return CUDA_SUCCESS;
+}
+
+static bool refuses(CUfunction f) { return f->kernel->cluster > setting("EMULATED_CLUSTER", 8); }
 
 DRIVER cuFuncSetAttribute(CUfunction, CUfunction_attribute, int bytes)
 {
@@ -105,8 +221,10 @@ DRIVER cuFuncSetAttribute(CUfunction, CUfunction_attribute, int bytes)
 // Groups of 18, 16 and 12 processors, as an H100 has.
 DRIVER cuOccupancyMaxActiveClusters(int* n, CUfunction f, const CUlaunchConfig* c)
 {
-    const int cluster = ((const Kernel*)f)->cluster;
-    *n = c->gridDimX % cluster ? 0 : 4 * (18 / cluster) + 3 * (16 / cluster) + 12 / cluster;
+    if (lacks("cuOccupancyMaxActiveClusters"))
+        return CUDA_ERROR_NOT_SUPPORTED;
+    const int cluster = f->kernel->cluster;
+    *n = c->gridDimX % cluster || refuses(f) ? 0 : 4 * (18 / cluster) + 3 * (16 / cluster) + 12 / cluster;
     return *n ? CUDA_SUCCESS : CUDA_ERROR_INVALID_CLUSTER_SIZE;
 }
 
@@ -116,7 +234,15 @@ DRIVER cuLaunchKernel(CUfunction f, unsigned blocks, unsigned, unsigned, unsigne
     std::lock_guard<std::mutex> lock(one);
     if (!current)
         return CUDA_ERROR_INVALID_CONTEXT;
-    launch(*(const Kernel*)f, int(blocks), int(threads), int(shared), args[0]);
+    if (refuses(f))
+        return CUDA_ERROR_INVALID_CLUSTER_SIZE;
+    const char* fault = getenv("EMULATED_FAULT");
+    if (fault && !unlink(fault)) {
+        faulted = true; // which the next call learns
+        return CUDA_SUCCESS;
+    }
+    emu.async = f->async;
+    launch(*f->kernel, int(blocks), int(threads), int(shared), args[0]);
     return CUDA_SUCCESS;
 }
 
@@ -144,6 +270,8 @@ DRIVER cuEventElapsedTime(float* ms, CUevent begin, CUevent end)
 
 DRIVER cuMemGetInfo(size_t* free, size_t* all)
 {
+    if (lacks("cuMemGetInfo"))
+        return CUDA_ERROR_NOT_SUPPORTED;
     std::lock_guard<std::mutex> lock(one);
     *free = total - taken;
     *all = total;

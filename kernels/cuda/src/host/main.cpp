@@ -1,7 +1,8 @@
 // Runs kernels for another process: it shares memory, and sends launches. Started as
-// `emulator BYTES up|down`: file 3 is the memory, of so many bytes, down runs threads
-// from the last to the first.
+// `emulator BYTES up|down async|barrier`: file 3 is the memory, of so many bytes, down runs
+// threads from the last to the first, and barrier the kernels that older drivers get.
 #include "launch.cuh"
+#include "mistakes.cuh"
 
 #include <unistd.h>
 
@@ -20,9 +21,10 @@ static bool take(void* to, size_t n)
 
 int main(int argc, char** argv)
 {
-    if (argc != 3)
+    if (argc != 4)
         return 2;
     emu.descending = !strcmp(argv[2], "down");
+    emu.async = !strcmp(argv[3], "async");
     void* memory = mmap(0, strtoull(argv[1], 0, 10), PROT_READ | PROT_WRITE, MAP_SHARED, 3, 0);
     if (memory == MAP_FAILED) {
         perror("mmap");

@@ -1,0 +1,52 @@
+package cuda
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"cohort/dataplane/durable"
+)
+
+// cubinCache keeps what a driver has compiled of modules. There is one file for each module and compute capability: a
+// hash, then the cubin. The hash covers the module's text, the driver's version and the cubin, so a file that is damaged
+// or stale is not used, and is replaced.
+type cubinCache struct {
+	folder     string
+	capability int
+	driver     int // its version of CUDA
+}
+
+func (c cubinCache) pathOf(m module) string {
+	return filepath.Join(c.folder, fmt.Sprintf("%s-%d.cubin", strings.TrimSuffix(path.Base(m.file), ".ptx"), c.capability))
+}
+
+func (c cubinCache) hashOf(m module, cubin []byte) []byte {
+	hash := sha256.Sum256(fmt.Appendf(nil, "%x %d %d %x", sha256.Sum256(m.text), c.capability, c.driver, sha256.Sum256(cubin)))
+	return hash[:]
+}
+
+// get returns the cubin of a module, or nil.
+func (c cubinCache) get(m module) []byte {
+	file, err := os.ReadFile(c.pathOf(m))
+	if err != nil || len(file) <= sha256.Size || !bytes.Equal(file[:sha256.Size], c.hashOf(m, file[sha256.Size:])) {
+		return nil
+	}
+	return file[sha256.Size:]
+}
+
+// put stores the cubin of a module. Several processes may do so at once.
+func (c cubinCache) put(m module, cubin []byte) error {
+	if err := durable.MakeFolder(c.folder); err != nil {
+		return err
+	}
+	return durable.ReplaceShared(c.folder, c.pathOf(m), 0o600, func(w io.Writer) error {
+		_, err := w.Write(append(c.hashOf(m, cubin), cubin...))
+		return err
+	})
+}

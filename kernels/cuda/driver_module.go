@@ -1,0 +1,71 @@
+//go:build gpu
+
+package cuda
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+
+	"gorgonia.org/cu"
+)
+
+//go:embed ptx/*.ptx
+var ptxFiles embed.FS
+
+// loadModuleOf returns the module that has a kernel. It is loaded when the first of its kernels is needed.
+func (g *gpu) loadModuleOf(kernel string) (cu.Module, error) {
+	m, err := moduleOf(g.modules, kernel)
+	if err != nil {
+		return cu.Module{}, err
+	}
+	if loaded, known := g.loaded[m.file]; known {
+		return loaded, nil
+	}
+	loaded, err := g.loadModule(m)
+	if resultOf(err) == resultNewPTX { // the driver's compiler is older than the driver, as in some containers
+		g.modules = slices.DeleteFunc(g.modules, func(other module) bool { return other.isa >= m.isa })
+		if _, none := moduleOf(g.modules, kernel); none == nil {
+			return g.loadModuleOf(kernel)
+		}
+		return loaded, fmt.Errorf("the driver's compiler is too old: %s", neededDriver(m.isa))
+	}
+	if err != nil {
+		return loaded, fmt.Errorf("%s: %w", m.file, err)
+	}
+	g.loaded[m.file] = loaded
+	return loaded, nil
+}
+
+// loadModule loads a module from the cache, or compiles it and keeps it there. Whatever goes wrong with that costs time
+// only: the driver then gets the PTX.
+func (g *gpu) loadModule(m module) (cu.Module, error) {
+	if g.cache.folder == "" {
+		return cu.LoadData(string(m.text))
+	}
+	if cubin := g.cache.get(m); cubin != nil {
+		if loaded, err := cu.LoadData(string(cubin)); err == nil {
+			return loaded, nil
+		}
+	}
+	if cubin, err := compileModule(m); err == nil {
+		if loaded, err := cu.LoadData(cubin); err == nil {
+			_ = g.cache.put(m, []byte(cubin)) // the next task compiles again
+			return loaded, nil
+		}
+	}
+	return cu.LoadData(string(m.text))
+}
+
+// compileModule returns the cubin of a module for the GPU of the current context.
+func compileModule(m module) (string, error) {
+	link, err := cu.NewLink()
+	if err != nil {
+		return "", err
+	}
+	defer link.Destroy() //nolint:errcheck // nothing depends on it
+	if err := link.AddData(cu.JITInputPTX, string(m.text)+"\x00", m.file); err != nil {
+		return "", err
+	}
+	return link.Complete()
+}

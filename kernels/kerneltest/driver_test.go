@@ -1,0 +1,181 @@
+//go:build gpu
+
+package kerneltest
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"cohort/kernels"
+	"cohort/kernels/cuda"
+)
+
+func TestMain(m *testing.M) {
+	if cuda.IsChild(os.Args) {
+		syscall.Exit(cuda.ChildMain(os.Args))
+	}
+	m.Run()
+}
+
+// needDriver skips a test without a driver, or, if the test changes the driver, without the emulated one
+// (cuda/src/host/driver.cpp).
+func needDriver(t *testing.T, emulated bool) {
+	t.Helper()
+	gpus, err := cuda.GPUs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(gpus) == 0 || emulated && gpus[0].Name != "emulated" {
+		t.Skip("this is a test of kernels/cuda/libcuda/with emulated")
+	}
+}
+
+func startGPU(t *testing.T, o cuda.Options) cuda.Device {
+	t.Helper()
+	d, err := cuda.Start(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = d.Close() })
+	return d
+}
+
+// sameStep compares a step that takes clusters where there are some with that of the processor, and closes the device.
+func sameStep(t *testing.T, d cuda.Device) {
+	t.Helper()
+	seed := rand.Uint32()
+	t.Logf("seed %d", seed)
+	s := kernels.Shape{Skills: 7, Embed: 4, Hidden: 130, Layers: 1}
+	sameOn(t, d, d.Limits(), s, sequences(rand.New(rand.NewPCG(uint64(seed), 6)), s, 4, 6), kernels.Dropout{Seed: seed, Rate: 0.1}, false)
+}
+
+// compilations returns a function that says which versions of PTX the driver has compiled since it was last called.
+func compilations(t *testing.T) func() string {
+	log := filepath.Join(t.TempDir(), "log")
+	t.Setenv("EMULATED_LOG", log)
+	return func() string {
+		text, _ := os.ReadFile(log)
+		_ = os.Remove(log)
+		return strings.Join(strings.Fields(string(text)), " ")
+	}
+}
+
+func TestTheGPUWorksAgainAfterAFault(t *testing.T) {
+	needDriver(t, true)
+	fault := filepath.Join(t.TempDir(), "fault")
+	t.Setenv("EMULATED_FAULT", fault)
+	faulty, beside := startGPU(t, cuda.Options{Share: 0.5}), startGPU(t, cuda.Options{Share: 0.5})
+	s := kernels.Shape{Skills: 7, Hidden: 8, Layers: 1}
+	e, err := cuda.New(s, faulty, cuda.FP32)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(e.Load(begun(s, 1)), os.WriteFile(fault, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		err := e.Gradients(sequences(rand.New(rand.NewPCG(1, 1)), s, 3, 4), kernels.Dropout{}, kernels.NewSums(s))
+		if !errors.Is(err, cuda.ErrLost) || !strings.Contains(err.Error(), "IllegalAddress") {
+			t.Errorf("after a fault: %v", err)
+		}
+	}
+	sameStep(t, beside)
+	sameStep(t, startGPU(t, cuda.Options{}))
+}
+
+func TestTheGPUWorksWithWhatADriverHas(t *testing.T) {
+	needDriver(t, true)
+	all := [4]int{132, 66, 31, 15}
+	for _, c := range []struct {
+		name, value string
+		compiled    string
+		clusters    [4]int
+		err         string
+	}{
+		{name: "EMULATED_CUDA", value: "12010", compiled: "8.1", clusters: all},
+		{name: "EMULATED_CUDA", value: "12000", compiled: "7.8", clusters: all},
+		{name: "EMULATED_CUDA", value: "11040", err: "knows CUDA 11.4 only: NVIDIA's driver 520 (CUDA 11.8) or later is needed"},
+		{name: "COHORT_GPU_ASYNC", value: "0", compiled: "7.8", clusters: all},
+		{name: "EMULATED_COMPILER", value: "11080", compiled: "7.8", clusters: all},
+		{name: "EMULATED_COMPILER", value: "11040", err: "compiler is too old: NVIDIA's driver 520"},
+		{name: "EMULATED_CAPABILITY", value: "86", compiled: "7.8", clusters: [4]int{132}},
+		{name: "EMULATED_CAPABILITY", value: "61", err: "capability is 6.1: 7.0 or later is needed"},
+		{name: "EMULATED_CLUSTER", value: "4", compiled: "8.1", clusters: [4]int{132, 66, 31}},
+		{name: "EMULATED_LACKS", value: "cuOccupancyMaxActiveClusters cuLinkCreate", compiled: "8.1", clusters: [4]int{132}},
+		{name: "EMULATED_LACKS", value: "cuMemGetInfo", err: "lacks a function: NVIDIA's driver 520"},
+	} {
+		t.Run(c.name+"="+c.value, func(t *testing.T) {
+			t.Setenv("COHORT_GPU_ASYNC", "")
+			t.Setenv(c.name, c.value)
+			compiled := compilations(t)
+			d, err := cuda.Start(t.Context(), cuda.Options{Cache: t.TempDir()})
+			if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
+				t.Fatalf("want %q, got %v", c.err, err)
+			}
+			if err != nil {
+				return
+			}
+			if got := d.Limits().Clusters; got != c.clusters {
+				t.Errorf("clusters %v", got)
+			}
+			sameStep(t, d)
+			if got := compiled(); got != c.compiled {
+				t.Errorf("compiled were %q", got)
+			}
+		})
+	}
+}
+
+func TestTheGPUsKernelsAreCompiledOnce(t *testing.T) {
+	needDriver(t, true)
+	compiled, cache := compilations(t), filepath.Join(t.TempDir(), "kernels")
+	task := func(what, want string) {
+		t.Helper()
+		sameStep(t, startGPU(t, cuda.Options{Cache: cache}))
+		if got := compiled(); got != want {
+			t.Errorf("%s: compiled were %q", what, got)
+		}
+	}
+	task("at first", "8.1")
+	task("again", "")
+	file := filepath.Join(cache, "dkt.sm_90.async-90.cubin")
+	if err := os.Truncate(file, 1<<20); err != nil {
+		t.Fatal(err)
+	}
+	task("of a damaged file", "8.1")
+	t.Setenv("EMULATED_CUDA", "12040")
+	task("with another driver", "8.1")
+	task("with that again", "")
+	cache = filepath.Join(file, "no folder")
+	task("where nothing can be kept", "8.1")
+}
+
+// Trials run side by side, each with a share of the memory: the smallest has room for a few sequences at a time.
+func TestTheGPUIsSharedWithoutMovingABit(t *testing.T) {
+	needDriver(t, false)
+	cache := t.TempDir()
+	for k, share := range []float64{0.5, 0.25, 0.01, 0.00001} {
+		t.Run(fmt.Sprint(share), func(t *testing.T) {
+			d := startGPU(t, cuda.Options{Share: share, Cache: cache})
+			t.Parallel()
+			gpus, err := cuda.GPUs()
+			if err != nil || float64(d.Limits().Memory) > share*float64(gpus[0].Memory) {
+				t.Errorf("it may take %d bytes of %v: %v", d.Limits().Memory, gpus, err)
+			}
+			kept := &real{d, map[cuda.Pointer]bool{}}
+			for range 5 {
+				seed := rand.Uint32()
+				t.Logf("seed %d", seed)
+				s := kernels.Shape{Skills: 9, Embed: 8, Hidden: []int{128, 64, 33, 8}[k], Layers: 1}
+				seqs := sequences(rand.New(rand.NewPCG(uint64(seed), 7)), s, 16, 12)
+				sameOn(t, kept, d.Limits(), s, seqs, kernels.Dropout{Seed: seed, Rate: 0.2}, true)
+			}
+		})
+	}
+}
