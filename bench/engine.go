@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"context"
 	"errors"
 	"strconv"
 	"time"
@@ -47,7 +48,7 @@ func (o On) open(s kernels.Shape, path cpu.Path) (Engine, error) {
 	if !o.GPU {
 		return cpu.New(s, cpu.Options{Threads: o.Threads, Path: path, BF16: o.BF16})
 	}
-	d, err := cuda.Open(0, 0)
+	d, err := cuda.Start(context.Background(), cuda.Options{}) // as a task does
 	if err != nil {
 		return nil, err
 	}

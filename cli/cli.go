@@ -17,6 +17,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/dataplane/durable"
+	"cohort/kernels/cuda"
 	"cohort/worker/supervise"
 )
 
@@ -26,6 +27,9 @@ import (
 func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, env []string) (code int) {
 	if supervise.Asked(args) { // a worker runs a command: its files are the process's own
 		return supervise.Main(ctx)
+	}
+	if cuda.IsChild(args) { // a task uses a GPU
+		return cuda.ChildMain(args)
 	}
 	p := &program{in: stdin, out: &sink{w: stdout}, err: &sink{w: stderr}, env: environmentMap(env), disk: durable.OS{}}
 	defer func() {

@@ -43,8 +43,8 @@ func (p *program) nodeListCommand() *cli.Command {
 	return c
 }
 
-// gpuUsage lists a worker's GPUs, with what is in use of the memory of each. A worker does not offer one that a fault
-// has taken from it.
+// gpuUsage lists a worker's GPUs, with what is in use of the memory of each. A worker does not offer one that has
+// had faults in a row.
 func gpuUsage(n wire.NodeView) (all []string) {
 	for k, g := range n.GPUs {
 		use := fmt.Sprintf("%d %% used", n.Used.GPUs[k])

@@ -3,68 +3,103 @@ package worker
 import (
 	"context"
 	"errors"
+	"path/filepath"
 
 	"cohort/coordinator/wire"
 	"cohort/kernels/cuda"
 )
 
-// lostGPUs are those that a fault has taken from this process. The node offers them no more: every task that got one
-// would fail.
-type lostGPUs struct {
-	found    [len(wire.GPUs{})]bool
-	reported [len(wire.GPUs{})]bool // the coordinator knows
+// mostGPUFaults is how many faults in a row make a node stop offering a GPU. A stage has three attempts, so its last
+// one gets another GPU, or the processor.
+const mostGPUFaults = 2
+
+// gpuSet says something of each of a node's GPUs.
+type gpuSet [len(wire.GPUs{})]bool
+
+// gpuHealth counts the faults of a node's GPUs. A fault ends the process that a task has for its GPU, and the next task
+// starts its own, so the node goes on offering a GPU unless its faults come in a row.
+type gpuHealth struct {
+	faults    [len(wire.GPUs{})]int // since the node's start
+	inARow    [len(wire.GPUs{})]int // since a task last ended well
+	withdrawn gpuSet
+	reported  gpuSet // the coordinator knows that they are withdrawn
 }
 
-// openGPU opens a GPU for a task. A task may go on without one that is lost, so that is noticed here, too.
-func (n *Node) openGPU(ordinal int, share float64) (cuda.Device, error) {
-	d, err := n.cfg.OpenGPU(ordinal, share)
-	if errors.Is(err, cuda.ErrLost) {
-		n.loseGPU(ordinal, err)
+// gpuUse is a task's use of a GPU.
+type gpuUse struct {
+	ordinal int
+	faults  int // of the GPU, when the task opened it
+}
+
+// record notes how a use has ended, and reports whether that withdraws the GPU. Tasks that share a GPU may all meet one
+// fault, which counts once.
+func (h *gpuHealth) record(use gpuUse, err error) bool {
+	k := use.ordinal
+	if h.withdrawn[k] || use.faults != h.faults[k] {
+		return false
 	}
-	return d, err
+	if err == nil {
+		h.inARow[k] = 0
+	} else if errors.Is(err, cuda.ErrLost) {
+		h.faults[k]++
+		h.inARow[k]++
+		h.withdrawn[k] = h.inARow[k] >= mostGPUFaults
+	}
+	return h.withdrawn[k]
 }
 
-// loseGPU stops offering a GPU until the process is started again. The next renewal of leases, which is due at once,
-// has the coordinator know.
-func (n *Node) loseGPU(ordinal int, err error) {
+// gpuOpener returns the function by which a task that runs under ctx opens its GPU. The task may go on without one
+// that can't be opened, so a fault is noted here, too.
+func (n *Node) gpuOpener(ctx context.Context, t *task) func(ordinal int, share float64) (cuda.Device, error) {
+	return func(ordinal int, share float64) (cuda.Device, error) {
+		n.mu.Lock()
+		use := gpuUse{ordinal, n.gpus.faults[ordinal]}
+		n.mu.Unlock()
+		d, err := n.cfg.OpenGPU(ctx, cuda.Options{Ordinal: ordinal, Share: share, Cache: filepath.Join(n.cfg.DataDir, "kernels")})
+		if err != nil {
+			n.recordGPUUse(use, err)
+			return nil, err
+		}
+		t.gpu = &use
+		return d, nil
+	}
+}
+
+// recordGPUUse notes how a use of a GPU has ended. If the GPU is withdrawn, the next renewal of leases, which is due at
+// once, has the coordinator know.
+func (n *Node) recordGPUUse(use gpuUse, err error) {
 	n.mu.Lock()
-	known := n.lostGPUs.found[ordinal]
-	n.lostGPUs.found[ordinal] = true
+	withdrawn := n.gpus.record(use, err)
 	n.mu.Unlock()
-	if !known {
-		n.log.Error("a GPU is no longer offered: start the worker again to use it", "gpu", ordinal, "error", err)
+	if withdrawn {
+		n.log.Error("a GPU is no longer offered, after faults in a row: start the worker again to use it", "gpu", use.ordinal, "error", err)
 		n.renewSoon()
 	}
 }
 
-// withdrawGPUs stops offering the GPUs that a failed task has lost. It returns when the coordinator knows, so that the
+// endGPUUse notes how a task has ended. It returns when the coordinator knows of a GPU that is withdrawn, so that the
 // task's next attempt gets another.
-func (n *Node) withdrawGPUs(ctx context.Context, t *task, err error) {
-	if !errors.Is(err, cuda.ErrLost) {
-		return
-	}
-	for ordinal, percent := range t.a.Task.Granted.GPUs {
-		if percent > 0 {
-			n.loseGPU(ordinal, err)
-		}
+func (n *Node) endGPUUse(ctx context.Context, t *task, err error) {
+	if t.gpu != nil {
+		n.recordGPUUse(*t.gpu, err)
 	}
 	n.mu.Lock()
-	session, known := n.session, n.lostGPUs.found == n.lostGPUs.reported
+	session, known := n.session, n.gpus.withdrawn == n.gpus.reported
 	n.mu.Unlock()
-	if !known {
+	if !known && errors.Is(err, cuda.ErrLost) {
 		n.register(ctx, session)
 	}
 }
 
-// offered returns what the node offers, and which GPUs are left out as they are lost.
-func (n *Node) offered() (r wire.Resources, lost [len(wire.GPUs{})]bool) {
+// offered returns what the node offers, and which GPUs are left out.
+func (n *Node) offered() (r wire.Resources, withdrawn gpuSet) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	r = n.cfg.Resources
-	for ordinal, isLost := range n.lostGPUs.found {
-		if isLost {
+	for ordinal, isWithdrawn := range n.gpus.withdrawn {
+		if isWithdrawn {
 			r.GPUs[ordinal] = 0
 		}
 	}
-	return r, n.lostGPUs.found
+	return r, n.gpus.withdrawn
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -23,8 +24,26 @@ func (faultyGPU) Alloc(int) (cuda.Pointer, error) {
 }
 func (faultyGPU) Close() error { return nil }
 
+func TestOnlyFaultsInARowWithdrawAGPU(t *testing.T) {
+	t.Parallel()
+	var h gpuHealth
+	open := func() gpuUse { return gpuUse{1, h.faults[1]} }
+	for range 3 {
+		if h.record(open(), cuda.ErrLost) || h.record(open(), nil) {
+			t.Fatal("a fault now and then withdraws it")
+		}
+	}
+	shared := open()
+	if h.record(shared, cuda.ErrLost) || h.record(shared, cuda.ErrLost) || h.record(shared, nil) {
+		t.Fatal("one fault that several tasks meet withdraws it")
+	}
+	if h.record(open(), context.Canceled) || !h.record(open(), cuda.ErrLost) || h.withdrawn != (gpuSet{1: true}) {
+		t.Fatalf("after the next fault: %+v", h)
+	}
+}
+
 // The coordinator knows before it places the task again.
-func TestALostGPUIsNoLongerOffered(t *testing.T) {
+func TestAGPUThatKeepsFaultingIsNoLongerOffered(t *testing.T) {
 	blobs := lake.NewMemory()
 	events, _, err := blobs.Put(t.Context(), strings.NewReader(studentLog()))
 	if err != nil {
@@ -33,8 +52,11 @@ func TestALostGPUIsNoLongerOffered(t *testing.T) {
 	c := newCluster()
 	cfg := testConfig(t, c)
 	cfg.Blobs, cfg.GPUs = blobs, []wire.GPU{{Name: "sound"}, {Name: "faulty"}, {Name: "lost"}}
-	cfg.OpenGPU = func(ordinal int, _ float64) (cuda.Device, error) {
-		if ordinal == 2 {
+	cfg.OpenGPU = func(_ context.Context, o cuda.Options) (cuda.Device, error) {
+		if o.Cache != filepath.Join(cfg.DataDir, "kernels") {
+			t.Errorf("kernels are kept in %q", o.Cache)
+		}
+		if o.Ordinal == 2 {
 			return nil, cuda.ErrLost
 		}
 		return faultyGPU{}, nil
@@ -81,12 +103,16 @@ func TestALostGPUIsNoLongerOffered(t *testing.T) {
 	if got := offered(); got != [3]int{100, 100, 100} {
 		t.Errorf("at first %v are offered", got)
 	}
-	if result, after := train(1, false); !strings.Contains(result.Error, "result 700") || result.Cause != wire.CauseTask || after != [3]int{100, 0, 100} {
-		t.Errorf("after a fault %v are offered; %s, %q", after, result.Cause, result.Error)
+	for _, want := range [][3]int{{100, 100, 100}, {100, 0, 100}} {
+		if result, after := train(1, false); !strings.Contains(result.Error, "result 700") || result.Cause != wire.CauseTask || after != want {
+			t.Errorf("after a fault %v are offered, want %v; %s, %q", after, want, result.Cause, result.Error)
+		}
 	}
 	// The processor trains in place of a GPU that can't be opened.
-	if result, _ := train(2, true); result.Error != "" {
-		t.Errorf("without the GPU: %s", result.Error)
+	for range mostGPUFaults {
+		if result, _ := train(2, true); result.Error != "" {
+			t.Errorf("without the GPU: %s", result.Error)
+		}
 	}
 	c.await(t, "another registration", func() bool { return offered() == [3]int{100, 0, 0} })
 }

@@ -48,7 +48,7 @@ type Node struct {
 	draining      bool
 	session       string    // of the last registration
 	lastRound     time.Time // when the node last began to register, or to renew its leases; zero: not yet
-	lostGPUs      lostGPUs
+	gpus          gpuHealth
 	ownStream     *stream.Conn // stream connection that this node dialled, and closes
 	fetcher       *fetch.Fetcher
 	fetcherStream *stream.Conn // the connection that fetcher uses
@@ -170,7 +170,7 @@ func newSession() string {
 // register registers the node, and tries again until it succeeds. It returns false if ctx ends
 // first.
 func (n *Node) register(ctx context.Context, session string) bool {
-	resources, lost := n.offered()
+	resources, withdrawn := n.offered()
 	node := wire.Node{
 		ID: n.cfg.ID, Session: session, Role: wire.RoleWorker, Addr: n.cfg.Addr,
 		Resources: resources, GPUs: n.cfg.GPUs, Version: n.cfg.Version, Kernels: n.kernels, Exec: len(n.cfg.Exec) > 0,
@@ -185,7 +185,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 		if err == nil {
 			n.applyRegistration(reply)
 			n.mu.Lock()
-			n.session, n.lostGPUs.reported = session, lost
+			n.session, n.gpus.reported = session, withdrawn
 			n.mu.Unlock()
 			n.log.Info("registered", "version", n.cfg.Version, "session", session, "cores", node.Resources.Cores, "kernels", node.Kernels,
 				"gpus", len(node.GPUs))
@@ -206,7 +206,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 func (n *Node) mustRegisterAgain(level int) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return level > n.featureLevel || n.lostGPUs.found != n.lostGPUs.reported
+	return level > n.featureLevel || n.gpus.withdrawn != n.gpus.reported
 }
 
 // applyRegistration stores what the coordinator has answered to a registration.

@@ -24,6 +24,7 @@ type task struct {
 	revoke  context.CancelCauseFunc // ends the task at once: it publishes nothing more
 	stop    context.CancelCauseFunc // ends only its work: the task still reports its end
 	done    chan struct{}           // closed when the task has ended
+	gpu     *gpuUse                 // nil unless it has opened a GPU; only its own goroutine uses it
 }
 
 func (t *task) token() wire.TokenOf {
@@ -48,7 +49,7 @@ func (n *Node) runTask(base, work context.Context, t *task) {
 	work, end := withStageTimeout(work, t.a.Stage)
 	defer end()
 	result, err := n.executeTask(work, t, log)
-	n.withdrawGPUs(base, t, err)
+	n.endGPUUse(base, t, err)
 	if cause := context.Cause(base); cause != nil {
 		log.Info("task dropped", "reason", cause)
 		n.reports.forget(t.token())
@@ -112,7 +113,7 @@ func (n *Node) executeTask(ctx context.Context, t *task, log *slog.Logger) (r wi
 		return train.Run(ctx, train.Env{
 			Updates: t.updates, RequestRound: requests.set,
 			Blobs: n.cfg.Blobs, Shards: n.shardFetcher(ctx), Hub: n.hub, Dial: n.cfg.Dial, Timings: n.cfg.Timings,
-			Kernels: n.kernels, GPU: n.openGPU, Version: n.cfg.Version, Progress: report, Logger: log,
+			Kernels: n.kernels, GPU: n.gpuOpener(ctx, t), Version: n.cfg.Version, Progress: report, Logger: log,
 			Checkpoint: func(ctx context.Context, c wire.Checkpoint) error { return n.putCheckpoint(ctx, t, c) },
 			Epochs:     func(ctx context.Context, epochs []wire.EpochMetrics) error { return n.putEpochs(ctx, t, epochs) },
 		}, a)

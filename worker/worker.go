@@ -65,7 +65,7 @@ type Config struct {
 	StreamTLS *tls.Config     // for that address; nil: the connection is plain
 	Resources wire.Resources  // zero fields: what the machine has
 	GPUs      []wire.GPU      // nil: those of the machine
-	OpenGPU   OpenGPU         // nil: cuda.Open
+	OpenGPU   OpenGPU         // nil: cuda.Start
 	Kernels   string          // auto | avx512 | avx2 | portable; empty is auto
 	Exec      []string        // programs that exec stages may run, see stage.CheckExec; none: no such stages
 	Version   string
@@ -74,8 +74,8 @@ type Config struct {
 	Logger    *slog.Logger
 }
 
-// OpenGPU opens the GPU with a number, for the use of a share (0 to 1) of its memory.
-type OpenGPU func(ordinal int, share float64) (cuda.Device, error)
+// OpenGPU opens a GPU for a task that runs under ctx.
+type OpenGPU func(ctx context.Context, o cuda.Options) (cuda.Device, error)
 
 // Listen opens a listener that others reach at addr.
 type Listen func(ctx context.Context) (l net.Listener, addr string, err error)
@@ -125,7 +125,7 @@ func (c *Config) validate() error {
 // offered than wire.Resources has places for.
 func (c *Config) fillDefaults() {
 	if c.OpenGPU == nil {
-		c.OpenGPU = cuda.Open
+		c.OpenGPU = cuda.Start
 	}
 	if c.GPUs == nil {
 		var err error

@@ -3,6 +3,7 @@
 package device
 
 import (
+	"github.com/NVIDIA/go-nvml/pkg/dl"
 	"github.com/NVIDIA/go-nvml/pkg/nvml"
 
 	"cohort/coordinator/wire"
@@ -16,14 +17,31 @@ func GPUs() ([]wire.GPU, error) {
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
-	driver := ""
-	if nvml.Init() == nvml.SUCCESS { // only for people to read
-		driver, _ = nvml.SystemGetDriverVersion()
-		nvml.Shutdown()
-	}
+	driver := driverVersion()
 	all := make([]wire.GPU, len(found))
 	for k, g := range found {
 		all[k] = wire.GPU{Name: g.Name, MemoryMB: g.Memory >> 20, Driver: driver}
 	}
 	return all, nil
+}
+
+// driverVersion returns the version of the driver for people to read, or "" if NVML can't tell. Its functions are bound
+// at their first call, and one that is missing then ends the process: so they are looked up first.
+func driverVersion() string {
+	library := dl.New("libnvidia-ml.so.1", dl.RTLD_LAZY|dl.RTLD_GLOBAL)
+	if library.Open() != nil {
+		return ""
+	}
+	defer library.Close() //nolint:errcheck // nothing depends on it
+	for _, name := range []string{"nvmlInit_v2", "nvmlSystemGetDriverVersion", "nvmlShutdown"} {
+		if library.Lookup(name) != nil {
+			return ""
+		}
+	}
+	if nvml.Init() != nvml.SUCCESS {
+		return ""
+	}
+	defer nvml.Shutdown() //nolint:errcheck // nothing depends on it
+	version, _ := nvml.SystemGetDriverVersion()
+	return version
 }
