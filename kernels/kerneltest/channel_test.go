@@ -53,11 +53,11 @@ func TestTheEmulatorNoticesMistakesWithMbarriers(t *testing.T) {
 	for mistake, c := range []struct{ name, want string }{ // in the order of Mistake
 		{"none", ""},
 		{"one buffer", "two stores"},
-		{"no release", "overtaken"},
+		{"no release", "received NaN"},
 		{"no wait", "two stores"},
 		{"one warp waits", "received NaN"},
 		{"wrong phase", "another phase than its next"},
-		{"too few bytes", "on their way to it"},
+		{"too few bytes", "a phase that is full"},
 		{"too many bytes", "never ends"},
 		{"no last wait", "on their way"},
 		{"no barrier after init", "between its init and its use"},

@@ -65,6 +65,7 @@ struct Emulator {
     bool async; // the kernels are those of the module with asynchronous stores
     bool woken; // a phase has ended, so a fibre may come before the one that runs
     int meetings; // how many barriers of the cluster are over
+    int phases; // how many of its mbarriers' have ended
     void (*atEnd)(); // checks what a cluster has left behind
 };
 static Emulator emu;
@@ -169,7 +170,7 @@ static void runBlock(int first)
 }
 
 // runCluster runs its blocks to their end. The first warp that can run does, so it is as far ahead of the others as the
-// kernel lets it be.
+// kernel lets it be. The blocks take turns at being the first, from one round of phases to the next.
 static void runCluster(int first)
 {
     const Grid& g = emu.grid;
@@ -192,10 +193,10 @@ static void runCluster(int first)
         f->thread = k % g.threads;
         f->block = first + k / g.threads;
     }
-    for (;;) {
+    for (emu.phases = 0;;) {
         emu.woken = false;
-        for (int i = 0; i < g.cluster && !emu.woken; i++)
-            runBlock(nth(i, g.cluster) * g.threads);
+        for (int i = 0, round = emu.phases / g.cluster; i < g.cluster && !emu.woken; i++)
+            runBlock(nth((round + i) % g.cluster, g.cluster) * g.threads);
         if (emu.woken)
             continue;
         if (!release(0, all, CLUSTER_, "the cluster's barrier"))

@@ -124,6 +124,7 @@ APART void awaitPhase(u64* barrier, int parity)
         b.stores.clear();
         b.expected = false;
         b.phase++;
+        emu.phases++;
     }
     require(b.phase == phase + 1 && !b.isFull(), "a thread is overtaken by the next phase");
     b.awaited[thread()]++;
