@@ -5,9 +5,10 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"strings"
+	"hash"
 
 	"cohort/dataplane"
+	"cohort/dataplane/intern"
 	"cohort/dataplane/secret"
 	"cohort/dataplane/value"
 )
@@ -30,12 +31,15 @@ type Masker struct {
 	// Forgotten students have no masked id; nil: there are none.
 	Forgotten dataplane.Forgotten
 
-	key  []byte
-	seen map[string]string
+	key    []byte
+	mac    hash.Hash // nil until it is needed
+	seen   intern.Texts
+	last   uint32   // number of the id that was masked last
+	masked []string // by the number of an id in seen
 }
 
 // New returns a Masker with the given key.
-func New(key []byte) *Masker { return &Masker{key: key, seen: map[string]string{}} }
+func New(key []byte) *Masker { return &Masker{key: key} }
 
 // HasForgotten reports whether the student with a masked id is forgotten.
 func (m *Masker) HasForgotten(masked string) bool {
@@ -44,19 +48,27 @@ func (m *Masker) HasForgotten(masked string) bool {
 
 // Mask returns the masked form of a student id: 32 hex digits, or none if the student is forgotten.
 func (m *Masker) Mask(student string) string {
-	if masked, ok := m.seen[student]; ok {
-		return masked
+	if len(m.masked) == 0 || student != m.seen.Text(m.last) {
+		var isNew bool
+		if m.last, isNew = m.seen.Add(student); isNew {
+			m.masked = append(m.masked, m.compute(student))
+		}
 	}
+	return m.masked[m.last]
+}
+
+// compute is Mask for an id that has not been seen.
+func (m *Masker) compute(student string) string {
 	id := m.formOf(student)
 	if m.Forgotten != nil && (m.Forgotten.Has(student) || id != student && m.Forgotten.Has(id)) {
-		m.seen[strings.Clone(student)] = ""
 		return ""
 	}
-	h := hmac.New(sha256.New, m.key)
-	h.Write([]byte(id))
-	masked := hex.EncodeToString(h.Sum(nil)[:maskBytes])
-	m.seen[strings.Clone(student)] = masked
-	return masked
+	if m.mac == nil {
+		m.mac = hmac.New(sha256.New, m.key)
+	}
+	m.mac.Reset()
+	m.mac.Write([]byte(id))
+	return hex.EncodeToString(m.mac.Sum(nil)[:maskBytes])
 }
 
 // formOf returns the form of a student's id that is masked.

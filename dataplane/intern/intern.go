@@ -1,0 +1,170 @@
+// Package intern numbers values in the order of their first occurrence. It is for tables of millions of values, which
+// it holds in a quarter of a map's memory, and without pointers for the garbage collector to follow.
+package intern
+
+import (
+	"encoding/binary"
+	"hash/maphash"
+	"math/bits"
+	"unsafe"
+)
+
+// slots is a hash table with linear probing, whose length is a power of two. The bits of a slot that are in mask hold the
+// number of a value plus one, and the others are bits of its hash, so that other values are hardly ever looked at. An empty
+// slot is 0.
+type slots []uint32
+
+const leastSlots = 16
+
+func (s slots) mask() uint32 { return uint32(len(s) - 1) }
+
+// isFull reports whether a table with n values must grow before it takes another.
+func (s slots) isFull(n int) bool { return 4*n >= 3*len(s) }
+
+// grown returns a table with room for more than n values. hashOf returns their hashes by number, or false for those that are
+// elsewhere.
+func (s slots) grown(n int, hashOf func(number uint32) (uint64, bool)) slots {
+	s = make(slots, max(leastSlots, 1<<bits.Len(uint(n+n/2))))
+	mask := s.mask()
+	for number := range uint32(n) {
+		hash, ok := hashOf(number)
+		if !ok {
+			continue
+		}
+		at := uint32(hash>>32) & mask
+		for s[at] != 0 {
+			at = (at + 1) & mask
+		}
+		s[at] = uint32(hash)&^mask | (number + 1)
+	}
+	return s
+}
+
+// seed keeps whoever writes a log from choosing values that collide. Numbers do not depend on it.
+var seed = maphash.MakeSeed() //nolint:gochecknoglobals // made once, then only read
+
+// lengthBytes is the size of the length before each text.
+const lengthBytes = 4
+
+// Texts numbers texts. The zero value is empty. While none is added, many goroutines may use it.
+type Texts struct {
+	slots  slots // of texts that are not short
+	short  shortTable
+	data   []byte // see Bytes
+	starts []int  // of each text in data, after its length
+}
+
+// Len returns how many texts there are.
+func (t *Texts) Len() int { return len(t.starts) }
+
+// Add returns the number of a text, from 0 on. It copies a text that is new.
+func (t *Texts) Add(text string) (number uint32, isNew bool) {
+	if len(text) <= shortBytes {
+		slot := t.short.find(text)
+		if isNew = slot.number == 0; isNew {
+			slot.number = t.append(text) + 1
+		}
+		return slot.number - 1, isNew
+	}
+	if t.slots.isFull(t.Len()) {
+		t.slots = t.slots.grown(t.Len(), func(number uint32) (uint64, bool) {
+			text := t.Text(number)
+			return maphash.String(seed, text), len(text) > shortBytes
+		})
+	}
+	hash, mask := maphash.String(seed, text), t.slots.mask()
+	at, tag := uint32(hash>>32)&mask, uint32(hash)&^mask
+	for ; t.slots[at] != 0; at = (at + 1) & mask {
+		if slot := t.slots[at]; slot&^mask == tag && t.Text(slot&mask-1) == text {
+			return slot&mask - 1, false
+		}
+	}
+	number = t.append(text)
+	t.slots[at] = tag | (number + 1)
+	return number, true
+}
+
+// append stores a new text, and returns its number.
+func (t *Texts) append(text string) uint32 {
+	t.data = binary.LittleEndian.AppendUint32(t.data, uint32(len(text)))
+	t.starts = append(t.starts, len(t.data))
+	t.data = append(t.data, text...)
+	return uint32(t.Len() - 1)
+}
+
+// Text returns the text with a number. It shares the table's memory, and must not be used after Reset.
+func (t *Texts) Text(number uint32) string {
+	from := t.starts[number]
+	text := t.data[from : from+int(binary.LittleEndian.Uint32(t.data[from-lengthBytes:]))]
+	return unsafe.String(unsafe.SliceData(text), len(text))
+}
+
+// All returns the texts by number, as Text does.
+func (t *Texts) All() (all []string) {
+	for number := range uint32(t.Len()) {
+		all = append(all, t.Text(number))
+	}
+	return all
+}
+
+// Bytes returns all texts by number, each after its length in four bytes, little-endian. The caller must not change them.
+func (t *Texts) Bytes() []byte { return t.data }
+
+// Reset empties the table, and keeps its memory.
+func (t *Texts) Reset() {
+	clear(t.slots)
+	clear(t.short.slots)
+	t.data, t.starts, t.short.used = t.data[:0], t.starts[:0], 0
+}
+
+// Ints numbers integers. The zero value is empty.
+type Ints struct {
+	slots slots
+	data  []byte // see Bytes
+}
+
+const intBytes = 8
+
+// Len returns how many integers there are.
+func (t *Ints) Len() int { return len(t.data) / intBytes }
+
+// Add returns the number of an integer, from 0 on.
+func (t *Ints) Add(v int64) uint32 {
+	if t.slots.isFull(t.Len()) {
+		t.slots = t.slots.grown(t.Len(), func(number uint32) (uint64, bool) { return hashInt(t.Int(number)), true })
+	}
+	hash, mask := hashInt(v), t.slots.mask()
+	at, tag := uint32(hash>>32)&mask, uint32(hash)&^mask
+	for ; t.slots[at] != 0; at = (at + 1) & mask {
+		if slot := t.slots[at]; slot&^mask == tag && t.Int(slot&mask-1) == v {
+			return slot&mask - 1
+		}
+	}
+	t.data = binary.LittleEndian.AppendUint64(t.data, uint64(v))
+	t.slots[at] = tag | uint32(t.Len())
+	return uint32(t.Len() - 1)
+}
+
+// intSeed is seed for integers, whose hash is a few instructions: the processor then looks for several at once.
+var intSeed = maphash.String(seed, "") //nolint:gochecknoglobals // made once, then only read
+
+func hashInt(v int64) uint64 {
+	const odd = 0x9e3779b97f4a7c15 // 2^64 divided by the golden ratio
+	hash := (uint64(v) ^ intSeed) * odd
+	hash = (hash ^ hash>>32) * odd
+	return hash ^ hash>>29
+}
+
+// Int returns the integer with a number.
+func (t *Ints) Int(number uint32) int64 {
+	return int64(binary.LittleEndian.Uint64(t.data[int(number)*intBytes:]))
+}
+
+// Bytes returns all integers by number, in eight bytes each, little-endian. The caller must not change them.
+func (t *Ints) Bytes() []byte { return t.data }
+
+// Reset empties the table, and keeps its memory.
+func (t *Ints) Reset() {
+	clear(t.slots)
+	t.data = t.data[:0]
+}
