@@ -168,3 +168,18 @@ func FuzzStandardRows(f *testing.F) {
 		}
 	})
 }
+
+// Rows that are whole in the buffer take a shorter way than those that come byte by byte.
+func FuzzRowsDoNotDependOnHowBytesCome(f *testing.F) {
+	f.Add([]byte("a,bcdefghij,,k\r\n\n,\nalone\n1,2,3,4,5,6,7,8,9\r,\nl,m\"n\no,\"p\nq\"\n\xac,-\x80\n12345,7\n\"r\",s,and the last"), byte(','))
+	f.Add([]byte("a\tb\n\"c\td\ne\tf\"\ng\t\r\nh\ti is the last"), byte('\t'))
+	f.Fuzz(func(t *testing.T, data []byte, separator byte) {
+		if len(data) > longest || !strings.Contains(",;|\t", string(separator)) {
+			return
+		}
+		d := delimited.Dialect{Separator: separator, LineEnd: '\n'}
+		if d := cmp.Diff(readAll(t, iotest.OneByteReader(bytes.NewReader(data)), d), readAll(t, bytes.NewReader(data), d)); d != "" {
+			t.Errorf("%q: %s", data, d)
+		}
+	})
+}

@@ -94,7 +94,11 @@ func (r *recoder) Read(p []byte) (int, error) {
 			return r.in.Read(p)
 		}
 		n, err := r.in.Read(r.page[:])
-		r.raw, r.err = append(r.raw, r.page[:n]...), err
+		if r.err = err; n > 0 && !r.legacy && len(r.raw) == 0 && asciiPrefix(r.page[:n]) == n {
+			r.out = r.page[:n]
+			break
+		}
+		r.raw = append(r.raw, r.page[:n]...)
 		r.convert()
 	}
 	n := copy(p, r.out)
@@ -104,7 +108,7 @@ func (r *recoder) Read(p []byte) (int, error) {
 
 // convert moves the complete characters of raw to out.
 func (r *recoder) convert() {
-	r.out = r.out[:0]
+	r.out = nil // it may be a part of page
 	if !r.legacy {
 		valid := r.validPrefix()
 		r.out = append(r.out, r.raw[:valid]...)

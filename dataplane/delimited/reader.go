@@ -69,6 +69,9 @@ func (r *Reader) Row() int64 { return r.row }
 // after the last row.
 func (r *Reader) Next() ([][]byte, error) {
 	for {
+		if r.cutPlain() {
+			return r.fields, nil
+		}
 		last := errors.Is(r.failed, io.EOF)
 		size, whole, fault := r.scan(r.buf, last)
 		row := r.buf[:size]

@@ -13,7 +13,7 @@ import (
 // splitSkills sets the skills of a row.
 func (m *Mapper) splitSkills(text string) *Fault {
 	m.skills = m.skills[:0]
-	if m.c.SkillSeparator == "" && m.isOrdinary(text) {
+	if m.c.SkillSeparator == "" && m.c.Missing == nil && isWhole(text) {
 		m.skills = append(m.skills, text)
 		return nil
 	}
@@ -66,7 +66,7 @@ func isErrorCell(text string) bool {
 
 // parseAnswer returns whether an answer is correct. Partial credit without a threshold is left out.
 func (m *Mapper) parseAnswer(v *Values) (right bool, left string, fault *Fault) {
-	c, text := m.c.Correct, v[FieldCorrect]
+	c, text := &m.c.Correct, v[FieldCorrect]
 	switch {
 	case text == "":
 		return false, "", m.emptyAnswer()

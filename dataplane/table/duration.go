@@ -20,7 +20,7 @@ var (
 // parseDuration parses a response time that is written as a duration, and returns it as parseElapsed does.
 func parseDuration(text string) (ms int64, ok bool) {
 	if !strings.ContainsAny(text, "PT:") {
-		return 0, false // most are numbers
+		return 0, false
 	}
 	parts := isoDuration.FindStringSubmatch(text)
 	if parts == nil {

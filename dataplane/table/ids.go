@@ -42,7 +42,7 @@ var (
 
 // withoutExponent returns an id as others of its column are written, if it is a whole number with an exponent.
 func withoutExponent(id string) string {
-	if id == "" || id[0] > '9' || isWhole(id) || strings.IndexByte(id, 'e') < 0 && strings.IndexByte(id, 'E') < 0 || !exponent.MatchString(id) {
+	if kinds := kindsOf(id); kinds&floatByte == 0 || !kinds.within(numberBytes) || !exponent.MatchString(id) {
 		return id
 	}
 	if v, err := strconv.ParseFloat(id, 64); err == nil && v == math.Trunc(v) && v < exactFloats {
@@ -59,7 +59,7 @@ var rounded = regexp.MustCompile(`^-?[0-9](\.[0-9]+)?[eE]\+?[0-9]{2,3}$|^-?[0-9]
 
 // isRounded reports whether an id was a float that can't tell it from its neighbours.
 func isRounded(id string) bool {
-	if id == "" || id[0] > '9' || !strings.ContainsAny(id, ".eE") || !rounded.MatchString(id) {
+	if !kindsOf(id).within(numberBytes) || !strings.ContainsAny(id, ".eE") || !rounded.MatchString(id) {
 		return false
 	}
 	v, err := strconv.ParseFloat(id, 64)

@@ -72,10 +72,11 @@ type Mapper struct {
 	c         settings.Columns
 	mask      *mask.Masker
 	bounds    Bounds
-	zone      *time.Location // of times without a zone
-	skills    []string       // of the last row
-	markers   Values         // texts of the last row that stand for missing values
-	unskilled []string       // the same texts of skills, of all rows
+	zone      *time.Location       // of times without a zone
+	skills    []string             // of the last row
+	kinds     [NumFields]byteKinds // of the values of the last row, as they came
+	markers   Values               // texts of the last row that stand for missing values
+	unskilled []string             // the same texts of skills, of all rows
 
 	forms    []string // how the files are written
 	timeUnit string   // of the last time that was a number and a date
@@ -194,7 +195,10 @@ func (m *Mapper) Event(v *Values) (e dataplane.Event, left string, fault *Fault)
 	if v[FieldStudent] == "" {
 		return e, "", m.emptyFault(FieldStudent, "the student")
 	}
-	for _, f := range []Field{FieldStudent, FieldItem, FieldSkill, FieldID, FieldTogether} {
+	for _, f := range [...]Field{FieldStudent, FieldItem, FieldSkill, FieldID, FieldTogether} {
+		if m.kinds[f].isWord() {
+			continue
+		}
 		if text := m.idFault(f, v[f]); text != "" {
 			return e, "", m.fault(f, "%s", text)
 		}
@@ -237,7 +241,10 @@ func (m *Mapper) Event(v *Values) (e dataplane.Event, left string, fault *Fault)
 	if e.Student = m.mask.Mask(v[FieldStudent]); e.Student == "" {
 		return e, dataplane.ForgottenReason, nil
 	}
-	e.ID, e.Skill, e.Item, e.Together = value.ID(v[FieldID]), m.skills[0], value.Name(v[FieldItem]), value.ID(v[FieldTogether])
+	e.ID, e.Skill, e.Item, e.Together = v[FieldID], m.skills[0], v[FieldItem], v[FieldTogether]
+	if !(m.kinds[FieldID] | m.kinds[FieldItem] | m.kinds[FieldTogether]).within(wordBytes) {
+		e.ID, e.Item, e.Together = value.ID(e.ID), value.Name(e.Item), value.ID(e.Together)
+	}
 	return e, "", nil
 }
 
@@ -247,35 +254,26 @@ func (m *Mapper) Skills() []string { return m.skills }
 // normalise removes the space around the values, and makes missing ones empty.
 func (m *Mapper) normalise(v *Values) *Fault {
 	for f := range v {
-		if m.markers[f] = ""; v[f] == "" || m.isOrdinary(v[f]) {
+		if m.markers[f] != "" {
+			m.markers[f] = ""
+		}
+		if m.kinds[f] = kindsOf(v[f]); m.kinds[f].within(digitByte) && (m.c.Missing == nil || v[f] == "") {
 			continue
 		}
-		v[f] = strings.TrimSpace(v[f])
-		if !utf8.ValidString(v[f]) {
-			return m.fault(Field(f), "the text is not UTF-8")
-		}
-		if !m.BelowLevel10 && isID(Field(f)) {
-			v[f] = value.Name(v[f])
+		if !m.kinds[f].within(wordBytes) {
+			v[f] = strings.TrimSpace(v[f])
+			if !utf8.ValidString(v[f]) {
+				return m.fault(Field(f), "the text is not UTF-8")
+			}
+			if !m.BelowLevel10 && isID(Field(f)) {
+				v[f] = value.Name(v[f])
+			}
 		}
 		if m.IsMissing(v[f]) && (Field(f) != FieldCorrect || !m.namesAnswer(v[f])) {
 			m.markers[f], v[f] = v[f], ""
 		}
 	}
 	return nil
-}
-
-// isOrdinary reports whether a text consists of digits and stands for no missing value. Most values are of this kind, and
-// mean what they say: most rules for what people and programs write need not look at them.
-func (m *Mapper) isOrdinary(text string) bool { return m.c.Missing == nil && isWhole(text) }
-
-// isWhole reports whether a text consists of digits.
-func isWhole(text string) bool {
-	for k := range len(text) {
-		if text[k] < '0' || text[k] > '9' {
-			return false
-		}
-	}
-	return text != ""
 }
 
 // isID reports whether a field holds one id or name.
@@ -329,10 +327,13 @@ func (m *Mapper) elapsedOf(text string) (int64, *Fault) {
 	if text == "" {
 		return 0, nil
 	}
-	if elapsed, ok := parseDuration(text); ok && !m.BelowLevel10 {
-		return elapsed, nil
+	isPlain := kindsOf(text).within(numberBytes)
+	if !isPlain && !m.BelowLevel10 {
+		if elapsed, ok := parseDuration(text); ok {
+			return elapsed, nil
+		}
 	}
-	if !m.Plain && (m.semicolons || strings.ContainsAny(text, ", \u00a0\u202f")) {
+	if !m.Plain && (m.semicolons || !isPlain && strings.ContainsAny(text, ", \u00a0\u202f")) {
 		number, ok := m.plainNumber(FieldElapsed, strings.Map(withoutSpace, text))
 		if !ok {
 			return 0, m.formFault(FieldElapsed, "the comma may stand before decimals or between thousands: write numbers such as 1234.5")

@@ -38,15 +38,18 @@ const (
 // write it, and returns microseconds. A time without a zone is one of the given zone.
 func parseMoment(text string, order dateOrder, zone *time.Location) (int64, momentFault) {
 	p := momentParser{rest: text}
-	p.parseDate(order)
-	if p.fault == noFault && p.rest != "" {
+	if p.takeISO() {
+		p.parseFraction()
+		p.parseAfterSeconds()
+	} else if p.parseDate(order); p.fault == noFault && p.rest != "" {
 		p.parseClock()
 	}
 	if p.fault != noFault {
 		return 0, p.fault
 	}
 	local := time.Date(p.year, time.Month(p.month), p.day, p.hour, p.minute, p.second, p.nano, time.UTC)
-	if local.Day() != p.day || local.Month() != time.Month(p.month) {
+	const shortestMonth = 28
+	if p.month < 1 || p.month > 12 || p.day < 1 || p.day > shortestMonth && local.Day() != p.day {
 		return 0, notMoment // 31 February
 	}
 	if p.zoned {
@@ -89,6 +92,26 @@ func (p *momentParser) take(prefix string) bool {
 	rest, ok := strings.CutPrefix(p.rest, prefix)
 	p.rest = rest
 	return ok
+}
+
+// takeISO takes a date and a time up to its seconds if they are written as 2006-01-02 15:04:05, or with a T between them, which most
+// are. parseDate and parseClock would find the same.
+func (p *momentParser) takeISO() bool {
+	s := p.rest
+	if len(s) < len(time.DateTime) || s[4] != '-' || s[7] != '-' || s[10] != ' ' && s[10] != 'T' || s[13] != ':' || s[16] != ':' {
+		return false
+	}
+	var pairs [7]int
+	for k, at := range [...]int{0, 2, 5, 8, 11, 14, 17} {
+		tens, ones := s[at]-'0', s[at+1]-'0'
+		if tens > 9 || ones > 9 {
+			return false
+		}
+		pairs[k] = int(10*tens + ones)
+	}
+	p.year, p.month, p.day = 100*pairs[0]+pairs[1], pairs[2], pairs[3]
+	p.hour, p.minute, p.second, p.rest = pairs[4], pairs[5], pairs[6], s[len(time.DateTime):]
+	return true
 }
 
 func (p *momentParser) parseDate(order dateOrder) {
@@ -217,7 +240,14 @@ func (p *momentParser) parseClock() {
 		p.second, _ = p.number(2)
 		p.parseFraction()
 	}
-	p.parseHalf()
+	p.parseAfterSeconds()
+}
+
+// parseAfterSeconds parses AM or PM, and a zone.
+func (p *momentParser) parseAfterSeconds() {
+	if p.rest != "" && p.rest[0] != 'Z' && p.rest[0] != '+' && p.rest[0] != '-' {
+		p.parseHalf()
+	}
 	if p.hour > 23 || p.minute > 59 || p.second > 59 {
 		p.fault = notMoment
 	}
@@ -273,8 +303,10 @@ func (p *momentParser) parseZone() {
 	if p.rest = strings.TrimSpace(p.rest); p.rest == "" && named {
 		return
 	}
-	sign := map[bool]int{true: -1, false: 1}[p.take("-")]
-	if sign > 0 && !p.take("+") {
+	sign := 1
+	if p.take("-") {
+		sign = -1
+	} else if !p.take("+") {
 		p.fault = cmp.Or(map[bool]momentFault{true: unknownZone}[hasLetter(p.rest) && !named], notMoment)
 		return
 	}

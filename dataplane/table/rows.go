@@ -108,22 +108,26 @@ func (s *sender) batch() *rowBatch {
 	select {
 	case b := <-s.free:
 		b.numbers, b.faults, b.left, b.questions = b.numbers[:0], nil, nil, b.questions[:0]
-		b.again, b.form, b.semicolons = nil, "", false
+		b.again, b.form, b.semicolons, b.fields = nil, "", false, nil
 		return b
 	default:
 		return &rowBatch{}
 	}
 }
 
-// rowBatch has consecutive rows of a file, stored by column.
+// rowBatch has consecutive rows of a file.
 type rowBatch struct {
 	file    string
 	first   int64   // index of the first row among those of the file, from 1 on
 	numbers []int64 // number of each row for messages; empty: first, first+1, …
 	n       int
-	texts   [NumFields][]string // by field, then row; empty: not mapped
-	faults  map[int]*Fault      // rows that could not be divided into values
-	left    map[int]string      // why rows are left out, whatever their values are
+	// Parquet has values by column, and a batchBuilder by row.
+	texts  [NumFields][]string // by field, then row; empty: not mapped
+	fields []Field             // those that are mapped; nil: the values are in texts
+	all    string              // the values of fields, row by row
+	bounds []int               // of the values in all: 0, and the end of each
+	faults map[int]*Fault      // rows that could not be divided into values
+	left   map[int]string      // why rows are left out, whatever their values are
 	// questions has the name of each row's question, if a row of the file has the answers to several.
 	questions []string
 	// again reads a column of the whole file from its start; nil: the file can't be read again.
@@ -151,8 +155,16 @@ func (b *rowBatch) place(k int) string {
 
 // values sets v to the values of row k.
 func (b *rowBatch) values(k int, v *Values) {
+	*v = Values{}
+	if b.fields != nil {
+		bounds := b.bounds[k*len(b.fields):]
+		for n, f := range b.fields {
+			v[f] = b.all[bounds[n]:bounds[n+1]]
+		}
+		return
+	}
 	for f := range v {
-		if v[f] = ""; len(b.texts[f]) > 0 {
+		if len(b.texts[f]) > 0 {
 			v[f] = b.texts[f][k]
 		}
 	}
@@ -185,7 +197,7 @@ func (r *Reader) takeBatch(b *rowBatch) error {
 	}
 	r.addForm(b.form)
 	var v Values
-	k := 0
+	k, builtIns := 0, namedFields(r.builtIns)
 	at := func() string { return b.place(k) }
 	for k = range b.n {
 		if fault := b.faults[k]; fault != nil {
@@ -199,20 +211,31 @@ func (r *Reader) takeBatch(b *rowBatch) error {
 			continue
 		}
 		b.values(k, &v)
-		for f, name := range r.builtIns {
-			if name != "" {
-				v[f] = b.builtIn(name, k)
-			}
+		for _, f := range builtIns {
+			v[f] = b.builtIn(r.builtIns[f], k)
 		}
-		take := r.Row
+		var err error
 		if r.Sequences {
-			take = func(at func() string, v *Values) error { return r.takeSequence(at, b.first+int64(k), v) }
+			err = r.takeSequence(at, b.first+int64(k), &v)
+		} else {
+			err = r.Row(at, &v)
 		}
-		if err := take(at, &v); err != nil {
+		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// namedFields returns the fields that have a name.
+func namedFields(names [NumFields]string) []Field {
+	fields := []Field{}
+	for f, name := range names {
+		if name != "" {
+			fields = append(fields, Field(f))
+		}
+	}
+	return fields
 }
 
 // batchBuilder collects the rows of a text file, and sends a batch when it is full.
@@ -223,12 +246,12 @@ type batchBuilder struct {
 	next       int64      // index of the next row in the file
 	semicolons bool
 	b          *rowBatch
-	arena      []byte // texts of the batch, row by row
-	ends       []int  // of each text in arena
+	fields     []Field // that are mapped
+	arena      []byte  // texts of the batch, row by row
 }
 
 func newBatchBuilder(s *sender, f *File) *batchBuilder {
-	return &batchBuilder{s: s, file: f, again: f.columnScanner(s.ctx, s.names), next: 1}
+	return &batchBuilder{s: s, file: f, again: f.columnScanner(s.ctx, s.names), next: 1, fields: namedFields(s.names)}
 }
 
 // finish sends the last batch, with how the file is written.
@@ -243,7 +266,7 @@ func (w *batchBuilder) finish(form string) error {
 func (w *batchBuilder) startBatch() {
 	w.b = w.s.batch()
 	w.b.file, w.b.first, w.b.n, w.b.again, w.b.semicolons = w.file.Name, w.next, 0, w.again, w.semicolons
-	w.arena, w.ends = w.arena[:0], w.ends[:0]
+	w.arena, w.b.fields, w.b.bounds = w.arena[:0], w.fields, append(w.b.bounds[:0], 0)
 }
 
 // begin returns the batch to which the next row belongs.
@@ -260,7 +283,7 @@ func (w *batchBuilder) begin(number int64) *rowBatch {
 // addText appends a value to the row that was begun. Each mapped field of a row has one, in order.
 func (w *batchBuilder) addText(text []byte) {
 	w.arena = append(w.arena, text...)
-	w.ends = append(w.ends, len(w.arena))
+	w.b.bounds = append(w.b.bounds, len(w.arena))
 }
 
 // addFault adds a row that could not be divided into values.
@@ -285,10 +308,8 @@ func (w *batchBuilder) addLeft(number int64, reason string) error {
 
 // endEmpty finishes a row without values.
 func (w *batchBuilder) endEmpty() error {
-	for _, name := range w.s.names {
-		if name != "" {
-			w.addText(nil)
-		}
+	for range w.fields {
+		w.addText(nil)
 	}
 	return w.end()
 }
@@ -306,19 +327,8 @@ func (w *batchBuilder) flush() error {
 	if w.b == nil {
 		return nil
 	}
-	b, all, from, k := w.b, string(w.arena), 0, 0
-	for f := range b.texts {
-		b.texts[f] = b.texts[f][:0]
-	}
-	for range b.n {
-		for f, name := range w.s.names {
-			if name != "" {
-				b.texts[f] = append(b.texts[f], all[from:w.ends[k]])
-				from, k = w.ends[k], k+1
-			}
-		}
-	}
-	w.b = nil
+	b := w.b
+	b.all, w.b = string(w.arena), nil
 	if !w.s.send(chunk{rows: b}) {
 		return w.s.ctx.Err()
 	}

@@ -179,15 +179,14 @@ func (t *tableDecoder) addRow(row [][]byte) error {
 		return t.w.addFault(t.rows.number(), &Fault{Text: "the row has another number of fields than the header, which has " + strconv.Itoa(t.width)})
 	}
 	t.w.begin(t.rows.number())
-	for f, places := range t.places {
-		switch {
-		case t.w.s.names[f] == "":
-		case Field(f) == FieldSkill && t.manySkills:
+	for _, f := range t.w.fields {
+		switch places := t.places[f]; {
+		case f == FieldSkill && t.manySkills:
 			t.w.addText(joinSkills(row, places))
 		case len(places) == 1:
 			t.w.addText(row[places[0]])
 		default:
-			t.w.addText(joinCells(row, places, Field(f)))
+			t.w.addText(joinCells(row, places, f))
 		}
 	}
 	return t.w.end()

@@ -34,6 +34,9 @@ func parseNumber(s, unit string) (int64, bool) {
 
 // parseWhole parses a whole number. It may have decimals if they are all zeros.
 func parseWhole(s string) (int64, bool) {
+	if v, ok := wholeNumber(s); ok {
+		return v, true
+	}
 	whole, part, _ := strings.Cut(s, ".")
 	v, err := strconv.ParseInt(whole, 10, 64)
 	return v, err == nil && strings.Trim(part, "0") == ""
@@ -41,7 +44,7 @@ func parseWhole(s string) (int64, bool) {
 
 // parseDecimal parses a decimal number and returns it times 10^places. Further decimals are dropped.
 func parseDecimal(s string, places int) (int64, bool) {
-	if strings.ContainsAny(s, "eE") {
+	if kindsOf(s)&floatByte != 0 && strings.ContainsAny(s, "eE") {
 		return parseExponent(s, places)
 	}
 	whole, part, _ := strings.Cut(s, ".")
@@ -49,8 +52,8 @@ func parseDecimal(s string, places int) (int64, bool) {
 	if digits == "" || digits[0] == '+' || !areDigits(part) {
 		return 0, false
 	}
-	v, err := strconv.ParseInt(digits, 10, 64)
-	if err != nil {
+	v, ok := parseWhole(digits)
+	if !ok {
 		return 0, false
 	}
 	for k := range places {
@@ -67,7 +70,7 @@ func parseDecimal(s string, places int) (int64, bool) {
 	return v, true
 }
 
-func areDigits(s string) bool { return strings.Trim(s, "0123456789") == "" }
+func areDigits(s string) bool { return kindsOf(s).within(digitByte) }
 
 // parseExponent parses a number such as 1.7356503e9, which spreadsheets and data frames write.
 func parseExponent(s string, places int) (int64, bool) {
@@ -98,9 +101,9 @@ func (m *Mapper) timeOf(s string) (int64, *Fault) {
 			return m.momentOf(s)
 		}
 		at, ok = m.parseTimeNumber(s)
-	}
-	if !m.Plain && isShortened(s) && len(s) < len("1.7356503E+09") {
-		return 0, m.fault(FieldTime, "a spreadsheet has shortened the number to one such as 1.7E+12, so that several are the same: save the column as text")
+		if !m.Plain && len(s) < len("1.7356503E+09") && isShortened(s) {
+			return 0, m.fault(FieldTime, "a spreadsheet has shortened the number to one such as 1.7E+12, so that several are the same: save the column as text")
+		}
 	}
 	switch {
 	case ok && value.Clock(at):
@@ -122,16 +125,9 @@ func (m *Mapper) timeOf(s string) (int64, *Fault) {
 // wholeTime parses a time that is a whole number, which most are. Its unit follows from its size, unless the
 // job file names one.
 func (m *Mapper) wholeTime(s string) (int64, bool) {
-	const most = 18 // digits of any int64
-	if len(s) > most || m.c.TimeUnit != "" || m.Plain {
+	v, ok := wholeNumber(s)
+	if !ok || m.c.TimeUnit != "" || m.Plain {
 		return 0, false
-	}
-	v := int64(0)
-	for k := range len(s) {
-		if s[k] < '0' || s[k] > '9' {
-			return 0, false
-		}
-		v = 10*v + int64(s[k]-'0')
 	}
 	if v >= clockFrom && v < clockTo {
 		m.timeUnit = "s"
@@ -163,7 +159,7 @@ func (m *Mapper) parseTimeNumber(s string) (int64, bool) {
 // isNumber reports whether a text is a number and no date.
 func isNumber(s string) bool {
 	s = strings.TrimPrefix(s, "-")
-	return s != "" && s[0] >= '0' && s[0] <= '9' && strings.Count(s, ".") <= 1 && strings.Trim(s, "0123456789.eE+-") == "" &&
+	return s != "" && s[0] >= '0' && s[0] <= '9' && kindsOf(s).within(numberBytes) && strings.Count(s, ".") <= 1 &&
 		(areDigits(strings.Replace(s, ".", "", 1)) || strings.ContainsAny(s, "eE"))
 }
 

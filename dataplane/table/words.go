@@ -1,0 +1,70 @@
+package table
+
+// Most values are numbers or words such as p1234, and mean what they say. One look at their bytes spares them the rules for what
+// people and programs write.
+
+// byteKinds is a set of kinds of bytes.
+type byteKinds uint8
+
+const (
+	digitByte  byteKinds = 1 << iota
+	floatByte            // e, E or -, which are parts of words and of numbers
+	letterByte           // another letter of ASCII, or _
+	markByte             // . or +
+	otherByte
+
+	wordBytes   = digitByte | floatByte | letterByte
+	numberBytes = digitByte | floatByte | markByte
+)
+
+// kindOfByte has the kind of each byte.
+var kindOfByte = func() (kinds [256]byteKinds) { //nolint:gochecknoglobals // made once, then only read
+	for c := range kinds {
+		switch {
+		case '0' <= c && c <= '9':
+			kinds[c] = digitByte
+		case c == 'e', c == 'E', c == '-':
+			kinds[c] = floatByte
+		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', c == '_':
+			kinds[c] = letterByte
+		case c == '.', c == '+':
+			kinds[c] = markByte
+		default:
+			kinds[c] = otherByte
+		}
+	}
+	return kinds
+}()
+
+// kindsOf returns the kinds of the bytes of a text.
+func kindsOf(text string) (kinds byteKinds) {
+	for k := range len(text) {
+		kinds |= kindOfByte[text[k]]
+	}
+	return kinds
+}
+
+// within reports whether there are no kinds but those of a set.
+func (k byteKinds) within(set byteKinds) bool { return k&^set == 0 }
+
+// isWord reports whether a text of these kinds is empty or a word that is no float. It then is its own value.Name and
+// value.ID, and any field may have it.
+func (k byteKinds) isWord() bool {
+	return k.within(wordBytes) && (k&floatByte == 0 || k&letterByte != 0)
+}
+
+// isWhole reports whether a text consists of digits.
+func isWhole(text string) bool { return kindsOf(text) == digitByte }
+
+// wholeNumber parses a text that consists of at most 18 digits, which any int64 has room for.
+func wholeNumber(text string) (v int64, ok bool) {
+	const most = 18
+	for k := range len(text) {
+		digit := text[k] - '0'
+		if digit > 9 {
+			return 0, false
+		}
+		v = 10*v + int64(digit)
+	}
+	return v, text != "" && len(text) <= most
+}
