@@ -240,31 +240,31 @@ func TestDecodeRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	negative, err := encodeHistories([]dataplane.History{{Student: "a", Skill: []int32{-1}, Correct: []uint8{1}}}, optionalColumns{})
+	negative, err := EncodeHistories([]dataplane.History{{Student: "a", Skill: []int32{-1}, Correct: []uint8{1}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	two, err := encodeHistories([]dataplane.History{{Student: "a", Skill: []int32{1}, Correct: []uint8{2}}}, optionalColumns{})
+	two, err := EncodeHistories([]dataplane.History{{Student: "a", Skill: []int32{1}, Correct: []uint8{2}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	twice, err := encodeHistories([]dataplane.History{{Student: "a", Skill: []int32{1}, Correct: []uint8{1}, Again: []uint8{2}}}, optionalColumns{again: true})
+	twice, err := EncodeHistories([]dataplane.History{{Student: "a", Skill: []int32{1}, Correct: []uint8{1}, Again: []uint8{2}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	without, err := encodeHistories([]dataplane.History{{Student: "a", Skill: []int32{1}, Correct: []uint8{1}, Item: []int32{-1}}}, optionalColumns{item: true})
+	without, err := EncodeHistories([]dataplane.History{{Student: "a", Skill: []int32{1}, Correct: []uint8{1}, Item: []int32{-1}}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, m := range map[string][]byte{
-		"again-two":      twice,
-		"negative-item":  without,
+		"again-two":      twice[0],
+		"negative-item":  without[0],
 		"empty":          {},
 		"text":           []byte("student,skill,correct\n"),
 		"truncated":      good[0][:len(good[0])/2],
 		"too-long":       make([]byte, dataplane.MaxPayload+1),
-		"negative-skill": negative,
-		"answer-two":     two,
+		"negative-skill": negative[0],
+		"answer-two":     two[0],
 	} {
 		if _, err := DecodeHistories(m); !errors.Is(err, ErrFormat) {
 			t.Errorf("%s: %v", name, err)

@@ -2,11 +2,12 @@ package batch
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"cohort/dataplane"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/apache/arrow/go/v17/arrow/memory"
@@ -17,93 +18,141 @@ import (
 // pieces, which Join merges again. Equal histories give equal bytes. Either all histories have
 // Level or none has, and the same holds for the other optional columns.
 func EncodeHistories(h []dataplane.History) ([][]byte, error) {
-	var e optionalColumns
-	if len(h) > 0 {
-		e = optionalColumnsOf(h[0])
-	}
+	var e Encoder
 	for _, v := range h {
-		if len(v.Skill) != len(v.Correct) {
-			return nil, fmt.Errorf("student %s: %d skills, %d answers", v.Student, len(v.Skill), len(v.Correct))
-		}
-		if optionalColumnsOf(v) != e {
-			return nil, fmt.Errorf("student %s has other columns than the one before", v.Student)
-		}
-		for k, extra := range e.pointers(&v) {
-			if len(*extra) != len(v.Skill) {
-				return nil, fmt.Errorf("student %s: %s of %d of %d answers", v.Student, e.names()[k], len(*extra), len(v.Skill))
-			}
-		}
-		if e.item && len(v.Item) != len(v.Skill) {
-			return nil, fmt.Errorf("student %s: item of %d of %d answers", v.Student, len(v.Item), len(v.Skill))
-		}
-		for _, times := range e.times(&v) {
-			if len(*times) != len(v.Skill) {
-				return nil, fmt.Errorf("student %s: times of %d of %d answers", v.Student, len(*times), len(v.Skill))
-			}
-		}
-		if len(v.Student) > dataplane.MaxStudent {
-			return nil, fmt.Errorf("masked student id of %d bytes", len(v.Student))
-		}
-	}
-	var messages [][]byte
-	for _, group := range groupHistories(h, e) {
-		m, err := encodeHistories(group, e)
-		if err != nil {
+		if err := e.Add(v); err != nil {
 			return nil, err
 		}
-		messages = append(messages, m)
 	}
+	return e.Finish()
+}
+
+// Encoder is EncodeHistories for histories that come one by one. It holds only those of one message. The zero value is ready for
+// use, and it is so again after Finish, but not after an error.
+type Encoder struct {
+	columns  optionalColumns
+	started  bool                // a history was added since Finish
+	group    []dataplane.History // of the next message
+	used     int                 // about its bytes before compression
+	messages [][]byte
+
+	// All messages are written as one stream, since each new one would allocate megabytes for a compressor.
+	stream *ipc.Writer
+	out    bytes.Buffer
+	schema []byte // the start of the stream
+}
+
+// Add adds a history, whose memory the caller must not change before Finish.
+func (c *Encoder) Add(v dataplane.History) error {
+	e := optionalColumnsOf(v)
+	if !c.started && e != c.columns {
+		c.columns, c.stream = e, nil
+	}
+	c.started = true
+	if err := c.columns.check(&v); err != nil {
+		return err
+	}
+	perAnswer := e.answerBytes()
+	for {
+		fits := (rawLimit - c.used - rowBytes - len(v.Student)) / perAnswer
+		if fits >= len(v.Skill) {
+			break
+		}
+		if len(c.group) == 0 {
+			c.group = append(c.group, e.cutPiece(&v, fits))
+		}
+		if err := c.endMessage(); err != nil {
+			return err
+		}
+	}
+	c.group = append(c.group, v)
+	c.used += rowBytes + len(v.Student) + perAnswer*len(v.Skill)
+	return nil
+}
+
+// Finish returns the messages of the histories that were added.
+func (c *Encoder) Finish() ([][]byte, error) {
+	if len(c.group) > 0 {
+		if err := c.endMessage(); err != nil {
+			return nil, err
+		}
+	}
+	messages := c.messages
+	c.messages, c.started = nil, false
 	return messages, nil
 }
 
-// groupHistories divides histories into groups that fit into one message each, and splits those
-// that are too long.
-func groupHistories(h []dataplane.History, e optionalColumns) [][]dataplane.History {
-	perAnswer := e.answerBytes()
-	var all [][]dataplane.History
-	var group []dataplane.History
-	room := rawLimit
-	for _, v := range h {
-		for {
-			fits := (room - rowBytes - len(v.Student)) / perAnswer
-			if fits >= len(v.Skill) {
-				break
-			}
-			if len(group) > 0 {
-				all, group, room = append(all, group), nil, rawLimit
-				continue
-			}
-			piece := dataplane.History{Student: v.Student, Skill: v.Skill[:fits], Correct: v.Correct[:fits]}
-			v.Skill, v.Correct = v.Skill[fits:], v.Correct[fits:]
-			cut := e.pointers(&piece)
-			for k, rest := range e.pointers(&v) {
-				*cut[k], *rest = (*rest)[:fits], (*rest)[fits:]
-			}
-			if e.item {
-				piece.Item, v.Item = v.Item[:fits], v.Item[fits:]
-			}
-			times := e.times(&piece)
-			for k, rest := range e.times(&v) {
-				*times[k], *rest = (*rest)[:fits], (*rest)[fits:]
-			}
-			all = append(all, []dataplane.History{piece})
+// check returns an error unless a history has these columns, all of the same length.
+func (e optionalColumns) check(v *dataplane.History) error {
+	if len(v.Skill) != len(v.Correct) {
+		return fmt.Errorf("student %s: %d skills, %d answers", v.Student, len(v.Skill), len(v.Correct))
+	}
+	if optionalColumnsOf(*v) != e {
+		return fmt.Errorf("student %s has other columns than the one before", v.Student)
+	}
+	for k, extra := range e.pointers(v) {
+		if len(*extra) != len(v.Skill) {
+			return fmt.Errorf("student %s: %s of %d of %d answers", v.Student, e.names()[k], len(*extra), len(v.Skill))
 		}
-		group = append(group, v)
-		room -= rowBytes + len(v.Student) + perAnswer*len(v.Skill)
 	}
-	if len(group) > 0 {
-		all = append(all, group)
+	if e.item && len(v.Item) != len(v.Skill) {
+		return fmt.Errorf("student %s: item of %d of %d answers", v.Student, len(v.Item), len(v.Skill))
 	}
-	return all
+	for _, times := range e.times(v) {
+		if len(*times) != len(v.Skill) {
+			return fmt.Errorf("student %s: times of %d of %d answers", v.Student, len(*times), len(v.Skill))
+		}
+	}
+	if len(v.Student) > dataplane.MaxStudent {
+		return fmt.Errorf("masked student id of %d bytes", len(v.Student))
+	}
+	return nil
 }
 
-func encodeHistories(h []dataplane.History, e optionalColumns) ([]byte, error) {
-	b := array.NewRecordBuilder(memory.DefaultAllocator, schemaOf(e))
+// cutPiece removes the first n answers from a history, and returns them.
+func (e optionalColumns) cutPiece(v *dataplane.History, n int) dataplane.History {
+	piece := dataplane.History{Student: v.Student, Skill: v.Skill[:n], Correct: v.Correct[:n]}
+	v.Skill, v.Correct = v.Skill[n:], v.Correct[n:]
+	cut := e.pointers(&piece)
+	for k, rest := range e.pointers(v) {
+		*cut[k], *rest = (*rest)[:n], (*rest)[n:]
+	}
+	if e.item {
+		piece.Item, v.Item = v.Item[:n], v.Item[n:]
+	}
+	times := e.times(&piece)
+	for k, rest := range e.times(v) {
+		*times[k], *rest = (*rest)[:n], (*rest)[n:]
+	}
+	return piece
+}
+
+// endOfStream is the last part of an Arrow IPC stream. Each part begins with the same four bytes, and the length of its header.
+const endOfStream = "\xff\xff\xff\xff\x00\x00\x00\x00"
+
+// endMessage encodes the group as a stream of its own: the schema, one record batch, and the end.
+func (c *Encoder) endMessage() error {
+	b := array.NewRecordBuilder(memory.DefaultAllocator, schemaOf(c.columns))
 	defer b.Release()
-	fillBuilder(b, h, e)
+	fillBuilder(b, c.group, c.columns)
 	rec := b.NewRecord()
 	defer rec.Release()
-	return writeRecord(rec)
+	if c.stream == nil {
+		c.stream, c.schema = ipc.NewWriter(&c.out, ipc.WithSchema(rec.Schema()), ipc.WithZstd(), ipc.WithCompressConcurrency(1)), nil
+	}
+	c.out.Reset()
+	if err := c.stream.Write(rec); err != nil {
+		return fmt.Errorf("encode record batch: %w", err)
+	}
+	if c.schema == nil {
+		c.schema = slices.Clone(c.out.Next(len(endOfStream) + int(binary.LittleEndian.Uint32(c.out.Bytes()[4:]))))
+	}
+	message := slices.Concat(c.schema, c.out.Bytes(), []byte(endOfStream))
+	if len(message) > dataplane.MaxMessage {
+		return fmt.Errorf("message of %d bytes passes the limit of %d", len(message), dataplane.MaxMessage)
+	}
+	c.messages, c.group, c.used = append(c.messages, message), c.group[:0], 0
+	return nil
 }
 
 func fillBuilder(b *array.RecordBuilder, h []dataplane.History, e optionalColumns) {
@@ -134,19 +183,4 @@ func fillBuilder(b *array.RecordBuilder, h []dataplane.History, e optionalColumn
 			column.ValueBuilder().(*array.Int64Builder).AppendValues(*times, nil)
 		}
 	}
-}
-
-func writeRecord(rec arrow.Record) ([]byte, error) {
-	var out bytes.Buffer
-	w := ipc.NewWriter(&out, ipc.WithSchema(rec.Schema()), ipc.WithZstd(), ipc.WithCompressConcurrency(1))
-	if err := w.Write(rec); err != nil {
-		return nil, fmt.Errorf("encode record batch: %w", err)
-	}
-	if err := w.Close(); err != nil {
-		return nil, fmt.Errorf("end record batch: %w", err)
-	}
-	if out.Len() > dataplane.MaxMessage {
-		return nil, fmt.Errorf("message of %d bytes passes the limit of %d", out.Len(), dataplane.MaxMessage)
-	}
-	return out.Bytes(), nil
 }
