@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -114,14 +115,20 @@ type retryingReader struct {
 	store  *retryingBlobs
 	hash   string
 	rc     io.ReadCloser
-	offset int64 // bytes read so far
+	offset int64        // bytes read so far
+	sum    maphash.Hash // of them
 }
+
+// Verifies reports whether the bytes are checked against a hash. The last connection checks those that it has, and reopen that they
+// are the ones that were read before.
+func (r *retryingReader) Verifies(hash string) bool { return hash == r.hash }
 
 // Read implements io.Reader. It connects again if the connection is lost.
 func (r *retryingReader) Read(b []byte) (int, error) {
 	for {
 		n, err := r.rc.Read(b)
 		r.offset += int64(n)
+		_, _ = r.sum.Write(b[:n]) // never fails
 		if err == nil || errors.Is(err, io.EOF) || r.isLasting(err) {
 			return n, err
 		}
@@ -147,9 +154,15 @@ func (r *retryingReader) reopen(err error) error {
 			return err
 		}
 		r.rc = rc
-		if _, err = io.CopyN(io.Discard, rc, r.offset); err == nil {
-			return nil
+		var skipped maphash.Hash
+		skipped.SetSeed(r.sum.Seed())
+		if _, err = io.CopyN(&skipped, rc, r.offset); err != nil {
+			continue
 		}
+		if skipped.Sum64() != r.sum.Sum64() {
+			return fmt.Errorf("%w: %s began with other bytes before the connection was lost", lake.ErrCorrupt, r.hash)
+		}
+		return nil
 	}
 	return err
 }

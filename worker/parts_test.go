@@ -95,6 +95,22 @@ func TestACorruptBlobIsFound(t *testing.T) {
 	}
 }
 
+func TestBytesFromALostConnectionAreCheckedToo(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		hash := lake.Hash([]byte("the blob"))
+		m := &memoryBlobs{blobs: map[string][]byte{hash: []byte("THE blob")}, torn: 1}
+		rc, err := newRetryingBlobs(m).Get(t.Context(), hash)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.blobs[hash] = []byte("the blob")
+		if got, err := io.ReadAll(rc); !errors.Is(err, lake.ErrCorrupt) {
+			t.Errorf("read %q: %v", got, err)
+		}
+	})
+}
+
 func TestAStoreThatStaysBrokenIsBelieved(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -110,6 +110,9 @@ type checked struct {
 	not  error
 }
 
+// Verifies reports whether the bytes are checked against a hash, so that the caller need not compute it again.
+func (c *checked) Verifies(hash string) bool { return hash == c.want }
+
 func (c *checked) Read(p []byte) (int, error) {
 	n, err := c.ReadCloser.Read(p)
 	c.sum.Write(p[:n])

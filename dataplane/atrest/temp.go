@@ -29,16 +29,25 @@ const chunkSize = 1 << 18
 // CopyToTemp copies all that r has to a temporary file in the folder dir, or in that of the system if dir
 // is empty. The file has no name, so it is gone when it is closed, or the process has ended.
 func CopyToTemp(dir string, r io.Reader) (*Temp, error) {
-	file, err := os.CreateTemp(dir, "cohort-")
+	file, err := createUnnamed(dir)
 	if err != nil {
 		return nil, err
 	}
-	_ = os.Remove(file.Name()) // the open file stays; where that is impossible, it is left behind
 	t := &Temp{file: file}
 	if err := t.fill(r); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
 	return t, nil
+}
+
+// createUnnamed returns an open, empty file that has no name.
+func createUnnamed(dir string) (*os.File, error) {
+	file, err := os.CreateTemp(dir, "cohort-")
+	if err != nil {
+		return nil, err
+	}
+	_ = os.Remove(file.Name()) // the open file stays; where that is impossible, it is left behind
+	return file, nil
 }
 
 func (t *Temp) fill(r io.Reader) error {

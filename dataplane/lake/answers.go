@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"cohort/dataplane"
+	"cohort/dataplane/intern"
 	"cohort/dataplane/value"
 )
 
@@ -23,103 +22,127 @@ type Answers struct {
 	Students []dataplane.Answered // by ascending masked id
 }
 
-// answers collects those of one part of a dataset. Until they are joined, a history's Skill and Item are indices in the part's
-// own names.
-type answers struct {
-	skills, items names
-	students      []dataplane.Answered
-	multiSkill    string
-
-	student string // the current one, whose events come one after another
-	merger         // of his events
-}
-
 // ReadAnswers reads a dataset and merges the events of each answer, in the way that multiSkill says
 // (Combine, Repeat or First). If an answer and skill are recorded several times, the first record
 // counts.
 func ReadAnswers(ctx context.Context, b Blobs, dataset, multiSkill string) (*Answers, error) {
-	if multiSkill != Combine && multiSkill != Repeat && multiSkill != First {
-		return nil, fmt.Errorf("multi_skill %q is unknown, want combine, repeat or first", multiSkill)
-	}
-	m, err := ReadManifest(ctx, b, dataset)
+	m, err := readManifestFor(ctx, b, dataset, multiSkill)
 	if err != nil {
 		return nil, err
 	}
-	parts := make([]answers, len(m.Parts))
-	group, inGroup := errgroup.WithContext(ctx)
-	group.SetLimit(maxParallelParts)
-	for k := range parts {
-		group.Go(func() error {
-			part := &parts[k]
-			part.multiSkill = multiSkill
-			if err := m.ReadPart(inGroup, b, k, func(e dataplane.Event) error { part.addEvent(e); return nil }); err != nil {
-				return fmt.Errorf("dataset %s, %w", dataset, err)
-			}
-			part.endStudent()
-			part.merger = merger{} // it holds the memory of the last events
-			return nil
-		})
-	}
-	if err := group.Wait(); err != nil {
+	parts, students := make([]partNames, len(m.Parts)), make([][]dataplane.Answered, len(m.Parts))
+	err = inParallel(ctx, len(parts), m.Events, func() func(context.Context, int) error {
+		return func(ctx context.Context, k int) (err error) {
+			parts[k], err = m.readHistories(ctx, b, k, dataset, multiSkill, func(h *dataplane.Answered) error {
+				students[k] = append(students[k], cloneHistory(h))
+				return nil
+			})
+			return err
+		}
+	})
+	if err != nil {
 		return nil, err
 	}
-	all := &Answers{Dataset: dataset, Mask: m.Mask, MultiSkill: multiSkill}
-	all.join(parts)
+	all := &Answers{Dataset: dataset, Mask: m.Mask, MultiSkill: multiSkill, Students: slices.Concat(students...)}
+	var numbers []partNumbers
+	all.Skills, all.Items, numbers = joinNames(parts)
+	for k := range students {
+		for _, h := range students[k] {
+			replaceNumbers(h.Skill, numbers[k].skills)
+			replaceNumbers(h.Item, numbers[k].items)
+		}
+	}
+	slices.SortFunc(all.Students, func(a, b dataplane.Answered) int { return strings.Compare(a.Student, b.Student) })
 	return all, nil
 }
 
-// addEvent adds the next event to the current student, or starts a new one.
-func (a *answers) addEvent(e dataplane.Event) {
-	if e.Student != a.student {
-		a.endStudent()
-		a.student = strings.Clone(e.Student) // so that it does not keep a whole batch in memory
+// readManifestFor reads the manifest of a dataset whose answers are to be merged as multiSkill says.
+func readManifestFor(ctx context.Context, b Blobs, dataset, multiSkill string) (*Manifest, error) {
+	if multiSkill != Combine && multiSkill != Repeat && multiSkill != First {
+		return nil, fmt.Errorf("multi_skill %q is unknown, want combine, repeat or first", multiSkill)
 	}
-	a.merge(e)
+	return ReadManifest(ctx, b, dataset)
 }
 
-// endStudent converts the answers of the current student to a history.
-func (a *answers) endStudent() {
-	if len(a.merged) > 0 {
-		h := newHistory(a.student, len(a.merged))
-		for k := range a.merged {
-			of, first := &a.merged[k], len(h.Skill)
-			for n, skill := range of.steps(a.multiSkill) {
-				a.addStep(h, &of.first, skill, min(n, 1))
-			}
-			if k > 0 && of.first.Moment().Is(a.merged[k-1].first.Moment()) {
-				h.Together[first] = 1
-			}
-		}
-		if !slices.ContainsFunc(h.Answered, isTime) {
-			h.Answered, h.Asked = nil, nil
-		}
-		for _, marks := range []*[]uint8{&h.Again, &h.Together} {
-			if !slices.Contains(*marks, 1) {
-				*marks = nil
-			}
-		}
-		a.students = append(a.students, *h)
-	}
-	a.reset()
+func cloneHistory(h *dataplane.Answered) dataplane.Answered {
+	return dataplane.Answered{Elapsed: slices.Clone(h.Elapsed), History: dataplane.History{
+		Student: strings.Clone(h.Student), Skill: slices.Clone(h.Skill), Correct: slices.Clone(h.Correct), Item: slices.Clone(h.Item),
+		Again: slices.Clone(h.Again), Together: slices.Clone(h.Together), Answered: slices.Clone(h.Answered), Asked: slices.Clone(h.Asked),
+	}}
 }
 
-// newHistory returns a student's history with room for so many steps.
-func newHistory(student string, steps int) *dataplane.Answered {
-	h := &dataplane.Answered{Elapsed: make([]int32, 0, steps)}
-	h.Student, h.Skill, h.Item, h.Correct = student, make([]int32, 0, steps), make([]int32, 0, steps), make([]uint8, 0, steps)
-	h.Again, h.Together = make([]uint8, 0, steps), make([]uint8, 0, steps)
-	h.Answered, h.Asked = make([]int64, 0, steps), make([]int64, 0, steps)
-	return h
+// partNames has the skills and items of one part of a dataset, in the order of their first occurrence.
+type partNames struct{ skills, items intern.Texts }
+
+// historyBuilder makes the histories of one part, whose events come student by student.
+type historyBuilder struct {
+	partNames
+	merger
+	multiSkill string
+	events     []dataplane.Event  // of the current student
+	columns    dataplane.Answered // memory of the history
+}
+
+// readHistories calls visit with the history of each student of part k, which is valid until visit returns. Its Skill and Item are
+// numbers of the part's own names.
+func (m *Manifest) readHistories(
+	ctx context.Context, b Blobs, k int, dataset, multiSkill string, visit func(*dataplane.Answered) error,
+) (partNames, error) {
+	a := historyBuilder{multiSkill: multiSkill}
+	err := m.readPart(ctx, b, k, func(e *dataplane.Event) (err error) {
+		if len(a.events) > 0 && e.Student != a.events[0].Student {
+			err = visit(a.endStudent())
+		}
+		a.events = append(a.events, *e)
+		return err
+	})
+	if err == nil && len(a.events) > 0 {
+		err = visit(a.endStudent())
+	}
+	if err != nil {
+		return partNames{}, fmt.Errorf("dataset %s, %w", dataset, err)
+	}
+	return a.partNames, nil
+}
+
+// endStudent converts the events of the current student to a history.
+func (a *historyBuilder) endStudent() *dataplane.Answered {
+	c := &a.columns
+	c.Student, c.Skill, c.Item, c.Correct, c.Elapsed = a.events[0].Student, c.Skill[:0], c.Item[:0], c.Correct[:0], c.Elapsed[:0]
+	c.Again, c.Together, c.Answered, c.Asked = c.Again[:0], c.Together[:0], c.Answered[:0], c.Asked[:0]
+	merged := a.merge(a.events)
+	for k := range merged {
+		of, first := &merged[k], len(c.Skill)
+		for n, skill := range of.steps(a.multiSkill) {
+			a.addStep(c, of.first, skill, min(n, 1))
+		}
+		if k > 0 && of.first.Moment().Is(merged[k-1].first.Moment()) {
+			c.Together[first] = 1
+		}
+	}
+	h := *c
+	if !slices.ContainsFunc(h.Answered, isTime) {
+		h.Answered, h.Asked = nil, nil
+	}
+	for _, marks := range []*[]uint8{&h.Again, &h.Together} {
+		if !slices.Contains(*marks, 1) {
+			*marks = nil
+		}
+	}
+	a.events = a.events[:0]
+	return &h
 }
 
 // addStep appends one step to a history. again is 1 for a further skill of the step before.
-func (a *answers) addStep(h *dataplane.Answered, e *dataplane.Event, skill string, again int) {
+func (a *historyBuilder) addStep(h *dataplane.Answered, e *dataplane.Event, skill string, again int) {
 	right := uint8(0)
 	if e.Correct {
 		right = 1
 	}
-	h.Skill, h.Correct = append(h.Skill, int32(a.skills.numberOf(skill))), append(h.Correct, right)
-	h.Item, h.Elapsed = append(h.Item, int32(a.items.numberOf(e.Item))), append(h.Elapsed, int32(e.Elapsed))
+	skillNumber, _ := a.skills.Add(skill)
+	itemNumber, _ := a.items.Add(e.Item)
+	h.Skill, h.Correct = append(h.Skill, int32(skillNumber)), append(h.Correct, right)
+	h.Item, h.Elapsed = append(h.Item, int32(itemNumber)), append(h.Elapsed, int32(e.Elapsed))
 	h.Again, h.Together = append(h.Again, uint8(again)), append(h.Together, 0)
 	answered, asked := int64(0), int64(0)
 	if value.Clock(e.Time) {
@@ -131,45 +154,32 @@ func (a *answers) addStep(h *dataplane.Answered, e *dataplane.Event, skill strin
 
 func isTime(ms int64) bool { return ms != 0 }
 
-// haveClocks reports whether the time of any answer is known, and whether that of its question is, too.
-func (a *Answers) haveClocks() (answered, asked bool) {
-	for k := range a.Students {
-		h := &a.Students[k]
-		answered = answered || h.Answered != nil
-		asked = asked || h.Answered != nil && slices.ContainsFunc(h.Elapsed, func(ms int32) bool { return ms > 0 })
+// partNumbers has the numbers that skills and items have in a whole dataset, by those that they have in a part.
+type partNumbers struct{ skills, items []int32 }
+
+// joinNames returns the names of all parts as Answers has them, and their numbers by part.
+func joinNames(parts []partNames) (skills, items []string, numbers []partNumbers) {
+	var all partNames
+	for k := range parts {
+		numbersIn(&all.skills, parts[k].skills.All())
 	}
-	return answered, asked
+	skills = slices.SortedFunc(slices.Values(all.skills.All()), dataplane.Shortlex)
+	all.skills = intern.Texts{}
+	numbersIn(&all.skills, skills)
+	for k := range parts {
+		numbers = append(numbers, partNumbers{numbersIn(&all.skills, parts[k].skills.All()), numbersIn(&all.items, parts[k].items.All())})
+	}
+	return skills, all.items.All(), numbers
 }
 
-// join takes over the answers of all parts, with students and skills sorted.
-func (a *Answers) join(parts []answers) {
-	var items, skills names
-	itemsOf := make([][]int32, len(parts)) // by part and the part's own number
-	for k := range parts {
-		for _, name := range parts[k].items.texts {
-			itemsOf[k] = append(itemsOf[k], int32(items.numberOf(name)))
-		}
-		for _, name := range parts[k].skills.texts {
-			skills.numberOf(name)
-		}
+// numbersIn adds names to a table, and returns their numbers.
+func numbersIn(table *intern.Texts, names []string) []int32 {
+	numbers := make([]int32, len(names))
+	for k, name := range names {
+		number, _ := table.Add(name)
+		numbers[k] = int32(number)
 	}
-	a.Items, a.Skills = items.texts, skills.texts
-	slices.SortFunc(a.Skills, dataplane.Shortlex)
-	for k, name := range a.Skills {
-		skills.numbers[name] = uint32(k)
-	}
-	for k := range parts {
-		skillsOf := make([]int32, len(parts[k].skills.texts))
-		for own, name := range parts[k].skills.texts {
-			skillsOf[own] = int32(skills.numbers[name])
-		}
-		for _, h := range parts[k].students {
-			replaceNumbers(h.Skill, skillsOf)
-			replaceNumbers(h.Item, itemsOf[k])
-			a.Students = append(a.Students, h)
-		}
-	}
-	slices.SortFunc(a.Students, func(a, b dataplane.Answered) int { return strings.Compare(a.Student, b.Student) })
+	return numbers
 }
 
 func replaceNumbers(column, by []int32) {

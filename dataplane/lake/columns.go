@@ -39,95 +39,32 @@ func (c eventColumns) columns() []TableColumn {
 	return all
 }
 
-// eventTable collects events as the columns of a file. A column is nil until an event has a value for it.
-type eventTable struct {
-	most, rows                                int // that there may be, and are
-	students, ids, items, skills, submissions []string
-	times, correct, elapsed, orders, ranks    []int64
-}
-
-func (t *eventTable) add(e *dataplane.Event) {
-	setValue(t, &t.students, e.Student)
-	setValue(t, &t.times, e.Time)
-	setValue(t, &t.ids, e.ID)
-	setValue(t, &t.items, e.Item)
-	setValue(t, &t.skills, e.Skill)
-	if e.Correct {
-		setValue(t, &t.correct, 1)
-	}
-	setValue(t, &t.elapsed, e.Elapsed)
-	setValue(t, &t.orders, e.Order)
-	setValue(t, &t.ranks, e.Rank)
-	setValue(t, &t.submissions, e.Together)
-	t.rows++
-}
-
-// setValue sets a column's value in the row that is being added.
-func setValue[V comparable](t *eventTable, column *[]V, value V) {
-	var none V
-	if value == none {
-		return
-	}
-	if *column == nil {
-		*column = make([]V, t.most)
-	}
-	(*column)[t.rows] = value
-}
-
-// encode returns the events as a Parquet file, with a column of response times if elapsed says so.
-func (t *eventTable) encode(elapsed bool) ([]byte, error) {
-	texts := map[string][]string{"student": t.students, "id": t.ids, "item": t.items, "skill": t.skills, "together": t.submissions}
-	numbers := map[string][]int64{"time": t.times, "correct": t.correct, "elapsed": t.elapsed, "order": t.orders, "rank": t.ranks}
-	all := emptyTable(eventColumns{elapsed, t.orders != nil, t.ranks != nil, t.submissions != nil}.columns())
-	for k := range all.Columns {
-		if c := &all.Columns[k]; c.Kind == dataplane.KindText {
-			c.Texts = valuesOfRows(t, texts[c.Name])
-		} else {
-			c.Ints = valuesOfRows(t, numbers[c.Name])
-		}
-	}
-	return writeParquet(all)
-}
-
-// valuesOfRows returns the values of a column for all rows that were added.
-func valuesOfRows[V any](t *eventTable, column []V) []V {
-	if column == nil {
-		return make([]V, t.rows)
-	}
-	return column[:t.rows]
-}
-
-// optionalNumber returns a pointer to the field of an event that an optional column of numbers holds.
-func optionalNumber(e *dataplane.Event, name string) *int64 {
-	switch name {
-	case "elapsed":
-		return &e.Elapsed
-	case "order":
-		return &e.Order
-	}
-	return &e.Rank
-}
-
-// DecodeParquet calls visit for each event of a file, which must have as many as its manifest says.
-func decodeParquet(data []byte, rows int64, visit func(dataplane.Event) error) error {
+// decodeParquet calls visit for each event of a file, which must have as many as its manifest says. The event is valid until visit
+// returns.
+func decodeParquet(data []byte, rows int64, visit func(*dataplane.Event) error) error {
+	const eventRows = 1 << 10 // decoded at a time, so that they stay in the cache
 	columns := func(has func(string) bool) []TableColumn {
 		return eventColumns{has("elapsed"), has("order"), has("rank"), has("together")}.columns()
 	}
-	return readParquet(data, rows, columns, func(t *dataplane.Table) error {
-		c := t.Columns
+	var e dataplane.Event
+	numbers := map[string]*int64{"elapsed": &e.Elapsed, "order": &e.Order, "rank": &e.Rank}
+	var fields []*int64 // by optional column
+	return readParquet(data, rows, eventRows, columns, func(t *dataplane.Table) error {
+		c, optional := t.Columns, t.Columns[6:]
+		for _, more := range optional[len(fields):] {
+			fields = append(fields, numbers[more.Name])
+		}
 		for row := range t.Rows() {
-			e := dataplane.Event{
-				Student: c[0].Texts[row], Time: c[1].Ints[row], ID: c[2].Texts[row],
-				Item: c[3].Texts[row], Skill: c[4].Texts[row], Correct: c[5].Ints[row] != 0,
-			}
-			for _, more := range c[6:] {
-				if more.Kind == dataplane.KindText {
-					e.Together = more.Texts[row]
+			e.Student, e.Time, e.ID = c[0].Texts[row], c[1].Ints[row], c[2].Texts[row]
+			e.Item, e.Skill, e.Correct = c[3].Texts[row], c[4].Texts[row], c[5].Ints[row] != 0
+			for k, field := range fields {
+				if field == nil {
+					e.Together = optional[k].Texts[row]
 				} else {
-					*optionalNumber(&e, more.Name) = more.Ints[row]
+					*field = optional[k].Ints[row]
 				}
 			}
-			if err := visit(e); err != nil {
+			if err := visit(&e); err != nil {
 				return err
 			}
 		}

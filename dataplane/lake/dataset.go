@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"cohort/dataplane"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // Manifest describes a dataset. The hash of its JSON is the dataset's ID. It holds nothing but
@@ -33,20 +31,22 @@ type Part struct {
 // depend on the order in which events were added, except for that of a file's rows (see
 // Events.BeginFile).
 func WriteDataset(ctx context.Context, b Blobs, ev *Events, mask string) (m *Manifest, id string, err error) {
+	items, skills := ev.names()
+	sorted := append([]string{}, skills...)
+	slices.SortFunc(sorted, dataplane.Shortlex)
 	m = &Manifest{
-		Version: manifestVersion, Mask: mask, Students: int64(len(ev.students.texts)), Skills: ev.skillNames(),
-		Parts: make([]Part, len(ev.parts)),
+		Version: manifestVersion, Mask: mask, Students: int64(ev.students.Len()), Skills: slices.Compact(sorted),
+		Parts: make([]Part, dataplane.Parts),
 	}
-	found := make([]Found, len(ev.parts))
-	group, inGroup := errgroup.WithContext(ctx)
-	group.SetLimit(maxParallelParts)
-	for k := range m.Parts {
-		group.Go(func() (err error) {
-			m.Parts[k], found[k], err = writePart(inGroup, b, ev, k)
+	found := make([]Found, len(m.Parts))
+	err = inParallel(ctx, len(m.Parts), int64(ev.Len()), func() func(context.Context, int) error {
+		w := newPartWriter(ev, items, skills)
+		return func(ctx context.Context, k int) (err error) {
+			m.Parts[k], found[k], err = w.write(ctx, b, k)
 			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
+		}
+	})
+	if err != nil {
 		return nil, "", err
 	}
 	for k := range found {
@@ -57,36 +57,42 @@ func WriteDataset(ctx context.Context, b Blobs, ev *Events, mask string) (m *Man
 	return m, id, err
 }
 
-// maxParallelParts is how many parts are encoded at the same time. Each needs several times the
-// memory of its rows. The number does not affect the result.
-const maxParallelParts = 2
+// partWriter stores one part after another, in the same memory.
+type partWriter struct {
+	bucketSorter
+	file *eventFile
+}
 
-// writePart stores the events of part k. It also returns what it has counted.
-func writePart(ctx context.Context, b Blobs, ev *Events, k int) (p Part, found Found, err error) {
-	if err := ctx.Err(); err != nil { // encoding takes long and does not check ctx
-		return p, found, err
-	}
-	merger := recordMerger{Found: &found, once: ev.Once, unchanged: ev.Uncorrected}
-	all, counted := eventTable{most: ev.parts[k].n}, Timeline{}
-	ev.eachStudent(k, func(rows []arrivedEvent) {
-		for _, e := range merger.merge(rows) {
+// newPartWriter returns a writer of the parts of events, which have the given names.
+func newPartWriter(ev *Events, items, skills []string) *partWriter {
+	return &partWriter{bucketSorter: bucketSorter{events: ev, items: items, skills: skills}, file: newEventFile()}
+}
+
+// write stores the events of part k. It also returns what it has counted. After an error, w must not be used again.
+func (w *partWriter) write(ctx context.Context, b Blobs, k int) (p Part, found Found, err error) {
+	ev := w.events
+	merger, counted := recordMerger{Found: &found, once: ev.Once, unchanged: ev.Uncorrected}, Timeline{}
+	err = w.eachStudent(k, func(rows []arrivedEvent) {
+		rows = merger.merge(rows)
+		for n := range rows {
+			e := &rows[n]
 			counted.Add(&e.Event)
 			if ev.Unplaced {
 				e.Order, e.Rank = 0, 0
 			}
-			all.add(&e.Event)
+			w.file.add(e)
 		}
 	})
-	if p.Events = int64(all.rows); all.rows == 0 {
-		return p, found, nil
-	}
-	found.Counts = counted.Counts
-	data, err := all.encode(ev.hasElapsed)
-	if err != nil {
+	if p.Events = int64(w.file.rows()); err != nil || p.Events == 0 {
 		return p, found, err
 	}
-	p.Bytes = int64(len(data))
-	p.Hash, err = Write(ctx, b, data)
+	found.Counts = counted.Counts
+	var out fileBuffer
+	if err := w.file.finish(&out, ev.hasElapsed); err != nil {
+		return p, found, err
+	}
+	p.Bytes = int64(out.Len())
+	p.Hash, err = Write(ctx, b, out.Bytes())
 	return p, found, err
 }
 
@@ -113,11 +119,16 @@ func ReadEvents(ctx context.Context, b Blobs, id string, visit func(dataplane.Ev
 
 // ReadPart calls visit for each event of part k in canonical order.
 func (m *Manifest) ReadPart(ctx context.Context, b Blobs, k int, visit func(dataplane.Event) error) error {
+	return m.readPart(ctx, b, k, func(e *dataplane.Event) error { return visit(*e) })
+}
+
+// readPart is ReadPart without a copy of each event, which is valid until visit returns.
+func (m *Manifest) readPart(ctx context.Context, b Blobs, k int, visit func(*dataplane.Event) error) error {
 	if k >= len(m.Parts) || m.Parts[k].Hash == "" {
 		return nil
 	}
 	p := m.Parts[k]
-	data, err := Read(ctx, b, p.Hash)
+	data, err := readSized(ctx, b, p.Hash, p.Bytes)
 	if err != nil {
 		return fmt.Errorf("part %d: %w", k, err)
 	}

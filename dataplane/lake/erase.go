@@ -169,7 +169,8 @@ func (e *Eraser) rewrite(ctx context.Context, m *Manifest, holding []bool, join 
 				return "", err
 			}
 			events.hasElapsed = left.elapsed
-			if changed.Parts[k], _, err = writePart(ctx, e.blobs, events, k); err != nil {
+			items, skills := events.names()
+			if changed.Parts[k], _, err = newPartWriter(events, items, skills).write(ctx, e.blobs, k); err != nil {
 				return "", err
 			}
 		}

@@ -15,7 +15,7 @@ import (
 // What is collected comes back, whatever the texts' lengths.
 func TestEventsComeBack(t *testing.T) {
 	text := rapid.OneOf(rapid.Just(""), rapid.StringN(0, 5, 20), rapid.Map(rapid.IntRange(1, 3), func(n int) string {
-		return strings.Repeat("x", n*arenaBlock/2)
+		return strings.Repeat("x", n*bucketBlock/2)
 	}))
 	rapid.Check(t, func(t *rapid.T) {
 		e := NewEvents()
@@ -25,6 +25,7 @@ func TestEventsComeBack(t *testing.T) {
 				Student: fmt.Sprintf("%032x", k%7), Time: rapid.Int64().Draw(t, "time"), ID: text.Draw(t, "id"),
 				Order: rapid.Int64().Draw(t, "order"), Rank: rapid.Int64Min(0).Draw(t, "rank"),
 				Item: rapid.StringN(0, 3, 12).Draw(t, "item"), Skill: rapid.StringN(0, 3, 12).Draw(t, "skill"), Correct: rapid.Bool().Draw(t, "correct"),
+				Elapsed: rapid.Int64Range(0, dataplane.MaxElapsed).Draw(t, "elapsed"), Updated: rapid.Int64().Draw(t, "updated"), Together: text.Draw(t, "together"),
 			}
 			if err := e.Add(v); err != nil {
 				t.Fatal(err)
@@ -32,14 +33,18 @@ func TestEventsComeBack(t *testing.T) {
 			part := dataplane.StudentShard(v.Student, dataplane.Parts)
 			want[part] = append(want[part], v)
 		}
-		n := 0
+		n, sorter := 0, bucketSorter{events: e}
+		sorter.items, sorter.skills = e.names()
 		for k := range want {
 			var got []dataplane.Event
-			e.eachStudent(k, func(rows []arrivedEvent) {
+			err := sorter.eachStudent(k, func(rows []arrivedEvent) {
 				for _, r := range rows {
 					got = append(got, r.Event)
 				}
 			})
+			if err != nil {
+				t.Fatal(err)
+			}
 			for _, all := range [][]dataplane.Event{want[k], got} {
 				slices.SortFunc(all, func(a, b dataplane.Event) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 			}
@@ -52,21 +57,4 @@ func TestEventsComeBack(t *testing.T) {
 			t.Fatalf("%d events, want %d", e.Len(), n)
 		}
 	})
-}
-
-func TestChunksGrowWithoutLoss(t *testing.T) {
-	var c chunks[int]
-	for k := range 3*chunkLen + 5 {
-		c.add(k)
-	}
-	next := 0
-	for v := range c.all {
-		if v != next {
-			t.Fatalf("%d in the place of %d", v, next)
-		}
-		next++
-	}
-	if next != 3*chunkLen+5 || c.n != next {
-		t.Errorf("%d of %d", next, c.n)
-	}
 }

@@ -75,14 +75,6 @@ func TestTheSameEventsGiveTheSameFile(t *testing.T) {
 	}
 }
 
-func encodeEvents(rows []dataplane.Event, elapsed bool) ([]byte, error) {
-	t := eventTable{most: len(rows)}
-	for k := range rows {
-		t.add(&rows[k])
-	}
-	return t.encode(elapsed)
-}
-
 // The same holds for the tables of a feature set.
 func TestTheSameTableGivesTheSameFile(t *testing.T) {
 	t.Parallel()

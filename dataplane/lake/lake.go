@@ -36,14 +36,30 @@ type Blobs interface {
 }
 
 // Read reads a whole blob and checks its hash.
-func Read(ctx context.Context, b Blobs, hash string) (data []byte, err error) {
+func Read(ctx context.Context, b Blobs, hash string) ([]byte, error) {
+	return readSized(ctx, b, hash, 0)
+}
+
+// readSized is Read for a blob that is likely to have a size, which saves copies of it.
+func readSized(ctx context.Context, b Blobs, hash string, size int64) (data []byte, err error) {
 	rc, err := b.Get(ctx, hash)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, rc.Close()) }()
-	if data, err = io.ReadAll(rc); err != nil {
+	const believed = 256 << 20 // of a manifest that may be damaged
+	if size <= 0 {
+		data, err = io.ReadAll(rc)
+	} else {
+		all := bytes.NewBuffer(make([]byte, 0, min(size, believed)+bytes.MinRead))
+		_, err = all.ReadFrom(rc)
+		data = all.Bytes()
+	}
+	if err != nil {
 		return nil, fmt.Errorf("read blob %s: %w", hash, err)
+	}
+	if isVerified(rc, hash) {
+		return data, nil
 	}
 	if got := Hash(data); got != hash {
 		return nil, fmt.Errorf("%w: %s has the bytes of %s", ErrCorrupt, hash, got)
@@ -78,7 +94,17 @@ func ValidHash(hash string) bool {
 
 // Verify returns a reader that checks the hash of what is read from rc, as described for Blobs.Get.
 func Verify(rc io.ReadCloser, hash string) io.ReadCloser {
+	if isVerified(rc, hash) {
+		return rc
+	}
 	return &verified{rc, sha256.New(), hash}
+}
+
+// isVerified reports whether a reader checks all of its bytes against a hash. They are then not hashed a second time, which
+// takes as long as parsing them.
+func isVerified(r io.Reader, hash string) bool {
+	v, ok := r.(interface{ Verifies(hash string) bool })
+	return ok && v.Verifies(hash)
 }
 
 // verified is the reader that Verify returns.
@@ -87,6 +113,9 @@ type verified struct {
 	sum  hash.Hash
 	want string
 }
+
+// Verifies reports whether the bytes are checked against a hash.
+func (v *verified) Verifies(hash string) bool { return hash == v.want }
 
 func (v *verified) Read(p []byte) (int, error) {
 	n, err := v.ReadCloser.Read(p)

@@ -15,11 +15,7 @@ type joinedColumns struct{ items, skills bool }
 // skills, are whole numbers (see value.WholeNumbers). If no name changes, it returns e itself. The
 // result shares its memory with e, and no event may be added to it.
 func (e *Events) JoinNumbers() *Events {
-	if !slices.ContainsFunc(e.texts.texts, hasDecimals) {
-		return e
-	}
-	items, skills := e.columnNames()
-	join := joinedColumns{joinChanges(items), joinChanges(skills)}
+	join := joinedColumns{joinChanges(e.items.All()), joinChanges(e.skills.All())}
 	if join == (joinedColumns{}) {
 		return e
 	}
@@ -45,23 +41,4 @@ func hasDecimals(name string) bool { return value.WithoutDecimals(name) != name 
 // and some have decimals.
 func joinChanges(names []string) bool {
 	return slices.ContainsFunc(names, hasDecimals) && value.WholeNumbers(names)
-}
-
-// Columns returns the names of all items and of all skills, without repetitions.
-func (e *Events) columnNames() (items, skills []string) {
-	isItem := make([]bool, len(e.texts.texts))
-	for k := range e.parts {
-		for r := range e.parts[k].all {
-			isItem[r.item] = true
-		}
-	}
-	for k, text := range e.texts.texts {
-		if isItem[k] {
-			items = append(items, text)
-		}
-		if e.isSkill[k] {
-			skills = append(skills, text)
-		}
-	}
-	return items, skills
 }

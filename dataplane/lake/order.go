@@ -16,23 +16,17 @@ import (
 type arrivedEvent struct {
 	dataplane.Event
 	file    int // number of the file, from 1 on; 0: not from a file whose rows are in order
-	arrival int // index among the events of the part, in the order in which they were added
+	arrival int // grows in the order in which a student's events were added
+
+	item, skill uint32 // their numbers in Events
 }
 
 // sortEvents sorts the events of a student into canonical order: by time, order, id and rank. If all of
 // these are equal, a pseudorandom number decides. The order depends only on the events and not on
 // the order in which they were added, other than through the ranks of a file's rows. It never
 // depends on whether an answer is correct, since a model would learn to read the correctness from
-// the order.
+// the order. The events must be sorted by time already.
 func sortEvents(rows []arrivedEvent) {
-	slices.SortFunc(rows, func(a, b arrivedEvent) int {
-		return cmp.Or(
-			cmp.Compare(a.Time, b.Time),
-			cmp.Compare(a.Order, b.Order),
-			dataplane.Shortlex(a.ID, b.ID),
-			cmp.Compare(a.arrival, b.arrival),
-		)
-	})
 	eachRun(rows, func(a, b *arrivedEvent) bool { return a.Time == b.Time }, func(moment []arrivedEvent) {
 		if len(moment) > 1 {
 			sortSimultaneous(moment)
@@ -52,9 +46,11 @@ func eachRun(rows []arrivedEvent, alike func(a, b *arrivedEvent) bool, visit fun
 	}
 }
 
-// sortSimultaneous sorts a student's events of one time. They must be sorted by order, id and
-// arrival already.
+// sortSimultaneous sorts a student's events of one time.
 func sortSimultaneous(rows []arrivedEvent) {
+	slices.SortFunc(rows, func(a, b arrivedEvent) int {
+		return cmp.Or(cmp.Compare(a.Order, b.Order), dataplane.Shortlex(a.ID, b.ID), cmp.Compare(a.arrival, b.arrival))
+	})
 	rankAnswers(rows)
 	slices.SortFunc(rows, func(a, b arrivedEvent) int {
 		return cmp.Or(
@@ -92,14 +88,15 @@ func compareBool(a, b bool) int {
 // rank, so that the rank does not depend on whether they turn out to be one item (see JoinNumbers).
 func rankAnswers(rows []arrivedEvent) {
 	file, next := 0, int64(0)
-	var ranks map[string]int64 // by item
+	ranks := map[string]int64{} // by item
 	for k := range rows {
 		r := &rows[k]
 		if r.file == 0 || r.ID != "" || r.Order != 0 {
 			continue
 		}
 		if r.file != file {
-			file, next, ranks = r.file, 0, map[string]int64{}
+			file, next = r.file, 0
+			clear(ranks)
 		}
 		item := value.WithoutDecimals(r.Item)
 		rank, known := ranks[item]

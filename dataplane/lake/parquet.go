@@ -4,12 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"slices"
 
 	"cohort/dataplane"
 
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/apache/arrow/go/v17/parquet/file"
@@ -60,17 +58,21 @@ const dictionaryBytes = math.MaxInt32
 // another dataset ID.
 const zstdLevel = 3
 
-// writeParquet returns a table as a Parquet file. All settings that affect the bytes are fixed
-// here, since the hash of a dataset depends on them.
+// writerProperties returns all settings that affect the bytes of a file. They are fixed, since the hash of a dataset depends on them.
+func writerProperties(more ...parquet.WriterProperty) *parquet.WriterProperties {
+	return parquet.NewWriterProperties(append([]parquet.WriterProperty{
+		parquet.WithCompression(compress.Codecs.Zstd), parquet.WithCompressionLevel(zstdLevel), parquet.WithCreatedBy("cohort"),
+		parquet.WithDictionaryPageSizeLimit(dictionaryBytes),
+	}, more...)...)
+}
+
+// writeParquet returns a table as a Parquet file.
 func writeParquet(t *dataplane.Table, more ...parquet.WriterProperty) ([]byte, error) {
 	root, err := parquetSchema(columnsOf(t))
 	if err != nil {
 		return nil, err
 	}
-	props := parquet.NewWriterProperties(append([]parquet.WriterProperty{
-		parquet.WithCompression(compress.Codecs.Zstd), parquet.WithCompressionLevel(zstdLevel), parquet.WithCreatedBy("cohort"),
-		parquet.WithDictionaryPageSizeLimit(dictionaryBytes),
-	}, more...)...)
+	props := writerProperties(more...)
 	var out bytes.Buffer
 	w := file.NewParquetWriter(&out, root, file.WithWriterProps(props), file.WithWriteMetadata(metadata.KeyValueMetadata{}))
 	rows, most := t.Rows(), int(props.MaxRowGroupLength())
@@ -113,19 +115,41 @@ func writeRowGroup(g file.SerialRowGroupWriter, t *dataplane.Table, from, to int
 	return g.Close()
 }
 
-// batchRows is how many rows are decoded at a time.
-const batchRows = 1 << 16
+// writeTexts writes the texts from ≤ k < to of a column. If the whole column is empty, the library writes no smallest and largest
+// value of it. This must stay so, since other bytes would give another hash.
+func writeTexts(w *file.ByteArrayColumnChunkWriter, column []string, from, to int) error {
+	hasValue := slices.ContainsFunc(column, func(text string) bool { return text != "" })
+	for batch := range slices.Chunk(column[from:to], checkRows) {
+		if _, err := w.WriteBatch(byteArrays(batch, hasValue), nil, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
-// readParquet calls visit with the rows of a Parquet file, up to batchRows at a time. columns
+// byteArrays returns texts of a column as the library takes them: nil, unless the column has a value.
+func byteArrays(texts []string, hasValue bool) []parquet.ByteArray {
+	values := make([]parquet.ByteArray, len(texts))
+	if hasValue {
+		for k, text := range texts {
+			values[k] = parquet.ByteArray(text)
+		}
+	}
+	return values
+}
+
+// readParquet calls visit with the rows of a Parquet file, up to batch at a time and in the same table. columns
 // returns the columns that a file should have, given a function that says whether it has one of a
 // name. readParquet returns ErrCorrupt if the file has others, or another number of rows.
-func readParquet(data []byte, rows int64, columns func(has func(name string) bool) []TableColumn, visit func(*dataplane.Table) error) (err error) {
-	defer func() { // the library panics on some malformed files
+func readParquet(data []byte, rows, batch int64, columns func(has func(name string) bool) []TableColumn, visit func(*dataplane.Table) error) (err error) {
+	defer func() { // the library and columnReader panic on some malformed files
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%w: Parquet: %v", ErrCorrupt, p)
 		}
 	}()
-	f, err := file.NewParquetReader(bytes.NewReader(data))
+	props := parquet.NewReaderProperties(nil)
+	props.BufferedStreamEnabled = true // else each column is copied twice
+	f, err := file.NewParquetReader(bytes.NewReader(data), file.WithReadProps(props))
 	if err != nil {
 		return fmt.Errorf("%w: Parquet: %w", ErrCorrupt, err)
 	}
@@ -140,7 +164,7 @@ func readParquet(data []byte, rows int64, columns func(has func(name string) boo
 		return fmt.Errorf("%w: columns %v", ErrCorrupt, f.MetaData().Schema)
 	}
 	for k := range f.NumRowGroups() {
-		if err := readRowGroup(f, k, want, visit); err != nil {
+		if err := readRowGroup(f, k, batch, want, visit); err != nil {
 			return err
 		}
 	}
@@ -148,56 +172,24 @@ func readParquet(data []byte, rows int64, columns func(has func(name string) boo
 }
 
 // readRowGroup calls visit with the rows of row group k.
-func readRowGroup(f *file.Reader, k int, columns []TableColumn, visit func(*dataplane.Table) error) error {
-	readers := make([]file.RecordReader, len(columns))
+func readRowGroup(f *file.Reader, k int, batch int64, columns []TableColumn, visit func(*dataplane.Table) error) error {
+	readers := make([]columnReader, len(columns))
 	for c := range readers {
 		pages, err := f.RowGroup(k).GetColumnPageReader(c)
 		if err != nil {
 			return fmt.Errorf("%w: Parquet: %w", ErrCorrupt, err)
 		}
-		readers[c] = file.NewRecordReader(f.MetaData().Schema.Column(c), file.LevelInfo{}, arrow.BinaryTypes.Binary, memory.DefaultAllocator, f.BufferPool())
-		readers[c].SetPageReader(pages)
+		readers[c] = columnReader{pages: pages, kind: columns[c].Type}
 	}
-	for left := f.RowGroup(k).NumRows(); left > 0; left -= batchRows {
-		t := emptyTable(columns)
-		for c, r := range readers {
-			if err := readColumn(r, min(left, batchRows), &t.Columns[c]); err != nil {
+	t := emptyTable(columns)
+	for left := f.RowGroup(k).NumRows(); left > 0; left -= batch {
+		for c := range readers {
+			if err := readers[c].read(int(min(left, batch)), &t.Columns[c]); err != nil {
 				return fmt.Errorf("%w: Parquet: column %s: %w", ErrCorrupt, columns[c].Name, err)
 			}
 		}
 		if err := visit(t); err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// readColumn reads the next n values into c. Texts share the memory of all n.
-func readColumn(r file.RecordReader, n int64, c *dataplane.Column) error {
-	r.Reset()
-	if err := r.Reserve(n); err != nil {
-		return err
-	}
-	if read, err := r.ReadRecords(n); err != nil {
-		return err
-	} else if read != n {
-		return fmt.Errorf("%d values are read where there should be %d", read, n)
-	}
-	switch c.Kind {
-	case dataplane.KindText:
-		values := r.(file.BinaryRecordReader).GetBuilderChunks()[0].(*array.Binary)
-		c.Texts = make([]string, n)
-		for k := range c.Texts {
-			c.Texts[k] = values.ValueString(k)
-		}
-	case dataplane.KindInt:
-		c.Ints = arrow.Int64Traits.CastFromBytes(r.ReleaseValues().Bytes())
-	case dataplane.KindFloat:
-		c.Floats = arrow.Float64Traits.CastFromBytes(r.ReleaseValues().Bytes())
-	case kindBool:
-		c.Ints = make([]int64, n)
-		for k, v := range r.Values()[:n] {
-			c.Ints[k] = int64(v)
 		}
 	}
 	return nil

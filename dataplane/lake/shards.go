@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"cohort/dataplane"
 	"cohort/dataplane/batch"
 )
@@ -53,11 +51,19 @@ const (
 // says. Students are sorted by masked id within a shard, and are in the shard StudentShard(student,
 // shards).
 func WriteShards(ctx context.Context, b Blobs, dataset, multiSkill string, shards int) (s *ShardSet, id string, err error) {
-	a, err := ReadAnswers(ctx, b, dataset, multiSkill)
+	sharder, err := NewSharder(ctx, b, dataset, ShardOptions{MultiSkill: multiSkill, Shards: shards})
 	if err != nil {
 		return nil, "", err
 	}
-	return WriteAnswers(ctx, b, a, shards, nil, false)
+	defer sharder.Close()
+	return sharder.Write(ctx, b, false)
+}
+
+func checkShards(shards int) error {
+	if shards < 1 || shards > dataplane.MaxShards {
+		return fmt.Errorf("%d shards, want 1 to %d", shards, dataplane.MaxShards)
+	}
+	return nil
 }
 
 // WriteAnswers stores answers as shards. in describes the further inputs that the histories have,
@@ -65,96 +71,115 @@ func WriteShards(ctx context.Context, b Blobs, dataset, multiSkill string, shard
 func WriteAnswers(
 	ctx context.Context, b Blobs, a *Answers, shards int, in *dataplane.Inputs, items bool,
 ) (s *ShardSet, id string, err error) {
-	if shards < 1 || shards > dataplane.MaxShards {
-		return nil, "", fmt.Errorf("%d shards, want 1 to %d", shards, dataplane.MaxShards)
-	}
-	s = &ShardSet{
-		Version: manifestVersion, Dataset: a.Dataset, Mask: a.Mask, MultiSkill: a.MultiSkill,
-		Skills: a.Skills, Students: int64(len(a.Students)), Inputs: in,
-	}
-	if items {
-		if s.Items, err = writeJSON(ctx, b, a.Items); err != nil {
-			return nil, "", fmt.Errorf("store items: %w", err)
-		}
-	}
-	parts := make([][]dataplane.History, shards)
-	again, together := a.haveMarks(furtherSkills), a.haveMarks(givenTogether)
-	answered, asked := a.haveClocks()
-	for _, h := range a.Students {
-		setMarks(furtherSkills(&h), again, len(h.Skill))
-		setMarks(givenTogether(&h), together, len(h.Skill))
-		setTimes(&h.Answered, answered, len(h.Skill))
-		setTimes(&h.Asked, asked, len(h.Skill))
-		if !items {
-			h.Item = nil
-		}
-		k := dataplane.StudentShard(h.Student, shards)
-		parts[k] = append(parts[k], h.History)
-	}
-	s.Shards = make([]ShardInfo, shards)
-	group, inGroup := errgroup.WithContext(ctx)
-	group.SetLimit(maxParallelParts)
-	for k := range parts {
-		group.Go(func() (err error) {
-			s.Shards[k], err = writeShard(inGroup, b, parts[k])
-			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
+	if err := checkShards(shards); err != nil {
 		return nil, "", err
 	}
+	s = &ShardSet{Dataset: a.Dataset, Mask: a.Mask, MultiSkill: a.MultiSkill, Skills: a.Skills, Inputs: in, Shards: make([]ShardInfo, shards)}
+	columns, members, steps := shardColumns{item: items}, make([][]*dataplane.Answered, shards), int64(0)
+	for k := range a.Students {
+		h := &a.Students[k]
+		columns.note(h)
+		shard := dataplane.StudentShard(h.Student, shards)
+		members[shard], steps = append(members[shard], h), steps+int64(len(h.Skill))
+	}
+	id, err = s.write(ctx, b, a.Items, items, steps, func(k int, add func(dataplane.History) error) error {
+		for _, member := range members[k] {
+			h := member.History
+			columns.impose(&h)
+			if err := add(h); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, "", err
+	}
+	return s, id, nil
+}
+
+// shardColumns says which optional columns the shards of a set have. If any history needs one, all shards have it.
+type shardColumns struct{ again, together, answered, asked, item bool }
+
+// note adds the columns that a history needs.
+func (c *shardColumns) note(h *dataplane.Answered) {
+	c.add(shardColumns{
+		again: slices.Contains(h.Again, 1), together: slices.Contains(h.Together, 1), answered: h.Answered != nil,
+		asked: h.Answered != nil && slices.ContainsFunc(h.Elapsed, func(ms int32) bool { return ms > 0 }),
+	})
+}
+
+// add adds the columns that other histories need.
+func (c *shardColumns) add(o shardColumns) {
+	c.again, c.together = c.again || o.again, c.together || o.together
+	c.answered, c.asked = c.answered || o.answered, c.asked || o.asked
+}
+
+// impose makes a history have these columns and no others. Those that it lacks are zeros.
+func (c *shardColumns) impose(h *dataplane.History) {
+	setColumn(&h.Again, c.again, len(h.Skill))
+	setColumn(&h.Together, c.together, len(h.Skill))
+	setColumn(&h.Answered, c.answered, len(h.Skill))
+	setColumn(&h.Asked, c.asked, len(h.Skill))
+	setColumn(&h.Item, c.item, len(h.Skill))
+}
+
+// setColumn makes a history have a column, for so many rows, or not.
+func setColumn[V any](column *[]V, have bool, rows int) {
+	if !have {
+		*column = nil
+	} else if *column == nil {
+		*column = make([]V, rows)
+	}
+}
+
+// write stores the shards of a set, the names of the items if hasItems says so, and then its manifest, whose ID it returns. fill
+// calls add with the histories of shard k. events is about how many steps they have in all.
+func (s *ShardSet) write(
+	ctx context.Context, b Blobs, items []string, hasItems bool, events int64, fill func(k int, add func(dataplane.History) error) error,
+) (id string, err error) {
+	if s.Version = manifestVersion; hasItems {
+		if s.Items, err = writeJSON(ctx, b, items); err != nil {
+			return "", fmt.Errorf("store items: %w", err)
+		}
+	}
+	err = inParallel(ctx, len(s.Shards), events, func() func(context.Context, int) error {
+		var encoder batch.Encoder
+		return func(ctx context.Context, k int) (err error) {
+			s.Shards[k], err = writeShard(ctx, b, &encoder, func(add func(dataplane.History) error) error { return fill(k, add) })
+			return err
+		}
+	})
+	if err != nil {
+		return "", err
+	}
 	for _, info := range s.Shards {
-		s.Answers += info.Answers
+		s.Students, s.Answers = s.Students+info.Students, s.Answers+info.Answers
 	}
-	id, err = writeJSON(ctx, b, s)
-	return s, id, err
+	return writeJSON(ctx, b, s)
 }
 
-func furtherSkills(h *dataplane.Answered) *[]uint8 { return &h.Again }
-func givenTogether(h *dataplane.Answered) *[]uint8 { return &h.Together }
-
-// haveMarks reports whether any history has a mark in a column. If so, all shards need the column, otherwise none has it.
-func (a *Answers) haveMarks(column func(h *dataplane.Answered) *[]uint8) bool {
-	return slices.ContainsFunc(a.Students, func(h dataplane.Answered) bool { return slices.Contains(*column(&h), 1) })
-}
-
-// setMarks makes a history have a column of marks, for so many rows, or not.
-func setMarks(column *[]uint8, have bool, rows int) {
-	if !have {
-		*column = nil
-	} else if *column == nil {
-		*column = make([]uint8, rows)
+// writeShard stores the histories that fill adds as one shard.
+func writeShard(ctx context.Context, b Blobs, encoder *batch.Encoder, fill func(add func(dataplane.History) error) error) (ShardInfo, error) {
+	info := ShardInfo{Messages: []Message{}}
+	err := fill(func(h dataplane.History) error {
+		info.Students, info.Answers = info.Students+1, info.Answers+int64(len(h.Skill))
+		if err := encoder.Add(h); err != nil {
+			return fmt.Errorf("encode shard: %w", err)
+		}
+		return nil
+	})
+	if err != nil || info.Students == 0 {
+		return info, err
 	}
-}
-
-// setTimes makes a history have a column of times, for so many rows, or not.
-func setTimes(column *[]int64, have bool, rows int) {
-	if !have {
-		*column = nil
-	} else if *column == nil {
-		*column = make([]int64, rows)
-	}
-}
-
-// writeShard stores the histories of one shard.
-func writeShard(ctx context.Context, b Blobs, part []dataplane.History) (ShardInfo, error) {
-	info := ShardInfo{Students: int64(len(part)), Messages: []Message{}}
-	if len(part) == 0 {
-		return info, nil
-	}
-	for _, h := range part {
-		info.Answers += int64(len(h.Skill))
-	}
-	messages, err := batch.EncodeHistories(part)
+	messages, err := encoder.Finish()
 	if err != nil {
 		return info, fmt.Errorf("encode shard: %w", err)
 	}
-	var all []byte
 	for _, data := range messages {
 		info.Messages = append(info.Messages, Message{Hash(data), int64(len(data))})
-		all = append(all, data...)
 	}
-	info.Hash, err = Write(ctx, b, all)
+	info.Hash, err = Write(ctx, b, slices.Concat(messages...))
 	return info, err
 }
 

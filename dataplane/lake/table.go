@@ -74,6 +74,9 @@ func dictionaryProperties(t *dataplane.Table) []parquet.WriterProperty {
 	return props
 }
 
+// batchRows is how many rows of a table are decoded at a time.
+const batchRows = 1 << 16
+
 // readTable calls visit with the rows of a part, up to batchRows at a time.
 func readTable(ctx context.Context, b Blobs, columns []TableColumn, p TablePart, visit func(*dataplane.Table) error) error {
 	if p.Hash == "" {
@@ -84,12 +87,14 @@ func readTable(ctx context.Context, b Blobs, columns []TableColumn, p TablePart,
 		return err
 	}
 	same := func(func(string) bool) []TableColumn { return columns }
-	return readParquet(data, p.Rows, same, func(t *dataplane.Table) error {
-		for _, c := range t.Columns {
-			for k := range c.Texts {
-				c.Texts[k] = strings.Clone(c.Texts[k]) // so that one that is kept does not hold the others
+	return readParquet(data, p.Rows, batchRows, same, func(t *dataplane.Table) error {
+		own := &dataplane.Table{}
+		for k, c := range t.Columns {
+			for n := range c.Texts {
+				c.Texts[n] = strings.Clone(c.Texts[n]) // so that one that is kept does not hold the others
 			}
+			own.Columns, t.Columns[k] = append(own.Columns, c), dataplane.Column{Name: c.Name, Kind: c.Kind}
 		}
-		return visit(t)
+		return visit(own)
 	})
 }

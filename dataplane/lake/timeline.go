@@ -2,6 +2,7 @@ package lake
 
 import (
 	"cmp"
+	"strings"
 
 	"cohort/dataplane"
 )
@@ -43,15 +44,18 @@ func valuesOf(e *dataplane.Event) eventValues { return eventValues{e.Skill, e.Co
 
 // Add counts the next event. Events must come in canonical order.
 func (t *Timeline) Add(e *dataplane.Event) {
-	key, known := e.AnswerKey()
-	lastKey, _ := t.last.AnswerKey()
-	together := t.hasLast && t.last.Student == e.Student && t.last.Time == e.Time
+	together, isNext := t.hasLast && t.last.Time == e.Time && t.last.Student == e.Student, true
 	if !together {
-		t.seen, t.lastLoose = dataplane.Emptied(t.seen), false
-	} else if !known {
+		if t.lastLoose = false; t.seen == nil || len(t.seen) > 0 {
+			t.seen = dataplane.Emptied(t.seen)
+		}
+	} else if key, known := e.AnswerKey(); known {
+		lastKey, _ := t.last.AnswerKey()
+		isNext = key != lastKey
+	} else {
 		t.compareSimultaneous(e)
 	}
-	if !together || !known || key != lastKey {
+	if isNext {
 		t.Answers++
 		if e.Correct {
 			t.Right++
@@ -109,6 +113,7 @@ type recordMerger struct {
 	once      bool // only the first of them remains
 	unchanged bool // each says what it says: in datasets that were begun below feature level 10
 
+	sole    soleFilter
 	kept    []arrivedEvent
 	places  map[Record]int // of the student's records in kept
 	repeats [][2]int       // places of a record and of one that repeats it, if both remain
@@ -120,8 +125,16 @@ func (m *recordMerger) merge(rows []arrivedEvent) []arrivedEvent {
 		return rows
 	}
 	m.kept, m.repeats, m.places = rows[:0], m.repeats[:0], dataplane.Emptied(m.places)
-	for _, e := range rows {
-		m.add(e)
+	m.sole.fill(len(rows), func(k int) *dataplane.Event { return &rows[k].Event })
+	for k := range rows {
+		switch {
+		case !m.sole.isSole(k):
+			m.add(rows[k])
+		case len(m.kept) == k:
+			m.kept = rows[:k+1]
+		default:
+			m.kept = append(m.kept, rows[k])
+		}
 	}
 	if !m.unchanged { // records that remain beside the first one get what that one says now
 		for _, r := range m.repeats {
@@ -145,6 +158,7 @@ func (m *recordMerger) add(e arrivedEvent) {
 	if m.once {
 		if m.Repeated++; m.Repeated == 1 {
 			m.Repeat = e.Event
+			m.Repeat.ID, m.Repeat.Together = strings.Clone(e.ID), strings.Clone(e.Together) // they are parts of a whole bucket
 		}
 	} else {
 		m.repeats = append(m.repeats, [2]int{at, len(m.kept)})

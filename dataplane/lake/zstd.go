@@ -18,6 +18,12 @@ func (s sharedEncoder) EncodeLevel(dst, src []byte, level int) []byte {
 	return s.Codec.EncodeLevel(dst, src, level)
 }
 
+// compressPage compresses a page as the library does.
+func compressPage(page []byte) []byte {
+	codec, _ := compress.GetCodec(compress.Codecs.Zstd) // init has registered it
+	return codec.EncodeLevel(nil, page, zstdLevel)
+}
+
 // The library asks for codecs to be registered in an init function, before any goroutine reads its
 // table of codecs. The encoder and decoder are also created here, by a first use. They contain
 // channels, which would otherwise belong to the testing/synctest bubble that uses them first.

@@ -16,13 +16,13 @@ type columnReader struct {
 	bools    bool
 	maxLevel uint32     // definition level of a value that is not null
 	left     int        // number of rows left in the current page
-	levels   *runs      // definition levels; nil: the column has no nulls
+	levels   *Runs      // definition levels; nil: the column has no nulls
 	values   textReader // values of the current page
 	dict     []string   // dictionary of the column chunk
 	level    []uint32   // buffer for readRows
 
 	isList      bool
-	repetitions *runs // repetition levels of a list
+	repetitions *Runs // repetition levels of a list
 }
 
 // textReader decodes the values of a page that are not null.
@@ -69,7 +69,7 @@ func (c *columnReader) readRows(texts []string) error {
 		c.level = make([]uint32, len(texts))
 	}
 	level := c.level[:len(texts)]
-	if err := c.levels.read(level); err != nil {
+	if err := c.levels.Read(level); err != nil {
 		return err
 	}
 	there := 0
@@ -131,12 +131,12 @@ func (c *columnReader) startV1(p *file.DataPageV1) (err error) {
 }
 
 // cutLevels divides data into the levels that it begins with, which are at most most, and the rest.
-func cutLevels(data []byte, e parquet.Encoding, most uint32) (levels *runs, rest []byte, err error) {
+func cutLevels(data []byte, e parquet.Encoding, most uint32) (levels *Runs, rest []byte, err error) {
 	if e != parquet.Encodings.RLE {
 		return nil, nil, fmt.Errorf("%w: levels of encoding %v", errDamaged, e)
 	}
 	part, rest, err := cutSized(data)
-	return newRuns(part, levelWidth(most)), rest, err
+	return NewRuns(part, levelWidth(most)), rest, err
 }
 
 // startV2 begins a data page of version 2, whose header has the lengths of the levels.
@@ -147,11 +147,11 @@ func (c *columnReader) startV2(p *file.DataPageV2) error {
 		return fmt.Errorf("%w: a page is smaller than its levels", errDamaged)
 	}
 	if c.isList {
-		c.repetitions = newRuns(data[:repetition], 1)
+		c.repetitions = NewRuns(data[:repetition], 1)
 	}
 	c.levels = nil
 	if c.maxLevel > 0 {
-		c.levels = newRuns(data[repetition:repetition+definition], levelWidth(c.maxLevel))
+		c.levels = NewRuns(data[repetition:repetition+definition], levelWidth(c.maxLevel))
 	}
 	return c.start(p, parquet.Encoding(p.Encoding()), data[repetition+definition:])
 }

@@ -90,7 +90,7 @@ func (l *listReader) readAhead() error {
 	}
 	n := min(l.left, elementsAhead)
 	l.texts, l.levels = make([]string, n), make([]uint32, n)
-	if err := l.repetitions.read(l.levels); err != nil {
+	if err := l.repetitions.Read(l.levels); err != nil {
 		return err
 	}
 	l.left, l.total = l.left-n, l.total-int64(n)

@@ -219,12 +219,12 @@ func TestDifferencesOfNarrowNumbersWrapRound(t *testing.T) {
 func TestARunThatIsCutOffIsToldSo(t *testing.T) {
 	t.Parallel()
 	for width, data := range map[int][]byte{8: {2<<1 | 1, 1, 2}, 1: {2<<1 | 1, 3}, 9: {5 << 1, 1}, 32: {1<<1 | 1, 1, 0, 0}} {
-		if err := newRuns(data, width).read(make([]uint32, 9)); !errors.Is(err, errDamaged) {
+		if err := NewRuns(data, width).Read(make([]uint32, 9)); !errors.Is(err, errDamaged) {
 			t.Errorf("width %d: %v", width, err)
 		}
 	}
 	whole := make([]uint32, 10)
-	if err := newRuns([]byte{1<<1 | 1, 0b11_100_100, 0b0_010_010_0, 0b111_110_10, 2 << 1, 5}, 3).read(whole); err != nil {
+	if err := NewRuns([]byte{1<<1 | 1, 0b11_100_100, 0b0_010_010_0, 0b111_110_10, 2 << 1, 5}, 3).Read(whole); err != nil {
 		t.Error(err)
 	}
 	if d := cmp.Diff([]uint32{4, 4, 3, 2, 2, 4, 6, 7, 5, 5}, whole); d != "" {

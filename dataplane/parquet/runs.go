@@ -6,8 +6,8 @@ import (
 	"math/bits"
 )
 
-// runs decodes Parquet's RLE/bit-packing hybrid for values of one width, from 0 to 32 bits.
-type runs struct {
+// Runs decodes Parquet's RLE/bit-packing hybrid for values of one width, from 0 to 32 bits.
+type Runs struct {
 	data  []byte
 	width int
 	left  int    // number of values left in the current run
@@ -16,11 +16,12 @@ type runs struct {
 	at    int    // position of the next value in bits
 }
 
-func newRuns(data []byte, width int) *runs { return &runs{data: data, width: width} }
+// NewRuns returns a decoder of data.
+func NewRuns(data []byte, width int) *Runs { return &Runs{data: data, width: width} }
 
 // packedRuns decodes bit-packed values that have no header.
-func packedRuns(data []byte, width int) *runs {
-	return &runs{width: width, bits: data, left: len(data) * 8 / width}
+func packedRuns(data []byte, width int) *Runs {
+	return &Runs{width: width, bits: data, left: len(data) * 8 / width}
 }
 
 // levelWidth returns the number of bits of a level that is at most most.
@@ -35,8 +36,8 @@ func cutSized(data []byte) (part, rest []byte, err error) {
 	return data[4:end], data[end:], nil
 }
 
-// read fills out with the next values.
-func (r *runs) read(out []uint32) error {
+// Read fills out with the next values.
+func (r *Runs) Read(out []uint32) error {
 	for len(out) > 0 {
 		if r.left == 0 {
 			if err := r.next(); err != nil {
@@ -57,7 +58,7 @@ func (r *runs) read(out []uint32) error {
 }
 
 // next starts the next run.
-func (r *runs) next() error {
+func (r *Runs) next() error {
 	header, size := binary.Uvarint(r.data)
 	if size <= 0 || header>>1 > 1<<31 {
 		return errShortPage
@@ -114,7 +115,7 @@ func loadWord(data []byte, from int) uint64 {
 // indexed decodes values that are indexes in a list of texts, such as a dictionary.
 type indexed struct {
 	texts  []string
-	runs   *runs
+	runs   *Runs
 	number []uint32 // buffer for the indexes
 }
 
@@ -122,7 +123,7 @@ func newIndexed(texts []string, data []byte, width int) (*indexed, error) {
 	if width > 32 {
 		return nil, fmt.Errorf("%w: numbers of %d bits", errDamaged, width)
 	}
-	return &indexed{texts, newRuns(data, width), nil}, nil
+	return &indexed{texts, NewRuns(data, width), nil}, nil
 }
 
 func (x *indexed) read(texts []string) error {
@@ -130,7 +131,7 @@ func (x *indexed) read(texts []string) error {
 		x.number = make([]uint32, len(texts))
 	}
 	number := x.number[:len(texts)]
-	if err := x.runs.read(number); err != nil {
+	if err := x.runs.Read(number); err != nil {
 		return err
 	}
 	for k, n := range number {

@@ -58,6 +58,8 @@ func runExtract(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 		},
 		a: a, source: s.Source, events: lake.NewEvents(),
 	}
+	x.events.SpillTo(env.TempDir)
+	defer x.events.Close()
 	x.events.Unplaced = x.unplaced
 	if err := x.prepareMask(ctx); err != nil {
 		return r, err

@@ -78,6 +78,7 @@ func runImport(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResu
 	if err != nil {
 		return r, err
 	}
+	defer events.Close()
 	stats := read.Stats
 	env.Progress(wire.Progress{Message: "writing the dataset", Done: stats.Rows, Total: stats.Rows})
 	events = events.JoinNumbers()

@@ -18,7 +18,7 @@ import (
 )
 
 // readEvents reads all events of the client's file. If some have a time that can't be right, which only all
-// times together show, it reads the file once more without them.
+// times together show, it reads the file once more without them. The caller closes the events.
 func (i *importer) readEvents(ctx context.Context) (*lake.Events, *table.Reader, error) {
 	events, read, err := i.collectEvents(ctx, func(e dataplane.Event, _ func() string) bool {
 		if !i.belowLevel10 {
@@ -29,6 +29,7 @@ func (i *importer) readEvents(ctx context.Context) (*lake.Events, *table.Reader,
 	if err != nil || !i.times.HasWrong() {
 		return events, read, err
 	}
+	events.Close()
 	return i.collectEvents(ctx, func(e dataplane.Event, at func() string) bool {
 		reason := i.times.Wrong(e.Time)
 		if reason != "" {
@@ -51,8 +52,14 @@ func (i *importer) leaveOut(reason string, at func() string) {
 
 // collectEvents reads the events of the client's file that keep returns true for. A student without a fold is an
 // error.
-func (i *importer) collectEvents(ctx context.Context, keep func(e dataplane.Event, at func() string) bool) (*lake.Events, *table.Reader, error) {
+func (i *importer) collectEvents(ctx context.Context, keep func(e dataplane.Event, at func() string) bool) (_ *lake.Events, _ *table.Reader, err error) {
 	events := lake.NewEvents()
+	events.SpillTo(i.env.TempDir)
+	defer func() {
+		if err != nil {
+			events.Close()
+		}
+	}()
 	events.Once, events.Unplaced, events.Uncorrected = true, i.unplaced, i.isUncorrected()
 	i.from, i.to = math.MaxInt64, math.MinInt64
 	missing := map[string]bool{}
@@ -105,7 +112,7 @@ func (i *importer) scanFile(ctx context.Context, to *table.Reader) error {
 // file returns a client's file.
 func (i *importer) file(name, hash string) table.File {
 	return table.File{Name: name, Encoding: i.s.Encoding, Plain: i.plain, BelowLevel10: i.belowLevel10, Open: func(ctx context.Context) (io.ReadCloser, error) {
-		rc, err := i.env.Blobs.Get(ctx, hash)
+		rc, err := lake.GetAhead(ctx, i.env.Blobs, hash)
 		if err != nil {
 			return nil, fmt.Errorf("open %s: %w", name, err)
 		}

@@ -14,14 +14,10 @@ import (
 )
 
 // addInputs adds to a what the model takes besides skill and correctness, and returns how it is
-// encoded. It fits the encoding on the training students. If the job wants no such inputs, it
-// returns nil.
+// encoded. It fits the encoding on the training students.
 func addInputs(
 	ctx context.Context, env Env, in map[string]string, s wire.ShardSettings, a *lake.Answers,
 ) (*dataplane.Inputs, error) {
-	if len(s.Inputs) == 0 {
-		return nil, nil
-	}
 	if s.Split == nil {
 		return nil, inputf("settings: inputs %v without a split: who trains?", s.Inputs)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane"
 	"cohort/dataplane/lake"
 )
 
@@ -32,32 +33,13 @@ func runShard(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResul
 		return r, err
 	}
 	env.Progress(wire.Progress{Message: "writing shards", Total: int64(s.Shards)})
-	answers, err := lake.ReadAnswers(ctx, env.Blobs, a.Stage.Inputs["dataset"], s.MultiSkill)
-	if err != nil {
-		return r, fmt.Errorf("read answers: %w", err)
+	write := writeShards
+	if len(s.Inputs) > 0 {
+		write = writeShardsWithInputs
 	}
-	for k := range answers.Students {
-		h := &answers.Students[k]
-		if a.Stage.CodeVersion() < orderedRules {
-			h.Again = nil
-		}
-		if a.Stage.CodeVersion() < momentRules {
-			h.Together = nil
-		}
-		if a.Stage.CodeVersion() < clockRules {
-			h.Answered, h.Asked = nil, nil
-		}
-	}
-	in, err := addInputs(ctx, env, a.Stage.Inputs, s, answers)
+	set, id, err := write(ctx, env, a.Stage, s)
 	if err != nil {
 		return r, err
-	}
-	if s.Items && !slices.ContainsFunc(answers.Items, func(name string) bool { return name != "" }) {
-		return r, inputf("the model reads items, and the events name none: set data.columns.item, or model.kind: dkt")
-	}
-	set, id, err := lake.WriteAnswers(ctx, env.Blobs, answers, s.Shards, in, s.Items)
-	if err != nil {
-		return r, fmt.Errorf("write shards: %w", err)
 	}
 	if err := publishShards(ctx, env, set, id); err != nil {
 		env.Logger.Warn("shards not published: workers read the lake", "error", err)
@@ -67,6 +49,70 @@ func runShard(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResul
 	env.Logger.Info("sharded", "answers", set.Answers, "students", set.Students, "skills", len(set.Skills),
 		"shards", len(set.Shards))
 	return r, err
+}
+
+// writeShards writes shards without holding the answers in memory.
+func writeShards(ctx context.Context, env Env, stage wire.Stage, s wire.ShardSettings) (*lake.ShardSet, string, error) {
+	code := stage.CodeVersion()
+	sharder, err := lake.NewSharder(ctx, env.Blobs, stage.Inputs["dataset"], lake.ShardOptions{
+		MultiSkill: s.MultiSkill, Shards: s.Shards, TempDir: env.TempDir, Trim: func(h *dataplane.History) { trimHistory(h, code) },
+	})
+	if err != nil {
+		return nil, "", fmt.Errorf("read answers: %w", err)
+	}
+	defer sharder.Close()
+	if err := checkItems(s, sharder.Items); err != nil {
+		return nil, "", err
+	}
+	set, id, err := sharder.Write(ctx, env.Blobs, s.Items)
+	if err != nil {
+		return nil, "", fmt.Errorf("write shards: %w", err)
+	}
+	return set, id, nil
+}
+
+// writeShardsWithInputs writes shards with further inputs of the model. These are fitted on all answers, which are in memory.
+func writeShardsWithInputs(ctx context.Context, env Env, stage wire.Stage, s wire.ShardSettings) (*lake.ShardSet, string, error) {
+	answers, err := lake.ReadAnswers(ctx, env.Blobs, stage.Inputs["dataset"], s.MultiSkill)
+	if err != nil {
+		return nil, "", fmt.Errorf("read answers: %w", err)
+	}
+	for k := range answers.Students {
+		trimHistory(&answers.Students[k].History, stage.CodeVersion())
+	}
+	in, err := addInputs(ctx, env, stage.Inputs, s, answers)
+	if err != nil {
+		return nil, "", err
+	}
+	if err := checkItems(s, answers.Items); err != nil {
+		return nil, "", err
+	}
+	set, id, err := lake.WriteAnswers(ctx, env.Blobs, answers, s.Shards, in, s.Items)
+	if err != nil {
+		return nil, "", fmt.Errorf("write shards: %w", err)
+	}
+	return set, id, nil
+}
+
+// trimHistory removes the columns that a version of the stage does not write.
+func trimHistory(h *dataplane.History, code int) {
+	if code < orderedRules {
+		h.Again = nil
+	}
+	if code < momentRules {
+		h.Together = nil
+	}
+	if code < clockRules {
+		h.Answered, h.Asked = nil, nil
+	}
+}
+
+// checkItems returns an error if the model reads items, and none has a name.
+func checkItems(s wire.ShardSettings, items []string) error {
+	if s.Items && !slices.ContainsFunc(items, func(name string) bool { return name != "" }) {
+		return inputf("the model reads items, and the events name none: set data.columns.item, or model.kind: dkt")
+	}
+	return nil
 }
 
 // publishShards publishes the shards on the stream, if there is one.

@@ -32,6 +32,7 @@ type Env struct {
 	Forgotten func(ctx context.Context) (dataplane.Forgotten, error)
 	Logger    *slog.Logger
 	Dir       string   // absolute path below which commands get their folders
+	TempDir   string   // where events wait that do not fit in memory; empty: the system's folder
 	Exec      []string // programs that may run, see CheckExec
 }
 

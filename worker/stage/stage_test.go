@@ -44,6 +44,7 @@ type stageRunner struct {
 	env  Env
 	log  bytes.Buffer
 	seen []wire.Progress
+	at   int64 // time of the run, Unix milliseconds
 }
 
 func newStageRunner(t *testing.T) *stageRunner {
@@ -80,7 +81,7 @@ func (b *stageRunner) runAs(code int, kind stagekind.Kind, settings any, inputs 
 	ctx, cancel := context.WithTimeout(b.t.Context(), stageTimeout)
 	defer cancel()
 	return Run(ctx, b.env, wire.Assignment{
-		Task:  wire.Task{ID: "job/stage/0", Attempt: 1},
+		Task: wire.Task{ID: "job/stage/0", Attempt: 1}, At: b.at,
 		Stage: wire.Stage{Job: "job", Name: "stage", Kind: kind, Settings: text, Inputs: inputs, Code: code},
 	})
 }

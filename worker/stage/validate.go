@@ -200,6 +200,8 @@ func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (
 		return nil, nil //nolint:nilnil // the coordinator has a record of the dataset already
 	}
 	clean, filter := lake.NewEvents(), v.check.Filter()
+	clean.SpillTo(v.env.TempDir)
+	defer clean.Close()
 	clean.Unplaced, clean.Uncorrected = v.unplaced, true // the dataset has the newest records already
 	err := v.visitEvents(ctx, "parting what is quarantined", func(e dataplane.Event) error {
 		if keep, _ := filter.Event(e); keep {

@@ -1,0 +1,171 @@
+package lake
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"cohort/dataplane"
+)
+
+// partBuckets is how many buckets a part has. Only one bucket of a part is in memory at a time.
+const partBuckets = 16
+
+// bucketBlock is how many bytes of a bucket's records are spilled at once.
+const bucketBlock = 16 << 10
+
+// bucket has the events of those students of a part whose masked ids are in one range, in the order in which they were added.
+// The record of an event is the student's index in students, the size of the rest, and what appendEvent writes.
+type bucket struct {
+	recordLog
+	students []uint32 // their numbers in Events
+	events   int
+}
+
+// bucketOf returns the bucket of a student within the part: the value of the first hex digit. An id that sorts after another is
+// never in an earlier bucket, whatever it begins with.
+func bucketOf(student string) int {
+	if c := int(student[0]); c < 'a' {
+		return min(max(c-'0', 0), 9)
+	}
+	return min(int(student[0])-'a'+10, partBuckets-1)
+}
+
+// Flags of an event's record: it is correct, or has optional fields.
+const (
+	isCorrect = 1 << iota
+	hasElapsed
+	hasID
+	hasOthers // order, rank, time of the update, submission
+)
+
+// appendEvent appends an event without its student. item, skill and file are numbers of Events.
+func appendEvent(to []byte, v *dataplane.Event, item, skill uint32, file int) []byte {
+	to = binary.LittleEndian.AppendUint64(to, uint64(v.Time))
+	flags := len(to)
+	to = binary.AppendUvarint(append(to, 0), uint64(item))
+	to = binary.AppendUvarint(binary.AppendUvarint(to, uint64(skill)), uint64(file))
+	if v.Correct {
+		to[flags] |= isCorrect
+	}
+	if v.Elapsed != 0 {
+		to[flags] |= hasElapsed
+		to = binary.AppendUvarint(to, uint64(v.Elapsed))
+	}
+	if v.ID != "" {
+		to[flags] |= hasID
+		to = appendText(to, v.ID)
+	}
+	if v.Order != 0 || v.Rank != 0 || v.Updated != 0 || v.Together != "" {
+		to[flags] |= hasOthers
+		to = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(to, v.Order), v.Rank), v.Updated)
+		to = appendText(to, v.Together)
+	}
+	return to
+}
+
+// eventKey is the time of an event, and where the rest of its record is in the bucket.
+type eventKey struct {
+	time int64
+	at   int
+}
+
+// bucketSorter puts the events of one bucket after another into canonical order. It is for one goroutine.
+type bucketSorter struct {
+	events        *Events
+	items, skills []string // by number, after JoinNumbers
+
+	records []byte     // of the bucket
+	text    string     // a copy of records that ids are parts of; empty until one is needed
+	keys    []eventKey // student by student
+	rows    []arrivedEvent
+}
+
+// eachStudent calls visit with the events of each student of part k, by masked id and in canonical order. The slice is valid until
+// visit returns.
+func (s *bucketSorter) eachStudent(k int, visit func([]arrivedEvent)) (err error) {
+	for n := range partBuckets {
+		b := &s.events.buckets[k*partBuckets+n]
+		if s.records, err = b.readAll(s.records[:0], s.events.spill); err != nil {
+			return err
+		}
+		s.text = ""
+		starts := s.groupByStudent(b)
+		name := func(index int) string { return s.events.students.Text(b.students[index]) }
+		order := make([]int, len(b.students))
+		for index := range order {
+			order[index] = index
+		}
+		slices.SortFunc(order, func(a, b int) int { return strings.Compare(name(a), name(b)) })
+		for _, index := range order {
+			visit(s.sorted(name(index), s.keys[starts[index]:starts[index+1]]))
+		}
+	}
+	return nil
+}
+
+// groupByStudent sets keys. Those of the student with index k are from starts[k] to starts[k+1].
+func (s *bucketSorter) groupByStudent(b *bucket) (starts []int) {
+	starts = make([]int, len(b.students)+2)
+	for r := (recordReader{data: s.records}); r.at < len(r.data); r.span() {
+		starts[r.uvarint()+2]++
+	}
+	for k := 1; k < len(starts); k++ {
+		starts[k] += starts[k-1]
+	}
+	s.keys = slices.Grow(s.keys[:0], b.events)[:b.events]
+	for r := (recordReader{data: s.records}); r.at < len(r.data); {
+		next := &starts[r.uvarint()+1]
+		from, _ := r.span()
+		s.keys[*next] = eventKey{int64(binary.LittleEndian.Uint64(r.data[from:])), from + 8}
+		*next++
+	}
+	return starts
+}
+
+// sorted returns a student's events in canonical order.
+func (s *bucketSorter) sorted(student string, keys []eventKey) []arrivedEvent {
+	slices.SortFunc(keys, func(a, b eventKey) int {
+		if a.time != b.time {
+			return cmp.Compare(a.time, b.time)
+		}
+		return a.at - b.at
+	})
+	s.rows = slices.Grow(s.rows[:0], len(keys))[:len(keys)]
+	clear(s.rows)
+	for k, key := range keys {
+		e := &s.rows[k]
+		e.Student, e.Time, e.arrival = student, key.time, key.at
+		s.readEvent(e, &recordReader{s.records, key.at})
+	}
+	sortEvents(s.rows)
+	return s.rows
+}
+
+// readEvent sets the fields that appendEvent has written after the time.
+func (s *bucketSorter) readEvent(e *arrivedEvent, r *recordReader) {
+	flags := r.byte()
+	e.item, e.skill, e.file = uint32(r.uvarint()), uint32(r.uvarint()), int(r.uvarint())
+	e.Item, e.Skill, e.Correct = s.items[e.item], s.skills[e.skill], flags&isCorrect != 0
+	if flags&hasElapsed != 0 {
+		e.Elapsed = int64(r.uvarint())
+	}
+	if flags&hasID != 0 {
+		e.ID = s.textAt(r.span())
+	}
+	if flags&hasOthers != 0 {
+		e.Order, e.Rank, e.Updated = r.varint(), r.varint(), r.varint()
+		e.Together = s.textAt(r.span())
+	}
+}
+
+func (s *bucketSorter) textAt(from, to int) string {
+	if from == to {
+		return ""
+	}
+	if s.text == "" {
+		s.text = string(s.records)
+	}
+	return s.text[from:to]
+}

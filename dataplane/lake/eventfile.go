@@ -1,0 +1,202 @@
+package lake
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"cohort/dataplane"
+
+	"github.com/apache/arrow/go/v17/arrow/memory"
+	"github.com/apache/arrow/go/v17/parquet"
+	"github.com/apache/arrow/go/v17/parquet/file"
+	"github.com/apache/arrow/go/v17/parquet/metadata"
+	"github.com/apache/arrow/go/v17/parquet/schema"
+)
+
+// eventFile encodes events as they come, as the Parquet file that writeParquet would make of all of them. Its memory holds
+// the distinct values of each column, and compressed pages. It can be used again after finish.
+type eventFile struct {
+	groupRows int           // most rows of a row group
+	groups    []*eventGroup // that are full
+	last      *eventGroup
+}
+
+// eventGroup is a row group of an eventFile.
+type eventGroup struct {
+	student, time, id, item, skill, elapsed, order, rank, together dictionaryColumn
+
+	correct []bool
+}
+
+func newEventFile() *eventFile {
+	return &eventFile{groupRows: int(parquet.DefaultMaxRowGroupLen), last: newEventGroup()}
+}
+
+func newEventGroup() *eventGroup {
+	text := dictionaryColumn{isText: true}
+	return &eventGroup{student: text, id: text, item: text, skill: text, together: text}
+}
+
+// byName returns all columns but correct.
+func (g *eventGroup) byName() map[string]*dictionaryColumn {
+	return map[string]*dictionaryColumn{
+		"student": &g.student, "time": &g.time, "id": &g.id, "item": &g.item, "skill": &g.skill,
+		"elapsed": &g.elapsed, "order": &g.order, "rank": &g.rank, "together": &g.together,
+	}
+}
+
+func (g *eventGroup) check(last bool) {
+	for _, c := range []*dictionaryColumn{&g.student, &g.time, &g.id, &g.item, &g.skill, &g.elapsed, &g.order, &g.rank, &g.together} {
+		c.check(last)
+	}
+}
+
+// add adds an event. Events whose item or skill has the same number must have the same text for it.
+func (f *eventFile) add(e *arrivedEvent) {
+	if len(f.last.correct) == f.groupRows {
+		f.last.check(true)
+		f.groups, f.last = append(f.groups, f.last), newEventGroup()
+	}
+	g := f.last
+	g.student.addText(e.Student)
+	g.time.addInt(e.Time)
+	g.id.addText(e.ID)
+	g.item.addNumbered(e.Item, e.item)
+	g.skill.addNumbered(e.Skill, e.skill)
+	g.elapsed.addInt(e.Elapsed)
+	g.order.addInt(e.Order)
+	g.rank.addInt(e.Rank)
+	g.together.addText(e.Together)
+	if g.correct = append(g.correct, e.Correct); len(g.correct)%checkRows == 0 {
+		g.check(false)
+	}
+}
+
+// rows returns how many events were added.
+func (f *eventFile) rows() int { return len(f.groups)*f.groupRows + len(f.last.correct) }
+
+// parquetMagic begins and ends a Parquet file.
+const parquetMagic = "PAR1"
+
+// fileBuffer is a file in memory, as the library's writers of pages want it.
+type fileBuffer struct{ bytes.Buffer }
+
+// Tell returns the position of the next byte.
+func (b *fileBuffer) Tell() int64 { return int64(b.Len()) }
+
+// finish writes the file to out, with a column of response times if elapsed says so. It must have an event.
+func (f *eventFile) finish(out *fileBuffer, elapsed bool) error {
+	defer f.reset()
+	f.last.check(true)
+	groups, has := append(f.groups, f.last), map[string]bool{}
+	for _, g := range groups {
+		for name, c := range g.byName() {
+			has[name] = has[name] || !c.isEmpty()
+		}
+	}
+	root, err := parquetSchema(eventColumns{elapsed, has["order"], has["rank"], has["together"]}.columns())
+	if err != nil {
+		return err
+	}
+	footer := metadata.NewFileMetadataBuilder(schema.NewSchema(root), writerProperties(), metadata.KeyValueMetadata{})
+	out.WriteString(parquetMagic)
+	for k, g := range groups {
+		if err := g.write(out, footer.AppendRowGroup(), int16(k), has); err != nil {
+			return fmt.Errorf("write Parquet: %w", err)
+		}
+	}
+	made, err := footer.Finish()
+	if err != nil {
+		return fmt.Errorf("close Parquet: %w", err)
+	}
+	size, err := made.WriteTo(out, nil)
+	if err != nil {
+		return fmt.Errorf("close Parquet: %w", err)
+	}
+	out.Write(binary.LittleEndian.AppendUint32(nil, uint32(size)))
+	out.WriteString(parquetMagic)
+	return nil
+}
+
+func (f *eventFile) reset() {
+	for _, c := range f.last.byName() {
+		c.reset()
+	}
+	f.groups, f.last.correct = nil, f.last.correct[:0]
+}
+
+// write writes a row group. has says by name which columns have a value in any row of the file.
+func (g *eventGroup) write(out *fileBuffer, meta *metadata.RowGroupMetaDataBuilder, ordinal int16, has map[string]bool) error {
+	props, columns, total := writerProperties(), g.byName(), int64(0)
+	for k := range meta.NumColumns() {
+		chunk := meta.NextColumnChunk()
+		name := chunk.Descr().Name()
+		pages, err := file.NewPageWriter(out, props.Compression(), zstdLevel, chunk, ordinal, int16(k), memory.DefaultAllocator, false, nil, nil)
+		if err != nil {
+			return err
+		}
+		var size int64
+		if c := columns[name]; c != nil {
+			size, err = writeDictionaryColumn(pages, chunk, c, has[name])
+		} else {
+			w := file.NewColumnChunkWriter(chunk, pages, props).(*file.BooleanColumnChunkWriter)
+			_, err = w.WriteBatch(g.correct, nil, nil)
+			err, size = errors.Join(err, w.Close()), w.TotalBytesWritten()
+		}
+		if total += size; err != nil {
+			return fmt.Errorf("column %s: %w", name, err)
+		}
+	}
+	meta.SetNumRows(len(g.correct))
+	return meta.Finish(total, ordinal)
+}
+
+// writeDictionaryColumn writes the pages of a column, and returns their size. A column of texts without any value has no smallest
+// and largest one, see writeTexts.
+func writeDictionaryColumn(to file.PageWriter, chunk *metadata.ColumnChunkMetaDataBuilder, c *dictionaryColumn, hasValue bool) (int64, error) {
+	if len(c.dictionary()) >= dictionaryBytes {
+		return 0, fmt.Errorf("its distinct values have %d bytes in one of %d parts, which is more than Parquet holds", len(c.dictionary()), dataplane.Parts)
+	}
+	props := writerProperties()
+	total, err := to.WriteDictionaryPage(file.NewDictionaryPage(memory.NewBufferBytes(c.dictionary()), int32(c.entries()), props.DictionaryPageEncoding()))
+	if err != nil {
+		return 0, err
+	}
+	ofPage, ofChunk := metadata.NewStatistics(chunk.Descr(), memory.DefaultAllocator), metadata.NewStatistics(chunk.Descr(), memory.DefaultAllocator)
+	for _, p := range c.pages {
+		switch s := ofPage.(type) {
+		case *metadata.Int64Statistics:
+			s.Update([]int64{c.ints.Int(p.low), c.ints.Int(p.high)}, 0)
+		case *metadata.ByteArrayStatistics:
+			s.Update(byteArrays([]string{c.texts.Text(p.low), c.texts.Text(p.high)}, hasValue), 0)
+		}
+		statistics, err := encodeStatistics(ofPage, props)
+		if err != nil {
+			return 0, err
+		}
+		size, err := to.WriteDataPage(file.NewDataPageV1WithStats(memory.NewBufferBytes(p.compressed), int32(p.rows),
+			props.DictionaryIndexEncoding(), parquet.Encodings.RLE, parquet.Encodings.RLE, int32(p.size), statistics))
+		if err != nil {
+			return 0, err
+		}
+		total += size
+		ofChunk.Merge(ofPage)
+		ofPage.Reset()
+	}
+	statistics, err := encodeStatistics(ofChunk, props)
+	if err != nil {
+		return 0, err
+	}
+	chunk.SetStats(statistics)
+	return total, to.Close(true, false)
+}
+
+// encodeStatistics returns the statistics of a page or a column as the library writes them.
+func encodeStatistics(s metadata.TypedStatistics, props *parquet.WriterProperties) (metadata.EncodedStatistics, error) {
+	encoded, err := s.Encode()
+	encoded.ApplyStatSizeLimits(int(props.MaxStatsSize()))
+	encoded.Signed = s.Descr().SortOrder() == schema.SortSIGNED
+	return encoded, err
+}

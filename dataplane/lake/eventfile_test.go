@@ -1,0 +1,149 @@
+package lake
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/apache/arrow/go/v17/parquet"
+	"pgregory.net/rapid"
+
+	"cohort/dataplane"
+	"cohort/dataplane/intern"
+)
+
+// encodeEvents returns events as a Parquet file, with a column of response times if elapsed says so.
+func encodeEvents(rows []dataplane.Event, elapsed bool) ([]byte, error) {
+	return encodeWith(newEventFile(), rows, elapsed)
+}
+
+func encodeWith(f *eventFile, rows []dataplane.Event, elapsed bool) ([]byte, error) {
+	var names intern.Texts
+	for _, v := range rows {
+		e := arrivedEvent{Event: v}
+		e.item, _ = names.Add(v.Item)
+		e.skill, _ = names.Add(v.Skill)
+		f.add(&e)
+	}
+	var out fileBuffer
+	err := f.finish(&out, elapsed)
+	return out.Bytes(), err
+}
+
+// encodeWithLibrary is encodeEvents by the library's writers of columns.
+func encodeWithLibrary(rows []dataplane.Event, elapsed bool, more ...parquet.WriterProperty) ([]byte, error) {
+	has := eventColumns{elapsed: elapsed}
+	texts, ints := map[string][]string{}, map[string][]int64{}
+	add := func(name string, v int64) { ints[name] = append(ints[name], v) }
+	addText := func(name, v string) { texts[name] = append(texts[name], v) }
+	for _, e := range rows {
+		has.order, has.rank, has.together = has.order || e.Order != 0, has.rank || e.Rank != 0, has.together || e.Together != ""
+		addText("student", e.Student)
+		addText("id", e.ID)
+		addText("item", e.Item)
+		addText("skill", e.Skill)
+		addText("together", e.Together)
+		add("time", e.Time)
+		add("correct", int64(compareBool(e.Correct, false)))
+		add("elapsed", e.Elapsed)
+		add("order", e.Order)
+		add("rank", e.Rank)
+	}
+	table := emptyTable(has.columns())
+	for k := range table.Columns {
+		c := &table.Columns[k]
+		c.Texts, c.Ints = texts[c.Name], ints[c.Name]
+	}
+	return writeParquet(table, more...)
+}
+
+// runsOf returns a column of values below distinct, in runs of about a length. 0 stands for no value.
+func runsOf(seed, distinct, length int) func(k int) int64 {
+	run := seed
+	return func(k int) int64 {
+		if scatter(seed+k)%uint64(length) == 0 {
+			run++
+		}
+		return int64(scatter(-run) % uint64(distinct))
+	}
+}
+
+// eventsOf returns n events, each of whose columns is what column returns.
+func eventsOf(n int, column func() func(k int) int64) []dataplane.Event {
+	var c [10]func(int) int64
+	for k := range c {
+		c[k] = column()
+	}
+	text := func(v int64) string { return fmt.Sprintf("%.0d", v) } // empty for 0
+	rows := make([]dataplane.Event, n)
+	for k := range rows {
+		rows[k] = dataplane.Event{
+			Student: text(c[0](k)), Time: c[1](k) - 3, ID: text(c[2](k)), Item: text(c[3](k)), Skill: text(c[4](k)), Correct: c[5](k)%2 == 1,
+			Elapsed: c[6](k), Order: -c[7](k), Rank: c[8](k), Together: text(c[9](k)),
+		}
+	}
+	return rows
+}
+
+// checkFile checks that f writes the bytes of the library, and that they are read back.
+func checkFile(f *eventFile, rows []dataplane.Event) error {
+	got, err := encodeWith(f, rows, true)
+	if err != nil {
+		return err
+	}
+	want, err := encodeWithLibrary(rows, true, parquet.WithMaxRowGroupLength(int64(f.groupRows)))
+	if err != nil || !bytes.Equal(got, want) {
+		return errors.Join(err, fmt.Errorf("%d bytes, and the library writes %d others", len(got), len(want)))
+	}
+	return checkDecoded(got, rows)
+}
+
+func checkDecoded(data []byte, want []dataplane.Event) error {
+	var got []dataplane.Event
+	err := decodeParquet(data, int64(len(want)), func(e *dataplane.Event) error { got = append(got, *e); return nil })
+	if err == nil && !slices.Equal(got, want) {
+		err = errors.New("other events are read than were written")
+	}
+	return err
+}
+
+func TestEventsAreWrittenAsTheLibraryWritesThem(t *testing.T) {
+	t.Parallel()
+	f := newEventFile() // used again and again
+	rapid.Check(t, func(t *rapid.T) {
+		n := max(1, rapid.SampledFrom([]int{8, 16, 504, 1008, 1024, 2500}).Draw(t, "rows")+rapid.IntRange(-8, 8).Draw(t, "more"))
+		f.groupRows = rapid.SampledFrom([]int{1 << 20, checkRows, n/2 + 1}).Draw(t, "rows of a group")
+		rows := eventsOf(n, func() func(int) int64 {
+			return runsOf(rapid.IntRange(0, 1e9).Draw(t, "seed"), rapid.SampledFrom([]int{1, 2, 3, 300, 1e9}).Draw(t, "distinct"),
+				rapid.SampledFrom([]int{1, 2, 8, 20, 700}).Draw(t, "run"))
+		})
+		if err := checkFile(f, rows); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+func TestPagesEndWhereTheLibraryEndsThem(t *testing.T) {
+	t.Parallel()
+	distinct, k := []int{1, 1e9, 1e9, 5_000, 1, 2, 70_000, 1, 1, 1}, -1
+	rows := eventsOf(620_000, func() func(int) int64 { k++; return runsOf(k*1e7, distinct[k], 1+k%2) })
+	if err := checkFile(newEventFile(), rows); err != nil {
+		t.Error(err)
+	}
+}
+
+// Stored datasets may have columns that go on without their dictionary.
+func TestPlainPagesAreRead(t *testing.T) {
+	t.Parallel()
+	k := 0
+	rows := eventsOf(5_000, func() func(int) int64 { k++; return runsOf(k*1e7, 1e9, 1) })
+	data, err := encodeWithLibrary(rows, true, parquet.WithDictionaryPageSizeLimit(100), parquet.WithDataPageSize(100))
+	if err == nil {
+		err = checkDecoded(data, rows)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

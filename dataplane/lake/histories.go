@@ -1,0 +1,91 @@
+package lake
+
+import (
+	"encoding/binary"
+
+	"cohort/dataplane"
+)
+
+// Flags of a step in the record of a history, beside isCorrect.
+const (
+	isAgain = 2 << iota
+	isTogether
+	hasTimes
+)
+
+// appendHistory appends the record of a history: the student, the number of steps, and for each its flags, skill, item and times.
+func appendHistory(to []byte, h *dataplane.History) []byte {
+	to = binary.AppendUvarint(appendText(to, h.Student), uint64(len(h.Skill)))
+	last := int64(0)
+	for k, flags := range h.Correct {
+		if h.Again != nil {
+			flags |= h.Again[k] * isAgain
+		}
+		if h.Together != nil {
+			flags |= h.Together[k] * isTogether
+		}
+		if h.Answered != nil {
+			flags |= hasTimes
+		}
+		to = binary.AppendUvarint(binary.AppendUvarint(append(to, flags), uint64(h.Skill[k])), uint64(h.Item[k]))
+		if h.Answered != nil {
+			to = binary.AppendVarint(binary.AppendVarint(to, h.Answered[k]-last), h.Answered[k]-h.Asked[k])
+			last = h.Answered[k]
+		}
+	}
+	return to
+}
+
+// historyReader reads the histories that one part has for one shard, block by block.
+type historyReader struct {
+	recordReader
+	spill   *spill
+	blocks  []block // that are not read yet
+	numbers partNumbers
+	student string // of the next history; empty: there is none
+}
+
+// advance reads the student of the next history.
+func (r *historyReader) advance() (err error) {
+	if r.at == len(r.data) {
+		if r.student = ""; len(r.blocks) == 0 {
+			return nil
+		}
+		if r.data, err = r.spill.read(r.data[:0], r.blocks[0]); err != nil {
+			return err
+		}
+		r.at, r.blocks = 0, r.blocks[1:]
+	}
+	from, to := r.span()
+	r.student = string(r.data[from:to])
+	return nil
+}
+
+// history reads the rest of the next history, with the given columns.
+func (r *historyReader) history(columns shardColumns) dataplane.History {
+	n := int(r.uvarint())
+	h := dataplane.History{Student: r.student, Skill: make([]int32, n), Correct: make([]uint8, n)}
+	columns.impose(&h)
+	answered := int64(0)
+	for k := range n {
+		flags, skill, item := r.byte(), r.uvarint(), r.uvarint()
+		h.Skill[k], h.Correct[k] = r.numbers.skills[skill], flags&isCorrect
+		if columns.item {
+			h.Item[k] = r.numbers.items[item]
+		}
+		if flags&isAgain != 0 {
+			h.Again[k] = 1
+		}
+		if flags&isTogether != 0 {
+			h.Together[k] = 1
+		}
+		if flags&hasTimes != 0 {
+			answered += r.varint()
+			h.Answered[k] = answered
+			if asked := answered - r.varint(); columns.asked {
+				h.Asked[k] = asked
+			}
+		}
+	}
+	return h
+}

@@ -1,0 +1,89 @@
+package lake
+
+import (
+	"context"
+	"io"
+)
+
+// A blob is read ahead in so many pieces of so many bytes.
+const (
+	aheadPieces = 4
+	aheadBytes  = 256 << 10
+)
+
+// GetAhead is Blobs.Get for a reader that has much to do with each byte: a goroutine fetches the bytes and computes their hash
+// meanwhile. It ends when the reader is closed.
+func GetAhead(ctx context.Context, b Blobs, hash string) (io.ReadCloser, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	rc, err := b.Get(ctx, hash)
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	r := &aheadReader{from: rc, cancel: cancel, full: make(chan []byte, aheadPieces), free: make(chan []byte, aheadPieces)}
+	for range aheadPieces {
+		r.free <- nil
+	}
+	go func() {
+		defer close(r.full)
+		r.err = r.fetch(ctx)
+	}()
+	return r, nil
+}
+
+// aheadReader is the reader that GetAhead returns.
+type aheadReader struct {
+	from       io.ReadCloser
+	cancel     context.CancelFunc
+	full, free chan []byte
+	err        error // what comes after the last piece; set before full is closed
+
+	piece []byte // that is being read
+	at    int
+}
+
+// fetch sends pieces until there is an error, such as io.EOF.
+func (r *aheadReader) fetch(ctx context.Context) (err error) {
+	for err == nil {
+		var piece []byte
+		select {
+		case piece = <-r.free:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if piece == nil {
+			piece = make([]byte, aheadBytes)
+		}
+		filled := 0
+		for n := 0; filled < aheadBytes && err == nil; filled += n {
+			n, err = r.from.Read(piece[filled:aheadBytes])
+		}
+		r.full <- piece[:filled]
+	}
+	return err
+}
+
+// Read implements io.Reader.
+func (r *aheadReader) Read(p []byte) (int, error) {
+	for r.at == len(r.piece) {
+		if r.piece != nil {
+			r.free <- r.piece
+		}
+		var more bool
+		r.at = 0
+		if r.piece, more = <-r.full; !more {
+			return 0, r.err
+		}
+	}
+	n := copy(p, r.piece[r.at:])
+	r.at += n
+	return n, nil
+}
+
+// Close implements io.Closer.
+func (r *aheadReader) Close() error {
+	r.cancel()
+	for range r.full { // wait until the goroutine has ended
+	}
+	return r.from.Close()
+}

@@ -1,0 +1,126 @@
+package lake
+
+import (
+	"context"
+	"slices"
+
+	"cohort/dataplane"
+)
+
+// ShardOptions says how a dataset is divided into shards.
+type ShardOptions struct {
+	MultiSkill string // see ReadAnswers
+	Shards     int
+	TempDir    string // where histories wait that do not fit in memory; empty: the system's folder
+	// Trim may set optional columns of each history to nil; nil: all stay. It is called from many goroutines.
+	Trim func(*dataplane.History)
+}
+
+// Sharder makes the same shards as ReadAnswers and WriteAnswers without further inputs, but does not hold the answers in memory.
+// Their numbers of skills and items, and the columns of all shards, are known only after the last one. Until then they wait in an
+// encrypted temporary file.
+type Sharder struct {
+	Items []string // see Answers
+
+	set     ShardSet
+	events  int64
+	columns shardColumns
+	spill   *spill
+	numbers []partNumbers // by part
+	logs    [][]recordLog // histories by part and shard, by ascending masked id
+}
+
+// NewSharder reads a dataset and merges the events of each answer. The caller closes the Sharder.
+func NewSharder(ctx context.Context, b Blobs, dataset string, o ShardOptions) (*Sharder, error) {
+	return newSharder(ctx, b, dataset, o, heldBytes)
+}
+
+// shardBlocks is how many bytes of a part's histories wait for their blocks to fill, in all of its shards together.
+const shardBlocks = 1 << 20
+
+func newSharder(ctx context.Context, b Blobs, dataset string, o ShardOptions, held int) (*Sharder, error) {
+	m, err := readManifestFor(ctx, b, dataset, o.MultiSkill)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkShards(o.Shards); err != nil {
+		return nil, err
+	}
+	s := &Sharder{
+		set:    ShardSet{Dataset: dataset, Mask: m.Mask, MultiSkill: o.MultiSkill, Shards: make([]ShardInfo, o.Shards)},
+		events: m.Events, spill: &spill{dir: o.TempDir, room: held}, logs: make([][]recordLog, len(m.Parts)),
+	}
+	parts, columns := make([]partNames, len(m.Parts)), make([]shardColumns, len(m.Parts))
+	err = inParallel(ctx, len(parts), m.Events, func() func(context.Context, int) error {
+		return func(ctx context.Context, k int) (err error) {
+			s.logs[k] = make([]recordLog, o.Shards)
+			parts[k], err = m.readHistories(ctx, b, k, dataset, o.MultiSkill, func(h *dataplane.Answered) error {
+				if o.Trim != nil {
+					o.Trim(&h.History)
+				}
+				columns[k].note(h)
+				log := &s.logs[k][dataplane.StudentShard(h.Student, o.Shards)]
+				log.tail = appendHistory(log.tail, &h.History)
+				return log.flush(s.spill, shardBlocks/max(o.Shards, dataplane.Parts))
+			})
+			for n := 0; n < o.Shards && err == nil; n++ {
+				err = s.logs[k][n].flush(s.spill, 1)
+				s.logs[k][n].tail = nil
+			}
+			return err
+		}
+	})
+	if err != nil {
+		s.Close()
+		return nil, err
+	}
+	for _, c := range columns {
+		s.columns.add(c)
+	}
+	s.set.Skills, s.Items, s.numbers = joinNames(parts)
+	return s, nil
+}
+
+// Write stores the shards, and returns their manifest and its ID. items says whether histories keep their items.
+func (s *Sharder) Write(ctx context.Context, b Blobs, items bool) (*ShardSet, string, error) {
+	set, columns := s.set, s.columns
+	set.Shards, columns.item = slices.Clone(set.Shards), items
+	id, err := set.write(ctx, b, s.Items, items, s.events, func(k int, add func(dataplane.History) error) error {
+		return s.eachHistory(k, columns, add)
+	})
+	if err != nil {
+		return nil, "", err
+	}
+	return &set, id, nil
+}
+
+// eachHistory calls visit with the histories that the parts have for a shard, by ascending masked id.
+func (s *Sharder) eachHistory(shard int, columns shardColumns, visit func(dataplane.History) error) error {
+	readers := make([]historyReader, len(s.logs))
+	for k := range readers {
+		readers[k] = historyReader{spill: s.spill, blocks: s.logs[k][shard].blocks, numbers: s.numbers[k]}
+		if err := readers[k].advance(); err != nil {
+			return err
+		}
+	}
+	for {
+		var first *historyReader
+		for k := range readers {
+			if r := &readers[k]; r.student != "" && (first == nil || r.student < first.student) {
+				first = r
+			}
+		}
+		if first == nil {
+			return nil
+		}
+		if err := visit(first.history(columns)); err != nil {
+			return err
+		}
+		if err := first.advance(); err != nil {
+			return err
+		}
+	}
+}
+
+// Close removes the temporary file.
+func (s *Sharder) Close() { s.spill.close() }

@@ -1,0 +1,143 @@
+package lake
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+
+	"cohort/dataplane/atrest"
+)
+
+// heldBytes is how much of its records a spill keeps in memory, so that a small log needs no disk.
+const heldBytes = 16 << 20
+
+// spill stores blocks of records that are written once and read later: the first ones in memory, the others in a temporary
+// file. The file is encrypted and has no name, see atrest.Scratch. Many goroutines may use a spill.
+type spill struct {
+	dir string // of the file; empty: that of the system
+
+	mu   sync.Mutex
+	room int             // bytes that may still be kept in memory
+	file *atrest.Scratch // nil until it is needed
+}
+
+// block is some whole records of a spill.
+type block struct {
+	held []byte // nil: they are in the file
+	at   atrest.Extent
+}
+
+// put stores records, whose bytes it may overwrite.
+func (s *spill) put(records []byte) (b block, err error) {
+	file, err := s.reserve(len(records))
+	switch {
+	case err == nil && file == nil:
+		b.held = slices.Clone(records)
+	case err == nil:
+		b.at, err = file.Append(records)
+	}
+	if err != nil {
+		return b, fmt.Errorf("write a temporary file in %s: %w", cmp.Or(s.dir, os.TempDir()), err)
+	}
+	return b, nil
+}
+
+// reserve returns the file for a block of a size, or nil if it has taken room in memory for it.
+func (s *spill) reserve(size int) (file *atrest.Scratch, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if size <= s.room {
+		s.room -= size
+		return file, nil
+	}
+	if s.file == nil {
+		s.file, err = atrest.NewScratch(s.dir)
+	}
+	return s.file, err
+}
+
+// read appends the records of a block to a buffer. It must not be called before the last put has returned.
+func (s *spill) read(to []byte, b block) ([]byte, error) {
+	if b.held != nil {
+		return append(to, b.held...), nil
+	}
+	to, err := s.file.Read(to, b.at)
+	if err != nil {
+		return nil, fmt.Errorf("read a temporary file in %s: %w", cmp.Or(s.dir, os.TempDir()), err)
+	}
+	return to, nil
+}
+
+// close removes the file.
+func (s *spill) close() {
+	if s.file != nil {
+		_ = s.file.Close() // nothing that it holds is needed
+	}
+}
+
+// recordLog is a sequence of records in a spill. It is for one goroutine.
+type recordLog struct {
+	blocks []block
+	tail   []byte // the records after those of blocks; new ones are appended to it
+}
+
+// flush moves the tail to a spill, if it has at least so many bytes.
+func (l *recordLog) flush(to *spill, least int) error {
+	if len(l.tail) < least {
+		return nil
+	}
+	b, err := to.put(l.tail)
+	l.blocks, l.tail = append(l.blocks, b), l.tail[:0]
+	return err
+}
+
+// readAll appends all records to a buffer.
+func (l *recordLog) readAll(to []byte, from *spill) (_ []byte, err error) {
+	for _, b := range l.blocks {
+		if to, err = from.read(to, b); err != nil {
+			return nil, err
+		}
+	}
+	return append(to, l.tail...), nil
+}
+
+// recordReader takes the fields of a record from data, which this process has written.
+type recordReader struct {
+	data []byte
+	at   int
+}
+
+func (r *recordReader) byte() byte {
+	r.at++
+	return r.data[r.at-1]
+}
+
+// uvarint takes what binary.AppendUvarint has written.
+func (r *recordReader) uvarint() (v uint64) {
+	for shift := 0; ; shift += 7 {
+		b := r.byte()
+		if v |= uint64(b&0x7f) << (shift & 63); b < 0x80 {
+			return v
+		}
+	}
+}
+
+// varint takes what binary.AppendVarint has written.
+func (r *recordReader) varint() int64 {
+	v := r.uvarint()
+	return int64(v>>1) ^ -int64(v&1)
+}
+
+// span takes a text that appendText has written, and returns where it is in data.
+func (r *recordReader) span() (from, to int) {
+	size := int(r.uvarint())
+	r.at += size
+	return r.at - size, r.at
+}
+
+func appendText(to []byte, text string) []byte {
+	return append(binary.AppendUvarint(to, uint64(len(text))), text...)
+}
