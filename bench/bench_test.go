@@ -157,12 +157,17 @@ func learners() simulate.Config {
 }
 
 func TestTheDataPlaneIsMeasured(t *testing.T) {
-	scenarios, err := Data(learners())
+	scenarios, err := Data(t.Context(), learners(), 7_001, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if all := metricsOf(t, scenarios); len(all) != 5 {
-		t.Errorf("%d scenarios", len(all))
+	all := metricsOf(t, scenarios)
+	whole, parts := all["Data/import-and-shard/answers=7001"], 0.0
+	for _, part := range []string{"read-csv", "write-dataset", "write-shards"} {
+		parts += all["Data/"+part+"/answers=7001"]["ns/op"].Median
+	}
+	if len(all) != 6 || whole["peak-MB"].Median <= 0 || whole["ns/op"].Median != parts {
+		t.Errorf("%v", all)
 	}
 }
 

@@ -2,44 +2,175 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"log/slog"
+	"runtime/debug"
+	"runtime/metrics"
 	"time"
 
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/fetch"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/mask"
+	"cohort/dataplane/settings"
 	"cohort/dkt/simulate"
+	"cohort/worker/stage"
 )
 
-// Data measures the data plane on a simulated log, in memory: reading a CSV,
-// writing the dataset as Parquet, cutting shards, decoding them. One core each.
-func Data(c simulate.Config) ([]Scenario, error) {
-	var text bytes.Buffer
-	stats, err := simulate.WriteCSV(&text, c)
+// Data measures the data plane on a simulated log, on all cores: the import and shard stages of a job, part by part and together,
+// and decoding the shards. If rows is not 0, the log has as many learners as give that many rows. The log and what is made of it
+// are blobs in the folder dir.
+func Data(ctx context.Context, c simulate.Config, rows int64, dir string) ([]Scenario, error) {
+	blobs, err := lake.OpenCache(dir)
 	if err != nil {
 		return nil, err
 	}
-	p := &pipeline{blobs: lake.NewMemory(), mask: mask.New(nil)}
-	steps := []struct {
-		name string
-		f    func(context.Context) error
-	}{
-		{"read-csv", func(ctx context.Context) error { return p.readCSV(ctx, "simulated", text.Bytes()) }},
-		{"write-dataset", p.writeDataset},
-		{"write-shards", p.writeShards},
-		{"load-shards", p.loadShards},
+	d := &dataRun{blobs: blobs, dir: dir}
+	if err := d.writeLog(ctx, c, rows); err != nil {
+		return nil, err
 	}
-	all := []Scenario{memoryCopy(1)}
-	for _, s := range steps {
-		all = append(all, Scenario{
-			Name: fmt.Sprintf("Data/%s/answers=%d", s.name, stats.Answers),
-			Run: func(ctx context.Context) ([]Metric, error) {
-				m, d, err := measureTime(func() error { return s.f(ctx) })
-				return []Metric{m, ratePerSecond(int64(stats.Answers), d, "answers/s"), ratePerSecond(int64(text.Len()), d, "CSV-B/s")}, err
-			},
-		})
+	name := func(part string) string { return fmt.Sprintf("Data/%s/answers=%d", part, d.rows) }
+	copyMemory := memoryCopy(1).Name
+	all := []Scenario{
+		{copyMemory, func(ctx context.Context) ([]Metric, error) { return memoryCopy(1).Run(ctx) }}, // its buffers must not count in a peak
+		{name("import-and-shard"), d.importAndShard},
 	}
-	return all, nil
+	for k, part := range []string{"read-csv", "write-dataset", "write-shards"} {
+		all = append(all, Scenario{name(part), func(context.Context) ([]Metric, error) { return d.metrics(d.marks[k+1].Sub(d.marks[k])), nil }})
+	}
+	return append(all, Scenario{name("load-shards"), d.loadShards}), nil
+}
+
+// dataRun takes a log through the stages of a job.
+type dataRun struct {
+	blobs       *lake.Folder
+	dir         string
+	log, shards string // hashes
+	rows, bytes int64  // of the log
+
+	marks [4]time.Time // of the last run: its start, and the ends of reading, of the import and of the shards
+}
+
+// writeLog stores a simulated log.
+func (d *dataRun) writeLog(ctx context.Context, c simulate.Config, rows int64) (err error) {
+	r, w := io.Pipe()
+	lines := &lineCounter{to: w, most: -1}
+	if rows > 0 {
+		const enough = 1 << 28 // the most that can be simulated
+		c.Students, lines.most = enough, rows+1
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_, err := simulate.WriteCSV(lines, c)
+		if errors.Is(err, errAllLines) {
+			err = nil
+		}
+		w.CloseWithError(err)
+	}()
+	d.log, d.bytes, err = d.blobs.Put(ctx, r)
+	r.CloseWithError(err)
+	<-done
+	d.rows = lines.count - 1
+	return err
+}
+
+// errAllLines is the error of a lineCounter that has written its last line.
+var errAllLines = errors.New("all lines are written")
+
+// lineCounter counts the lines that are written, and passes on at most so many.
+type lineCounter struct {
+	to          io.Writer
+	count, most int64
+}
+
+func (c *lineCounter) Write(p []byte) (int, error) {
+	size := 0
+	for line := range bytes.Lines(p) {
+		if size += len(line); line[len(line)-1] == '\n' {
+			c.count++
+		}
+		if c.count == c.most {
+			n, err := c.to.Write(p[:size])
+			return n, cmp.Or(err, errAllLines)
+		}
+	}
+	return c.to.Write(p)
+}
+
+// importAndShard runs both stages as for the default model, and sets marks.
+func (d *dataRun) importAndShard(ctx context.Context) ([]Metric, error) {
+	env := stage.Env{Blobs: d.blobs, TempDir: d.dir, Logger: slog.New(slog.DiscardHandler), Progress: func(p wire.Progress) {
+		if p.Total == d.rows && p.Done == p.Total { // all rows are read
+			d.marks[1] = time.Now()
+		}
+	}}
+	peak := watchMemory()
+	d.marks[0] = time.Now()
+	made, err := runStage(ctx, env, stagekind.Import,
+		wire.ImportSettings{File: "simulated", Columns: settings.DefaultColumns()}, map[string]string{"events": d.log})
+	if d.marks[2] = time.Now(); err == nil {
+		made, err = runStage(ctx, env, stagekind.Shard, wire.ShardSettings{MultiSkill: lake.Combine, Shards: shards, Items: true}, made)
+	}
+	d.marks[3], d.shards = time.Now(), made["shards"]
+	return append(d.metrics(d.marks[3].Sub(d.marks[0])), Metric{"peak-MB", float64(peak()) / 1e6}), err
+}
+
+// runStage runs the newest version of a stage, and returns its outputs.
+func runStage(ctx context.Context, env stage.Env, kind stagekind.Kind, settings any, inputs map[string]string) (map[string]string, error) {
+	text, err := json.Marshal(settings)
+	if err != nil {
+		return nil, err
+	}
+	r, err := stage.Run(ctx, env, wire.Assignment{
+		At:    time.Now().UnixMilli(),
+		Stage: wire.Stage{Kind: kind, Code: stagekind.VersionAt(kind, wire.FeatureLevel), Settings: text, Inputs: inputs},
+	})
+	return r.Outputs, err
+}
+
+func (d *dataRun) loadShards(ctx context.Context) ([]Metric, error) {
+	start := time.Now()
+	_, _, err := fetch.New("", d.blobs, nil, slog.New(slog.DiscardHandler)).Histories(ctx, d.shards)
+	return d.metrics(time.Since(start)), err
+}
+
+func (d *dataRun) metrics(took time.Duration) []Metric {
+	return []Metric{
+		{"ns/op", float64(took.Nanoseconds())},
+		{"seconds", took.Seconds()},
+		ratePerSecond(d.rows, took, "answers/s"), ratePerSecond(d.bytes, took, "CSV-B/s"),
+	}
+}
+
+// watchMemory returns unused memory to the system, and then looks every few milliseconds how much the Go runtime holds, garbage
+// included. peak ends that, and returns the most bytes.
+func watchMemory() (peak func() uint64) {
+	debug.FreeOSMemory()
+	stop, result := make(chan struct{}), make(chan uint64)
+	go func() {
+		tick := time.NewTicker(10 * time.Millisecond)
+		defer tick.Stop()
+		samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
+		for most, stopped := uint64(0), false; ; {
+			metrics.Read(samples)
+			if most = max(most, samples[0].Value.Uint64()-samples[1].Value.Uint64()); stopped {
+				result <- most
+				return
+			}
+			select {
+			case <-tick.C:
+			case <-stop:
+				stopped = true
+			}
+		}
+	}()
+	return func() uint64 { close(stop); return <-result }
 }
 
 func ratePerSecond(n int64, d time.Duration, unit string) Metric {

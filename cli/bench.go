@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"runtime"
 	"strconv"
 	"strings"
@@ -196,6 +197,7 @@ func (p *program) benchDataCommand() *cli.Command {
 		&cli.IntFlag{Name: "students", Value: d.Students, Usage: "`N` learners"},
 		&cli.IntFlag{Name: "skills", Value: d.Skills, Usage: "`N` skills"},
 		&cli.IntFlag{Name: "answers", Value: d.Answers, Usage: "`N` answers a learner, on average"},
+		&cli.Int64Flag{Name: "rows", Usage: "`N` rows of the log, from as many learners as that takes", DefaultText: "those of --students"},
 	)
 	c := p.command("data", "", "an event log's way to the workers: CSV, Parquet, shards", flags, p.benchData)
 	c.Description = benchFormat
@@ -208,7 +210,15 @@ func (p *program) benchData(c *cli.Context) error {
 	if err := config.Validate(); err != nil {
 		return usagef("%s", strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
-	scenarios, err := bench.Data(config)
+	if c.Int64("rows") < 0 {
+		return usagef("--rows is %d, want at least 1", c.Int64("rows"))
+	}
+	dir, err := os.MkdirTemp("", "cohort-bench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // the figures stand
+	scenarios, err := bench.Data(c.Context, config, c.Int64("rows"), dir)
 	if err != nil {
 		return err
 	}

@@ -52,6 +52,7 @@ func TestBenchNamesWhatIsWrong(t *testing.T) {
 		"--hidden is 1 to 4096":     {"bench", "allreduce", "--hidden", "0"},
 		"--count and --threads":     {"bench", "data", "--count", "0"},
 		"nowhere.csv: no such file": {"bench", "train", "--hidden", "8", "--events", "nowhere.csv"},
+		"--rows is -1":              {"bench", "data", "--rows", "-1"},
 		"students is 0":             {"bench", "data", "--students", "0"},
 		"--students is 2, want":     {"bench", "secure", "--students", "2"},
 		"--skills is 0, want 1":     {"bench", "serve", "--skills", "0"},
