@@ -9,10 +9,13 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"cohort/dkt/simulate"
+	"cohort/kernels/cuda"
+	"cohort/kernels/kerneltest"
 )
 
 // TestMain is a competitor where the environment says so: it answers each event
@@ -267,7 +270,31 @@ func TestReKTIsTakenApart(t *testing.T) {
 			t.Errorf("%s: %+v", name, metrics)
 		}
 	}
-	if _, _, err := Train([]Epoch{e}, On{GPU: true}); !errors.Is(err, ErrNoGPU) {
-		t.Errorf("on a GPU: %v", err)
+	if _, _, err := Train([]Epoch{e}, On{BF16: true}); !errors.Is(err, errReKTInBF16) {
+		t.Errorf("in bf16: %v", err)
+	}
+}
+
+// A GPU's epoch has a speed, but no share of the peak, as its products are not counted.
+func TestAnEpochOfReKTIsMeasuredOnAGPU(t *testing.T) {
+	l := small(true)
+	l.Shape.Hidden = 32
+	epoch, err := NewEpoch(l.ReKT(20), 10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := openReKTOn(epoch.Config.Shape, kerneltest.Limited{Device: kerneltest.GPU(t, false), Less: cuda.Limits{Processors: 1, Memory: 1 << 28}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	metrics, err := e.run(t.Context(), epoch)
+	if err := errors.Join(err, e.Close()); err != nil {
+		t.Fatal(err)
+	}
+	has := func(unit string) bool {
+		return slices.ContainsFunc(metrics, func(m Metric) bool { return m.Unit == unit })
+	}
+	if !has("answers/s") || !has("gradients_percent") || has("percent_of_peak") {
+		t.Errorf("%+v", metrics)
 	}
 }

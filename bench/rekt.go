@@ -10,11 +10,12 @@ import (
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/kernels/cpu"
+	"cohort/kernels/cuda"
+	"cohort/kernels/cuda/rektcuda"
 	"cohort/kernels/rekt"
 )
 
-// ErrNoGPU means that a model of kind rekt was to be measured on a GPU.
-var ErrNoGPU = errors.New("models of kind rekt train on the processor alone")
+var errReKTInBF16 = errors.New("--bf16 is for kind dkt: a model of kind rekt trains in fp32")
 
 // ReKT returns the load for a model of kind rekt: the same answers, on so many items, in the batches that it trains on.
 func (l Load) ReKT(items int) Load {
@@ -51,19 +52,47 @@ func newReKTEpoch(l Load, sequences int) (Epoch, error) {
 	return e, err
 }
 
+// rektBackend computes the steps of a model of kind rekt, on the processor or on a GPU.
+type rektBackend interface {
+	dkt.Network
+	limited
+	Parts() []rekt.Part
+}
+
+// rektOnGPU is the rektBackend of a GPU, which does not measure parts.
+type rektOnGPU struct{ *rektcuda.Engine }
+
+func (rektOnGPU) Parts() []rekt.Part { return nil }
+
 // rektEngine is an engine that adds up where its time goes.
 type rektEngine struct {
-	*rekt.Engine
+	rektBackend
 	spent map[string]time.Duration
 	flop  float64 // of the products of all gradients
 }
 
 func openReKT(s kernels.Shape, path cpu.Path, on On) (*rektEngine, error) {
-	if on.GPU {
-		return nil, ErrNoGPU
+	if on.BF16 {
+		return nil, errReKTInBF16
 	}
-	e, err := rekt.New(s, rekt.Options{Threads: on.Threads, Path: path})
-	return &rektEngine{Engine: e}, err
+	if !on.GPU {
+		e, err := rekt.New(s, rekt.Options{Threads: on.Threads, Path: path})
+		return &rektEngine{rektBackend: e}, err
+	}
+	d, err := startGPU()
+	if err != nil {
+		return nil, err
+	}
+	return openReKTOn(s, d)
+}
+
+// openReKTOn returns an engine that owns the device.
+func openReKTOn(s kernels.Shape, d cuda.Device) (*rektEngine, error) {
+	e, err := rektcuda.New(s, d)
+	if err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	return &rektEngine{rektBackend: rektOnGPU{e}}, nil
 }
 
 // run measures an epoch.
@@ -81,12 +110,12 @@ func (e *rektEngine) note(phase string, f func() error) error {
 }
 
 func (e *rektEngine) Begin(p *kernels.Params, m, v []float32, seqs []kernels.Sequence) error {
-	return e.note("begin", func() error { return e.Engine.Begin(p, m, v, seqs) })
+	return e.note("begin", func() error { return e.rektBackend.Begin(p, m, v, seqs) })
 }
 
 func (e *rektEngine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels.Reduction) error {
 	e.Parts()
-	err := e.note("gradients", func() error { return e.Engine.Gradients(seqs, d, r) })
+	err := e.note("gradients", func() error { return e.rektBackend.Gradients(seqs, d, r) })
 	for _, part := range e.Parts() {
 		e.flop += part.FLOP
 	}
@@ -94,15 +123,15 @@ func (e *rektEngine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r ker
 }
 
 func (e *rektEngine) Reduce(r kernels.Reduction) error {
-	return e.note("reduce", func() error { return e.Engine.Reduce(r) })
+	return e.note("reduce", func() error { return e.rektBackend.Reduce(r) })
 }
 
 func (e *rektEngine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, lazy bool) error {
-	return e.note("update", func() error { return e.Engine.Update(p, m, v, a, lazy) })
+	return e.note("update", func() error { return e.rektBackend.Update(p, m, v, a, lazy) })
 }
 
 func (e *rektEngine) Logits(seqs []kernels.Sequence, z [][]float32) error {
-	return e.note("evaluate", func() error { return e.Engine.Logits(seqs, z) })
+	return e.note("evaluate", func() error { return e.rektBackend.Logits(seqs, z) })
 }
 
 // alone is the reduction of a member without others.
@@ -136,22 +165,25 @@ func rektScenarios(l Load, path cpu.Path, on On) ([]Scenario, *rektEngine, error
 	for _, q := range s.seqs {
 		s.logits = append(s.logits, make([]float32, len(q.In)))
 	}
-	gradients := func() error { return e.Engine.Gradients(s.seqs, kernels.Dropout{Rate: 0.3}, alone{}) }
+	gradients := func() error { return e.rektBackend.Gradients(s.seqs, kernels.Dropout{Rate: 0.3}, alone{}) }
 	all := []Scenario{}
 	add := func(phase string, f func() error) {
 		name := fmt.Sprintf("Kernels/%s/%s/path=%s-%s", phase, l.Name, path, on)
 		all = append(all, Scenario{Name: name, Run: func(context.Context) ([]Metric, error) { return s.measure(f, "") }})
 	}
-	add("begin", func() error { return e.Engine.Begin(s.params, s.m, s.v, s.seqs) })
-	add("forward", func() error { return e.Engine.Logits(s.seqs, s.logits) })
+	add("begin", func() error { return e.rektBackend.Begin(s.params, s.m, s.v, s.seqs) })
+	add("forward", func() error { return e.rektBackend.Logits(s.seqs, s.logits) })
 	add("gradients/dropout=0.3", gradients)
 	for _, part := range e.Parts() {
 		name := fmt.Sprintf("Kernels/gradients/part=%s/%s/path=%s-%s", part.Name, l.Name, path, on)
 		all = append(all, Scenario{Name: name, Run: func(context.Context) ([]Metric, error) { return s.measure(gradients, part.Name) }})
 	}
-	add("reduce", func() error { return e.Engine.Reduce(alone{}) })
+	add("reduce", func() error { return e.rektBackend.Reduce(alone{}) })
+	if on.GPU { // nothing waits for its update, so only an epoch shows what that takes
+		return all, e, nil
+	}
 	add("update", func() error {
-		return e.Engine.Update(s.params, s.m, s.v, kernels.AdamStep{Beta1: 0.9, Beta2: 0.999, Rate: 1e-6, Root: 3, Epsilon: 1e-8}, false)
+		return e.rektBackend.Update(s.params, s.m, s.v, kernels.AdamStep{Beta1: 0.9, Beta2: 0.999, Rate: 1e-6, Root: 3, Epsilon: 1e-8}, false)
 	})
 	return all, e, nil
 }

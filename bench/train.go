@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"cohort/dataplane"
@@ -116,8 +117,10 @@ func (e Epoch) measure(
 	metrics := []Metric{
 		m,
 		{"answers/s", float64(e.Data.Train.Answers()) / training.Seconds()},
-		{"percent_of_peak", 100 * flop() / training.Seconds() / peak},
 		{"evaluation_ns/answer", float64(spent["evaluate"].Nanoseconds()) / float64(e.Data.Valid.Answers())},
+	}
+	if done := flop(); done > 0 { // 0: the engine does not count
+		metrics = slices.Insert(metrics, 2, Metric{"percent_of_peak", 100 * done / training.Seconds() / peak})
 	}
 	rest := whole
 	for _, phase := range phases {
