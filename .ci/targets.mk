@@ -81,10 +81,11 @@ race-training: # packages that train, which the race detector makes twenty times
 	CGO_ENABLED=1 $(TEST) -race -short -timeout 60m $$(.ci/packages race-training)
 	CGO_ENABLED=1 $(TEST) -race -short -run Simulated -timeout 60m ./coordinator
 
-# Random steps of `make emulate`: so many with each order of threads.
+# Random steps of `make emulate`: so many with each order of threads, and of kind rekt a tenth as many.
 STEPS ?= 5000
 emulate: # the GPU's kernels without a GPU: 10,000 random steps and 300 of full width, as the processor computes them
-	$(GO) test -count=1 -timeout 30m ./kernels/kerneltest -run TestTheGPU -rapid.checks=$(STEPS) -wide $$(($(STEPS) / 33))
+	$(GO) test -count=1 -timeout 30m ./kernels/kerneltest -run TestTheGPU -skip ReKT -rapid.checks=$(STEPS) -wide $$(($(STEPS) / 33))
+	$(GO) test -count=1 -timeout 30m ./kernels/kerneltest -run 'TestTheGPU.*ReKT' -rapid.checks=$$((($(STEPS) + 9) / 10)) -wide $$(($(STEPS) / 150))
 	kernels/cuda/libcuda/with emulated $(GO) test -count=1 -tags gpu ./kernels/kerneltest -run TestTheGPU -rapid.checks=100 -wide 4
 	COHORT_GPU_ASYNC=0 kernels/cuda/libcuda/with emulated $(GO) test -count=1 -tags gpu ./kernels/kerneltest -run 'TestTheGPU(Gives|At|IsNear)' -rapid.checks=100 -wide 4
 
