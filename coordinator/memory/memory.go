@@ -54,8 +54,9 @@ func toMegabytes(bytes int64) int64 {
 	return bytes >> 20
 }
 
-// ofFile is what an import needs in bytes for each byte of a plain text file, beside little.
-const ofFile = 8
+// ofFile is what an import needs in bytes for each byte of a small plain text file, beside little. Once its buffers and
+// compressors have importBuffers, events wait on the disk, and only names and dictionaries grow with the file.
+const ofFile, importBuffers = 8, 80 << 20
 
 // OfFile returns how many MB the import of a file adds to its worker; 0 if that is little. A compressed file
 // needs more, but how much is not known.
@@ -63,7 +64,7 @@ func OfFile(size int64) int64 {
 	if size*ofFile < little {
 		return 0
 	}
-	return (size*ofFile + little) >> 20
+	return (min(size*ofFile, importBuffers+size*3/2) + little) >> 20
 }
 
 // ofModel returns how many bytes of a task's need follow from the model. Of the table of inputs, a training has only the

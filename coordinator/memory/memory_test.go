@@ -67,7 +67,7 @@ func TestWhatIsSmallOrUnknownNeedsNothing(t *testing.T) {
 			t.Errorf("%s: %d MB", name, got)
 		}
 	}
-	if small, large := memory.OfFile(1<<20), memory.OfFile(1<<30); small != 0 || large != 8<<10+64 {
+	if small, large := memory.OfFile(1<<20), memory.OfFile(1<<30); small != 0 || large != 1680 {
 		t.Errorf("import of 1 MB: %d MB, of 1 GB: %d MB", small, large)
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Each goroutine has compressors of several megabytes, and the dictionaries of its part. So a machine with many cores starts one only
+// Each goroutine has compressors of some tens of megabytes, and the dictionaries of its part. So a machine with many cores starts one only
 // for so many events, and only as many as have so many events in their parts together.
 const (
-	eventsPerWorker = 1 << 18
+	eventsPerWorker = 1 << 20
 	eventsAtOnce    = 8 << 20
 )
 
