@@ -67,13 +67,22 @@ func storeModel(t *testing.T, blobs lake.Blobs, s kernels.Shape) wire.Stage {
 	return wire.Stage{Name: "serve", Inputs: map[string]string{"manifest": manifest, "weights": m.Weights}, Settings: must(json.Marshal(settings))}
 }
 
+// replicaKind says what a realReplica can do.
+type replicaKind int
+
+const (
+	current replicaKind = iota
+	// earlier is of a release without recall, masteries and has, whose replies are one line.
+	earlier
+	// forgetful is earlier, and keeps no student: what it says is computed from all that it needs to be sent.
+	forgetful
+)
+
 // realReplica is a replica of package serve behind a proxy, which counts what it is sent.
 type realReplica struct {
 	addr    string
 	replica *serve.Replica
-	// plain makes it a replica of a release without recall, masteries and has, whose replies are one line. It also keeps no
-	// student: what it says is computed from all that it needs to be sent.
-	plain bool
+	kind    replicaKind
 
 	mu      sync.Mutex // guards below
 	steps   int        // requests
@@ -81,12 +90,12 @@ type realReplica struct {
 	before  func()     // is called once, before the next request is passed on
 }
 
-func newRealReplica(t *testing.T, s kernels.Shape, plain bool) *realReplica {
+func newRealReplica(t *testing.T, s kernels.Shape, kind replicaKind) *realReplica {
 	t.Helper()
 	blobs, quiet := lake.NewMemory(), slog.New(slog.DiscardHandler)
 	l := must(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
 	server := serve.NewServer(l, l.Addr().String(), quiet)
-	r := &realReplica{plain: plain}
+	r := &realReplica{kind: kind}
 	r.replica = must(serve.Start(t.Context(), serve.Config{Server: server, Blobs: blobs, Stage: storeModel(t, blobs, s), Logger: quiet}))
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) { r.passOn(server, w, req) }))
 	r.addr = proxy.Listener.Addr().String()
@@ -112,15 +121,18 @@ func (r *realReplica) passOn(to http.Handler, w http.ResponseWriter, req *http.R
 	if before != nil {
 		before()
 	}
-	if r.plain {
-		q.Student, q.Recall, q.Masteries = fmt.Sprint(rand.Uint64()), 0, nil
+	if r.kind != current {
+		q.Recall, q.Masteries = 0, nil
+	}
+	if r.kind == forgetful {
+		q.Student = fmt.Sprint(rand.Uint64())
 	}
 	req.Body = io.NopCloser(bytes.NewReader(must(json.Marshal(q))))
 	reply := httptest.NewRecorder()
 	to.ServeHTTP(reply, req)
 	text := reply.Body.String()
-	if r.plain {
-		text = strings.ReplaceAll(text, "\n", "")
+	if r.kind != current {
+		text = strings.NewReplacer("\n", "", `"has":`, `"ignored":`).Replace(text)
 	}
 	w.WriteHeader(reply.Code)
 	_, _ = io.WriteString(w, text)

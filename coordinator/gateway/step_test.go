@@ -73,13 +73,13 @@ func (l *learner) next(needs string) string {
 func TestRepliesFollowFromTheAnswersAlone(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
-			l, plain := newLearner(t), newRealReplica(t, shape, true)
-			keeping := []*realReplica{newRealReplica(t, shape, false), newRealReplica(t, shape, false)}
+			l, reference := newLearner(t), newRealReplica(t, shape, forgetful)
+			keeping := []*realReplica{newRealReplica(t, shape, current), newRealReplica(t, shape, current), newRealReplica(t, shape, earlier)}
 			compare := func(what string, ask func() string) {
 				t.Helper()
-				l.use(keeping[l.draw.IntN(2)])
+				l.use(keeping[l.draw.IntN(len(keeping))])
 				got := ask()
-				l.use(plain)
+				l.use(reference)
 				if d := cmp.Diff(ask(), got); d != "" {
 					t.Fatalf("%s after %d answers: %s", what, l.given, d)
 				}
@@ -98,7 +98,9 @@ func TestRepliesFollowFromTheAnswersAlone(t *testing.T) {
 				}
 				page := fmt.Sprintf("&limit=%d&before=%d", 1+l.draw.IntN(200), l.given-l.draw.IntN(min(l.given, 100)))
 				needs := []string{``, `"4","20"`, `"2.0","5"`}[round%3]
-				compare("the view", func() string { return l.view("") })
+				for range 4 { // some replica has the state by the last one
+					compare("the view", func() string { return l.view("") })
+				}
 				compare(page, func() string { return l.view(page) })
 				compare("next after "+needs, func() string { return l.next(needs) })
 			}
@@ -109,7 +111,7 @@ func TestRepliesFollowFromTheAnswersAlone(t *testing.T) {
 func TestAReplicaIsSentOnlyWhatItLacks(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
-			l, r, other := newLearner(t), newRealReplica(t, shape, false), newRealReplica(t, shape, false)
+			l, r, other := newLearner(t), newRealReplica(t, shape, current), newRealReplica(t, shape, current)
 			check := func(what string, steps, answers int) {
 				t.Helper()
 				if got := r.takeCounts(); got != [2]int{steps, answers} {
@@ -149,7 +151,7 @@ func TestAForgottenStudentIsNotRecalled(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
 			l := newLearner(t)
-			l.use(newRealReplica(t, shape, false))
+			l.use(newRealReplica(t, shape, current))
 			view, next := l.view(""), l.next(`"2"`)
 			l.give(70)
 			salt := []byte("salt")
