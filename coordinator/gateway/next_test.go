@@ -216,3 +216,18 @@ func TestNoQuestionComesAgainWhileOthersAreLeft(t *testing.T) {
 		t.Error("neighbours are asked the same questions in the same order")
 	}
 }
+
+// Items that are scanned and those that are decoded in the usual way give the same request.
+func TestItemsAreReadHoweverTheyAreWritten(t *testing.T) {
+	t.Parallel()
+	want := wire.NextRequest{Items: []wire.Question{{Item: "7", Skill: "é"}, {Item: "1.5", Skill: "b"}}, Target: 0.5}
+	for _, items := range []string{
+		`[{"item":7,"skill":"é"},{"skill":"b","item":"1.5"}]`,
+		`[{"item":"7","skill":"\u00e9"},{"Skill":"b","item":1.5}]`,
+	} {
+		got, err := decodeNext(strings.NewReader(`{"items":` + items + strings.Repeat(" ", 5000) + `,"target":0.5}`))
+		if d := cmp.Diff(want, got); err != nil || d != "" {
+			t.Errorf("%s: %v %s", items, err, d)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -58,18 +59,44 @@ func textsOf(names []wire.SkillName) (texts []string) {
 	return texts
 }
 
-// parseNext reads a request for the next question, with names in their normal form.
-func parseNext(r *http.Request) (q wire.NextRequest, err error) {
+// decodeNext decodes a request for the next question. Its items are scanned if they can be; if not, or if anything is wrong, the
+// body is decoded once more, with errors that name the place.
+func decodeNext(body io.Reader) (q wire.NextRequest, err error) {
+	var usual struct {
+		nextFields
+		Items json.RawMessage `json:"items"` // hides those of nextFields
+	}
+	var read bytes.Buffer
+	if decodeNextInto(io.TeeReader(body, &read), &usual) == nil {
+		if items, ok := wire.ScanQuestions(usual.Items); ok || usual.Items == nil {
+			q = usual.request()
+			q.Items = items
+			return q, nil
+		}
+	}
 	var f nextFields
-	d := json.NewDecoder(r.Body) // see httpapi for its limits
+	err = decodeNextInto(io.MultiReader(&read, body), &f)
+	return f.request(), err
+}
+
+// decodeNextInto decodes a body of one object that has no other fields than those of to.
+func decodeNextInto(body io.Reader, to any) error {
+	d := json.NewDecoder(body)
 	d.DisallowUnknownFields()
-	if err := d.Decode(&f); err != nil {
-		return q, fieldFault("", "a request", "skills, items, target, after, mastered, at, zone", err)
+	if err := d.Decode(to); err != nil {
+		return fieldFault("", "a request", "skills, items, target, after, mastered, at, zone", err)
 	}
 	if _, err := d.Token(); err != io.EOF { //nolint:errorlint // as documented
-		return q, invalidRequest("the body goes on after the JSON object")
+		return invalidRequest("the body goes on after the JSON object")
 	}
-	q = f.request()
+	return nil
+}
+
+// parseNext reads a request for the next question, with names in their normal form.
+func parseNext(r *http.Request) (q wire.NextRequest, err error) {
+	if q, err = decodeNext(r.Body); err != nil { // see httpapi for its limits
+		return q, err
+	}
 	n := len(q.Skills) + len(q.Items)
 	switch {
 	case len(q.Skills) > 0 == (len(q.Items) > 0):

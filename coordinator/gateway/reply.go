@@ -55,7 +55,7 @@ func (s *stepReply) cutLongFields(text []byte) (short []byte, ok bool) {
 			return nil, false
 		}
 	}
-	return append(short[:len(short):len(short)], '}'), true
+	return append(slices.Clip(short), '}'), true
 }
 
 // numbers are probabilities as a replica has written them. A negative one says that there is none.

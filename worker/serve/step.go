@@ -45,8 +45,8 @@ func (r *Replica) runStep(
 	if err != nil {
 		return nil, 0, err
 	}
-	var q wire.StepRequest
-	if err := json.Unmarshal(text, &q); err != nil {
+	q, err := decodeStep(text)
+	if err != nil {
 		return nil, 0, badRequest("the step is not as it should be: %v", err)
 	}
 	answers, err := r.model.readAttempts(q)
@@ -81,6 +81,24 @@ func (r *Replica) runStep(
 		r.states.Put(q.Student, o.state)
 	}
 	return r.model.appendStepReply(room, q.From+uint64(len(answers)), o, asked), http.StatusOK, nil
+}
+
+// decodeStep decodes a request. Its questions, which are most of one for the next question, are scanned if they can be.
+func decodeStep(text []byte) (wire.StepRequest, error) {
+	var q struct {
+		wire.StepRequest
+		Ask json.RawMessage `json:"ask"` // hides that of the request
+	}
+	err := json.Unmarshal(text, &q)
+	if err != nil || q.Ask == nil {
+		return q.StepRequest, err
+	}
+	if all, ok := wire.ScanQuestions(q.Ask); ok {
+		q.StepRequest.Ask = all
+	} else {
+		err = json.Unmarshal(q.Ask, &q.StepRequest.Ask)
+	}
+	return q.StepRequest, err
 }
 
 // sizeOf returns about how many bytes the cache of states takes for a student.

@@ -1,0 +1,69 @@
+package wire
+
+import "strings"
+
+// ScanQuestions decodes a list of questions from valid JSON, several times as fast as encoding/json. It knows only how nearly all
+// are written: with no fields but skill and item, whose values are whole numbers or strings that need no decoding. For anything
+// else ok is false, and the caller asks encoding/json.
+func ScanQuestions(text []byte) (all []Question, ok bool) {
+	s := scanner(text) // one copy, of which the names are parts
+	if !s.skip('[') {
+		return nil, false
+	}
+	all = make([]Question, 0, min(strings.Count(string(s), "{"), 1024))
+	for more := true; more; more = s.skip(',') {
+		q, ok := s.readQuestion()
+		if !ok {
+			return nil, false
+		}
+		all = append(all, q)
+	}
+	return all, s.skip(']')
+}
+
+// scanner is what is left of a JSON text.
+type scanner string
+
+// skip skips white space, and then a character if that follows. It reports whether it did.
+func (s *scanner) skip(c byte) bool {
+	for len(*s) > 0 && (*s)[0] <= ' ' {
+		*s = (*s)[1:]
+	}
+	found := len(*s) > 0 && (*s)[0] == c
+	if found {
+		*s = (*s)[1:]
+	}
+	return found
+}
+
+func (s *scanner) readQuestion() (q Question, ok bool) {
+	if !s.skip('{') {
+		return q, false
+	}
+	for more := true; more; more = s.skip(',') {
+		switch field, _ := s.readName(); {
+		case field == "skill" && s.skip(':'):
+			q.Skill, ok = s.readName()
+		case field == "item" && s.skip(':'):
+			q.Item, ok = s.readName()
+		default:
+			ok = false
+		}
+		if !ok {
+			return q, false
+		}
+	}
+	return q, s.skip('}')
+}
+
+// readName reads a string that needs no decoding, or the digits that a number begins with.
+func (s *scanner) readName() (name string, ok bool) {
+	if s.skip('"') {
+		name, rest, ok := strings.Cut(string(*s), `"`)
+		*s = scanner(rest)
+		return name, ok && !strings.ContainsFunc(name, needsDecoding)
+	}
+	rest := strings.TrimLeft(string(*s), "0123456789")
+	name, *s = string((*s)[:len(*s)-len(rest)]), scanner(rest)
+	return name, name != ""
+}
