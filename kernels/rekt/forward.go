@@ -38,17 +38,6 @@ func (t *thread) forward(k int) {
 	}
 }
 
-// logit computes the relu and the logit of head n, as join does for a wave. keep has a bit for each unit, and then those
-// of the units that have a slope; end is the row of weights.ends.
-func (t *thread) logit(n int, end []float32, keep *byte, gain float32) float32 {
-	h, a := t.x.width, &t.a.at(n)[0]
-	t.positive = vector.PositiveArgs{Keep: keep, Src: a, N: h}
-	t.e.tiles.ops.Positive(&t.positive)
-	t.scales = vector.ScaleArgs{Dst: &t.output.data[0], Src: a, N: h, Keep: keep, Factor: 1, Gain: gain}
-	t.e.tiles.ops.Scale(&t.scales)
-	return t.e.tiles.ops.Dot(t.output.data, end) + t.e.w.params.b[0]
-}
-
 // predict writes the logits of the wave's sequences.
 func (t *thread) predict() {
 	for n := range t.wave.asked {
