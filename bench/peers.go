@@ -98,7 +98,7 @@ func (r *Race) Run(ctx context.Context, count int, lines io.Writer) (machine Mac
 		return machine, nil, err
 	}
 	defer os.RemoveAll(folder) //nolint:errcheck // temporary
-	own, err := newRunner(r)
+	own, err := newRunner(r)   //nolint:contextcheck // the process of a GPU ends when its engine is closed
 	if err != nil {
 		return machine, nil, err
 	}
