@@ -35,15 +35,18 @@ func Data(ctx context.Context, c simulate.Config, rows int64, dir string) ([]Sce
 		return nil, err
 	}
 	name := func(part string) string { return fmt.Sprintf("Data/%s/answers=%d", part, d.rows) }
-	copyMemory := memoryCopy(1).Name
-	all := []Scenario{
-		{copyMemory, func(ctx context.Context) ([]Metric, error) { return memoryCopy(1).Run(ctx) }}, // its buffers must not count in a peak
-		{name("import-and-shard"), d.importAndShard},
-	}
+	all := []Scenario{{"Kernels/memory-copy-1", copyMemory}, {name("import-and-shard"), d.importAndShard}}
 	for k, part := range []string{"read-csv", "write-dataset", "write-shards"} {
 		all = append(all, Scenario{name(part), func(context.Context) ([]Metric, error) { return d.metrics(d.marks[k+1].Sub(d.marks[k])), nil }})
 	}
 	return append(all, Scenario{name("load-shards"), d.loadShards}), nil
+}
+
+// copyMemory is memoryCopy with buffers that it does not keep, since they would count in the peak of memory.
+func copyMemory(context.Context) ([]Metric, error) {
+	b := newBandwidth(1)
+	b.measure() // the system maps the pages
+	return []Metric{{"GB/s", b.measure() / 1e9}}, nil
 }
 
 // dataRun takes a log through the stages of a job.
