@@ -147,3 +147,16 @@ func TestPlainPagesAreRead(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// The last values of a page are a run of repeats only where a run of packed values is full.
+func TestEveryEndOfAPageIsWrittenAsTheLibraryWritesIt(t *testing.T) {
+	t.Parallel()
+	for _, full := range []int{0, 8, 496, 504, 1008} {
+		for rest := 1; rest <= 9; rest++ {
+			rows := eventsOf(full+rest, func() func(int) int64 { return func(k int) int64 { return int64(min(k, full)) } })
+			if err := checkFile(newEventFile(), rows); err != nil {
+				t.Errorf("%d values and %d equal ones: %v", full, rest, err)
+			}
+		}
+	}
+}
