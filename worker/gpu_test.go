@@ -34,8 +34,10 @@ func TestOnlyFaultsInARowWithdrawAGPU(t *testing.T) {
 		}
 	}
 	shared := open()
-	if h.record(shared, cuda.ErrLost) || h.record(shared, cuda.ErrLost) || h.record(shared, nil) {
-		t.Fatal("one fault that several tasks meet withdraws it")
+	for _, err := range []error{cuda.ErrLost, cuda.ErrLost, nil} {
+		if h.record(shared, err) {
+			t.Fatal("one fault that several tasks meet withdraws it")
+		}
 	}
 	if h.record(open(), context.Canceled) || !h.record(open(), cuda.ErrLost) || h.withdrawn != (gpuSet{1: true}) {
 		t.Fatalf("after the next fault: %+v", h)

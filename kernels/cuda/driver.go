@@ -18,6 +18,12 @@ import (
 	"gorgonia.org/cu"
 )
 
+// CUresults that package cu has no names for.
+const (
+	resultNewPTX      = 222
+	resultClusterSize = 912
+)
+
 // gpu implements Device with the CUDA driver.
 type gpu struct {
 	context   cu.CUContext
@@ -46,7 +52,7 @@ func countGPUs() (int, error) {
 		return 0, nil
 	}
 	if version := cu.Version(); newestISA(version) == 0 {
-		return 0, fmt.Errorf("the driver knows CUDA %s only: %s", cudaName(version), neededDriver(oldestISA))
+		return 0, fmt.Errorf("the driver knows CUDA %d.%d only: %s", version/1000, version%1000/10, neededDriver(oldestISA))
 	}
 	return n, nil
 }

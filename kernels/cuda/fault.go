@@ -10,12 +10,6 @@ import (
 // ErrLost means that a fault has taken the GPU from the process that used it: every further call of the Device fails.
 var ErrLost = errors.New("the GPU had a fault")
 
-// CUresults that are handled.
-const (
-	resultNewPTX      = 222
-	resultClusterSize = 912
-)
-
 // losingResults are the CUresults after which "the process must be terminated and relaunched", as cuda.h says, and
 // those of memory and links that are broken: 214 and 220.
 func losingResults() []int { return []int{214, 220, 700, 702, 714, 715, 716, 717, 718, 719} }

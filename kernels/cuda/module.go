@@ -35,8 +35,6 @@ func newestISA(driver int) int {
 	return 0
 }
 
-func cudaName(driver int) string { return fmt.Sprintf("%d.%d", driver/1000, driver%1000/10) }
-
 // neededDriver says which driver knows a version of PTX.
 func neededDriver(isa int) string {
 	if isa > oldestISA {

@@ -136,7 +136,7 @@ func (p *process) lose() error {
 // Close ends the child. When it returns, the GPU's memory is free.
 func (p *process) Close() error {
 	if p.ended != nil {
-		return nil
+		return nil //nolint:nilerr // the call that met the child's end has said so
 	}
 	p.ended = os.ErrClosed
 	if err := p.wait(); err != nil {

@@ -59,11 +59,19 @@ func (d *memoryDevice) Alloc(n int) (Pointer, error) {
 	return Pointer(len(d.memory) - n), nil
 }
 
-func (d *memoryDevice) Free(Pointer) error                  { return nil }
-func (d *memoryDevice) Write(to Pointer, from []byte) error { copy(d.memory[to:], from); return nil }
-func (d *memoryDevice) Read(to []byte, from Pointer) error  { copy(to, d.memory[from:]); return nil }
-func (d *memoryDevice) Busy() time.Duration                 { return time.Second }
-func (d *memoryDevice) Close() error                        { return nil }
+func (d *memoryDevice) Free(Pointer) error  { return nil }
+func (d *memoryDevice) Busy() time.Duration { return time.Second }
+func (d *memoryDevice) Close() error        { return nil }
+
+func (d *memoryDevice) Write(to Pointer, from []byte) error {
+	copy(d.memory[to:], from)
+	return nil
+}
+
+func (d *memoryDevice) Read(to []byte, from Pointer) error {
+	copy(to, d.memory[from:])
+	return nil
+}
 
 func (d *memoryDevice) Fill(p Pointer, value byte, n int) error {
 	return d.Write(p, bytes.Repeat([]byte{value}, n))
