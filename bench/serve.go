@@ -262,6 +262,7 @@ func (s *Serving) closed(ask func(ctx context.Context, k int) error) func(ctx co
 // open asks at a steady rate.
 func (s *Serving) open(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
 	return func(ctx context.Context) ([]Metric, error) {
+		defer s.client.CloseIdle(0) // those of all scenarios together are more files than some systems let a process open
 		used := processorTime()
 		return metricsSince(used, StartTraffic(ctx, s.asked.Rate, max(1, int(s.asked.Rate*s.asked.Time.Seconds())), ask).Wait())
 	}
