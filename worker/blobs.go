@@ -117,6 +117,7 @@ type retryingReader struct {
 	rc     io.ReadCloser
 	offset int64        // bytes read so far
 	sum    maphash.Hash // of them
+	failed error        // of reopen; a later Read must not take what is left for the blob's end
 }
 
 // Verifies reports whether the bytes are checked against a hash. The last connection checks those that it has, and reopen that they
@@ -125,7 +126,7 @@ func (r *retryingReader) Verifies(hash string) bool { return hash == r.hash }
 
 // Read implements io.Reader. It connects again if the connection is lost.
 func (r *retryingReader) Read(b []byte) (int, error) {
-	for {
+	for r.failed == nil {
 		n, err := r.rc.Read(b)
 		r.offset += int64(n)
 		_, _ = r.sum.Write(b[:n]) // never fails
@@ -135,10 +136,9 @@ func (r *retryingReader) Read(b []byte) (int, error) {
 		if n > 0 {
 			return n, nil // the next call gets the error again
 		}
-		if err := r.reopen(err); err != nil {
-			return 0, err
-		}
+		r.failed = r.reopen(err)
 	}
+	return 0, r.failed
 }
 
 func (r *retryingReader) isLasting(err error) bool { return isLasting(err) || r.ctx.Err() != nil }

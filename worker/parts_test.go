@@ -108,6 +108,9 @@ func TestBytesFromALostConnectionAreCheckedToo(t *testing.T) {
 		if got, err := io.ReadAll(rc); !errors.Is(err, lake.ErrCorrupt) {
 			t.Errorf("read %q: %v", got, err)
 		}
+		if got, err := io.ReadAll(rc); !errors.Is(err, lake.ErrCorrupt) {
+			t.Errorf("after the error, read %q: %v", got, err)
+		}
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 // segment.
 func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
 	through, err := l.index.through()
-	if err != nil || fits(through, v) {
+	if err != nil || indexFits(through, v) {
 		return err
 	}
 	l.indexing.Lock()
@@ -31,8 +31,8 @@ func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
 	return l.addSegments(ctx, l.index, v)
 }
 
-// fits reports whether an index that goes up to a Seq has all segments of v, and nothing that v lacks.
-func fits(through uint64, v *state.View) bool {
+// indexFits reports whether an index that goes up to a Seq has all segments of v, and nothing that v lacks.
+func indexFits(through uint64, v *state.View) bool {
 	now := v.AttemptLog()
 	return now.Sealed <= through && through <= now.Last
 }
@@ -77,7 +77,7 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, student string) (h *
 	if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
 		return nil, err
 	}
-	if !fits(h.through, v) {
+	if !indexFits(h.through, v) {
 		if err := l.updateIndex(ctx, v); err != nil {
 			return nil, err
 		}

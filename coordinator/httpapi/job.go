@@ -69,20 +69,20 @@ func (a *api) expandJobFile(ctx context.Context, text string, run schedule.Run) 
 		return spec, nil, err
 	}
 	if run.Level >= memory.Level {
-		a.estimateImports(stages)
+		a.estimateImports(stages, run.Level)
 	}
 	return spec, stages, nil
 }
 
 // estimateImports sets how much memory the stages need that read a file of events, by its size.
-func (a *api) estimateImports(stages []wire.Stage) {
+func (a *api) estimateImports(stages []wire.Stage, level int) {
 	for k := range stages {
 		s := &stages[k]
 		if a.Copies == nil || s.Kind != stagekind.Import && s.Kind != stagekind.Extract {
 			continue
 		}
 		if file, err := a.Copies.Usage(s.Inputs["events"]); err == nil { // else it reads no file, or this coordinator has no copy yet
-			s.Resources.MemoryMB = memory.OfFile(file.Bytes)
+			s.Resources.MemoryMB = memory.OfFile(file.Bytes, level)
 		}
 	}
 }

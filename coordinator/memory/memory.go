@@ -58,11 +58,17 @@ func toMegabytes(bytes int64) int64 {
 // compressors have importBuffers, events wait on the disk, and only names and dictionaries grow with the file.
 const ofFile, importBuffers = 8, 80 << 20
 
-// OfFile returns how many MB the import of a file adds to its worker; 0 if that is little. A compressed file
-// needs more, but how much is not known.
-func OfFile(size int64) int64 {
+// spillLevel is the feature level below which a worker may hold all events of an import in memory.
+const spillLevel = 12
+
+// OfFile returns how many MB the import of a file adds to a worker of a cluster at a feature level; 0 if that is little. A
+// compressed file needs more, but how much is not known.
+func OfFile(size int64, level int) int64 {
 	if size*ofFile < little {
 		return 0
+	}
+	if level < spillLevel {
+		return (size*ofFile + little) >> 20
 	}
 	return (min(size*ofFile, importBuffers+size*3/2) + little) >> 20
 }

@@ -67,7 +67,10 @@ func TestWhatIsSmallOrUnknownNeedsNothing(t *testing.T) {
 			t.Errorf("%s: %d MB", name, got)
 		}
 	}
-	if small, large := memory.OfFile(1<<20), memory.OfFile(1<<30); small != 0 || large != 1680 {
+	if before := memory.OfFile(1<<30, 11); before != 8256 {
+		t.Errorf("beside workers that hold all events, a file of 1 GiB needs %d MB", before)
+	}
+	if small, large := memory.OfFile(1<<20, wire.FeatureLevel), memory.OfFile(1<<30, wire.FeatureLevel); small != 0 || large != 1680 {
 		t.Errorf("import of 1 MB: %d MB, of 1 GB: %d MB", small, large)
 	}
 }

@@ -11,11 +11,23 @@ import (
 
 func TestBF16IsTheNearestTiesToEven(t *testing.T) {
 	cases := [][2]uint32{
-		{0x3f800000, 0x3f800000}, {0x3f807fff, 0x3f800000}, {0x3f808001, 0x3f810000}, // 1, and just below and above a tie
-		{0x3f808000, 0x3f800000}, {0xbf818000, 0xbf820000}, {0x3fffffff, 0x40000000}, // ties; a carry into the exponent
-		{0x26800000, 0x26800000}, {0x267fffff, 0}, {0xa67fffff, 0}, {1, 0}, {0x80000000, 0}, // BF16Least and what is below
-		{0x7f7fffff, 0x7f800000}, {0xff800000, 0xff800000}, {0x7f800001, 0xffff0000}, {0x7fffffff, 0xffff0000}, {0xffffffff, 0xffff0000},
+		{0x3f800000, 0x3f800000},
 		{0x40490fdb, 0x40490000},
+		{0x3f807fff, 0x3f800000}, // just below a tie
+		{0x3f808001, 0x3f810000}, // just above
+		{0x3f808000, 0x3f800000}, // ties
+		{0xbf818000, 0xbf820000},
+		{0x3fffffff, 0x40000000}, // a carry into the exponent
+		{0x26800000, 0x26800000}, // BF16Least, and what is below
+		{0x267fffff, 0},
+		{0xa67fffff, 0},
+		{0x00000001, 0},
+		{0x80000000, 0},
+		{0x7f7fffff, 0x7f800000}, // what is not finite, or becomes so
+		{0xff800000, 0xff800000},
+		{0x7f800001, 0xffff0000},
+		{0x7fffffff, 0xffff0000},
+		{0xffffffff, 0xffff0000},
 	}
 	for path, o := range pathsUnderTest(t) {
 		v := make([]float32, len(cases))

@@ -10,7 +10,7 @@ import (
 	"cohort/worker/train/traintest"
 )
 
-// The hashes of the weights that traintest.ReKT comes to with 80 students, and of their file.
+// The hashes of the weights that traintest.ReKT trains with 80 students, and of their file.
 const (
 	rektWeights = "4d83b5ed65dd6e8074beeb33a12064d7094b401897bab740b9df365d1027a4d9"
 	rektFile    = "632a76a50867887c124d68fc76c4bddad404971e0417da8932702f1130558f6c"
