@@ -1,0 +1,30 @@
+import { plural } from '../lib/format'
+import { Table } from '../ui/table'
+
+// LeftOut counts what is in the data and is not learnt from.
+export interface LeftOut {
+  count: number
+  what: string // row, event or file
+  reason: string
+  at?: string // the place of the first one
+}
+
+const columns = [
+  { head: 'Reason', main: true, cell: (l: LeftOut) => l.reason },
+  { head: 'Left out', num: true, cell: (l: LeftOut) => plural(l.count, l.what) },
+  { head: 'First example', cell: (l: LeftOut) => <span class="place">{l.at || '–'}</span> },
+]
+
+// LeftOutTable shows what was left out of the data, why, and where to find an example.
+export function LeftOutTable({ rows }: { rows: LeftOut[] | undefined }) {
+  if (!rows?.length) return <p class="dim">Nothing was left out.</p>
+  return (
+    <Table
+      caption="What was left out"
+      cards
+      id={(l) => `${l.what} ${l.reason}`}
+      rows={rows}
+      columns={columns}
+    />
+  )
+}
