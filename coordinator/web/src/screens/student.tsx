@@ -98,7 +98,8 @@ function OverTime({ student: s }: { student: Student }) {
         title="Mastery after each answer"
         x={old.map((h) => h.at + 1)}
         xLabel="Answer"
-        digits={2}
+        steps
+        shares
         spans
         lines={skills.map((skill) => ({
           label: skill,

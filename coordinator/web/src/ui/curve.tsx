@@ -1,6 +1,7 @@
 import { useEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import 'uplot/dist/uPlot.min.css'
+import { percent } from '../lib/format'
 
 export interface Line {
   label: string
@@ -19,6 +20,8 @@ interface Props {
   legend?: boolean
   xLabel?: string
   spans?: boolean // lines go over missing points
+  steps?: boolean // a value holds until the next one
+  shares?: boolean // the values are between 0 and 1, and are shown in per cent
   lit?: number | undefined // the line that is to be seen among the others
 }
 
@@ -44,8 +47,12 @@ function strokeOf(line: Line, k: number, lit: { current: number | undefined }): 
   }
 }
 
+// wholeSteps are the distances that marks on the x axis may have.
+const wholeSteps = [1, 10, 100, 1_000, 10_000].flatMap((n) => [n, 2 * n, 5 * n])
+
 function options(p: Props, width: number, lit: { current: number | undefined }): uPlot.Options {
   const digits = p.digits ?? 3
+  const text = (v: number, digits: number) => (p.shares ? percent(v) : v.toFixed(digits))
   const axis = {
     stroke: styleOf('--dim'),
     grid: { stroke: styleOf('--rule'), width: 1 },
@@ -54,13 +61,13 @@ function options(p: Props, width: number, lit: { current: number | undefined }):
   return {
     width,
     height: p.height ?? 220,
-    scales: { x: { time: false } },
+    scales: { x: { time: false }, y: p.shares ? { range: [0, 1] } : {} },
     legend: { show: p.legend ?? true },
     cursor: { y: false },
     hooks: { setCursor: [showLast] },
     axes: [
-      { ...axis, size: 30, grid: { show: false }, incrs: [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000] },
-      { ...axis, size: 58, values: (_, ticks) => ticks.map((t) => t.toFixed(digits)) },
+      { ...axis, size: 30, grid: { show: false }, incrs: wholeSteps },
+      { ...axis, size: 58, values: (_, ticks) => ticks.map((t) => text(t, digits)) },
     ],
     series: [
       { label: p.xLabel ?? 'Epoch' },
@@ -70,8 +77,9 @@ function options(p: Props, width: number, lit: { current: number | undefined }):
         width: 2,
         spanGaps: p.spans ?? false,
         points: { show: p.x.length < 3 },
+        ...(p.steps && uPlot.paths.stepped ? { paths: uPlot.paths.stepped({ align: 1 }) } : {}),
         ...(l.dashed ? { dash: [5, 4] } : {}),
-        value: (_: uPlot, v: number | null) => (v === null ? '–' : v.toFixed(4)),
+        value: (_: uPlot, v: number | null) => (v === null ? '–' : text(v, 4)),
       })),
     ],
   }
