@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -28,34 +27,8 @@ func (p *program) dataListCommand() *cli.Command {
 		}
 		now := time.Now()
 		return printList(p, sets, func(d wire.Dataset) string { return d.ID },
-			"ID | NAME | ANSWERS | STUDENTS | SKILLS | MADE", func(d wire.Dataset) []string {
+			"ID | NAME | EVENTS | STUDENTS | SKILLS | MADE", func(d wire.Dataset) []string {
 				return []string{d.ID, d.Name, groupDigits(d.Events), groupDigits(d.Students), groupDigits(d.Skills), timeAgo(d.Created, now)}
 			})
-	})
-}
-
-func (p *program) dataShowCommand() *cli.Command {
-	return p.command("show", "DATASET", "show a dataset", clientFlags(), func(c *cli.Context) error {
-		api, err := p.client(c)
-		if err != nil {
-			return err
-		}
-		d, err := api.Dataset(c.Context, c.Args().First())
-		if err != nil {
-			return err
-		}
-		if p.format == "json" {
-			return p.printJSON(d)
-		}
-		return p.printTable("KEY | VALUE", [][]string{
-			{"id", d.ID},
-			{"name", d.Name},
-			{"answers", groupDigits(d.Events)},
-			{"students", groupDigits(d.Students)},
-			{"skills", groupDigits(d.Skills)},
-			{"mask key", d.Mask},
-			{"made", fmt.Sprintf("%s (%s)", time.UnixMilli(d.Created).UTC().Format(time.RFC3339), timeAgo(d.Created, time.Now()))},
-			{"use", "data: {events: dataset:" + d.ID + "}"},
-		})
 	})
 }

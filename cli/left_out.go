@@ -46,15 +46,19 @@ func (p *program) printDataset(j wire.JobView) error {
 	} else if len(d.LeftOut)+len(d.Warnings) > 0 {
 		p.printf("\n")
 	}
-	for _, l := range d.LeftOut {
+	p.printLeftOut(d.LeftOut, d.Warnings)
+	return nil
+}
+
+func (p *program) printLeftOut(leftOut []wire.LeftOut, warnings []string) {
+	for _, l := range leftOut {
 		at := ""
 		if l.At != "" {
 			at = " (" + l.At + ")"
 		}
 		p.printf("left out: %s, %s%s\n", plural(int(l.Count), l.What), l.Reason, at)
 	}
-	for _, w := range d.Warnings {
+	for _, w := range warnings {
 		p.printf("warning: %s\n", w)
 	}
-	return nil
 }

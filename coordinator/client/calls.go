@@ -146,6 +146,19 @@ func (c *Client) Dataset(ctx context.Context, id string) (r wire.Dataset, err er
 	return r, err
 }
 
+// DatasetCounts reads the counts of a dataset's answers. The first call for a dataset waits until the leader has read all
+// of it.
+func (c *Client) DatasetCounts(ctx context.Context, id string) (r wire.DatasetCounts, err error) {
+	_, err = c.do(ctx, http.MethodGet, "/v1/datasets/"+escapePath(id)+"/counts", nil, &r)
+	return r, err
+}
+
+// DatasetLineage reads where a dataset came from, and which jobs have used it.
+func (c *Client) DatasetLineage(ctx context.Context, id string) (r wire.DatasetLineage, err error) {
+	_, err = c.do(ctx, http.MethodGet, "/v1/datasets/"+escapePath(id)+"/lineage", nil, &r)
+	return r, err
+}
+
 // The calls below are a worker's.
 
 // Register makes a worker known under its session.

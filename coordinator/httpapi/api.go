@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/audit"
 	"cohort/coordinator/blobs"
 	"cohort/coordinator/consensus"
+	"cohort/coordinator/datasets"
 	"cohort/coordinator/login"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
@@ -108,6 +109,7 @@ type api struct {
 	patterns []string // that handle was called with
 	refusals refusals
 	underWay underWay
+	counter  *datasets.Counter
 }
 
 // maxWait bounds the wait of a blocking query.
@@ -154,9 +156,7 @@ func newAPI(d Deps) *api {
 	a.handleOnLeader("POST /v1/tasks/plan", a.putPlan)
 	a.handleOnLeader("POST /v1/tasks/progress", a.reportProgress)
 	a.handleOnLeader("POST /v1/tasks/muster", a.requestRound)
-	a.handleOnLeader("GET /v1/datasets", a.listDatasets)
-	a.handleOnLeader("GET /v1/datasets/{id}", a.getDataset)
-	a.handleOnLeader("POST /v1/datasets/{id}/delete", a.deleteDataset)
+	a.serveDatasets()
 	a.handleOnLeader("POST /v1/jobs/{job}/delete", a.deleteJob)
 	a.handleOnLeader("GET /v1/features", a.listFeatureSets)
 	a.handleOnLeader("GET /v1/features/diff", a.diffFeatureSets)

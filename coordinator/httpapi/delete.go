@@ -33,8 +33,8 @@ func (a *api) deleteDataset(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	v, ref := a.State.Read(), r.PathValue("id")
-	d, candidates := v.FindDataset(nil, ref)
-	if d, err = foundOne(d, "dataset", ref, candidates); err != nil {
+	d, err := findDataset(v, nil, ref)
+	if err != nil {
 		return err
 	}
 	c := wire.DeleteJobs{Datasets: []string{d.ID}, Reason: q.Reason}

@@ -277,24 +277,3 @@ func (a *api) readLogs(w http.ResponseWriter, r *http.Request) error {
 	}
 	return writeAnswer(w, v.Index(), page)
 }
-
-func (a *api) listDatasets(w http.ResponseWriter, r *http.Request) error {
-	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
-		if all := v.Datasets(on); all != nil {
-			return all, nil
-		}
-		return []wire.Dataset{}, nil
-	})
-}
-
-func (a *api) getDataset(w http.ResponseWriter, r *http.Request) error {
-	id := r.PathValue("id")
-	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
-		d, candidates := v.FindDataset(on, id)
-		found, err := foundOne(d, "dataset", id, candidates)
-		if err != nil {
-			return nil, err
-		}
-		return found, nil
-	})
-}

@@ -201,6 +201,8 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 
 	"GET /v1/datasets":              {readers, 0, "List data sets", change, nil, []wire.Dataset{}},
 	"GET /v1/datasets/{id}":         {readers, 0, "A data set", change, nil, wire.Dataset{}},
+	"GET /v1/datasets/{id}/counts":  {readers, 0, "A data set's answers by month, skill and student; the first request reads all of it", nil, nil, wire.DatasetCounts{}},
+	"GET /v1/datasets/{id}/lineage": {readers, 0, "A data set's source and columns, what was left out, and the jobs that used it", change, nil, wire.DatasetLineage{}},
 	"POST /v1/datasets/{id}/delete": {operators, 0, "Forget a data set", nil, wire.DeleteRequest{}, wire.SubmitReply{}},
 	"GET /v1/features":              {readers, 0, "List feature sets, the newest of each pipeline", withChange(parameter{"all", "", "1: all of them"}), nil, []wire.FeatureSet{}},
 	"GET /v1/features/diff":         {readers, 0, "What differs between two feature sets", []parameter{{"a", "", "a set or a pipeline"}, {"b", "", "another"}}, nil, wire.FeatureDiff{}},

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/hex"
 
 	"cohort/coordinator/stagekind"
@@ -162,6 +163,13 @@ func stageTable() table {
 				return nil
 			}
 			return append(textKey(s.Job, s.Of), numberKey(uint64(s.Order))...)
+		}),
+		newIndex("dataset", false, func(s *wire.Stage) []byte {
+			id := cmp.Or(s.Outputs["dataset"], s.Resolved["dataset"])
+			if id == "" {
+				return nil
+			}
+			return append(textKey(id), numberKey(s.CreateIndex)...)
 		}),
 		indexStages("told", func(s *wire.Stage) bool { return len(s.Result) > 0 }),
 		&memdb.IndexSchema{Name: "after", AllowMissing: true, Indexer: successorIndexer{}})

@@ -3,6 +3,7 @@ package state
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -181,6 +182,13 @@ func (v *View) Datasets(w *Watch) []*wire.Dataset {
 // Dataset finds a dataset.
 func (v *View) Dataset(w *Watch, id string) (*wire.Dataset, bool) {
 	return getRecord[wire.Dataset](v, w, tableDatasets, id)
+}
+
+// DatasetStages lists the stages that have made a data set or read it, the newest first.
+func (v *View) DatasetStages(w *Watch, id string) []*wire.Stage {
+	stages := allRecords[wire.Stage](v, w, tableStages, "dataset", id)
+	slices.Reverse(stages)
+	return stages
 }
 
 // Assignments returns what a worker should run now; nothing if the node has another session.

@@ -45,6 +45,8 @@ for (const width of [390, 1440]) {
         jobs: 'jobs',
         job: `jobs/${training}`,
         compare: 'compare?name=rates',
+        data: 'data',
+        dataset: `data/${cluster.run('data', 'list', '-q').split('\n')[0]}`,
         schedules: 'schedules',
         models: `models/${model}`,
         version: `models/${model}/1`,

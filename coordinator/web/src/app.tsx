@@ -7,6 +7,7 @@ import { forgetToken, hasToken } from './lib/token'
 import type { Alert, Coordinator, Role, WhoAmI } from './lib/types'
 import { Cluster } from './screens/cluster'
 import { Compare } from './screens/compare'
+import { Data } from './screens/data'
 import { JobScreen } from './screens/job'
 import { Jobs } from './screens/jobs'
 import { LogIn } from './screens/login'
@@ -30,6 +31,7 @@ const screens: Screen[] = [
     show: ({ route }) => (route.parts[1] ? <JobScreen route={route} /> : <Jobs route={route} />),
   },
   { name: 'compare', title: 'Compare', needs: 'viewer', show: Compare },
+  { name: 'data', title: 'Data', needs: 'viewer', show: Data },
   { name: 'schedules', title: 'Schedules', needs: 'viewer', show: Schedules },
   { name: 'models', title: 'Models', needs: 'viewer', show: Models },
   { name: 'serving', title: 'Serving', needs: 'viewer', show: Serving },

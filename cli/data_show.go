@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/client"
+	"cohort/coordinator/wire"
+)
+
+// shownRows is how many skills and jobs "data show" lists; -o json has more.
+const shownRows = 10
+
+// shownDataset is all that is known of a dataset. A leader of an earlier release knows the record alone.
+type shownDataset struct {
+	wire.Dataset
+	Counts  *wire.DatasetCounts  `json:"counts,omitempty"`
+	Lineage *wire.DatasetLineage `json:"lineage,omitempty"`
+}
+
+func (p *program) dataShowCommand() *cli.Command {
+	c := p.command("show", "DATASET", "show a dataset", clientFlags(), func(c *cli.Context) error {
+		api, err := p.client(c)
+		if err != nil {
+			return err
+		}
+		d, err := readDataset(c.Context, api, c.Args().First())
+		if err != nil {
+			return err
+		}
+		if p.format == "json" {
+			return p.printJSON(d)
+		}
+		return errors.Join(p.printTable("KEY | VALUE", datasetRows(d)), p.printCounts(d), p.printLineage(d.Lineage))
+	})
+	c.Description = `Says where the dataset came from, how its columns were read, what was left out, how
+many answers are right by month and by skill, and which jobs used it. An answer
+under several skills has an event for each.`
+	return c
+}
+
+func readDataset(ctx context.Context, api *client.Client, ref string) (d shownDataset, err error) {
+	if d.Dataset, err = api.Dataset(ctx, ref); err != nil {
+		return d, err
+	}
+	lineage, err := api.DatasetLineage(ctx, d.ID)
+	if fault := (*wire.Error)(nil); errors.As(err, &fault) && fault.Code == wire.CodeNotFound {
+		return d, nil
+	} else if err != nil {
+		return d, err
+	}
+	counts, err := api.DatasetCounts(ctx, d.ID)
+	d.Counts, d.Lineage = &counts, &lineage
+	return d, err
+}
+
+func datasetRows(d shownDataset) [][]string {
+	rows := [][]string{{"id", d.ID}, {"name", d.Name}}
+	add := func(key, value string) { rows = append(rows, []string{key, value}) }
+	if d.Lineage != nil && d.Lineage.Origin != nil {
+		o := d.Lineage.Origin
+		var columns []string
+		for _, c := range o.Columns {
+			columns = append(columns, c.Field+": "+c.Column)
+		}
+		add("source", o.Source)
+		add("columns", strings.Join(columns, ", "))
+		if len(o.ReadAs) > 0 {
+			add("read as", strings.Join(o.ReadAs, "; "))
+		}
+	} else if d.Lineage != nil {
+		add("source", "not known: the job that made it is deleted")
+	}
+	students := groupDigits(d.Students)
+	if c := d.Counts; c != nil {
+		add("answers", groupDigits(c.Answers)+", "+shareRight(c.Right, c.Answers)+" right")
+		if c.From != 0 {
+			add("time", utcText(c.From)+" to "+utcText(c.To))
+		}
+		each := c.PerStudent
+		students += fmt.Sprintf(", with %s to %s answers, %s in the median", groupDigits(each.Least), groupDigits(each.Most), groupDigits(each.Median))
+	}
+	add("events", groupDigits(d.Events))
+	add("students", students)
+	add("skills", groupDigits(d.Skills))
+	add("mask key", d.Mask)
+	add("made", fmt.Sprintf("%s (%s)", utcText(d.Created), timeAgo(d.Created, time.Now())))
+	add("use", "data: {events: dataset:"+d.ID+"}")
+	return rows
+}
+
+func utcText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+
+func shareRight(right, answers int64) string {
+	if answers == 0 {
+		return "-"
+	}
+	return fmt.Sprintf("%.0f %%", 100*float64(right)/float64(answers))
+}
+
+func (p *program) printCounts(d shownDataset) error {
+	if d.Counts == nil {
+		return nil
+	}
+	skills := d.Counts.BySkill[:min(len(d.Counts.BySkill), shownRows)]
+	err := errors.Join(p.printAnswersOf("MONTH", d.Counts.Months), p.printAnswersOf("SKILL", skills))
+	if more := int(d.Skills) - len(skills); more > 0 {
+		p.printf("and %s more\n", plural(more, "skill"))
+	}
+	return err
+}
+
+func (p *program) printAnswersOf(what string, all []wire.AnswersOf) error {
+	if len(all) == 0 {
+		return nil
+	}
+	var rows [][]string
+	for _, a := range all {
+		rows = append(rows, []string{oneLine(a.Name), groupDigits(a.Answers), shareRight(a.Right, a.Answers)})
+	}
+	p.printf("\n")
+	return p.printTable(what+" | ANSWERS | RIGHT", rows)
+}
+
+func (p *program) printLineage(l *wire.DatasetLineage) error {
+	if l == nil || len(l.Jobs) == 0 {
+		return nil
+	}
+	if o := l.Origin; o != nil && len(o.LeftOut)+len(o.Warnings) > 0 {
+		p.printf("\n")
+		p.printLeftOut(o.LeftOut, o.Warnings)
+	}
+	var rows [][]string
+	for _, j := range l.Jobs[:min(len(l.Jobs), shownRows)] {
+		rows = append(rows, []string{j.ID, j.Kind, string(j.Status), timeAgo(j.Submitted, time.Now())})
+	}
+	p.printf("\n")
+	err := p.printTable("JOB | KIND | STATUS | SUBMITTED", rows)
+	if more := len(l.Jobs) - len(rows) + l.MoreJobs; more > 0 {
+		p.printf("and %s more\n", plural(more, "job"))
+	}
+	return err
+}

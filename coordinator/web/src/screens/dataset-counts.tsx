@@ -1,0 +1,120 @@
+import type { AnswersOf, Counts } from '../lib/datasets'
+import { count, percent, plural } from '../lib/format'
+import { Bar } from '../ui/bar'
+import { Scroll } from '../ui/scroll'
+import { Table } from '../ui/table'
+
+const compact = new Intl.NumberFormat('en', { notation: 'compact' })
+const monthName = new Intl.DateTimeFormat('en', { month: 'short', timeZone: 'UTC' })
+
+function height(share: number) {
+  return { height: `${100 * share}%` }
+}
+
+// Months has a column for each month: its height is the number of answers, and its lower part the right ones.
+export function Months({ months }: { months: AnswersOf[] }) {
+  const most = Math.max(...months.map((m) => m.answers))
+  return (
+    <section>
+      <div class="title">
+        <h2>Right answers by month</h2>
+        <small class="actions">
+          <span>
+            <span class="key first" />
+            right
+          </span>
+          <span>
+            <span class="key rest" />
+            wrong
+          </span>
+        </small>
+      </div>
+      <Scroll label="Months" end>
+        <ol class="months">
+          {months.map((m, k) => {
+            const right = percent(m.right / m.answers)
+            const text = `${m.name}: ${plural(m.answers, 'answer')}${m.answers ? `, ${right} right` : ''}`
+            return (
+              <li key={m.name}>
+                <div role="img" aria-label={text} title={text}>
+                  <div class="stack">
+                    <small>{compact.format(m.answers)}</small>
+                    <div style={height(m.answers / most)}>
+                      <div style={height(m.right / (m.answers || 1))} />
+                    </div>
+                  </div>
+                  <b>{right}</b>
+                  <small>{monthName.format(Date.parse(m.name))}</small>
+                  <small>{(k === 0 || m.name.endsWith('-01')) && m.name.slice(0, 4)}</small>
+                </div>
+              </li>
+            )
+          })}
+        </ol>
+      </Scroll>
+      <small class="dim">Above each column is the number of answers, below it the share that is right.</small>
+    </section>
+  )
+}
+
+export function Students({ of: s }: { of: Counts['per_student'] }) {
+  const most = Math.max(...s.ranges.map((r) => r.students))
+  return (
+    <section>
+      <h2>Students by their number of answers</h2>
+      <ol class="lengths">
+        {s.ranges.map((r) => {
+          const [from, to] = [Math.max(r.from, s.least), Math.min(r.to, s.most)]
+          return (
+            <li key={r.from}>
+              <span class="dim">
+                {from === to ? count(from) : `${count(from)}–${count(to)}`}
+                <span class="unseen"> answers: </span>
+              </span>
+              <span>
+                <i style={{ width: `${(80 * r.students) / most}%` }} /> {count(r.students)}
+              </span>
+            </li>
+          )
+        })}
+      </ol>
+    </section>
+  )
+}
+
+export function Skills({ skills, all }: { skills: AnswersOf[]; all: number }) {
+  const share = (s: AnswersOf) => s.right / s.answers
+  return (
+    <section>
+      <h2>Skills</h2>
+      <Scroll label="List of skills" tall>
+        <Table
+          caption="Answers by skill"
+          id={(s) => s.name}
+          rows={skills}
+          columns={[
+            {
+              head: 'Skill',
+              main: true,
+              sort: (s) => s.name,
+              cell: (s) => <span class="place">{s.name}</span>,
+            },
+            { head: 'Answers', num: true, sort: (s) => s.answers, cell: (s) => count(s.answers) },
+            {
+              head: 'Right',
+              num: true,
+              sort: share,
+              cell: (s) => <Bar share={share(s)} label={percent(share(s))} tone="right" />,
+            },
+          ]}
+        />
+      </Scroll>
+      {all > skills.length && (
+        <p class="dim">And {plural(all - skills.length, 'skill')} with fewer answers.</p>
+      )}
+      <small class="dim">
+        An answer under several skills has an event for each, and counts for each here.
+      </small>
+    </section>
+  )
+}

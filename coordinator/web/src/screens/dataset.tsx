@@ -1,0 +1,187 @@
+import { useEffect } from 'preact/hooks'
+import type { Counts, Dataset, Lineage, Origin } from '../lib/datasets'
+import { count, fromNow, moment, percent, plural } from '../lib/format'
+import { useLive, useNow, useOnce } from '../lib/live'
+import { link } from '../lib/route'
+import { Copy, Hint, Loaded } from '../ui/hint'
+import { Scroll } from '../ui/scroll'
+import { State } from '../ui/state'
+import { Table } from '../ui/table'
+import { Months, Skills, Students } from './dataset-counts'
+import { LeftOutTable } from './left-out'
+
+export function DatasetScreen({ id }: { id: string }) {
+  const set = useLive<Dataset>(`/v1/datasets/${encodeURIComponent(id)}`)
+  if (set.error?.code === 'not_found') {
+    return (
+      <>
+        <h1>No such data set</h1>
+        <Hint title={set.error.message}>
+          It may be deleted, or have another id since a student was forgotten.{' '}
+          <a href={link(['data'])}>See all data sets.</a>
+        </Hint>
+      </>
+    )
+  }
+  return <Loaded live={set}>{(d) => <Details set={d} />}</Loaded>
+}
+
+function Details({ set: d }: { set: Dataset }) {
+  const counts = useOnce<Counts>(`/v1/datasets/${d.id}/counts`)
+  const lineage = useLive<Lineage>(`/v1/datasets/${d.id}/lineage`)
+  const now = useNow()
+  const origin = lineage.value?.origin
+  useEffect(() => {
+    document.title = `${d.name} · cohort`
+  })
+  return (
+    <>
+      <div class="title">
+        <h1>{d.name || 'Data set'}</h1>
+        <code class="dim">{d.id.slice(0, 12)}</code>
+        <span class="actions">
+          <Copy text={`data: {events: "dataset:${d.id}"}`} label="Copy for a job file" />
+        </span>
+      </div>
+      <p class="dim">
+        Made <time title={moment(d.created_ms)}>{fromNow(d.created_ms, now)}</time>
+        {origin && <span class="place"> from {origin.source}</span>}
+      </p>
+      {origin?.warnings?.map((w) => (
+        <p key={w} class="note wait">
+          {w}
+        </p>
+      ))}
+      <Figures set={d} counts={counts.value} />
+      <Loaded live={counts}>
+        {(c) => (
+          <>
+            {c.months.length > 0 && <Months months={c.months} />}
+            <div class="halves">
+              <Students of={c.per_student} />
+              <Skills skills={c.by_skill} all={d.skills} />
+            </div>
+          </>
+        )}
+      </Loaded>
+      <Loaded live={lineage}>
+        {(l) => (
+          <div class="halves">
+            <Source origin={l.origin} />
+            <div class="column">
+              {l.origin && (
+                <section>
+                  <h2>Left out</h2>
+                  <LeftOutTable rows={l.origin.left_out} />
+                </section>
+              )}
+              <UsedBy lineage={l} now={now} />
+            </div>
+          </div>
+        )}
+      </Loaded>
+    </>
+  )
+}
+
+function dayOf(ms: number | undefined): string {
+  return moment(ms ?? 0, 'UTC').slice(0, 10)
+}
+
+function Figures({ set: d, counts: c }: { set: Dataset; counts: Counts | undefined }) {
+  const events = c && c.answers !== d.events && `in ${count(d.events)} events`
+  const figures = [
+    ['Answers', c && count(c.answers), events],
+    ['Right', c && percent(c.right / c.answers), c && plural(c.right, 'answer')],
+    ['Students', count(d.students), c && `median: ${plural(c.per_student.median, 'answer')}`],
+    ['Skills', count(d.skills)],
+    c?.from_ms
+      ? ['Last answer', dayOf(c.to_ms), `the first on ${dayOf(c.from_ms)}`]
+      : ['Time', c && 'No dates', c && 'times only give an order'],
+  ]
+  return (
+    <dl class="data-tiles">
+      {figures.map(([name, figure, note]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>
+            <strong>{figure ?? '…'}</strong> <small>{note}</small>
+          </dd>
+        </div>
+      ))}
+    </dl>
+  )
+}
+
+// meanings has what each key of data.columns stands for.
+const meanings: Record<string, string> = {
+  student: 'who answered; ids are masked',
+  item: 'the question',
+  skill: 'what the question is on',
+  correct: 'whether the answer is right',
+  'correct.equals': 'the right answer',
+  time: 'when, or in which order',
+  id: 'tells answers apart',
+  elapsed: 'how long it took',
+  order: 'orders answers of the same time',
+  updated: 'when the record was changed',
+  together: 'what was sent at once',
+}
+
+function Source({ origin: o }: { origin: Origin | undefined }) {
+  return (
+    <section>
+      <h2>Source and columns</h2>
+      {o ? (
+        <>
+          <p class="place">
+            <a href={link(['jobs', o.job])}>{o.job}</a> read {o.source}
+            {o.read_as && `: ${o.read_as.join('; ')}`}.
+          </p>
+          <Table
+            caption="Columns as they were read"
+            id={(c) => c.field}
+            rows={o.columns}
+            columns={[
+              { head: 'Column', cell: (c) => <code class="place">{c.column}</code> },
+              { head: 'Read as', cell: (c) => c.field },
+              {
+                head: 'Meaning',
+                wide: true,
+                cell: (c) => <span class="dim place">{meanings[c.field]}</span>,
+              },
+            ]}
+          />
+        </>
+      ) : (
+        <p class="dim">They are not known: the job that made this data set is deleted.</p>
+      )}
+    </section>
+  )
+}
+
+function UsedBy({ lineage: l, now }: { lineage: Lineage; now: number }) {
+  return (
+    <section>
+      <h2>Jobs that used it</h2>
+      {l.jobs.length === 0 ? (
+        <p class="dim">None of the jobs that are kept has used it.</p>
+      ) : (
+        <Scroll label="List of jobs" tall>
+          <Table
+            caption="Jobs that used it, newest first"
+            id={(j) => j.id}
+            rows={l.jobs}
+            columns={[
+              { head: 'Job', main: true, cell: (j) => <a href={link(['jobs', j.id])}>{j.id}</a> },
+              { head: 'Kind', wide: true, cell: (j) => j.kind },
+              { head: 'State', cell: (j) => <State of={j.status} /> },
+              { head: 'Submitted', num: true, wide: true, cell: (j) => fromNow(j.submitted_ms, now) },
+            ]}
+          />
+        </Scroll>
+      )}
+      {l.more_jobs && <p class="dim">And {plural(l.more_jobs, 'older job')}.</p>}
+    </section>
+  )
+}
