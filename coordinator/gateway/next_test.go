@@ -169,7 +169,7 @@ func TestAStudentIsReadWithoutAnAnswer(t *testing.T) {
 	if err := json.Unmarshal([]byte(text), &next); err != nil || status != http.StatusOK || next.Next.P != last.P[next.Next.Skill] || next.Unknown[0] != "odd" {
 		t.Errorf("%d %s", status, text)
 	}
-	for _, query := range []string{"limit=0", "limit=1001", "limit=x", "before=-1"} {
+	for _, query := range []string{"limit=0", "limit=20001", "limit=x", "before=-1"} {
 		if status, text, _ := o.get("/v1/students/ann?" + query); status != http.StatusBadRequest {
 			t.Errorf("%s: %d %s", query, status, text)
 		}

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -142,6 +143,28 @@ func TestAReplicaIsSentOnlyWhatItLacks(t *testing.T) {
 				t.Errorf("a view that an answer overtakes: %.200s", v)
 			}
 			check("a view that an answer overtakes", 3, 1)
+		})
+	}
+}
+
+// A page with a history of thousands of answers says of each what was said when it was among the newest.
+func TestAWholeHistoryHasWhatTheModelSaidOfEachAnswer(t *testing.T) {
+	for name, shape := range realShapes() {
+		t.Run(name, func(t *testing.T) {
+			l := newLearner(t)
+			l.use(newRealReplica(t, shape, current))
+			var want []wire.StudentAnswer
+			for range 3 {
+				l.give(840)
+				want = append(readAs[wire.StudentView](t, l.fakeCluster, "/v1/students/ann?limit=840").History, want...)
+			}
+			got := readAs[wire.StudentView](t, l.fakeCluster, fmt.Sprint("/v1/students/ann?limit=", maxHistory))
+			if d := cmp.Diff(want, got.History); d != "" || got.Older != 0 {
+				t.Errorf("older is %d: %.2000s", got.Older, d)
+			}
+			if !slices.ContainsFunc(got.History[2400:], func(a wire.StudentAnswer) bool { return a.P != nil }) {
+				t.Error("the oldest answers have no p")
+			}
 		})
 	}
 }

@@ -12,14 +12,15 @@ import (
 
 // Lengths of a page.
 const (
-	studentsPage = 100  // students, where the request names no limit
-	answersPage  = 50   // answers of a history, likewise
-	maxPage      = 1000 // of either
+	studentsPage = 100    // students, where the request names no limit
+	answersPage  = 50     // answers of a history, likewise
+	maxPage      = 1000   // of students or questions
+	maxHistory   = 20_000 // of answers; a replica computes so many anew within studentHangTime
 )
 
 // listStudents handles GET /v1/students, on the leader.
 func (g *Gateway) listStudents(w http.ResponseWriter, r *http.Request) error {
-	limit, err := pageLimit(r, studentsPage)
+	limit, err := pageLimit(r, studentsPage, maxPage)
 	if err != nil {
 		return err
 	}
@@ -37,7 +38,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	limit, err := pageLimit(r, answersPage)
+	limit, err := pageLimit(r, answersPage, maxHistory)
 	if err != nil {
 		return err
 	}
@@ -61,7 +62,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		return end - min(end, uint64(limit)), end
 	}
 	a, why := g.askAbout(r.Context(), modelOf(r), history, func(t *timeline) uint64 {
-		if begin, _ := page(t); t.end()-begin <= maxFirstAttempts {
+		if begin, _ := page(t); t.end()-begin <= uint64(max(limit, maxFirstAttempts)) {
 			return begin // the model also says what it said around each answer of the page
 		}
 		return t.end()
@@ -94,14 +95,14 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 }
 
 // pageLimit returns the parameter limit of a request, or a default.
-func pageLimit(r *http.Request, absent int) (int, error) {
+func pageLimit(r *http.Request, absent, most int) (int, error) {
 	text := r.URL.Query().Get("limit")
 	if text == "" {
 		return absent, nil
 	}
 	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 || n > maxPage {
-		return 0, invalidRequest("limit is no whole number of 1 to %d", maxPage)
+	if err != nil || n < 1 || n > most {
+		return 0, invalidRequest("limit is no whole number of 1 to %d", most)
 	}
 	return n, nil
 }
