@@ -5,6 +5,7 @@ import { link, type Route, useRoute } from './lib/route'
 import { may, PersonProvider, useSession } from './lib/session'
 import { forgetToken, hasToken } from './lib/token'
 import type { Alert, Coordinator, Role, WhoAmI } from './lib/types'
+import { ClassScreen } from './screens/class'
 import { Cluster } from './screens/cluster'
 import { Compare } from './screens/compare'
 import { Data } from './screens/data'
@@ -36,6 +37,7 @@ const screens: Screen[] = [
   { name: 'models', title: 'Models', needs: 'viewer', show: Models },
   { name: 'serving', title: 'Serving', needs: 'viewer', show: Serving },
   { name: 'cluster', title: 'Cluster', needs: 'viewer', show: Cluster },
+  { name: 'class', title: 'Class', needs: 'operator', show: ClassScreen },
   { name: 'students', title: 'Student', needs: 'operator', show: StudentScreen },
 ]
 

@@ -25,6 +25,7 @@ const latest = new Map<string, unknown>()
 const mostLatest = 40
 
 function keep(path: string, value: unknown): void {
+  if (path.startsWith('/v1/students/')) return // an estimate of a version that was rolled back must not be shown again
   latest.delete(path)
   latest.set(path, value)
   const oldest = latest.keys().next()

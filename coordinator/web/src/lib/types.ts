@@ -408,6 +408,7 @@ export interface Student {
   why?: string
   p?: Record<string, number>
   next?: { skill: string; p: number }
+  beyond_data?: boolean
   mastered_right?: number
   mastery?: Record<string, { p: number; mastered?: string; moved?: { at: number; by: number }[] }>
   history: {

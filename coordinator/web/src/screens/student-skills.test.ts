@@ -1,19 +1,50 @@
 import { expect, test } from 'vitest'
-import { promiseOf, skillsOf } from './student-skills'
+import type { Student } from '../lib/types'
+import { stepsOf } from './student-history'
+import { toRepeat } from './student-repeat'
+import { evidenceOf, promiseOf, skillsOf } from './student-skills'
+
+const plain: Student = {
+  student: 'ada',
+  masked: 'a',
+  answers: 4,
+  model: null,
+  p: { add: 0.85, carry: 0.7, unmet: 0.2 },
+  history: [
+    { at: 3, skill: 'add', correct: false, mastery: 0.6 },
+    { at: 2, skill: 'carry', correct: true, mastery: 0.9 },
+    { at: 1, skill: 'add', correct: true, mastery: 0.72 },
+    { at: 0, skill: 'carry', correct: true, mastery: 0.8 },
+  ],
+}
+const moved = [
+  { at: 1, by: 0.2 },
+  { at: 3, by: -0.12 },
+]
+const ada: Student = {
+  ...plain,
+  mastery: { carry: { p: 0.9, mastered: 'yes' }, add: { p: 0.6, mastered: 'not yet', moved } },
+}
 
 test('a teacher reads what mastered means, and of which skills it is said', () => {
-  expect(promiseOf(0.85)).toBe('Mastered: 85 of 100 next answers are right.')
-  expect(promiseOf(0.575)).toBe('Mastered: 57.5 of 100 next answers are right.')
-  const student = {
-    student: 'ada',
-    masked: 'a',
-    answers: 4,
-    model: null,
-    history: [],
-    mastery: { add: { p: 0.6, mastered: 'not yet' }, carry: { p: 0.9, mastered: 'yes' } },
-  }
-  expect(skillsOf(student).map((s) => [s.name, s.mastered])).toEqual([
-    ['carry', 'yes'],
-    ['add', 'not yet'],
+  expect(promiseOf(0.85)).toContain(' 85 of 100 next answers')
+  expect(promiseOf(0.575)).toContain(' 57.5 of 100 next answers')
+  expect(skillsOf(ada).map((s) => [s.name, s.mastered, evidenceOf(s)])).toEqual([
+    ['add', 'not yet', '1 of 2 right · mastery last fell by 12 points'],
+    ['carry', 'yes', '2 of 2 right'],
   ])
+})
+
+test('without masteries the practised skills are ordered by chance', () => {
+  expect(skillsOf(plain).map((s) => s.name)).toEqual(['carry', 'add'])
+})
+
+test('what is repeated was practised, and is not strong at the date', () => {
+  const names = (p: Student['p']) => toRepeat(skillsOf(ada), p).map((s) => s.name)
+  expect(names(ada.p)).toEqual(['carry'])
+  expect(names({ add: 0.75, carry: 0.5, unmet: 0.1 })).toEqual(['carry', 'add'])
+})
+
+test('a mastery holds until the next answer on its skill', () => {
+  expect(stepsOf(ada.history.toReversed(), 'add', 'mastery')).toEqual([null, 0.72, 0.72, 0.6])
 })

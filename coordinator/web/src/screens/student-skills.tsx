@@ -1,91 +1,93 @@
-import { decimal, percent, plural } from '../lib/format'
+import { count, plural } from '../lib/format'
+import { sortRows } from '../lib/sort'
 import type { Student } from '../lib/types'
-import { Bar } from '../ui/bar'
-import { Table } from '../ui/table'
+import { type Column, Table } from '../ui/table'
+import { chanceMeans, FirstRows, masteryMeans, Share } from './student-parts'
 
-interface Skill {
+export interface Skill {
   name: string
   mastery: number | undefined
   mastered: string | undefined
   p: number | undefined
-  why: string
+  answers: number // in the history that was read
+  right: number // of these
+  moved: number // by how much the last answer that moved the mastery did
 }
 
-// skillsOf joins what the model says of each skill, those that the student has met first.
+// skillsOf joins what is known of each skill that a student has practised, the weakest first.
 export function skillsOf(s: Student): Skill[] {
-  const names = new Set([...Object.keys(s.mastery ?? {}), ...Object.keys(s.p ?? {})])
-  return [...names]
-    .map((name) => ({
+  const mastery = new Map(Object.entries(s.mastery ?? {}))
+  const chances = new Map(Object.entries(s.p ?? {}))
+  const names = s.mastery ? mastery.keys() : new Set(s.history.map((h) => h.skill))
+  const skills = [...names].map((name) => {
+    const m = mastery.get(name)
+    const answers = s.history.filter((h) => h.skill === name)
+    return {
       name,
-      mastery: s.mastery?.[name]?.p,
-      mastered: s.mastery?.[name]?.mastered,
-      p: s.p?.[name],
-      why: whyOf(s, name),
-    }))
-    .sort((a, b) => (b.mastery ?? -1) - (a.mastery ?? -1) || (b.p ?? 0) - (a.p ?? 0))
+      mastery: m?.p,
+      mastered: m?.mastered,
+      p: chances.get(name),
+      answers: answers.length,
+      right: answers.filter((h) => h.correct).length,
+      moved: m?.moved?.at(-1)?.by ?? 0,
+    }
+  })
+  return sortRows(skills, (k) => k.mastery ?? k.p, false)
 }
 
-// whyOf says which answers moved the mastery of a skill last.
-export function whyOf(s: Student, skill: string): string {
-  const moved = s.mastery?.[skill]?.moved ?? []
-  return moved
-    .filter((m) => Math.abs(m.by) >= 0.005)
-    .map((m) => {
-      const item = s.history.find((h) => h.at === m.at)?.item
-      const answer = `${m.by >= 0 ? 'right' : 'wrong'} answer ${m.at + 1}${item ? ` (${item})` : ''}`
-      return `${m.by >= 0 ? '+' : '−'}${Math.abs(m.by).toFixed(2)} by the ${answer}`
-    })
-    .join(', ')
+// evidenceOf says what a skill's figures rest on.
+export function evidenceOf(s: Skill): string {
+  const points = Math.round(100 * Math.abs(s.moved))
+  const last = `mastery last ${s.moved > 0 ? 'rose' : 'fell'} by ${plural(points, 'point')}`
+  const right = `${count(s.right)} of ${count(s.answers)} right`
+  return [s.answers > 0 && right, points > 0 && last].filter(Boolean).join(' · ')
 }
 
 // promiseOf says what it means that a skill is mastered.
 export function promiseOf(right: number): string {
-  return `Mastered: ${Number((100 * right).toPrecision(4))} of 100 next answers are right.`
+  return `Students with a yes get ${Number((100 * right).toPrecision(4))} of 100 next answers right, or more.`
 }
 
-const most = 12
-
-export function Skills({ student }: { student: Student }) {
-  const all = skillsOf(student)
-  const met = all.filter((s) => s.mastery !== undefined)
-  const shown = met.length > 0 ? met : all.slice(0, most)
-  if (shown.length === 0) return null
+export function Skills({ student: s, skills }: { student: Student; skills: Skill[] }) {
+  const explained: (Column<Skill> & { means: string | undefined })[] = [
+    { head: 'Mastery', means: s.mastery && masteryMeans, cell: (k) => <Share of={k.mastery} /> },
+    { head: 'Chance', means: chanceMeans, cell: (k) => <Share of={k.p} /> },
+    {
+      head: 'Mastered',
+      means: s.mastered_right ? promiseOf(s.mastered_right) : '',
+      cell: (k) => k.mastered ?? '–',
+    },
+  ]
+  const columns = explained.filter((c) => c.means)
+  const unmet = Object.keys(s.p ?? {}).length - skills.filter((k) => k.p !== undefined).length
+  const name = (k: Skill) => (
+    <>
+      {k.name}
+      <small>{evidenceOf(k)}</small>
+    </>
+  )
   return (
     <section>
-      <h2>Skills</h2>
-      {met.length > 0 && student.mastered_right && <p class="dim">{promiseOf(student.mastered_right)}</p>}
-      <Table
-        caption="Skills, the strongest first"
-        id={(s) => s.name}
-        rows={shown}
-        columns={[
-          {
-            head: 'Skill',
-            main: true,
-            cell: (s) => (
-              <>
-                {s.name}
-                <small>{s.why}</small>
-              </>
-            ),
-          },
-          ...(met.length > 0
-            ? [
-                {
-                  head: 'Mastery',
-                  cell: (s: Skill) => (
-                    <Bar share={s.mastery ?? 0} label={decimal(s.mastery, 2)} tone="good" />
-                  ),
-                },
-              ]
-            : []),
-          ...(student.mastered_right ? [{ head: 'Mastered', cell: (s: Skill) => s.mastered ?? '–' }] : []),
-          { head: 'Next answer right', num: true, cell: (s) => percent(s.p) },
-        ]}
-      />
-      {all.length > shown.length && (
-        <p class="dim">{plural(all.length - shown.length, 'more skill')} that the student has not met yet.</p>
-      )}
+      <h2>Skills, the weakest first</h2>
+      <div class="terms">
+        {columns.map((c) => (
+          <p key={c.head}>
+            <strong>{c.head}</strong> {c.means}
+          </p>
+        ))}
+      </div>
+      <FirstRows rows={skills} first={8} noun="skills">
+        {(shown) => (
+          <Table
+            caption="Skills, the weakest first"
+            id={(k) => k.name}
+            rows={shown}
+            cards={columns.length > 2}
+            columns={[{ head: 'Skill', main: true, cell: name }, ...columns]}
+          />
+        )}
+      </FirstRows>
+      {unmet > 0 && <p class="dim">{plural(unmet, 'more skill')} not practised yet.</p>}
     </section>
   )
 }

@@ -1,0 +1,137 @@
+import { join } from 'node:path'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { awaitScreen, expectAccessible, launch } from './browser'
+import { Cluster } from './cluster'
+import { classHash, hardest, sendClass, topics, writeSchoolLog } from './school'
+
+let cluster: Cluster
+let browser: Browser
+let page: Page
+let data: string
+let ids: string[]
+
+function train(kind: string, epochs: number, more: string): void {
+  const settings = `model: {kind: ${kind}, hidden: 32}\ntrain: {epochs: ${epochs}, lr: 0.01}`
+  cluster.runJob(
+    `name: school\nkind: pipeline\n${data}\n${settings}\ngates: {auc: 0.5, accuracy: 0.5}\n${more}\n`,
+  )
+}
+
+beforeAll(async () => {
+  ;[cluster, browser] = await Promise.all([Cluster.dev(), launch()])
+  data = writeSchoolLog(cluster, topics)
+  train('rekt', 6, 'register: {model: maths, promote: true}\ndeploy: {replicas: 1}')
+  ids = await sendClass(cluster, { skills: topics })
+  page = await browser.newPage({ bypassCSP: true }) // for axe-core
+}, 90_000)
+
+afterAll(async () => {
+  await browser?.close()
+  await cluster?.close()
+})
+
+async function show(hash: string, heading: string): Promise<void> {
+  await page.goto(`${cluster.url}/#/${hash}`)
+  await awaitScreen(page, heading)
+}
+
+async function readStudent(id: string, query = '') {
+  return await (await fetch(`${cluster.url}/v1/students/${id}${query}`)).json()
+}
+
+const heatmap = () => page.getByRole('table', { name: 'Students by skills' })
+
+test('a teacher finds the weakest skill of a class, and who is weakest in it', async () => {
+  const skill = topics[hardest] ?? ''
+  await show('class', 'Class')
+  const pasted = `\uFEFF${ids.slice(0, 20).join('\r\n')}\n${ids.slice(18).join(';\t')}, Amara\n`
+  await page.getByLabel("Students' ids").fill(pasted)
+  await page.getByRole('button', { name: 'Show the class' }).click()
+  await page.getByRole('heading', { name: `The weakest skill is ${skill}` }).waitFor()
+  await page.getByText('24 students · 8 skills').waitFor()
+  await page.getByText('No answers from 1 id: Amara.').waitFor()
+  await expectAccessible(page)
+
+  const masteries = await Promise.all(ids.map(async (id) => (await readStudent(id)).mastery[skill]?.p ?? 1))
+  const least = Math.min(...masteries)
+  await heatmap().getByRole('button', { name: skill }).click()
+  const first = heatmap().getByRole('row').nth(2)
+  await expect.poll(() => first.getByRole('cell').nth(1).innerText()).toBe((100 * least).toFixed())
+  await first.getByRole('link').click()
+  await awaitScreen(page, `Student ${ids[masteries.indexOf(least)]}`)
+  await page.getByRole('heading', { name: new RegExp(`Repeat now.*${skill}`) }).waitFor()
+})
+
+test('a link shows a class that is larger than one request, on a phone', async () => {
+  const more = Array.from({ length: 90 }, (_, k) => `pupil-${k}`)
+  await sendClass(cluster, { skills: topics, ids: more, answers: 5 })
+  await page.setViewportSize({ width: 390, height: 800 })
+  await show(classHash([...ids, 'x'.repeat(300), ...more]), 'Class')
+  await page.getByText('No answers from 1 id: xxx').waitFor()
+  await expectAccessible(page)
+  await page.getByRole('button', { name: 'Show all 114 students' }).click()
+  await expect.poll(() => heatmap().getByRole('link').count()).toBe(114)
+  await page.setViewportSize({ width: 1280, height: 800 })
+})
+
+test('a student has the whole history, and skills to repeat before a date', async () => {
+  await sendClass(cluster, { skills: topics, ids: ['zoe'], answers: 2_500 })
+  await show('students/zoe', 'Student zoe')
+  await page.getByText('The whole history: 2,500 answers').waitFor()
+  await page.getByRole('img', { name: /Mastery after each answer.*: 2[45]\d\d values/ }).waitFor()
+
+  const date = new Date(Date.now() + 300 * 86_400_000).toISOString().slice(0, 10)
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
+  const { p } = await readStudent('zoe', `?${new URLSearchParams({ at: date, zone })}`)
+  const skill = topics.toSorted((a, b) => p[a] - p[b])[0] ?? ''
+  await page.getByLabel('Plan for a test on').fill(date)
+  const first = page.getByRole('table', { name: 'Skills to repeat' }).getByRole('row').nth(1)
+  expect(await first.getByRole('rowheader').innerText()).toBe(skill)
+  expect(await first.getByRole('cell').last().innerText()).toBe(`${(100 * p[skill]).toFixed()} %`)
+  await page.getByText('This is only a guess').waitFor()
+  await expectAccessible(page)
+})
+
+test('after a rollback students get the old version at once', async () => {
+  const versions = async () =>
+    new Set(await Promise.all(ids.map(async (id) => (await readStudent(id)).model.version)))
+  const before = (await readStudent('amara')).mastery
+  train('rekt', 2, 'register: {model: maths}')
+  const force = [
+    '--force',
+    '--reason',
+    'a trial',
+    '--token-file',
+    join(cluster.folder, 'data', 'admin.token'),
+  ]
+  cluster.run('deploy', 'start', 'maths@2', '--strategy', 'blue-green', ...force)
+  expect(await versions()).toEqual(new Set([2]))
+  await show('students/amara', 'Student amara')
+  await page.getByRole('link', { name: 'maths@2' }).waitFor()
+
+  await show('serving', 'Serving')
+  await page.getByRole('button', { name: 'Roll back maths' }).click()
+  await page.getByRole('dialog').getByLabel('Reason').fill('complaints')
+  const acknowledged = page.waitForResponse(/rollback$/)
+  await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click()
+  expect((await acknowledged).status()).toBe(200)
+  expect(await versions()).toEqual(new Set([1])) // the very next requests: nothing is polled
+  expect((await readStudent('amara')).mastery).toEqual(before)
+
+  await page.evaluate("location.hash = '#/students/amara'")
+  expect(await page.getByText('estimated by').innerText()).toContain('maths@1')
+})
+
+test('where several models answer, a teacher chooses one', async () => {
+  await show(classHash(ids), 'Class')
+  expect(await page.getByLabel('Model').count()).toBe(0)
+  train('dkt', 6, 'register: {model: classic, promote: true}\ndeploy: {replicas: 1}')
+  await page.getByLabel('Model').selectOption('classic')
+  await page.getByRole('heading', { name: 'Chance of each student' }).waitFor()
+  await heatmap().getByRole('link', { name: 'amara' }).click()
+  await page.getByRole('link', { name: 'classic@1' }).waitFor()
+  await page.getByRole('img', { name: /Chance before each answer/ }).waitFor()
+  await page.getByLabel('Model').selectOption('maths')
+  await page.getByRole('link', { name: 'maths@1' }).waitFor()
+})

@@ -1,0 +1,106 @@
+// A class: the list of its students, and where they stand in each skill.
+
+import { write } from './api'
+import { sortRows } from './sort'
+import type { Student } from './types'
+
+export type Standing = Pick<Student, 'student' | 'answers' | 'model' | 'why' | 'p' | 'mastery'>
+
+// Limits of POST /v1/students/standing.
+const mostStudents = 100
+const mostBytes = 256 // of an id
+
+// A skill is weak below the first share, and strong from the second on.
+export const weakBelow = 0.5
+export const strongFrom = 0.8
+
+export type Level = 'weak' | 'fair' | 'strong'
+
+// levelOf returns the level of a share as it is shown, in whole per cent.
+export function levelOf(share: number): Level {
+  const shown = Math.round(share * 100) / 100
+  return shown < weakBelow ? 'weak' : shown < strongFrom ? 'fair' : 'strong'
+}
+
+// cleanIds returns each id once, without the spaces or byte order mark around it.
+export function cleanIds(ids: string[]): string[] {
+  return [...new Set(ids.map((id) => id.trim()).filter(Boolean))]
+}
+
+// parseIds reads ids as spreadsheets write them: between line ends, commas, semicolons or tabs, and in quotes or not.
+export function parseIds(text: string): string[] {
+  const fields = [...text.matchAll(/"((?:[^"]|"")*)"|[^\s,;][^\r\n,;\t]*/g)]
+  return cleanIds(fields.map(([plain, quoted]) => quoted?.replaceAll('""', '"') ?? plain))
+}
+
+// formatIds returns a text that parseIds reads as the same ids.
+export function formatIds(ids: string[]): string {
+  return ids.map((id) => (/[\r\n,;\t"]/.test(id) ? `"${id.replaceAll('"', '""')}"` : id)).join('\n')
+}
+
+// readStandings reads where the students stand. What can't be an id is a student without answers, and fails no request.
+export async function readStandings(ids: string[], model: string): Promise<Standing[]> {
+  const valid = (id: string) => new Blob([id]).size <= mostBytes && !id.includes('\0')
+  const asked = ids.filter(valid)
+  const all: Standing[] = []
+  for (let k = 0; k < asked.length; k += mostStudents) {
+    const path = `/v1/students/standing?${new URLSearchParams({ model })}`
+    const reply = await write<{ students: Standing[] }>(path, { students: asked.slice(k, k + mostStudents) })
+    all.push(...reply.students)
+  }
+  return [...all, ...ids.filter((id) => !valid(id)).map((student) => ({ student, answers: 0, model: null }))]
+}
+
+// Summary is a student over skills, or a skill over students.
+export interface Summary {
+  name: string
+  shares: Map<string, number> // by skill or by student, the lowest first
+  mean: number
+  weak: string[] // those of shares that are weak
+}
+
+function summarize(name: string, all: [string, number][]): Summary {
+  const sorted = all.toSorted((a, b) => a[1] - b[1])
+  return {
+    name,
+    shares: new Map(sorted),
+    mean: all.reduce((sum, [, share]) => sum + share, 0) / all.length,
+    weak: sorted.filter(([, share]) => levelOf(share) === 'weak').map(([other]) => other),
+  }
+}
+
+export interface ClassGrid {
+  students: Summary[] // the weakest first
+  skills: Summary[] // the weakest first, and after all others those that few students have practised
+  ofMastery: boolean // the shares are masteries; else chances of a right answer
+}
+
+// gridOf returns a class by students and skills. A model without masteries gives its chances instead. Where only some
+// students have such a model, as during a canary, their chances count in the skills that the others have practised.
+export function gridOf(standings: Standing[]): ClassGrid {
+  const practised = new Set(standings.flatMap((s) => Object.keys(s.mastery ?? {})))
+  const ofMastery = practised.size > 0
+  const sharesOf = (s: Standing): [string, number][] =>
+    s.mastery
+      ? Object.entries(s.mastery).map(([skill, m]) => [skill, m.p])
+      : Object.entries(s.p ?? {}).filter(([skill]) => !ofMastery || practised.has(skill))
+  const students = standings
+    .filter((s) => s.answers > 0)
+    .map((s) => summarize(s.student, sharesOf(s)))
+    .filter((s) => s.shares.size > 0)
+  const bySkill = new Map<string, [string, number][]>()
+  for (const s of students) {
+    for (const [skill, share] of s.shares) {
+      if (!bySkill.has(skill)) bySkill.set(skill, [])
+      bySkill.get(skill)?.push([s.name, share])
+    }
+  }
+  const skills = [...bySkill].map(([skill, all]) => summarize(skill, all))
+  // One student's bad day in a skill that nobody else has reached is not the weakness of a class.
+  const rank = (s: Summary) => s.mean + (3 * s.shares.size < students.length ? 1 : 0)
+  return {
+    students: sortRows(students, (s) => s.mean, false),
+    skills: sortRows(skills, rank, false),
+    ofMastery,
+  }
+}

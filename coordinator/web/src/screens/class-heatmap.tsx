@@ -1,0 +1,84 @@
+import { useState } from 'preact/hooks'
+import { type ClassGrid, levelOf, strongFrom, weakBelow } from '../lib/class'
+import { percent } from '../lib/format'
+import { link } from '../lib/route'
+import { sortRows } from '../lib/sort'
+import { Scroll } from '../ui/scroll'
+import { chanceMeans, FirstRows, masteryMeans } from './student-parts'
+
+export function StudentLink({ id, model }: { id: string; model: string }) {
+  return <a href={link(['students', id], model ? { model } : {})}>{id}</a>
+}
+
+// cell is no component: a class has thousands of cells.
+function cell(share: number | undefined) {
+  return share === undefined ? <td /> : <td class={levelOf(share)}>{Math.round(share * 100)}</td>
+}
+
+const shortName = 4 // letters that fit over the narrowest column
+const fewSkills = 10 // that a desk's screen has room for, with their names not turned
+const fewStudents = 30 // whose rows need no heads that stay in sight
+
+// Heatmap shows students by skills, the weakest of both first. A skill's head sorts the students by it.
+export function Heatmap({ grid, model }: { grid: ClassGrid; model: string }) {
+  const [by, setBy] = useState<string>()
+  const { skills } = grid
+  const students = by ? sortRows(grid.students, (s) => s.shares.get(by), false) : grid.students
+  const turned = skills.some((s) => s.name.length > shortName)
+  const few = skills.length <= fewSkills
+  const head = (name: string, skill?: string) => (
+    <th scope="col" aria-sort={skill === by ? 'ascending' : undefined}>
+      <button type="button" class="sort" title={name} onClick={() => setBy(skill)}>
+        {name}
+      </button>
+    </th>
+  )
+  return (
+    <section>
+      <h2>{grid.ofMastery ? 'Mastery' : 'Chance'} of each student in each skill, in %</h2>
+      <p class="dim">
+        {grid.ofMastery ? masteryMeans : chanceMeans} The weakest are at the top left
+        {grid.ofMastery && '; skills that few have practised come last'}. Press a skill to sort by it.
+      </p>
+      <p class="levels">
+        <span class="weak">below {percent(weakBelow)}</span>
+        <span class="fair">on the way</span>
+        <span class="strong">{percent(strongFrom)} or more</span>
+        {grid.ofMastery && <span>empty: not practised</span>}
+        {by && <strong>Sorted by {by}</strong>}
+      </p>
+      <FirstRows rows={students} first={40} noun="students">
+        {(shown) => (
+          <Scroll label="Students by skills" tall={!few || shown.length > fewStudents}>
+            <table class={`heatmap${turned ? ' turned' : ''}${few ? ' few' : ''}`}>
+              <caption class="unseen">Students by skills</caption>
+              <thead>
+                <tr>
+                  <th scope="col">Student</th>
+                  {head('Average')}
+                  {skills.map((s) => head(s.name, s.name))}
+                </tr>
+              </thead>
+              <tbody>
+                <tr class="whole">
+                  <th scope="row">Whole class</th>
+                  {cell(students.reduce((sum, s) => sum + s.mean, 0) / students.length)}
+                  {skills.map((s) => cell(s.mean))}
+                </tr>
+                {shown.map((s) => (
+                  <tr key={s.name}>
+                    <th scope="row" title={s.name}>
+                      <StudentLink id={s.name} model={model} />
+                    </th>
+                    {cell(s.mean)}
+                    {skills.map((skill) => cell(s.shares.get(skill.name)))}
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </Scroll>
+        )}
+      </FirstRows>
+    </section>
+  )
+}

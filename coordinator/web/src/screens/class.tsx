@@ -1,0 +1,172 @@
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import type { ApiError } from '../lib/api'
+import {
+  cleanIds,
+  formatIds,
+  gridOf,
+  parseIds,
+  readStandings,
+  type Standing,
+  type Summary,
+  weakBelow,
+} from '../lib/class'
+import { count, percent, plural } from '../lib/format'
+import type { Live } from '../lib/live'
+import { link, type Route } from '../lib/route'
+import { Hint, Loaded } from '../ui/hint'
+import { type Column, Table } from '../ui/table'
+import { Heatmap, StudentLink } from './class-heatmap'
+import { EstimatedBy, ModelChoice, Share } from './student-parts'
+
+// ClassScreen shows the students whom the address lists. The cluster knows no classes.
+export function ClassScreen({ route }: { route: Route }) {
+  const ids = cleanIds(route.query.getAll('student'))
+  const model = route.query.get('model') ?? ''
+  const list = formatIds(ids)
+  const [editing, setEditing] = useState(false)
+  const [looks, setLooks] = useState(0)
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault()
+    const typed = parseIds(String(new FormData(event.currentTarget as HTMLFormElement).get('ids')))
+    location.hash = link(
+      ['class'],
+      [...typed.map((id) => ['student', id]), ...(model ? [['model', model]] : [])],
+    )
+    setEditing(false)
+  }
+  return (
+    <>
+      <div class="title">
+        <h1>Class</h1>
+        {ids.length > 0 && (
+          <div class="actions filter">
+            <ModelChoice model={model} />
+            <button type="button" aria-expanded={editing} onClick={() => setEditing(!editing)}>
+              Change the list
+            </button>
+            <button type="button" onClick={() => setLooks(looks + 1)}>
+              Refresh
+            </button>
+          </div>
+        )}
+      </div>
+      {(editing || ids.length === 0) && (
+        <form class="roster" key={list} onSubmit={submit}>
+          <label>
+            Students' ids, one a line or with commas between
+            <textarea name="ids" required rows={8} spellcheck={false} defaultValue={list} />
+          </label>
+          <button type="submit" class="main">
+            Show the class
+          </button>
+        </form>
+      )}
+      {ids.length > 0 ? (
+        <Standings key={`${looks} ${model} ${list}`} ids={ids} model={model} />
+      ) : (
+        <Hint title="Paste a column from your spreadsheet">
+          You see which skills to teach again, and who needs help. A bookmark keeps the class. Each look is
+          recorded in the audit trail.
+        </Hint>
+      )}
+    </>
+  )
+}
+
+// A look at a class is recorded, so the page looks again only when asked to.
+function Standings({ ids, model }: { ids: string[]; model: string }) {
+  const [read, setRead] = useState<Live<Standing[]>>({})
+  useEffect(() => {
+    readStandings(ids, model).then(
+      (value) => setRead({ value }),
+      (error: ApiError) => setRead({ error }),
+    )
+  }, [])
+  return <Loaded live={read}>{(all) => <Overview all={all} model={model} />}</Loaded>
+}
+
+// few is how many names a sentence or a short list has.
+const few = 5
+
+const below = `below ${percent(weakBelow)}`
+
+function listOf(names: string[]): string {
+  const more = names.length - few
+  return more > 1 ? `${names.slice(0, few).join(', ')} and ${count(more)} more` : names.join(', ')
+}
+
+// weakOf says how many of a student's skills, or of a skill's students, are weak.
+function weakOf(s: Summary, noun: string): string {
+  return `${count(s.weak.length)} of ${plural(s.shares.size, noun)} ${below}`
+}
+
+function Overview({ all, model }: { all: Standing[]; model: string }) {
+  const grid = useMemo(() => gridOf(all), [all])
+  const unknown = all.filter((s) => s.answers === 0).map((s) => s.student)
+  const failed = all.filter((s) => s.answers > 0 && !s.model)
+  const weakest = grid.skills[0]
+  const measure = grid.ofMastery ? 'mastery' : 'chance'
+  const shortList = (title: string, rows: Summary[], head: string, name: Column<Summary>['cell']) => (
+    <section>
+      <h2>{title}</h2>
+      <Table
+        caption={title}
+        id={(s) => s.name}
+        rows={rows.slice(0, few)}
+        columns={[
+          { head, main: true, cell: name },
+          { head: `Average ${measure}`, num: true, cell: (s) => <Share of={s.mean} /> },
+        ]}
+      />
+    </section>
+  )
+  return (
+    <>
+      {weakest && (
+        <section class="takeaway">
+          <h2>
+            The weakest skill is <strong>{weakest.name}</strong>
+          </h2>
+          <p>
+            Its average {measure} is {percent(weakest.mean)}, with {weakOf(weakest, 'student')}
+            {weakest.weak.length > 0 && `: ${listOf(weakest.weak)}`}.
+          </p>
+          <p class="dim">
+            {plural(grid.students.length, 'student')} · {plural(grid.skills.length, 'skill')}
+            <EstimatedBy models={all.map((s) => (s.answers > 0 ? s.model : null))} />
+          </p>
+        </section>
+      )}
+      {unknown.length > 0 && (
+        <p class="note wait">
+          <strong>No answers from {plural(unknown.length, 'id')}:</strong> {unknown.join(', ')}. Check the
+          spelling, capitals too.
+        </p>
+      )}
+      {failed.length > 0 && (
+        <p class="fault" role="alert">
+          No estimate for {listOf(failed.map((s) => s.student))}: {failed[0]?.why}
+        </p>
+      )}
+      {weakest && (
+        <>
+          <div class="halves">
+            {shortList('Weakest skills', grid.skills, 'Skill', (s) => (
+              <>
+                {s.name}
+                <small>{weakOf(s, 'student')}</small>
+              </>
+            ))}
+            {shortList('Who needs help most', grid.students, 'Student', (s) => (
+              <>
+                <StudentLink id={s.name} model={model} />
+                <small>{weakOf(s, 'skill')}</small>
+              </>
+            ))}
+          </div>
+          <Heatmap grid={grid} model={model} />
+        </>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,91 @@
+// What the screens of a student and of a class have in common.
+
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { levelOf } from '../lib/class'
+import { count, percent } from '../lib/format'
+import { useLive } from '../lib/live'
+import { link, setQuery } from '../lib/route'
+import type { Deployment, Student } from '../lib/types'
+import { Bar } from '../ui/bar'
+
+export const masteryMeans =
+  'How well a skill was learned. Only answers on that skill move it: right ones up, wrong ones down.'
+export const chanceMeans =
+  'How likely the next answer is right. It also follows other skills, and may fade without practice.'
+
+// ModelChoice lets a person choose a model, where several answer or the address names one.
+export function ModelChoice({ model }: { model: string }) {
+  const all = useLive<Deployment[]>('/v1/deployments').value ?? []
+  const answering = all.filter((d) => d.status !== 'ended' && d.routes?.length)
+  const chosen = model || answering.find((d) => d.default)?.model || ''
+  const names = new Set([...answering.map((d) => d.model), chosen])
+  if (names.size < 2 || answering.length === 0) return null
+  return (
+    <label>
+      Model
+      <select value={chosen} onChange={(e) => setQuery('model', e.currentTarget.value)}>
+        {[...names].map((name) => (
+          <option key={name}>{name}</option>
+        ))}
+      </select>
+    </label>
+  )
+}
+
+// EstimatedBy names the versions that have answered, each once.
+export function EstimatedBy({ models }: { models: Student['model'][] }) {
+  const byName = new Map(models.flatMap((m) => (m ? [[`${m.name}@${m.version}`, m]] : [])))
+  if (byName.size === 0) return null
+  return (
+    <>
+      {' · estimated by'}
+      {[...byName].map(([name, m], k) => (
+        <>
+          {k > 0 ? ' and ' : ' '}
+          <a href={link(['models', m.name, m.version])}>{name}</a>
+        </>
+      ))}
+    </>
+  )
+}
+
+const tones = { weak: 'bad', fair: 'fair', strong: 'good' }
+
+// Share shows a mastery or a chance, in the colour of its level.
+export function Share({ of }: { of: number | undefined }) {
+  return of === undefined ? <>–</> : <Bar share={of} label={percent(of)} tone={tones[levelOf(of)]} />
+}
+
+interface FirstProps<T> {
+  rows: T[]
+  first: number
+  noun: string // in the plural
+  children: (shown: T[]) => ComponentChildren
+}
+
+// mostAtOnce bounds the rows that a press adds, so that the browser does not stall.
+const mostAtOnce = 200
+
+// FirstRows shows the first rows of a list, and more on demand.
+export function FirstRows<T>({ rows, first, noun, children }: FirstProps<T>) {
+  const [most, setMost] = useState(first)
+  const left = rows.length - most
+  return (
+    <>
+      {children(rows.slice(0, most))}
+      {left > 0 && (
+        <p>
+          <button type="button" onClick={() => setMost(most + mostAtOnce)}>
+            {left > mostAtOnce ? `Show ${mostAtOnce} more of` : 'Show all'} {count(rows.length)} {noun}
+          </button>
+        </p>
+      )}
+    </>
+  )
+}
+
+// calendarDay returns a day as "14 Jun 2027".
+export function calendarDay(ms: number): string {
+  return new Date(ms).toLocaleDateString('en-GB', { dateStyle: 'medium' })
+}

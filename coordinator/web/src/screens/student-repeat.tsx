@@ -1,0 +1,103 @@
+import { levelOf, strongFrom } from '../lib/class'
+import { moment, percent, plural } from '../lib/format'
+import { useOnce } from '../lib/live'
+import { setQuery } from '../lib/route'
+import { sortRows } from '../lib/sort'
+import type { Student } from '../lib/types'
+import { Loaded } from '../ui/hint'
+import { type Column, Table } from '../ui/table'
+import { calendarDay, EstimatedBy, FirstRows, Share } from './student-parts'
+import type { Skill } from './student-skills'
+
+// toRepeat returns the skills that are not strong at a date, with their chances then, the lowest first.
+export function toRepeat(skills: Skill[], p: Student['p']): (Skill & { later: number })[] {
+  const chances = new Map(Object.entries(p ?? {}))
+  const all = skills.map((s) => ({ ...s, later: chances.get(s.name) ?? 1 }))
+  return sortRows(
+    all.filter((s) => levelOf(s.later) !== 'strong'),
+    (s) => s.later,
+    false,
+  )
+}
+
+interface Props {
+  student: Student
+  skills: Skill[]
+  path: string // of the student in the API, with a query
+  date: string // such as 2027-06-14; empty: today
+}
+
+// Repeat says which of the skills that a student has practised should be repeated before a date.
+export function Repeat({ student: s, skills, path, date }: Props) {
+  const today = moment(Date.now()).slice(0, 10)
+  const noon = Date.parse(`${date}T12:00`)
+  const day = date > today && noon > 0 ? calendarDay(noon) : ''
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
+  const forecast = useOnce<Student>(day ? `${path}&${new URLSearchParams({ at: date, zone })}` : undefined)
+  return (
+    <section class="takeaway dated">
+      <label>
+        Plan for a test on
+        <input
+          type="date"
+          min={today}
+          defaultValue={date}
+          onChange={(e) => setQuery('at', e.currentTarget.value)}
+        />
+        {date && !day && date !== today && 'Choose a day from today on.'}
+      </label>
+      <div>
+        <Loaded live={day ? forecast : { value: s }}>
+          {(then) =>
+            then.model ? (
+              <Plan key={day} skills={skills} then={then} day={day} />
+            ) : (
+              <p class="fault">{then.why}</p>
+            )
+          }
+        </Loaded>
+        <p class="dim">
+          {plural(s.answers, 'answer')}
+          {s.next && ` · neither too easy nor too hard now: ${s.next.skill}`}
+          <EstimatedBy models={[s.model]} />
+        </p>
+      </div>
+    </section>
+  )
+}
+
+// Plan lists what to repeat, by where the student will stand on a day; without a day, by today.
+function Plan({ skills, then, day }: { skills: Skill[]; then: Student; day: string }) {
+  const rows = toRepeat(skills, then.p)
+  const first = rows.slice(0, 3).map((r) => r.name)
+  const when = day ? `before ${day}` : 'now'
+  const columns: Column<(typeof rows)[number]>[] = [
+    { head: 'Skill', main: true, cell: (r) => r.name },
+    { head: 'Chance today', cell: (r) => <Share of={r.p} /> },
+  ]
+  if (day) columns.push({ head: `On ${day}`, cell: (r) => <Share of={r.later} /> })
+  return (
+    <>
+      <h2>
+        {rows.length > 0
+          ? `Repeat ${when}${rows.length > first.length ? ', above all' : ''}: `
+          : `Nothing to repeat ${when}`}
+        <strong>{first.join(', ')}</strong>
+      </h2>
+      <p>
+        In {rows.length} of {plural(skills.length, 'skill')} practised, the chance of a right answer{' '}
+        {day ? 'will be' : 'is'} below {percent(strongFrom)}
+        {day && ' on that day, if nothing is practised until then'}.
+        {then.beyond_data && ' This is only a guess: the model has never seen so long a break.'}
+        {day && skills.every((k) => k.p === then.p?.[k.name]) && ' This model says the same of every date.'}
+      </p>
+      <FirstRows rows={rows} first={day ? 5 : 0} noun="to repeat">
+        {(shown) =>
+          shown.length > 0 && (
+            <Table caption="Skills to repeat" id={(r) => r.name} rows={shown} columns={columns} />
+          )
+        }
+      </FirstRows>
+    </>
+  )
+}
