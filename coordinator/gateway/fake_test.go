@@ -119,7 +119,9 @@ func (o *fakeCluster) deploy(models ...Deployed) {
 	o.mu.Lock()
 	o.models = models
 	o.mu.Unlock()
-	o.table.Store(newTable(o.table.Load(), models))
+	o.updating.Lock()
+	defer o.updating.Unlock()
+	o.updateTable()
 }
 
 // send posts a body and answers status and text.

@@ -61,7 +61,7 @@ const (
 	attemptTimeout  = 10 * time.Second       // for one replica to answer, unless the request is a batch
 	penaltyTime     = time.Second            // how long a replica is tried last after a failure
 	retryPause      = 25 * time.Millisecond  // between two rounds over the replicas
-	tableDelay      = 5 * time.Millisecond   // least time between two updates of the table
+	tableDelay      = 5 * time.Millisecond   // least time between two updates of the table that no request waits for
 	contactInterval = 250 * time.Millisecond // interval between checks for a leader
 	degradedAfter   = 10 * time.Second       // time without a leader from which on the gateway is degraded
 	idleTime        = 30 * time.Second       // after which a connection that is not used is closed
@@ -83,6 +83,7 @@ type Gateway struct {
 	buffers      sync.Pool // of *[]byte, for views of students
 	maxAnswer    int64     // bytes of a replica's answer
 	table        atomic.Pointer[table]
+	updating     sync.Mutex    // held while the table is replaced
 	requestCount atomic.Uint64 // number of requests; a hash of it chooses version and replica
 	lastContact  atomic.Int64  // when a leader was last known, Unix nanoseconds
 	meters       meters
@@ -104,7 +105,7 @@ func New(c Config) *Gateway {
 		},
 	}
 	g.lastContact.Store(time.Now().UnixNano())
-	g.table.Store(newTable(nil, c.Deployments()))
+	g.updateTable()
 	return g
 }
 
@@ -142,23 +143,34 @@ func (g *Gateway) repeat(ctx context.Context, d time.Duration, do func()) {
 
 // followState updates the table whenever the state has changed, until ctx ends.
 func (g *Gateway) followState(ctx context.Context) {
-	for {
-		changed := g.State.Changed()
-		g.updateTable()
-		if !waitForSignal(ctx, changed) {
-			return
-		}
+	for waitForSignal(ctx, g.currentTable().stateChanged) {
 		if !sleep.For(ctx, tableDelay) {
 			return
 		}
 	}
 }
 
-// updateTable makes the table that of the moment, and logs if another model is now the default.
+// currentTable returns a table with every write that this node has applied. Requests do not wait for followState: whoever
+// has rolled a version back must not get it again.
+func (g *Gateway) currentTable() *table {
+	if t := g.table.Load(); !t.isOutdated() {
+		return t
+	}
+	g.updating.Lock()
+	defer g.updating.Unlock()
+	if g.table.Load().isOutdated() {
+		g.updateTable()
+	}
+	return g.table.Load()
+}
+
+// updateTable makes the table that of the moment, and logs if another model is now the default. The caller holds g.updating.
 func (g *Gateway) updateTable() {
-	old, now := g.table.Load(), newTable(g.table.Load(), g.Deployments())
+	old, changed := g.table.Load(), g.State.Changed() // before the state is read, so that no change is missed
+	now := newTable(old, g.Deployments())
+	now.stateChanged = changed
 	g.table.Store(now)
-	if old.defaultModel != "" && now.defaultModel != "" && old.defaultModel != now.defaultModel {
+	if old != nil && old.defaultModel != "" && now.defaultModel != "" && old.defaultModel != now.defaultModel {
 		g.Logger.Info("requests that name no model go to another model", "model", now.defaultModel, "before", old.defaultModel)
 	}
 }
@@ -205,12 +217,12 @@ var (
 
 // find returns a deployed model by name. An empty name stands for the default one.
 func (g *Gateway) find(name string) (*model, error) {
-	m, err := g.table.Load().find(name)
+	m, err := g.currentTable().find(name)
 	if err == nil {
 		return m, nil
 	}
 	if !g.CaughtUp() {
 		return nil, errStarting
 	}
-	return newTable(g.table.Load(), g.Deployments()).find(name) // the table is some milliseconds behind the state
+	return g.currentTable().find(name) // it may have caught up just now
 }

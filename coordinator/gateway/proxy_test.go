@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 )
 
@@ -113,7 +114,7 @@ func TestTheDefaultModelAnswersRequestsThatNameNone(t *testing.T) {
 func TestAChangeOfTheDefaultModelIsLogged(t *testing.T) {
 	var text bytes.Buffer
 	models := []Deployed{{Model: "z", Routes: routes(100)}, {Model: "a", Routes: routes(100)}}
-	g := New(Config{Deployments: func() []Deployed { return models }, Logger: slog.New(slog.NewTextHandler(&text, nil))})
+	g := New(Config{State: state.New(), Deployments: func() []Deployed { return models }, Logger: slog.New(slog.NewTextHandler(&text, nil))})
 	defer g.Close()
 	g.updateTable()
 	if text.Len() > 0 {

@@ -15,6 +15,17 @@ import (
 type table struct {
 	models       map[string]*model // by name
 	defaultModel string            // answers requests that name none; empty: no model is deployed
+	stateChanged <-chan struct{}   // closed by the first change of the state that the table may lack
+}
+
+// isOutdated reports whether the state has changed since the table was made.
+func (t *table) isOutdated() bool {
+	select {
+	case <-t.stateChanged:
+		return true
+	default:
+		return false
+	}
 }
 
 // model is a deployed model.
