@@ -23,7 +23,7 @@ beforeAll(async () => {
   data = writeSchoolLog(cluster, topics)
   train('rekt', 6, 'register: {model: maths, promote: true}\ndeploy: {replicas: 1}')
   ids = await sendClass(cluster, { skills: topics })
-  page = await browser.newPage({ bypassCSP: true }) // for axe-core
+  page = await browser.newPage({ bypassCSP: true, locale: 'en-US' }) // for axe-core
 }, 90_000)
 
 afterAll(async () => {
@@ -85,7 +85,8 @@ test('a student has the whole history, and skills to repeat before a date', asyn
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
   const { p } = await readStudent('zoe', `?${new URLSearchParams({ at: date, zone })}`)
   const skill = topics.toSorted((a, b) => p[a] - p[b])[0] ?? ''
-  await page.getByLabel('Plan for a test on').fill(date)
+  const keys = date.replace(/(\d+)-(\d+)-(\d+)/, '$2$3$1') // on its way to the year it passes dates that are over
+  await page.getByLabel('Plan for a test on').pressSequentially(keys, { delay: 20 })
   const first = page.getByRole('table', { name: 'Skills to repeat' }).getByRole('row').nth(1)
   expect(await first.getByRole('rowheader').innerText()).toBe(skill)
   expect(await first.getByRole('cell').last().innerText()).toBe(`${(100 * p[skill]).toFixed()} %`)
