@@ -235,7 +235,7 @@ func (p *program) benchRun(c *cli.Context, scenarios []bench.Scenario) error {
 		lines = io.Discard
 	}
 	var report *bench.Report
-	err := runPromptly(c.Context, interruptGrace, func(ctx context.Context) (err error) {
+	err := runPromptly(c.Context, func(ctx context.Context) (err error) {
 		report, err = bench.Run(ctx, scenarios, c.Int("count"), lines)
 		return err
 	})

@@ -54,13 +54,18 @@ func (p *program) dataImport(c *cli.Context) error {
 	return p.printDataSection(data)
 }
 
-// printDataSection prints the section data that reads the same log in a job file.
+// printDataSection prints the section data that reads the same log in a job file, and names the better
+// model where the log has items for it.
 func (p *program) printDataSection(s jobfile.DataSpec) error {
 	text, err := s.Section()
-	if err == nil {
-		p.printf("\nin a job file:\n%s", text)
+	if err != nil {
+		return err
 	}
-	return err
+	p.printf("\nin a job file:\n%s", text)
+	if s.Columns.Item != "" {
+		p.printf("model: {kind: %s}\n", jobfile.ReKT)
+	}
+	return nil
 }
 
 // nameOf makes a job's name of a file's.

@@ -43,7 +43,7 @@ func TestADatasetIsShownAsItWasImportedAndWithoutWhoIsForgotten(t *testing.T) {
 		t.Fatal(err)
 	}
 	show := func() string { return f.run("data", "show", strings.TrimSpace(f.run("data", "list", "-q").out)).out }
-	expectLines(t, f.run("data", "import", folder).out, `data 210 events of 30 students on 2 skills`, ` +180 answers, 67 % right.*`)
+	expectLines(t, f.run("data", "import", folder).out, `data 210 events of 30 students on 2 skills`, ` +180 answers, 67 % right.*`, `model: \{kind: rekt\}`)
 	expectLines(t, f.run("data", "list").out, `ID +NAME +EVENTS .*`, `\w+ +school +210 .*`)
 	expectLines(t, show(),
 		`source +school`, `columns +student: learner, item: question, skill: skill, correct: correct, time: timestamp`,

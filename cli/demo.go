@@ -20,8 +20,11 @@ import (
 	"cohort/dkt/simulate"
 )
 
-// interruptGrace is how long Ctrl-C may take to end the demo.
-const interruptGrace = 1500 * time.Millisecond
+// How long the demo may take to stop its cluster.
+const (
+	interruptGrace = 1500 * time.Millisecond // after Ctrl-C
+	abandonedGrace = 30 * time.Second        // where nobody waits: what still ran could write into the removed folder
+)
 
 // demoName is what the demo's jobs are called, or begin with; an unfinished one that
 // an earlier demo left in the folder is stopped.
@@ -55,7 +58,11 @@ In a terminal the cluster then stays up until Ctrl-C, for an hour at most, and a
 browser shows it at the address that is printed; without one, with --once, -q or
 -o json, and where CI is set, it ends. Standard input, output and error
 must all be the terminal. A container run with -t but not -i looks the same: there the
-hour ends it, or --once. --stay serves without end, wherever it runs.
+hour ends it, or --once. --stay serves without end, wherever it runs. A closed
+terminal or pipe ends it as Ctrl-C does.
+
+It first says how long it will take, from the size of the log and a moment of
+training on this machine.
 
 Simulated learners are held to AUC 0.75, accuracy 0.70 and 1 % above the
 baseline. With --events the model need only be 1 % above the per-skill
@@ -71,7 +78,7 @@ model is compared with the one that is in production there. The columns default 
 those of the ASSISTments 2009 log.
 
 Exit code: 0 answered, also where Ctrl-C ended it after that, or no better than what
-is in production; 3 refused by a gate.`
+is in production; 3 refused by a gate; 129 the terminal was closed; 141 the pipe.`
 	return c
 }
 
@@ -90,15 +97,20 @@ func (p *program) demo(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	ctx, stop := p.untilAbandoned(c.Context)
+	defer stop()
 	dir, remove, err := demoFolder(c.String("data-dir"))
 	if err != nil {
 		return err
 	}
 	defer remove()
 	var staying atomic.Bool
-	err = runPromptly(c.Context, interruptGrace, func(ctx context.Context) error {
+	err = runPromptly(ctx, func(ctx context.Context) error {
 		return p.demoIn(ctx, c, dir, spec, log, &staying)
 	})
+	if cause := abandoned(ctx); cause != nil {
+		return cause
+	}
 	if staying.Load() && c.Err() != nil {
 		return nil // it was asked to end
 	}
@@ -106,8 +118,8 @@ func (p *program) demo(c *cli.Context) error {
 }
 
 // runPromptly runs f and leaves it behind when ctx has ended and f goes on for
-// longer than grace: the process is about to end.
-func runPromptly(ctx context.Context, grace time.Duration, f func(context.Context) error) error {
+// longer than its grace: the process is about to end.
+func runPromptly(ctx context.Context, f func(context.Context) error) error {
 	done := make(chan error, 1)
 	go func() {
 		defer func() {
@@ -121,6 +133,10 @@ func runPromptly(ctx context.Context, grace time.Duration, f func(context.Contex
 	case err := <-done:
 		return err
 	case <-ctx.Done():
+	}
+	grace := interruptGrace
+	if abandoned(ctx) != nil {
+		grace = abandonedGrace
 	}
 	select {
 	case err := <-done:
@@ -150,6 +166,7 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 	}
 	workers := c.Int("workers")
 	p.talk("starting a coordinator and %d workers on loopback, data in %s", workers, dir)
+	p.sayEstimate(ctx, spec, !c.IsSet("events"))
 	cluster, err := startup.Start(ctx, startup.Config{
 		Workers: workers, DataDir: dir, HTTP: c.String("http"), Kernels: c.String("kernels"), Version: versionText(), Logger: log,
 	})

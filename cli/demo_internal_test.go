@@ -1,8 +1,14 @@
 package cli
 
 import (
+	"math"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/dkt/simulate"
 )
 
 // What is printed can be pasted into a shell, whatever skills are called.
@@ -26,6 +32,52 @@ func TestALongAnswerKeepsItsEnds(t *testing.T) {
 	} {
 		if got := shortenMiddle(text, 10); got != want {
 			t.Errorf("%s: %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestTheRowsOfALogAreEstimatedFromItsBeginning(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	link := filepath.Join(t.TempDir(), "link.csv")
+	want := map[string]float64{}
+	for _, name := range []string{"a.csv", "b.csv", "../packed.csv.gz"} {
+		stats, err := simulateFile(t.Context(), filepath.Join(dir, name), simulate.DefaultConfig())
+		if err != nil {
+			t.Fatal(err)
+		}
+		rows := float64(stats.Answers)
+		want[filepath.Join(dir, name)], want[link], want[dir] = rows, rows, 2*rows
+	}
+	if err := os.Symlink(filepath.Join(dir, "a.csv"), link); err != nil {
+		t.Fatal(err)
+	}
+	for path, rows := range want {
+		if got, err := estimateRows(t.Context(), path); err != nil || math.Abs(got/rows-1) > 0.25 {
+			t.Errorf("%s: %.0f rows, want about %.0f: %v", path, got, rows, err)
+		}
+	}
+}
+
+func TestTheEstimateGoesByRowsSpeedAndWhatIsTrained(t *testing.T) {
+	t.Parallel()
+	plain := jobfile.DefaultSpecOf(jobfile.ReKT)
+	studied := specForSimulation(plain)
+	studied.Tune.Epochs = trialEpochs
+	for _, c := range []struct {
+		spec        jobfile.Spec
+		rows, speed float64
+		want        string
+	}{
+		{plain, 100, 250_000, "5 seconds"},
+		{plain, 325_000, 250_000, "10 seconds"},
+		{studied, 325_000, 250_000, "25 seconds"},
+		{plain, 20_000_000, 250_000, "8 minutes"},
+		{plain, 20_000_000, 10_000, "2 hours"},
+		{jobfile.DefaultSpec(), 325_000, 50_000, "2 minutes"}, // it stops early
+	} {
+		if got := roughDuration(estimateSeconds(c.spec, c.rows, c.speed)); got != c.want {
+			t.Errorf("%.0f rows at %.0f a second: %s, want %s", c.rows, c.speed, got, c.want)
 		}
 	}
 }

@@ -2,7 +2,9 @@ package cli_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"path/filepath"
 	"regexp"
@@ -75,12 +77,27 @@ func TestTheDemoEndsWithAModelThatAnswers(t *testing.T) {
 	}
 }
 
+// expectHeadline holds the gain in the demo's last line to the AUCs in its table.
+func expectHeadline(t *testing.T, out string) {
+	t.Helper()
+	found := regexp.MustCompile(`(?s)\nReKT +(\S+).*\nlogistic +(\S+).*@1, AUC (\S+) % against the logistic regression\n`).FindStringSubmatch(out)
+	var model, logistic, gain float64
+	if found == nil {
+		t.Fatalf("ReKT is not compared with the logistic regression: %s", out)
+	}
+	if _, err := fmt.Sscan(strings.Join(found[1:], " "), &model, &logistic, &gain); err != nil || math.Abs(100*(model/logistic-1)-gain) > 0.04 {
+		t.Errorf("AUCs and gain are %v: %v", found[1:], err)
+	}
+}
+
 // With --stay the demo serves what it has printed, and ends well when it is ended.
 func TestTheDemoServesUntilItIsEnded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	d := background(t, strings.Fields("demo --stay --events "+learners(t)+loose+" --data-dir "+dir)...)
 	until(t, "the demo serves", func() bool { return strings.Contains(d.err.String(), "Ctrl-C ends it.") })
+	expectLines(t, d.err.String(), `it reads the log, .*: about \d+ \w+ on this machine`)
+	expectHeadline(t, d.out.String())
 	curl := regexp.MustCompile(`curl (\S+/invocations) -H '(.*): (.*)' -d '(.*)'\n(.*)\n`).FindStringSubmatch(d.out.String())
 	if curl == nil {
 		t.Fatalf("no request is shown: %s", d.out.String())

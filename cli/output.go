@@ -16,6 +16,14 @@ type sink struct {
 	mu  sync.Mutex // guards below
 	w   io.Writer
 	err error
+
+	failed func(error) // is called with the error of each write that fails; may be nil
+}
+
+func (s *sink) onFailure(failed func(error)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failed = failed
 }
 
 func (s *sink) Write(b []byte) (int, error) {
@@ -24,6 +32,9 @@ func (s *sink) Write(b []byte) (int, error) {
 	n, err := s.w.Write(b)
 	if s.err == nil {
 		s.err = err
+	}
+	if err != nil && s.failed != nil {
+		s.failed(err)
 	}
 	return n, err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
@@ -29,7 +30,7 @@ type result struct {
 // betterHint says what to try when a model of a kind is no better than a baseline.
 func betterHint(kind string) string {
 	if kind == "" {
-		return "try model: {kind: rekt}"
+		return "where the log names items, try model: {kind: rekt}"
 	}
 	return "there may be too few answers to learn from"
 }
@@ -112,19 +113,31 @@ func (p *program) printLife(l modelOutcome) {
 		return
 	}
 	p.printf("model    %s@%d", l.Model, l.Version)
-	against := "the skill mean"
-	if l.Found != nil && l.Found.BaselineWeights != "" {
-		against = "the one in production"
-	}
 	switch e := l.Found; {
 	case e != nil && e.Candidate == e.BaselineWeights:
 		p.printf(", whose weights are in production")
 	case l.Promoted != nil && !*l.Promoted:
 		p.printf(" is not promoted: %s", oneLine(l.Why))
 	case e != nil:
-		p.printf(", AUC %+.2f %% against %s (95 %%: %+.2f to %+.2f %%)", 100*e.Gain, against, 100*e.GainLow, 100*e.GainHigh)
+		p.printf(", AUC %s", gainsOf(e))
 	}
 	p.printf("\n")
+}
+
+// gainsOf compares a model with the one in production, and with the logistic regression. The skill mean, which nearly any
+// model beats by far, stands in only where there is neither.
+func gainsOf(e *wire.Evaluation) string {
+	var gains []string
+	withInterval := func(against string) string {
+		return fmt.Sprintf("%+.2f %% against %s (95 %%: %+.2f to %+.2f %%)", 100*e.Gain, against, 100*e.GainLow, 100*e.GainHigh)
+	}
+	if e.BaselineWeights != "" {
+		gains = append(gains, withInterval("the one in production"))
+	}
+	if e.Logistic != nil && e.Logistic.AUC > 0 {
+		gains = append(gains, fmt.Sprintf("%+.2f %% against the logistic regression", 100*(e.Of.AUC/e.Logistic.AUC-1)))
+	}
+	return cmp.Or(strings.Join(gains, ", "), withInterval("the skill mean"))
 }
 
 // printDeploymentOf says where the version that a job deployed stands. The job is done when the replicas are to
