@@ -21,9 +21,10 @@ func (p *program) modelExportCommand() *cli.Command {
 	)
 	c := p.command("export", "MODEL", "write a version's model to a file", flags, p.exportModel)
 	c.Description = refHelp + ` Only a version that verifies is written.
-ONNX has inputs interactions [batch, time] (skill + skills·correct) and lengths
-[batch], output probabilities [batch, skills]; a model that takes difficulty or
-elapsed time can't be written so.`
+An ONNX file of kind rekt takes a student's answers by name, with their times,
+all at once or a step at a time with a state. One of kind dkt takes numbered
+interactions; a dkt that takes difficulty or elapsed time can't be written so.
+"cohort docs onnx" has the inputs, the outputs and an example in Python.`
 	return c
 }
 
@@ -43,7 +44,7 @@ func (p *program) exportModel(c *cli.Context) error {
 	if fault := r.fault(); fault != nil {
 		return fault
 	}
-	m := exported{weights: r.weights, version: &v.ModelVersion}
+	m := exported{weights: r.weights, window: r.window, version: &v.ModelVersion}
 	path := c.String("file")
 	if path == "-" {
 		return write(m, p.out)
@@ -66,6 +67,7 @@ func (p *program) exportModel(c *cli.Context) error {
 // exported is a version with its weights file.
 type exported struct {
 	weights []byte
+	window  int // answers of a sequence in its training
 	version *wire.ModelVersion
 }
 
@@ -90,7 +92,7 @@ func (e exported) onnx(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return onnx.Write(w, p, m.Skills, map[string]string{
+	return onnx.WriteModel(w, p, m, e.window, map[string]string{
 		"model": e.version.Model, "version": fmt.Sprint(e.version.Version), "weights_sha256": e.version.WeightsHash,
 	})
 }

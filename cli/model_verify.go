@@ -27,6 +27,7 @@ type modelVerified struct {
 	Version int          `json:"version"`
 	Checks  []modelCheck `json:"checks"`
 	weights []byte       // the file, where there is one
+	window  int          // of the manifest, where there is one
 }
 
 func (p *program) modelVerifyCommand() *cli.Command {
@@ -90,7 +91,7 @@ func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion
 		return r, err
 	}
 	add("signature", fault, "the manifest is signed by key "+v.Key)
-	fault, err = checkManifest(ctx, api, v)
+	r.window, fault, err = checkManifest(ctx, api, v)
 	if err != nil {
 		return r, err
 	}
@@ -130,22 +131,23 @@ func checkSignature(ctx context.Context, api *client.Client, v *wire.ModelVersio
 	return fmt.Errorf("signing key %q is unknown to the cluster", v.Key), nil
 }
 
-func checkManifest(ctx context.Context, api *client.Client, v *wire.ModelVersion) (fault, err error) {
+// checkManifest also returns the window that the manifest names.
+func checkManifest(ctx context.Context, api *client.Client, v *wire.ModelVersion) (window int, fault, err error) {
 	text, fault := readBlob(ctx, api, "manifest", v.Manifest)
 	if clusterIsSilent(fault) {
-		return nil, fault
+		return 0, nil, fault
 	}
 	if fault != nil {
-		return fault, nil
+		return 0, fault, nil
 	}
 	var m wire.ModelManifest
 	if fault := json.Unmarshal(text, &m); fault != nil {
-		return fmt.Errorf("manifest %s: %w", v.Manifest, fault), nil
+		return 0, fmt.Errorf("manifest %s: %w", v.Manifest, fault), nil
 	}
 	if differs := v.Differs(m); differs != "" {
-		return fmt.Errorf("manifest %s: %s", v.Manifest, differs), nil
+		return 0, fmt.Errorf("manifest %s: %s", v.Manifest, differs), nil
 	}
-	return nil, nil
+	return m.Window, nil, nil
 }
 
 // checkNumbers hashes the weights themselves, as the training did.

@@ -26,6 +26,8 @@ const (
 	float  = 1
 	int32s = 6
 	int64s = 7
+	texts  = 8
+	bools  = 9
 )
 
 // floatTensor returns a float32 TensorProto, for an initialiser.
@@ -33,26 +35,53 @@ func floatTensor(name string, shape []int, data []float32) message {
 	return tensorProto(name, shape, float, kernels.AppendFloats(make([]byte, 0, 4*len(data)), data))
 }
 
-// axisTensor returns a TensorProto with a single int64, for an initialiser.
-func axisTensor(name string, v int64) message {
-	return tensorProto(name, []int{1}, int64s, protowire.AppendFixed64(nil, uint64(v)))
+// intTensor returns an int64 TensorProto.
+func intTensor(name string, shape []int, data ...int) message {
+	var raw []byte
+	for _, v := range data {
+		raw = protowire.AppendFixed64(raw, uint64(v))
+	}
+	return tensorProto(name, shape, int64s, raw)
+}
+
+// textTensor returns a TensorProto with a list of strings.
+func textTensor(name string, data []string) message {
+	m := tensorHeader(name, []int{len(data)}, texts)
+	for _, v := range data {
+		m.addString(6, v)
+	}
+	return m
 }
 
 func tensorProto(name string, shape []int, kind int, raw []byte) message {
+	m := tensorHeader(name, shape, kind)
+	m.addBytes(9, raw)
+	return m
+}
+
+func tensorHeader(name string, shape []int, kind int) message {
 	var m message
 	for _, d := range shape {
 		m.addInt(1, d)
 	}
 	m.addInt(2, kind)
 	m.addString(8, name)
-	m.addBytes(9, raw)
 	return m
 }
 
-// valueInfo returns the ValueInfoProto of an input or output. Each dimension is an int, or a
-// string that names a variable one.
-func valueInfo(name string, kind int, shape ...any) message {
-	var dims, of, kinds, m message
+// valueInfo returns the ValueInfoProto of an input or output. Within a subgraph, the type may be nil: it is inferred.
+func valueInfo(name string, typeProto message) message {
+	var m message
+	m.addString(1, name)
+	if typeProto != nil {
+		m.addBytes(2, typeProto)
+	}
+	return m
+}
+
+// tensorType returns the TypeProto of a tensor. Each dimension is an int, or a string that names a variable one.
+func tensorType(kind int, shape ...any) message {
+	var dims, of, m message
 	for _, d := range shape {
 		var dim message
 		switch d := d.(type) {
@@ -65,9 +94,15 @@ func valueInfo(name string, kind int, shape ...any) message {
 	}
 	of.addInt(1, kind)
 	of.addBytes(2, dims)
-	kinds.addBytes(1, of)
-	m.addString(1, name)
-	m.addBytes(2, kinds)
+	m.addBytes(1, of)
+	return m
+}
+
+// optionalType returns the TypeProto of an input that may be left out.
+func optionalType(typeProto message) message {
+	var of, m message
+	of.addBytes(1, typeProto)
+	m.addBytes(9, of)
 	return m
 }
 
@@ -105,5 +140,25 @@ func intsAttribute(name string, v ...int) message {
 		m.addInt(8, x)
 	}
 	m.addInt(20, 7)
+	return m
+}
+
+// textsAttribute returns an attribute with a list of strings.
+func textsAttribute(name string, v []string) message {
+	var m message
+	m.addString(1, name)
+	for _, x := range v {
+		m.addString(9, x)
+	}
+	m.addInt(20, 8)
+	return m
+}
+
+// graphAttribute returns an attribute with a GraphProto.
+func graphAttribute(name string, graph message) message {
+	var m message
+	m.addString(1, name)
+	m.addBytes(6, graph)
+	m.addInt(20, 5)
 	return m
 }

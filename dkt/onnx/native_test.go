@@ -107,9 +107,7 @@ func agree(t *testing.T, got, want [][]float64) {
 		}
 		for q, p := range want[n] {
 			least, most = min(least, p), max(most, p)
-			if d := math.Abs(got[n][q] - p); !(d <= worst) {
-				worst = d
-			}
+			worst = max(worst, math.Abs(got[n][q]-p)) // a NaN stays
 		}
 	}
 	t.Logf("probabilities from %.3f to %.3f, largest difference %.2g", least, most, worst)

@@ -1,10 +1,5 @@
 // Package onnx writes a trained model as an ONNX file (opset 17), so that other runtimes can
-// predict with it.
-//
-// The graph has two inputs. interactions, int64 [batch, time], are the answers of each student,
-// each skill + Q·correct. lengths, int64 [batch], says how many of a row are answers, at least 1;
-// the rest of the row may be any valid interactions. The output is probabilities, float32 [batch,
-// Q]: that the student would answer each skill correctly next.
+// predict with it. The manual's page cli/docs/onnx.md has the inputs and outputs of each kind of model.
 package onnx
 
 import (
@@ -15,84 +10,126 @@ import (
 	"maps"
 	"slices"
 
+	"cohort/dkt/checkpoint"
 	"cohort/kernels"
+	"cohort/kernels/rekt"
 )
 
 // Versions of the file format and of the operators, of 2022. Runtimes since then can read them.
 const (
 	irVersion = 8
 	opset     = 17
+	mlOpset   = 3
 )
 
-// skillsKey is the metadata key of the skills' names by id, as JSON.
-const skillsKey = "skills"
+// mlDomain is the standard set of operators that has LabelEncoder.
+const mlDomain = "ai.onnx.ml"
 
 // maxFile is the largest length of a protobuf message.
 const maxFile = 1<<31 - 1
 
-// Errors of Write.
+// Errors of Write and WriteModel.
 var (
 	ErrInputs = errors.New("onnx: a model that takes difficulty or elapsed time cannot be exported: its answers depend on tables outside of it")
-	ErrKind   = errors.New("onnx: only models of kind dkt can be exported")
+	ErrKind   = errors.New("onnx: there is no graph for this kind of model")
 	ErrLarge  = errors.New("onnx: the model is larger than an ONNX file can be, 2 GiB")
 )
 
-// Write writes a model. skills are the names of its skills by id. meta is stored in the file's
-// metadata; its keys may be any but "skills". The same arguments give the same bytes.
+// Write is WriteModel for a model of kind dkt, which needs nothing but the names of its skills by id.
 func Write(w io.Writer, p *kernels.Params, skills []string, meta map[string]string) error {
-	if err := checkModel(p, skills, meta); err != nil {
+	if p.Shape.Architecture != "" {
+		return ErrKind
+	}
+	return WriteModel(w, p, checkpoint.Model{Skills: skills}, 0, meta)
+}
+
+// WriteModel writes a model of kind dkt or rekt that was trained on windows of so many answers. meta is stored in the
+// file's metadata. Its keys may be any but "skills" and, for rekt, "items" and "memory": these have the model's names
+// and how many answers it remembers, as JSON. The same arguments give the same bytes.
+func WriteModel(w io.Writer, p *kernels.Params, m checkpoint.Model, window int, meta map[string]string) error {
+	if err := checkModel(p, m, window); err != nil {
 		return err
 	}
-	names, err := json.Marshal(skills)
-	if err != nil {
-		return fmt.Errorf("encode skills: %w", err)
+	var file message
+	file.addInt(1, irVersion)
+	file.addString(2, "cohort")
+	own := map[string]any{"skills": m.Skills}
+	if p.Shape.Architecture == rekt.Name {
+		memory := rekt.Windows(window) * window
+		own["items"], own["memory"] = append([]string{}, m.Items...), memory
+		file.addBytes(7, rektGraph(p, m, memory))
+		file.addBytes(8, operatorSet(mlDomain, mlOpset))
+	} else {
+		file.addBytes(7, dktGraph(p))
 	}
-	var m message
-	m.addInt(1, irVersion)
-	m.addString(2, "cohort")
-	m.addBytes(7, graphProto(p))
-	var set message
-	set.addInt(2, opset)
-	m.addBytes(8, set)
-	all := maps.Clone(meta)
-	if all == nil {
-		all = map[string]string{}
+	file.addBytes(8, operatorSet("", opset))
+	if err := addMetadata(&file, own, meta); err != nil {
+		return err
 	}
-	all[skillsKey] = string(names)
-	for _, key := range slices.Sorted(maps.Keys(all)) {
-		var entry message
-		entry.addString(1, key)
-		entry.addString(2, all[key])
-		m.addBytes(14, entry)
-	}
-	if len(m) > maxFile {
+	if len(file) > maxFile {
 		return ErrLarge
 	}
-	if _, err := w.Write(m); err != nil {
+	if _, err := w.Write(file); err != nil {
 		return fmt.Errorf("write ONNX: %w", err)
 	}
 	return nil
 }
 
-func checkModel(p *kernels.Params, skills []string, meta map[string]string) error {
+func checkModel(p *kernels.Params, m checkpoint.Model, window int) error {
 	s := p.Shape
 	if err := s.Check(); err != nil {
 		return fmt.Errorf("onnx: %w", err)
 	}
 	switch {
-	case s.Architecture != "":
-		return ErrKind
+	case s.Architecture != "" && s.Architecture != rekt.Name:
+		return fmt.Errorf("%w: %s", ErrKind, s.Architecture)
+	case m.Cell != "":
+		return fmt.Errorf("%w: its cell is %s, not lstm", ErrKind, m.Cell)
 	case s.Kinds > 0 || s.Levels > 0:
 		return ErrInputs
 	case len(p.Data) != s.ParamCount():
 		return fmt.Errorf("onnx: %d weights of a shape with %d", len(p.Data), s.ParamCount())
-	case len(skills) != s.Skills:
-		return fmt.Errorf("onnx: %d names of %d skills", len(skills), s.Skills)
+	case len(m.Skills) != s.Skills:
+		return fmt.Errorf("onnx: %d names of %d skills", len(m.Skills), s.Skills)
+	case len(m.Items) != s.Items:
+		return fmt.Errorf("onnx: %d names of %d items", len(m.Items), s.Items)
+	case s.Architecture == rekt.Name && window < 2:
+		return fmt.Errorf("onnx: window is %d answers, want at least 2", window)
 	case s.ParamCount() > maxFile/4:
 		return ErrLarge
 	}
-	if _, ok := meta[skillsKey]; ok {
-		return fmt.Errorf("onnx: metadata has the key %q, which is the file's own", skillsKey)
+	return nil
+}
+
+// operatorSet returns an OperatorSetIdProto. The empty domain is that of ONNX itself.
+func operatorSet(domain string, version int) message {
+	var m message
+	if domain != "" {
+		m.addString(1, domain)
+	}
+	m.addInt(2, version)
+	return m
+}
+
+// addMetadata adds the file's own entries, as JSON, and those of the caller, in the order of their keys.
+func addMetadata(file *message, own map[string]any, meta map[string]string) error {
+	all := map[string]string{}
+	maps.Copy(all, meta)
+	for _, key := range slices.Sorted(maps.Keys(own)) {
+		if _, taken := all[key]; taken {
+			return fmt.Errorf("onnx: metadata has the key %q, which is the file's own", key)
+		}
+		text, err := json.Marshal(own[key])
+		if err != nil {
+			return fmt.Errorf("encode %s: %w", key, err)
+		}
+		all[key] = string(text)
+	}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		var entry message
+		entry.addString(1, key)
+		entry.addString(2, all[key])
+		file.addBytes(14, entry)
 	}
 	return nil
 }

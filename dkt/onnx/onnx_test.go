@@ -36,11 +36,7 @@ func TestTheFileSaysWhatItIs(t *testing.T) {
 	if m.numbers[1][0] != 8 || read(t, m.parts[8][0]).numbers[2][0] != 17 || m.texts(2)[0] != "cohort" {
 		t.Errorf("versions %v, sets %q, made by %q", m.numbers, m.parts[8], m.texts(2))
 	}
-	got := map[string]string{}
-	for _, b := range m.parts[14] {
-		entry := read(t, b)
-		got[entry.texts(1)[0]] = entry.texts(2)[0]
-	}
+	got := metadata(t, file)
 	var names []string
 	if err := json.Unmarshal([]byte(got["skills"]), &names); err != nil {
 		t.Fatal(err)

@@ -53,34 +53,41 @@ func (f fields) texts(field protowire.Number) []string {
 	return all
 }
 
-// array is a tensor with its numbers as float64.
+func metadata(t *testing.T, file []byte) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	for _, b := range read(t, file).parts[14] {
+		entry := read(t, b)
+		all[entry.texts(1)[0]] = entry.texts(2)[0]
+	}
+	return all
+}
+
+// array is a tensor with its numbers as float64. Booleans are 0 and 1, and a string is its runtime.code.
 type array struct {
 	shape []int
 	data  []float64
 }
 
-func tensor(t *testing.T, b []byte) (name string, a array) {
-	t.Helper()
+func (r runtime) tensor(b []byte) (name string, a array) {
+	t := r.t
 	f := read(t, b)
 	a.shape = f.numbers[1]
-	raw := f.parts[9][0]
 	switch f.numbers[2][0] {
+	case 8:
+		a.data = r.texts(f.texts(6)).data
 	case 1:
-		for ; len(raw) > 0; raw = raw[4:] {
+		for raw := f.parts[9][0]; len(raw) > 0; raw = raw[4:] {
 			a.data = append(a.data, float64(math.Float32frombits(binary.LittleEndian.Uint32(raw))))
 		}
 	case 7:
-		for ; len(raw) > 0; raw = raw[8:] {
+		for raw := f.parts[9][0]; len(raw) > 0; raw = raw[8:] {
 			a.data = append(a.data, float64(int64(binary.LittleEndian.Uint64(raw))))
 		}
 	default:
 		t.Fatalf("a tensor of type %d", f.numbers[2][0])
 	}
-	size := 1
-	for _, d := range a.shape {
-		size *= d
-	}
-	if size != len(a.data) {
+	if size(a.shape) != len(a.data) {
 		t.Fatalf("tensor %s of shape %v has %d numbers", f.texts(8), a.shape, len(a.data))
 	}
 	return f.texts(8)[0], a

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,30 +18,65 @@ import (
 // Onnxruntime says what the model says, of histories of 1 to 1000 answers in one
 // batch, whatever the rows are filled up with.
 func TestInteropOnnxruntime(t *testing.T) {
+	for name, p := range models() {
+		t.Run(name, func(t *testing.T) {
+			in := histories(p.Shape, 1000)
+			want := native(t, p, in)
+			for _, fill := range []int{0, 2*p.Shape.Skills - 1} {
+				agree(t, session(t, p, in, fill), want)
+			}
+		})
+	}
+}
+
+// Onnxruntime says what the kernels say of a model of kind rekt, of a whole history and step by step.
+func TestInteropOnnxruntimeWithReKT(t *testing.T) {
+	for name, m := range rektModels() {
+		t.Run(name, func(t *testing.T) {
+			var histories [][]call
+			var want, got [][]float64
+			for _, c := range students() {
+				histories = append(histories, []call{c}, c.steps())
+				want = append(want, slices.Repeat(m.native(t, c), 2)...)
+			}
+			peer(t, "rekt_peer.py", m.export(t), map[string]any{"histories": histories}, &got)
+			agree(t, got, want)
+		})
+	}
+}
+
+// peer runs a script of testdata on a model's file and a job, and reads the JSON that it prints.
+func peer(t *testing.T, script string, file []byte, job map[string]any, reply any) {
+	t.Helper()
 	install := exec.CommandContext(t.Context(), "../../.ci/interop/python/install")
 	install.Stderr = os.Stderr
 	python, err := install.Output()
 	if err != nil {
 		t.Fatalf("install Python: %v", err)
 	}
-	for name, p := range models() {
-		t.Run(name, func(t *testing.T) {
-			in := histories(p.Shape, 1000)
-			want := native(t, p, in)
-			for _, fill := range []int{0, 2*p.Shape.Skills - 1} {
-				agree(t, session(t, strings.TrimSpace(string(python)), p, in, fill), want)
-			}
-		})
+	path := filepath.Join(t.TempDir(), "model.onnx")
+	if err := os.WriteFile(path, file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	job["file"] = path
+	text, err := json.Marshal(job)
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := exec.CommandContext(t.Context(), strings.TrimSpace(string(python)), "testdata/"+script)
+	run.Stdin, run.Stderr = bytes.NewReader(text), os.Stderr
+	out, err := run.Output()
+	if err != nil {
+		t.Fatalf("%s: %v", script, err)
+	}
+	if err := json.Unmarshal(out, reply); err != nil {
+		t.Fatal(err)
 	}
 }
 
 // session runs the exported model on histories, filled up to one length.
-func session(t *testing.T, python string, p *kernels.Params, in [][]int32, fill int) [][]float64 {
+func session(t *testing.T, p *kernels.Params, in [][]int32, fill int) [][]float64 {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "model.onnx")
-	if err := os.WriteFile(file, export(t, p), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	rows, lengths, longest := make([][]int, len(in)), make([]int, len(in)), 0
 	for _, h := range in {
 		longest = max(longest, len(h))
@@ -55,23 +91,11 @@ func session(t *testing.T, python string, p *kernels.Params, in [][]int32, fill 
 			rows[n] = append(rows[n], x)
 		}
 	}
-	job, err := json.Marshal(map[string]any{"file": file, "interactions": rows, "lengths": lengths})
-	if err != nil {
-		t.Fatal(err)
-	}
-	run := exec.CommandContext(t.Context(), python, "testdata/runtime_peer.py")
-	run.Stdin, run.Stderr = bytes.NewReader(job), os.Stderr
-	out, err := run.Output()
-	if err != nil {
-		t.Fatalf("run: %v", err)
-	}
 	var reply struct {
 		P    [][]float64
 		Meta map[string]string
 	}
-	if err := json.Unmarshal(out, &reply); err != nil {
-		t.Fatal(err)
-	}
+	peer(t, "runtime_peer.py", export(t, p), map[string]any{"interactions": rows, "lengths": lengths}, &reply)
 	if reply.Meta["model"] != "dkt" || !strings.Contains(reply.Meta["skills"], "skill") {
 		t.Errorf("metadata %v", reply.Meta)
 	}

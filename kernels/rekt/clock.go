@@ -42,6 +42,18 @@ func pauseLength(clocks int, answered, asked int64) int {
 	return length + shortPause
 }
 
+// PauseBounds returns the first milliseconds of each length of a pause above the shortest one, which is length 2. Lengths
+// that a model does not tell from the shortest begin where the next one does.
+func PauseBounds(clocks int) []int64 {
+	bounds := slices.Clone(pauses[:])
+	for k := range bounds {
+		if clocks == OneClock {
+			bounds[k] = max(bounds[k], pauses[longPause-shortPause-1])
+		}
+	}
+	return bounds
+}
+
 // waits are the lengths of the pauses before a question, by stream.
 type waits [streams]int
 

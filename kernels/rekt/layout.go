@@ -142,10 +142,11 @@ func viewRows[T float32 | int64](s kernels.Shape, skills, items int, data []T) (
 
 // gaps has the row of a table of gaps for an answer that comes so many answers after the last one on
 // its skill or item; the last row is for that many and more.
-var gaps = gapRows() //nolint:gochecknoglobals // a constant table
+var gaps = GapRows() //nolint:gochecknoglobals // a constant table
 
-// gapRows returns 0, 1, 2, 3, 4, and then two rows each that are 2, 4, 8, 16 and 32 answers wide.
-func gapRows() []int32 {
+// GapRows returns the row of Ts or Ti for each number of answers since the last one on a skill or item: 0, 1, 2, 3, 4, and
+// then two rows each that are 2, 4, 8, 16 and 32 answers wide. The last entry is for that many answers and more.
+func GapRows() []int32 {
 	rows := []int32{0, 1, 2, 3, 4}
 	for row, width := int32(5), 2; row < skillGaps-1; row++ {
 		for range width {

@@ -6,10 +6,10 @@ import (
 	"cohort/kernels"
 )
 
-// graphProto returns the model as a GraphProto. It looks up a row of E for each interaction, runs
+// dktGraph returns a model of kind dkt as a GraphProto. It looks up a row of E for each interaction, runs
 // LSTM nodes over them up to each row's own length, and applies the head for every skill to the
 // last node's final h.
-func graphProto(p *kernels.Params) message {
+func dktGraph(p *kernels.Params) message {
 	s := p.Shape
 	var m message
 	for _, n := range modelNodes(s) {
@@ -24,13 +24,13 @@ func graphProto(p *kernels.Params) message {
 	}
 	m.addBytes(5, floatTensor("Wout", []int{s.Skills, s.Hidden}, p.Wout()))
 	m.addBytes(5, floatTensor("Bout", []int{s.Skills}, p.Bout()))
-	m.addBytes(5, axisTensor("zero", 0))
+	m.addBytes(5, intTensor("zero", []int{1}, 0))
 	if s.Layers > 1 {
-		m.addBytes(5, axisTensor("one", 1))
+		m.addBytes(5, intTensor("one", []int{1}, 1))
 	}
-	m.addBytes(11, valueInfo("interactions", int64s, "batch", "time"))
-	m.addBytes(11, valueInfo("lengths", int64s, "batch"))
-	m.addBytes(12, valueInfo("probabilities", float, "batch", s.Skills))
+	m.addBytes(11, valueInfo("interactions", tensorType(int64s, "batch", "time")))
+	m.addBytes(11, valueInfo("lengths", tensorType(int64s, "batch")))
+	m.addBytes(12, valueInfo("probabilities", tensorType(float, "batch", s.Skills)))
 	return m
 }
 

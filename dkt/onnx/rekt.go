@@ -1,0 +1,155 @@
+package onnx
+
+import (
+	"math"
+	"slices"
+
+	"cohort/dkt/checkpoint"
+	"cohort/kernels"
+	"cohort/kernels/rekt"
+)
+
+// The streams of answers that the LSTMs read, and their number.
+const (
+	studentStream = iota
+	skillStream
+	itemStream
+	streams
+)
+
+func streamNames() [streams]string { return [...]string{"student", "skill", "item"} }
+
+// anyTime is the time of all answers, in Unix microseconds, if the caller gives none. So no pause lies between them.
+const anyTime = 1_000_000_000_000_000
+
+// rektBuilder builds the graph of "The architecture rekt" in kernels/DESIGN.md, as worker/serve/rekt.go uses it. In
+// shapes, T is the number of answers, Q that of the questions after them, and H that of the units.
+type rektBuilder struct {
+	*builder
+	shape   kernels.Shape
+	model   checkpoint.Model
+	tensors map[string][]float32 // the weights, by their names in Shape.Tensors
+}
+
+// questions are a list of N questions, with or without an answer.
+type questions struct {
+	skill, item value // names; an empty item is none
+	asked       value // milliseconds; 0: unknown
+}
+
+// answers are the T answers of a call.
+type answers struct {
+	questions
+	right    value // 1 or 0
+	answered value // milliseconds; 0: unknown
+	joins    value // whether an answer was given together with the one before
+}
+
+// rektGraph returns a model of kind rekt as a GraphProto. Its LSTMs begin anew after so many answers as memory says.
+func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
+	b := rektBuilder{newBuilder(rekt.Name), p.Shape, m, map[string][]float32{}}
+	data := p.Data
+	for _, t := range p.Shape.Tensors() {
+		b.tensors[t.Name], data = data[:t.Len()], data[t.Len():]
+	}
+	a := b.answerInputs()
+	q, planned := b.questionInputs()
+	had := b.stateInputs()
+
+	// The answers and the questions go through the embeddings and the head as one list.
+	count, askCount := b.op("Shape", a.skill), b.op("Shape", q.skill)
+	parts := b.op("Concat", count, askCount, axis(0))
+	all := questions{skill: b.op("Concat", a.skill, q.skill, axis(0)), item: b.op("Concat", a.item, q.item, axis(0))}
+	embedded := b.embed(all)
+	x := b.op("Add", b.opWithOutputs(2, "Split", embedded, parts)[0], b.op("Gather", b.matrix("A"), a.right))
+	r := b.readAnswers(had, a, x, b.namesByStream(all), memory)
+
+	asked := b.op("Where", b.op("Equal", q.asked, 0), r.lastAnswered, q.asked)
+	all.asked = b.op("Concat", a.asked, b.op("Expand", asked, askCount), axis(0))
+	planned = b.op("Concat", b.op("Expand", 0, count), b.op("Expand", b.cast(planned, int64s), askCount), axis(0))
+	probabilities := b.opWithOutputs(2, "Split", b.op("Sigmoid", b.logits(all, planned, embedded, r)), parts)
+	first := b.op("Equal", b.opWithOutputs(2, "Split", b.column(r.rows, studentStream), parts)[0], 0)
+
+	b.output("p_before", tensorType(float, "answers"), b.op("Where", first, b.floats("nan", nil, float32(math.NaN())), probabilities[0]))
+	b.output("p", tensorType(float, "questions"), probabilities[1])
+	b.stateOutputs(r.state)
+	return b.graph
+}
+
+func (b rektBuilder) answerInputs() (a answers) {
+	names, numbers := tensorType(texts, "answers"), tensorType(int64s, "answers")
+	a.skill = b.optionalInput("skill", names, b.texts())
+	count := b.op("Shape", a.skill)
+	zeros := b.op("Expand", 0, count)
+	a.item = b.optionalInput("item", names, b.op("Expand", b.texts(""), count))
+	correct := b.optionalInput("correct", numbers, b.ints([]int{0}))
+	time := b.optionalInput("time_us", numbers, b.op("Expand", anyTime, count))
+	elapsed := b.optionalInput("elapsed_ms", numbers, zeros)
+	page := b.optionalInput("together", numbers, zeros)
+
+	// As columns of one matrix, lists of another length than skill are an error, and are not broadcast.
+	given := b.columns(zeros, correct, time, elapsed, page)
+	correct, time, elapsed, page = b.column(given, 1), b.column(given, 2), b.column(given, 3), b.column(given, 4)
+
+	a.right, a.answered = b.cast(b.op("Greater", correct, 0), int64s), b.milliseconds(time)
+	if a.asked = a.answered; b.shape.Clocks == rekt.TwoClocks {
+		a.asked = b.op("Where", b.op("Equal", a.answered, 0), 0, b.op("Sub", a.answered, b.atLeastZero(elapsed)))
+	}
+	a.joins = b.givenTogether(page, b.op("Where", b.op("OptionalHasElement", value("time_us")), time, zeros))
+	return a
+}
+
+// givenTogether returns whether each answer was given together with the one before, by the rule of dataplane.Moment: on
+// one page or, if one of them names none, at the same time.
+func (b rektBuilder) givenTogether(page, time value) value {
+	previous := func(v value) value { return b.op("Slice", b.op("Concat", []int{0}, v, axis(0)), []int{0}, []int{-1}) }
+	pageBefore := previous(page)
+	named := b.op("And", b.op("Greater", page, 0), b.op("Greater", pageBefore, 0))
+	own := b.op("Where", named, page, time)
+	return b.op("And", b.op("Greater", own, 0), b.op("Equal", own, b.op("Where", named, pageBefore, previous(time))))
+}
+
+// questionInputs returns the questions, which have one time for all, and whether that is a planned date.
+func (b rektBuilder) questionInputs() (q questions, planned value) {
+	names := tensorType(texts, "questions")
+	q.skill = b.optionalInput("ask_skill", names, b.texts(b.model.Skills...))
+	q.item = b.optionalInput("ask_item", names, b.op("Expand", b.texts(""), b.op("Shape", q.skill)))
+	q.asked = b.milliseconds(b.optionalInput("ask_time_us", tensorType(int64s), b.ints(nil, 0)))
+	return q, b.optionalInput("planned", tensorType(bools), b.cast(b.ints(nil, 0), bools))
+}
+
+// milliseconds converts microseconds. Times below 0, such as the NaT of pandas, are unknown.
+func (b rektBuilder) milliseconds(time value) value { return b.op("Div", b.atLeastZero(time), 1000) }
+
+func (b rektBuilder) atLeastZero(v value) value { return b.op("Where", b.op("Greater", v, 0), v, 0) }
+
+// matrix adds one of the weights whose rows have H entries.
+func (b rektBuilder) matrix(name string) value { return b.rowsOf(name, b.tensors[name]) }
+
+// rowsOf adds a constant [len(data)/H, H].
+func (b rektBuilder) rowsOf(name string, data []float32) value {
+	return b.floats(name, []int{len(data) / b.shape.Hidden, b.shape.Hidden}, data...)
+}
+
+// embed returns Es + Ei of each question, [N, H]. A skill that the model does not know has the mean row of Es, and such
+// an item has row 0 of Ei.
+func (b rektBuilder) embed(q questions) value {
+	es, h := b.tensors["Es"], b.shape.Hidden
+	mean := make([]float32, h)
+	for u := range mean {
+		sum := 0.0
+		for s := range b.shape.Skills {
+			sum += float64(es[s*h+u])
+		}
+		mean[u] = float32(sum / float64(b.shape.Skills))
+	}
+	return b.op("Add",
+		b.op("Gather", b.rowsOf("Es", slices.Concat(mean, es)), b.lookUp(q.skill, b.model.Skills)),
+		b.op("Gather", b.matrix("Ei"), b.lookUp(q.item, b.model.Items)))
+}
+
+// namesByStream returns under which name each question is remembered in each stream, [3N]. The student's is empty. The
+// list is flat since the Gather of onnxruntime copies only the first string of a row.
+func (b rektBuilder) namesByStream(q questions) value {
+	return b.op("Reshape", b.columns(b.op("Expand", b.texts(""), b.op("Shape", q.skill)), q.skill, q.item), []int{-1})
+}

@@ -1,0 +1,99 @@
+package onnx
+
+import (
+	"slices"
+
+	"cohort/kernels"
+	"cohort/kernels/rekt"
+)
+
+// Lengths of a pause, see "Clocks" in kernels/DESIGN.md. Those from shortPause on are told apart by rekt.PauseBounds.
+const (
+	noPause = iota
+	unknownPause
+	shortPause
+)
+
+// logits returns the logit of each of N questions, with its correction. planned is 1 for those that are asked at a
+// planned date, and embedded is what embed returns.
+func (b rektBuilder) logits(q questions, planned, embedded value, r reading) value {
+	h := b.shape.Hidden
+	noItem := b.op("Equal", b.lookUp(q.item, []string{""}), 1)
+	rows := [streams]value{b.column(r.rows, studentStream), b.column(r.rows, skillStream), b.op("Where", noItem, 0, b.column(r.rows, itemStream))}
+
+	units := b.opWithOutputs(2, "Split", r.cells, axis(1))[0]
+	joined := b.op("Concat", b.op("Gather", units, rows[0]), b.op("Gather", units, rows[1]), b.op("Gather", units, rows[2]), embedded, axis(1))
+	a := b.op("Add", b.op("MatMul", joined, b.matrix("Wo")), b.matrix("Bo"))
+	a = b.op("Add", a, b.op("Gather", b.matrix("Ts"), b.gapRows(r, rows[studentStream], rows[skillStream])))
+	unknownItem := len(b.tensors["Ti"])/h - 1
+	a = b.op("Add", a, b.op("Gather", b.matrix("Ti"), b.op("Where", noItem, unknownItem, b.gapRows(r, rows[studentStream], rows[itemStream]))))
+
+	w := b.matrix("w")
+	if b.shape.Clocks != rekt.NoClock {
+		for k, stream := range streamNames() {
+			lengths := b.pauseLengths(q.asked, planned, r, rows[k])
+			rhythm, forgotten := b.pauseTables(stream)
+			a, w = b.op("Add", a, b.op("Gather", rhythm, lengths)), b.op("Sub", w, b.op("Gather", forgotten, lengths))
+		}
+	}
+	logits := b.op("Add", b.sumRows(b.op("Mul", b.op("Relu", a), w), h), b.floats("b", nil, b.tensors["b"]...))
+	return b.op("Add", logits, b.corrections(q.item))
+}
+
+// sumRows returns the sum of each row of a matrix of floats with so many columns.
+func (b rektBuilder) sumRows(matrix value, columns int) value {
+	return b.op("Reshape", b.op("MatMul", matrix, b.floats("ones", []int{columns, 1}, slices.Repeat([]float32{1}, columns)...)), []int{-1})
+}
+
+// gapRows returns the rows of Ts or Ti for questions that read these rows of the table, of the student and of the skill or
+// item. The student's row is that of the last answer that the question knows.
+func (b rektBuilder) gapRows(r reading, student, rows value) value {
+	var gaps []int
+	for _, row := range rekt.GapRows() {
+		gaps = append(gaps, int(row))
+	}
+	positions := b.column(r.marks, positionMark)
+	ago := b.op("Sub", b.op("Add", b.op("Gather", positions, student), 1), b.op("Gather", positions, rows))
+	return b.op("Gather", gaps, b.op("Where", b.op("Equal", rows, 0), 0, b.op("Min", ago, len(gaps)-1)))
+}
+
+// pauseLengths returns the lengths of the pauses between the answers of these rows of the table, and the questions.
+func (b rektBuilder) pauseLengths(asked, planned value, r reading, rows value) value {
+	var bounds []int
+	for _, bound := range rekt.PauseBounds(b.shape.Clocks) {
+		bounds = append(bounds, int(bound))
+	}
+	answered := b.op("Gather", b.column(r.marks, answeredMark), rows)
+	reached := b.op("GreaterOrEqual", b.op("Unsqueeze", b.op("Sub", asked, answered), []int{1}), bounds)
+	lengths := b.op("Add", b.cast(b.sumRows(b.cast(reached, float), len(bounds)), int64s), shortPause)
+	lengths = b.op("Max", lengths, b.op("Mul", planned, b.longPause()))
+	lengths = b.op("Where", b.op("Or", b.op("Equal", asked, 0), b.op("Equal", answered, 0)), unknownPause, lengths)
+	return b.op("Where", b.op("Equal", rows, 0), noPause, lengths)
+}
+
+// longPause returns the last length of a pause that has a row of Tr. In longer ones, the model forgets.
+func (b rektBuilder) longPause() int { return len(b.tensors["student.Tr"])/b.shape.Hidden - 1 }
+
+// pauseTables returns two tables of a stream with a row for each length of a pause: what the head adds before its relu,
+// and D, by which w is lowered.
+func (b rektBuilder) pauseTables(stream string) (rhythm, forgotten value) {
+	h := b.shape.Hidden
+	added := slices.Clone(b.tensors[stream+".Tr"])
+	lost := make([]float32, len(added))
+	for _, f := range b.tensors[stream+".F"] {
+		added, lost = append(added, added[len(added)-h]), append(lost, kernels.FMA(f, f, lost[len(lost)-h]))
+	}
+	return b.rowsOf(stream+".Tr", added), b.rowsOf(stream+".D", lost)
+}
+
+// corrections returns what the training has found to add to the logit of each item.
+func (b rektBuilder) corrections(items value) value {
+	var names []string
+	offsets := []float32{0}
+	for _, q := range b.model.Questions {
+		if q.Item != "" {
+			names, offsets = append(names, q.Item), append(offsets, q.Correction())
+		}
+	}
+	return b.op("Gather", b.floats("corrections", []int{len(offsets)}, offsets...), b.lookUp(items, names))
+}

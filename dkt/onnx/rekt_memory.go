@@ -1,0 +1,153 @@
+package onnx
+
+import (
+	"slices"
+
+	"cohort/kernels"
+)
+
+// table has rows of which each is the state of one stream's LSTM after one answer. A student's state is such a table,
+// with the last row of the student, of each skill and of each item.
+type table struct {
+	names value // [rows] of the skill or item
+	marks value // [rows, 3], see streamMark
+	cells value // [rows, 2H]: h, then c
+}
+
+// The columns of table.marks, and their number.
+const (
+	streamMark   = iota
+	positionMark // of the answer among all of the student, from 0
+	answeredMark // milliseconds; 0: unknown
+	marks
+)
+
+// reading is what the answers and questions of a call read.
+type reading struct {
+	table              // row 0, which stands for nothing; the rows of the state; three for each answer
+	rows         value // [T + Q, 3]: the row that each reads in each stream
+	lastAnswered value // the time of the student's last answer
+	state        table // after the answers
+}
+
+func (b rektBuilder) stateInputs() table {
+	width := 2 * b.shape.Hidden
+	return table{
+		names: b.optionalInput("state_names", tensorType(texts, "rows"), b.texts()),
+		marks: b.optionalInput("state_marks", tensorType(int64s, "rows", marks), b.ints([]int{0, marks})),
+		cells: b.optionalInput("state_cells", tensorType(float, "rows", width), b.floats("cells", []int{0, width})),
+	}
+}
+
+func (b rektBuilder) stateOutputs(s table) {
+	b.output("next_state_names", tensorType(texts, "next_rows"), s.names)
+	b.output("next_state_marks", tensorType(int64s, "next_rows", marks), s.marks)
+	b.output("next_state_cells", tensorType(float, "next_rows", 2*b.shape.Hidden), s.cells)
+}
+
+// readAnswers runs the LSTMs over the answers, from a state on. x [T, H] are their inputs, and names is what
+// namesByStream returns for the answers and the questions.
+func (b rektBuilder) readAnswers(had table, a answers, x, names value, memory int) (r reading) {
+	width := 2 * b.shape.Hidden
+	had = b.concatTables(table{b.texts(""), b.ints([]int{1, marks}, streams, -1, 0), b.floats("cells", []int{1, width}, make([]float32, width)...)}, had)
+	count := b.length(a.skill)
+	order := b.op("Range", 0, count, 1)
+	positions := b.op("Add", order, b.op("Add", b.op("ReduceMax", b.column(had.marks, positionMark), intAttribute("keepdims", 0)), 1))
+	firstRows := b.op("Add", b.op("Mul", order, streams), b.length(had.names))
+
+	hadSlots, slots, empty := b.assignSlots(had, names)
+	last := b.op("ScatterElements", empty, hadSlots, b.op("Range", 0, b.length(had.names), 1))
+	body := b.loopBody(steps{
+		slots: slots, gates: b.inputGates(x), joins: a.joins, begins: b.op("Equal", b.op("Mod", positions, memory), 0),
+		rows: b.op("Add", b.op("Unsqueeze", firstRows, []int{1}), []int{studentStream, skillStream, itemStream}),
+	})
+	out := b.opWithOutputs(5, "Loop", count, value(""), last, last, b.op("Gather", had.cells, last), graphAttribute("body", body))
+	last, read, cells := out[0], out[3], out[4]
+
+	added := b.op("Range", 0, b.op("Mul", count, streams), 1)
+	streamOf, answerOf := b.op("Mod", added, streams), b.op("Div", added, streams)
+	r.table = b.concatTables(had, table{
+		names: b.op("Gather", names, added),
+		marks: b.columns(streamOf, b.op("Gather", positions, answerOf), b.op("Gather", a.answered, answerOf)),
+		cells: b.op("Reshape", cells, []int{-1, width}),
+	})
+	askSlots := b.op("Gather", slots, b.op("Range", count, b.length(slots), 1))
+	r.rows = b.op("Concat", read, b.op("Gather", last, askSlots), axis(0))
+	r.lastAnswered = b.op("Gather", b.column(r.marks, answeredMark), b.op("Gather", last, 0))
+	kept := b.op("Compress", last, b.op("Greater", last, 0))
+	r.state = table{b.op("Gather", r.names, kept), b.op("Gather", r.marks, kept), b.op("Gather", r.cells, kept)}
+	return r
+}
+
+func (b rektBuilder) concatTables(s, t table) table {
+	return table{b.op("Concat", s.names, t.names, axis(0)), b.op("Concat", s.marks, t.marks, axis(0)), b.op("Concat", s.cells, t.cells, axis(0))}
+}
+
+// assignSlots numbers the pairs of name and stream from 0 on, so that the loop compares no strings. It returns the slots
+// of the table's rows, those of names as [N, 3], and a 0 for each slot. Slot 0 is the student's, whose name and stream come
+// first in order; if there is no such slot, there is no answer, and all rows are 0.
+func (b rektBuilder) assignSlots(had table, names value) (ofTable, ofNames, zeros value) {
+	numbers := b.opWithOutputs(3, "Unique", b.op("Concat", had.names, names, axis(0)))[2]
+	stream := b.op("Concat", b.column(had.marks, streamMark), b.op("Mod", b.op("Range", 0, b.length(names), 1), streams), axis(0))
+	pairs := b.opWithOutputs(3, "Unique", b.op("Add", b.op("Mul", numbers, streams+1), stream))
+	slots := b.opWithOutputs(2, "Split", pairs[2], b.op("Concat", b.op("Shape", had.names), b.op("Shape", names), axis(0)))
+	return slots[0], b.op("Reshape", slots[1], []int{-1, streams}), b.op("Expand", 0, b.op("Shape", pairs[0]))
+}
+
+// inputGates returns x·Wx + B of each answer and stream, [T, 3, 1, 4H].
+func (b rektBuilder) inputGates(x value) value {
+	h := b.shape.Hidden
+	args := []any{axis(1)}
+	for _, stream := range streamNames() {
+		product := b.op("MatMul", x, b.floats(stream+".Wx", []int{h, kernels.Gates * h}, b.tensors[stream+".Wx"]...))
+		args = append(args, b.op("Add", product, b.floats(stream+".B", []int{kernels.Gates * h}, b.tensors[stream+".B"]...)))
+	}
+	return b.op("Reshape", b.op("Concat", args...), []int{-1, streams, 1, kernels.Gates * h})
+}
+
+// steps has what the loop needs of each answer, which is the first dimension.
+type steps struct {
+	slots  value // see assignSlots
+	rows   value // [T, 3] of the table that the answer makes
+	gates  value // see inputGates
+	joins  value // see answers
+	begins value // whether the memory is emptied before the answer
+}
+
+// loopBody returns the GraphProto that reads one answer. It carries three lists by slot: the last row of the table, the
+// same before the first of the answers that were given together, and the cell of the last row. It yields the rows that
+// the head reads to predict the answer, and the answer's three cells.
+func (b rektBuilder) loopBody(s steps) message {
+	h := b.shape.Hidden
+	rowsType, cellsType := tensorType(int64s, "slots"), tensorType(float, "slots", 2*h)
+	b.builder = b.subgraph("answer")
+	t, running := b.input("t", tensorType(int64s)), b.input("running", tensorType(bools))
+	last, known, cells := b.input("last", rowsType), b.input("known", rowsType), b.input("cells", cellsType)
+
+	slots := b.op("Gather", s.slots, t)
+	last = b.op("Where", b.op("Gather", s.begins, t), 0, last)
+	known = b.op("Where", b.op("Gather", s.joins, t), known, last)
+	where := b.op("Unsqueeze", slots, []int{1})
+	remembered := b.cast(b.op("Greater", b.op("Gather", last, where), 0), float)
+	after := b.lstmStep(b.op("Gather", s.gates, t), b.op("Mul", b.op("Gather", cells, slots), remembered))
+
+	b.output("next_running", tensorType(bools), running)
+	b.output("next_last", rowsType, b.op("ScatterND", last, where, b.op("Gather", s.rows, t)))
+	b.output("next_known", rowsType, known)
+	b.output("next_cells", cellsType, b.op("ScatterND", cells, where, after))
+	b.output("read", tensorType(int64s, streams), b.op("Gather", known, slots))
+	b.output("after", tensorType(float, streams, 2*h), after)
+	return b.graph
+}
+
+// lstmStep returns the cells [3, 2H] of the streams after an answer, for those before it. ONNX's own LSTM does not fit:
+// which cell a step continues changes from answer to answer.
+func (b rektBuilder) lstmStep(gates, before value) value {
+	h := b.shape.Hidden
+	u := b.floats("U", []int{streams, h, kernels.Gates * h}, slices.Concat(b.tensors["student.U"], b.tensors["skill.U"], b.tensors["item.U"])...)
+	hc := b.opWithOutputs(2, "Split", b.op("Unsqueeze", before, []int{1}), axis(2))
+	z := b.opWithOutputs(kernels.Gates, "Split", b.op("Add", gates, b.op("MatMul", hc[0], u)), axis(2))
+	i, f, g, o := b.op("Sigmoid", z[0]), b.op("Sigmoid", z[1]), b.op("Tanh", z[2]), b.op("Sigmoid", z[3])
+	c := b.op("Add", b.op("Mul", f, hc[1]), b.op("Mul", i, g))
+	return b.op("Reshape", b.op("Concat", b.op("Mul", o, b.op("Tanh", c)), c, axis(2)), []int{streams, 2 * h})
+}

@@ -1,0 +1,220 @@
+package onnx_test
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"cohort/dkt/checkpoint"
+	"cohort/dkt/onnx"
+	"cohort/kernels"
+	"cohort/kernels/rekt"
+)
+
+// memory is the window of the models of kind rekt. No other one makes them begin anew after fewer answers.
+const memory = 501
+
+// rektModel is a model of kind rekt.
+type rektModel struct {
+	*kernels.Params
+	checkpoint.Model
+}
+
+// rektModels have each number of clocks, and one has no items. None of their weights is 0, as some are before a training.
+func rektModels() map[string]rektModel {
+	all := map[string]rektModel{}
+	for name, c := range map[string]struct{ items, hidden, clocks int }{
+		"no clock": {20, 32, rekt.NoClock}, "one clock": {20, 32, rekt.OneClock}, "two clocks": {20, 32, rekt.TwoClocks},
+		"wide without items": {0, 64, rekt.TwoClocks},
+	} {
+		s := rekt.NewShape(6, c.items, c.hidden)
+		s.Clocks = c.clocks
+		m, random := rektModel{kernels.InitParams(s, 42), checkpoint.Model{Skills: skills(s.Skills)}}, rand.New(rand.NewPCG(1, 2))
+		for k := range m.Data {
+			m.Data[k] += 0.3 * (random.Float32() - 0.5)
+		}
+		for k := range c.items {
+			m.Items = append(m.Items, itemName(k))
+			m.Questions = append(m.Questions, checkpoint.Question{Item: itemName(2 * k), Excess: int64(k-9) << 28, Variance: 1 << 30})
+		}
+		all[name] = m
+	}
+	return all
+}
+
+func itemName(k int) string { return fmt.Sprintf("é%d", k) }
+
+func (m rektModel) export(t *testing.T) []byte {
+	t.Helper()
+	var b bytes.Buffer
+	if err := onnx.WriteModel(&b, m.Params, m.Model, memory, nil); err != nil {
+		t.Fatal(err)
+	}
+	return b.Bytes()
+}
+
+// call has the inputs of the graph but the state. Those that are nil are left out.
+type call struct {
+	Skill    []string `json:"skill,omitempty"`
+	Item     []string `json:"item,omitempty"`
+	Correct  []int64  `json:"correct,omitempty"`
+	Time     []int64  `json:"time_us,omitempty"`
+	Elapsed  []int64  `json:"elapsed_ms,omitempty"`
+	Together []int64  `json:"together,omitempty"`
+	AskSkill []string `json:"ask_skill,omitempty"`
+	AskItem  []string `json:"ask_item,omitempty"`
+	AskTime  int64    `json:"ask_time_us,omitempty"`
+	Planned  bool     `json:"planned,omitempty"`
+}
+
+// student returns n answers with all that a log may have: new skills and items, items that are named like a skill or not
+// at all, pauses of each length and right at its bounds, unknown times, and pages, of which one has the end of the memory.
+func student(n int) (c call) {
+	random, now := rand.New(rand.NewPCG(uint64(n), 0)), int64(1_700_000_000_000)
+	pauses := append(rekt.PauseBounds(rekt.TwoClocks), 1, 500, 2000, 5000)
+	for k := range n {
+		elapsed, page := int64(random.IntN(3)*random.IntN(9000)), int64(0)
+		if k%50 >= 47 || k%50 < 4 {
+			page = int64(k+3)/50 + 1
+		}
+		if random.IntN(8) > 0 {
+			now += pauses[random.IntN(len(pauses))] - int64(random.IntN(2)) + elapsed
+		}
+		time := now*1000 + 999
+		if random.IntN(20) == 0 {
+			time = math.MinInt64 * int64(k%2)
+		}
+		item := itemName(random.IntN(1 + random.IntN(80)))
+		if random.IntN(8) == 0 {
+			item = []string{"", skills(1)[0]}[random.IntN(2)]
+		}
+		c.Skill, c.Item = append(c.Skill, skills(8)[random.IntN(1+random.IntN(8))]), append(c.Item, item)
+		c.Correct, c.Time = append(c.Correct, int64(random.IntN(2))), append(c.Time, time)
+		c.Elapsed, c.Together = append(c.Elapsed, elapsed), append(c.Together, page)
+	}
+	c.AskSkill, c.AskTime = skills(8), (now+5000)*1000
+	c.AskItem = []string{itemName(0), "", itemName(1), itemName(30), "new", itemName(2), "", itemName(4)}
+	return c
+}
+
+// students are histories, with inputs left out in various ways.
+func students() map[string]call {
+	planned, later, bare, timed := student(40), student(41), student(42), student(43)
+	planned.Planned = true
+	later.Planned, later.AskTime = true, later.AskTime+30*86400e6
+	timed.Elapsed, timed.Together, timed.AskTime = nil, nil, 0
+	return map[string]call{
+		"none": {}, "one": student(1), "a full memory": student(memory), "long": student(memory + 160), "planned": planned,
+		"a month later": later, "skills alone": {Skill: bare.Skill, Correct: bare.Correct}, "times alone": timed,
+	}
+}
+
+// joins reports whether answer k was given together with the one before.
+func (c call) joins(k int) bool {
+	if k > 0 && c.Together != nil && c.Together[k] > 0 && c.Together[k-1] > 0 {
+		return c.Together[k] == c.Together[k-1]
+	}
+	return k > 0 && c.Time != nil && c.Time[k] > 0 && c.Time[k] == c.Time[k-1]
+}
+
+// steps cuts a history into calls with one answer or page each, and a last one with the questions.
+func (c call) steps() (all []call) {
+	for from, to := 0, 1; from < len(c.Skill); to++ {
+		if to == len(c.Skill) || !c.joins(to) {
+			all = append(all, call{
+				Skill: part(c.Skill, from, to), Item: part(c.Item, from, to), Correct: part(c.Correct, from, to),
+				Time: part(c.Time, from, to), Elapsed: part(c.Elapsed, from, to), Together: part(c.Together, from, to), AskSkill: skills(1),
+			})
+			from = to
+		}
+	}
+	return append(all, call{AskSkill: c.AskSkill, AskItem: c.AskItem, AskTime: c.AskTime, Planned: c.Planned})
+}
+
+func part[T any](all []T, from, to int) []T { return all[min(from, len(all)):min(to, len(all))] }
+
+// entry returns all[k], or the zero value if the input is left out.
+func entry[T any](all []T, k int) (v T) {
+	if k < len(all) {
+		v = all[k]
+	}
+	return v
+}
+
+// nativeReKT predicts with the kernels, as replicas do.
+type nativeReKT struct {
+	rektModel
+	*rekt.Lane
+	unknown map[string]int64 // numbers of names that the model does not have
+}
+
+func (n nativeReKT) number(name string, names []string, first int64) int64 {
+	if k := slices.Index(names, name); k >= 0 {
+		return first + int64(k)
+	}
+	if n.unknown[name] == 0 {
+		n.unknown[name] = -1 - int64(len(n.unknown))
+	}
+	return n.unknown[name]
+}
+
+func (n nativeReKT) question(skill, item string) rekt.Answer {
+	q := rekt.Answer{Skill: n.number(skill, n.Model.Skills, 0)}
+	if item != "" {
+		q.Item = n.number(item, n.Items, 1)
+	}
+	return q
+}
+
+func (n nativeReKT) probability(m *rekt.Memory, q rekt.Answer, item string) float64 {
+	logit := n.Ask(m, q)
+	if k := slices.IndexFunc(n.Questions, func(q checkpoint.Question) bool { return q.Item == item }); k >= 0 {
+		logit += n.Questions[k].Correction()
+	}
+	return float64(kernels.Sigmoid(logit))
+}
+
+// native returns what the outputs p_before and p should be for a whole history, with -1 for NaN.
+func (m rektModel) native(t *testing.T, c call) [][]float64 {
+	t.Helper()
+	predictor, err := rekt.NewPredictor(m.Params, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := nativeReKT{m, rekt.NewLane(predictor), map[string]int64{}}
+	var before, after []float64
+	remembered, known, at := &rekt.Memory{}, &rekt.Memory{}, c.AskTime/1000
+	for k, skill := range c.Skill {
+		a := n.question(skill, entry(c.Item, k))
+		if a.Right, a.Answered = c.Correct[k] == 1, max(entry(c.Time, k), 0)/1000; c.Time == nil {
+			a.Answered = 1
+		}
+		if a.Asked = a.Answered; a.Answered != 0 && m.Params.Shape.Clocks == rekt.TwoClocks {
+			a.Asked -= entry(c.Elapsed, k)
+		}
+		if k%memory == 0 {
+			remembered = &rekt.Memory{}
+		}
+		if !c.joins(k) {
+			known = remembered.Frozen()
+		}
+		if before = append(before, -1); len(known.Answers) > 0 {
+			before[k] = n.probability(known, a, entry(c.Item, k))
+		}
+		if n.Add(remembered, a); c.AskTime == 0 {
+			at = a.Answered
+		}
+	}
+	if c.AskSkill == nil {
+		c.AskSkill = m.Skills
+	}
+	for k, skill := range c.AskSkill {
+		q := n.question(skill, entry(c.AskItem, k))
+		q.Asked, q.Planned = at, c.Planned
+		after = append(after, n.probability(remembered, q, entry(c.AskItem, k)))
+	}
+	return [][]float64{before, after}
+}

@@ -1,0 +1,23 @@
+"""Checks an ONNX file of kind rekt and runs it. Input is JSON: file, and histories, each a list of calls that pass the
+state on. Prints as JSON two lists for each history: p_before of all calls, with -1 for NaN, and p of the last."""
+import json
+import sys
+
+import numpy
+import onnx
+import onnxruntime
+
+job = json.load(sys.stdin)
+onnx.checker.check_model(job["file"], full_check=True)
+options = onnxruntime.SessionOptions()
+options.intra_op_num_threads = 1
+session = onnxruntime.InferenceSession(job["file"], options, providers=["CPUExecutionProvider"])
+results = []
+for calls in job["histories"]:
+    state, all_before = {}, []
+    for call in calls:
+        before, p, *after = session.run(None, state | {name: numpy.array(value) for name, value in call.items()})
+        state = dict(zip(["state_names", "state_marks", "state_cells"], after))
+        all_before += numpy.nan_to_num(before, nan=-1).tolist()
+    results += [all_before, p.tolist()]
+json.dump(results, sys.stdout)
