@@ -101,6 +101,20 @@ func (b *builder) optionalInput(name value, typeProto message, fallback value) v
 	return b.op("If", b.op("OptionalHasElement", name), graphAttribute("then_branch", given.graph), graphAttribute("else_branch", missing.graph))
 }
 
+// inputAsLongAs is optionalInput for a list, or a matrix with rows of this width, that must have as many entries or rows as
+// another input, whose value is other. Otherwise a node fails, and its name says why: the other operators would broadcast a
+// list of one entry, and skip an empty one.
+func (b *builder) inputAsLongAs(otherName string, other, name value, typeProto message, fallback value, width ...int) value {
+	shape := b.op("Shape", other)
+	if width != nil {
+		shape = b.op("Concat", shape, width, axis(0))
+	}
+	in := []string{string(b.optionalInput(name, typeProto, fallback)), string(shape)}
+	checked := fmt.Sprintf("%s_must_be_as_long_as_%s", name, otherName)
+	b.graph.addBytes(1, nodeProto("Reshape", in, []string{checked}, intAttribute("allowzero", 1)))
+	return value(checked)
+}
+
 func axis(n int) message { return intAttribute("axis", n) }
 
 func (b *builder) cast(v value, kind int) value { return b.op("Cast", v, intAttribute("to", kind)) }

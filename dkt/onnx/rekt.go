@@ -81,15 +81,12 @@ func (b rektBuilder) answerInputs() (a answers) {
 	a.skill = b.optionalInput("skill", names, b.texts())
 	count := b.op("Shape", a.skill)
 	zeros := b.op("Expand", 0, count)
-	a.item = b.optionalInput("item", names, b.op("Expand", b.texts(""), count))
-	correct := b.optionalInput("correct", numbers, b.ints([]int{0}))
-	time := b.optionalInput("time_us", numbers, b.op("Expand", anyTime, count))
-	elapsed := b.optionalInput("elapsed_ms", numbers, zeros)
-	page := b.optionalInput("together", numbers, zeros)
-
-	// As columns of one matrix, lists of another length than skill are an error, and are not broadcast.
-	given := b.columns(zeros, correct, time, elapsed, page)
-	correct, time, elapsed, page = b.column(given, 1), b.column(given, 2), b.column(given, 3), b.column(given, 4)
+	column := func(name value, typeProto message, fallback value) value {
+		return b.inputAsLongAs("skill", a.skill, name, typeProto, fallback)
+	}
+	a.item = column("item", names, b.op("Expand", b.texts(""), count))
+	correct, time := column("correct", numbers, b.ints([]int{0})), column("time_us", numbers, b.op("Expand", anyTime, count))
+	elapsed, page := column("elapsed_ms", numbers, zeros), column("together", numbers, zeros)
 
 	a.right, a.answered = b.cast(b.op("Greater", correct, 0), int64s), b.milliseconds(time)
 	if a.asked = a.answered; b.shape.Clocks == rekt.TwoClocks {
@@ -113,7 +110,7 @@ func (b rektBuilder) givenTogether(page, time value) value {
 func (b rektBuilder) questionInputs() (q questions, planned value) {
 	names := tensorType(texts, "questions")
 	q.skill = b.optionalInput("ask_skill", names, b.texts(b.model.Skills...))
-	q.item = b.optionalInput("ask_item", names, b.op("Expand", b.texts(""), b.op("Shape", q.skill)))
+	q.item = b.inputAsLongAs("ask_skill", q.skill, "ask_item", names, b.op("Expand", b.texts(""), b.op("Shape", q.skill)))
 	q.asked = b.milliseconds(b.optionalInput("ask_time_us", tensorType(int64s), b.ints(nil, 0)))
 	return q, b.optionalInput("planned", tensorType(bools), b.cast(b.ints(nil, 0), bools))
 }

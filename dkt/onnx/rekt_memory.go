@@ -32,10 +32,13 @@ type reading struct {
 
 func (b rektBuilder) stateInputs() table {
 	width := 2 * b.shape.Hidden
+	names := b.optionalInput("state_names", tensorType(texts, "rows"), b.texts())
+	matrix := func(name value, kind, width int, empty value) value {
+		return b.inputAsLongAs("state_names", names, name, tensorType(kind, "rows", width), empty, width)
+	}
 	return table{
-		names: b.optionalInput("state_names", tensorType(texts, "rows"), b.texts()),
-		marks: b.optionalInput("state_marks", tensorType(int64s, "rows", marks), b.ints([]int{0, marks})),
-		cells: b.optionalInput("state_cells", tensorType(float, "rows", width), b.floats("cells", []int{0, width})),
+		names: names, marks: matrix("state_marks", int64s, marks, b.ints([]int{0, marks})),
+		cells: matrix("state_cells", float, width, b.floats("cells", []int{0, width})),
 	}
 }
 

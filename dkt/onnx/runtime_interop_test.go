@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,6 +43,27 @@ func TestInteropOnnxruntimeWithReKT(t *testing.T) {
 			peer(t, "rekt_peer.py", m.export(t), map[string]any{"histories": histories}, &got)
 			agree(t, got, want)
 		})
+	}
+}
+
+// A list of the wrong length, or one that is missing, is an error that names it.
+func TestInteropInputsOfTheWrongLengthAreRefused(t *testing.T) {
+	two := []string{"a", "b"}
+	wrong := []any{
+		call{Skill: two},
+		call{Skill: two, Correct: []int64{1}},
+		call{Skill: two, Correct: []int64{1, 0}, Time: []int64{1}},
+		call{Item: two},
+		call{AskItem: two},
+		map[string]any{"state_names": two},
+		map[string]any{"state_cells": [][]float64{slices.Repeat([]float64{0.5}, 64)}},
+	}
+	var got []string
+	peer(t, "rekt_peer.py", rektModels()["no clock"].export(t), map[string]any{"wrong": wrong}, &got)
+	for k, name := range []string{"correct", "correct", "time_us", "item", "ask_item", "state_", "state_cells"} {
+		if !regexp.MustCompile(`Name:'` + name + `\w*_must_be_as_long_as_`).MatchString(got[k]) {
+			t.Errorf("%+v: %s", wrong[k], got[k])
+		}
 	}
 }
 

@@ -1,5 +1,6 @@
 """Checks an ONNX file of kind rekt and runs it. Input is JSON: file, and histories, each a list of calls that pass the
-state on. Prints as JSON two lists for each history: p_before of all calls, with -1 for NaN, and p of the last."""
+state on. Prints as JSON two lists for each history: p_before of all calls, with -1 for NaN, and p of the last. With
+wrong, a list of calls, in place of histories, it prints the runtime's error for each."""
 import json
 import sys
 
@@ -13,7 +14,15 @@ options = onnxruntime.SessionOptions()
 options.intra_op_num_threads = 1
 session = onnxruntime.InferenceSession(job["file"], options, providers=["CPUExecutionProvider"])
 results = []
-for calls in job["histories"]:
+for call in job.get("wrong", []):
+    quiet = onnxruntime.RunOptions()
+    quiet.log_severity_level = 4
+    try:
+        session.run(None, call, quiet)
+        results.append("no error")
+    except onnxruntime.capi.onnxruntime_pybind11_state.Fail as error:
+        results.append(str(error))
+for calls in job.get("histories", []):
     state, all_before = {}, []
     for call in calls:
         before, p, *after = session.run(None, state | {name: numpy.array(value) for name, value in call.items()})
