@@ -162,7 +162,7 @@ func (n nativeReKT) number(name string, names []string, first int64) int64 {
 }
 
 func (n nativeReKT) question(skill, item string) rekt.Answer {
-	q := rekt.Answer{Skill: n.number(skill, n.Model.Skills, 0)}
+	q := rekt.Answer{Skill: n.number(skill, n.Skills, 0)}
 	if item != "" {
 		q.Item = n.number(item, n.Items, 1)
 	}
