@@ -10,27 +10,29 @@ import (
 	"cohort/kernels/rekt"
 )
 
-// TrainingSpeed returns how many answers a second the processor trains on just now, validation included. It repeats an
-// epoch of two steps for about d, and at least once. An empty path is the best one.
-func TrainingSpeed(ctx context.Context, l Load, threads int, path cpu.Path, d time.Duration) (float64, error) {
-	e, err := NewEpoch(l, 2*l.Batch)
-	if err != nil {
-		return 0, err
-	}
+// TrainingSpeed returns how many answers a second the processor trains on just now, validation included. It trains epochs
+// for about d, each twice as large as the one before, so that slow kernels and large models do not take much longer. An
+// empty path is the best one.
+func TrainingSpeed(ctx context.Context, l Load, threads int, path cpu.Path, d time.Duration) (speed float64, err error) {
 	network, engine, err := openNetwork(l, threads, path)
 	if err != nil {
 		return 0, err
 	}
 	defer engine.Close() //nolint:errcheck // it has only computed
-	var answers float64
-	start := time.Now()
-	for answers == 0 || time.Since(start) < d {
-		if err := dkt.TrainNetwork(ctx, e.Config, e.Data, network, dkt.Member{Size: 1}, dkt.Alone{}, dkt.NewState(e.Config), silent{}); err != nil {
+	const fewest = 5     // sequences, for one to validate
+	end := time.Now().Add(d / 2)
+	for sequences := fewest; speed == 0 || time.Now().Before(end); sequences *= 2 {
+		e, err := NewEpoch(l, sequences)
+		if err != nil {
 			return 0, err
 		}
-		answers += float64(e.Data.Train.Answers())
+		state, start := dkt.NewState(e.Config), time.Now()
+		if err := dkt.TrainNetwork(ctx, e.Config, e.Data, network, dkt.Member{Size: 1}, dkt.Alone{}, state, silent{}); err != nil {
+			return 0, err
+		}
+		speed = max(speed, float64(e.Data.Train.Answers())/time.Since(start).Seconds())
 	}
-	return answers / time.Since(start).Seconds(), nil
+	return speed, nil
 }
 
 func openNetwork(l Load, threads int, path cpu.Path) (dkt.Network, io.Closer, error) {

@@ -25,6 +25,16 @@ func schoolLog() string {
 	return log.String()
 }
 
+// schoolFolder returns a folder with schoolLog in a file that is named after a student.
+func schoolFolder(t *testing.T) string {
+	t.Helper()
+	folder := filepath.Join(t.TempDir(), "school")
+	if err := os.CopyFS(folder, os.DirFS(filepath.Dir(write(t, "pupil-0.csv", schoolLog())))); err != nil {
+		t.Fatal(err)
+	}
+	return folder
+}
+
 func expectLines(t *testing.T, out string, patterns ...string) {
 	t.Helper()
 	for _, pattern := range patterns {
@@ -38,10 +48,7 @@ func TestADatasetIsShownAsItWasImportedAndWithoutWhoIsForgotten(t *testing.T) {
 	t.Parallel()
 	f := &forgetting{t: t}
 	f.start()
-	folder := filepath.Join(t.TempDir(), "school")
-	if err := os.CopyFS(folder, os.DirFS(filepath.Dir(write(t, "pupil-0.csv", schoolLog())))); err != nil {
-		t.Fatal(err)
-	}
+	folder := schoolFolder(t)
 	show := func() string { return f.run("data", "show", strings.TrimSpace(f.run("data", "list", "-q").out)).out }
 	expectLines(t, f.run("data", "import", folder).out, `data 210 events of 30 students on 2 skills`, ` +180 answers, 67 % right.*`, `model: \{kind: rekt\}`)
 	expectLines(t, f.run("data", "list").out, `ID +NAME +EVENTS .*`, `\w+ +school +210 .*`)
@@ -77,4 +84,16 @@ func TestACheckedDatasetSaysWhatWasQuarantinedAndWhoReadIt(t *testing.T) {
 	f.run("job", "run", write(t, "job.yaml", "name: again\n"+small+"data: {events: \"dataset:"+checked[1]+"\"}\n"))
 	expectLines(t, f.run("data", "show", checked[1]).out,
 		`source +log.csv`, `left out: 30 rows, skill is empty \(log.csv, row 2\)`, `left out: 1 event, time more than ten years after the run`, `again-\w+ +train +done .*\nweekly-\w+ +pipeline +done .*`)
+}
+
+func TestAViewerIsShownADatasetWithoutPlacesThatNameAStudent(t *testing.T) {
+	t.Parallel()
+	c := newSecureCluster(t)
+	c.worker("w1", c.joinToken())
+	c.run("data", "import", schoolFolder(t)).expect(t, 0, "")
+	id := strings.TrimSpace(c.run("data", "list", "-q").out)
+	for role, place := range map[string]string{"viewer": "", "operator": ` \(school/pupil-0.csv, row 2\)`} {
+		token := write(t, "token", c.run("token", "create", role, "--role", role).out)
+		expectLines(t, c.run("data", "show", id, "--token-file", token).out, `answers +180, .*`, `left out: 30 rows, skill is empty`+place)
+	}
 }

@@ -20,7 +20,7 @@ import (
 
 // What the estimate of the demo's time assumes. The figures are fitted to runs on two cores.
 const (
-	speedProbe    = 200 * time.Millisecond // for which this machine's speed of training is measured
+	speedProbe    = 400 * time.Millisecond // for which this machine's speed of training is measured
 	probeItems    = 1000
 	startSeconds  = 2.0  // to start the cluster, and between the stages
 	rowSeconds    = 8e-6 // of all stages that do not train, for a row of the log
@@ -53,7 +53,7 @@ func (p *program) sayEstimate(ctx context.Context, s jobfile.Spec, simulated boo
 // measureSpeed returns how many answers a second this machine trains the job's model on.
 func measureSpeed(ctx context.Context, s jobfile.Spec) (float64, error) {
 	load := bench.Ragged(s.Model.Hidden)
-	load.Shape.Layers, load.Batch = s.Model.Layers, 32
+	load.Shape.Layers = s.Model.Layers
 	if s.Model.Kind == jobfile.ReKT {
 		load = load.ReKT(probeItems)
 	}

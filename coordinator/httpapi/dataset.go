@@ -53,12 +53,13 @@ func (a *api) getDatasetCounts(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *api) getDatasetLineage(w http.ResponseWriter, r *http.Request) error {
-	seesStudents := kindOf(access.Of(r.Context()))&operators != 0
+	ctx := r.Context()
+	seesStudents := kindOf(access.Of(ctx))&operators != 0
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
 		d, err := findDataset(v, on, r.PathValue("id"))
 		if err != nil {
 			return nil, err
 		}
-		return datasets.Tracer{View: v, Watch: on, Blobs: a.Blobs, SeesStudents: seesStudents}.Trace(r.Context(), d.ID)
+		return datasets.Tracer{View: v, Watch: on, Blobs: a.Blobs, SeesStudents: seesStudents}.Trace(ctx, d.ID)
 	})
 }
