@@ -42,6 +42,7 @@ import "encoding/json"
 //	POST /v1/tasks/progress   Progress        {}
 //	POST /v1/tasks/muster     RoundRequest    {}
 //	GET  /v1/datasets, /v1/datasets/{id}  []Dataset, Dataset
+//	GET  /v1/datasets/{id}/counts, /lineage DatasetCounts, DatasetLineage
 //	GET  /v1/features?all=1               []FeatureSet (without all: each pipeline's newest)
 //	GET  /v1/features/{id}                FeatureSetView ({id}: or a pipeline's name, its newest)
 //	GET  /v1/features/{id}/students/{student}?cut=US&events=N  StudentFeatures
