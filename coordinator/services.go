@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/leader"
 	"cohort/coordinator/questions"
 	"cohort/coordinator/rejoin"
+	"cohort/coordinator/reports"
 	"cohort/coordinator/retention"
 	"cohort/coordinator/security"
 	"cohort/coordinator/service"
@@ -45,6 +46,7 @@ func (n *Node) openServices() {
 			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(),
 		}),
 		kept.Declare(),
+		reports.New(core),
 		erasure.New(erasure.Config{
 			Core: core, MaskKey: n.cfg.MaskKey, Coordinators: n.memberIDs, Attempts: n.countAttempts,
 			NoteStudent: func(ctx context.Context, student string) { audit.Name(ctx, student) },

@@ -25,7 +25,7 @@ var layers = []string{
 	"dkt/onnx dataplane/source/files dataplane/source/kafka dataplane/source/postgres dataplane/table/tabletest coordinator/alert/watch coordinator/audit coordinator/datasets coordinator/rejoin coordinator/retention coordinator/trainingdata coordinator/erasure",
 	"dataplane/source dataplane/source/kafka/kafkatest coordinator/httpapi worker/train worker/train/traintest",
 	"worker/stage worker/serve",
-	"coordinator/backup coordinator/gateway coordinator/leader coordinator/membership coordinator/questions coordinator/security coordinator/streams worker/evaluate cli/signin cli/apply",
+	"coordinator/backup coordinator/gateway coordinator/leader coordinator/membership coordinator/questions coordinator/reports coordinator/security coordinator/streams worker/evaluate cli/signin cli/apply",
 	"coordinator worker",
 	"cli/startup",
 	"bench",
@@ -36,7 +36,7 @@ var layers = []string{
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its
 // Config.
 const services = "coordinator/alert/watch coordinator/audit coordinator/backup coordinator/erasure coordinator/leader " +
-	"coordinator/membership coordinator/questions coordinator/retention coordinator/security coordinator/streams"
+	"coordinator/membership coordinator/questions coordinator/reports coordinator/retention coordinator/security coordinator/streams"
 
 // tools are programs of the build, outside the product.
 var tools = []string{"kernels/vector/gen", ".ci/coverage", ".ci/exported"}

@@ -48,7 +48,7 @@ func (c *Client) Jobs(ctx context.Context) (r []wire.JobView, err error) {
 // JobQuery says which jobs ListJobs lists. An empty field means any.
 type JobQuery struct {
 	Name   string // of the runs
-	Search string // a part of the id
+	Search string // a part of the id, the nickname or the note
 	Status wire.Status
 	Since  time.Duration // submitted within this time until now
 	Limit  int           // 0: the coordinators' default
@@ -95,6 +95,18 @@ func (c *Client) JobStages(ctx context.Context, id, stages string) (r wire.JobVi
 // Stop ends a job.
 func (c *Client) Stop(ctx context.Context, id string, s wire.StopRequest) (r wire.SubmitReply, err error) {
 	_, err = c.do(ctx, http.MethodPost, "/v1/jobs/"+escapePath(id)+"/stop", s, &r)
+	return r, err
+}
+
+// MarkJob changes a job's nickname, note or star.
+func (c *Client) MarkJob(ctx context.Context, id string, m wire.MarkJob) (r wire.SubmitReply, err error) {
+	_, err = c.do(ctx, http.MethodPost, "/v1/jobs/"+escapePath(id)+"/marks", m, &r)
+	return r, err
+}
+
+// JobReport reads the checks of a job's data, and how its model has predicted each skill.
+func (c *Client) JobReport(ctx context.Context, id string) (r wire.JobReport, err error) {
+	_, err = c.do(ctx, http.MethodGet, "/v1/jobs/"+escapePath(id)+"/report", nil, &r)
 	return r, err
 }
 

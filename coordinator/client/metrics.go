@@ -27,3 +27,9 @@ func (c *Client) Compare(ctx context.Context, jobs []string, curves bool) (r wir
 	_, err = c.do(ctx, http.MethodGet, "/v1/compare?"+q.Encode(), nil, &r)
 	return r, err
 }
+
+// TestDifferences reads how the test AUC of each job after the first differs from that of the first.
+func (c *Client) TestDifferences(ctx context.Context, jobs []string) (r []wire.TestDifference, err error) {
+	_, err = c.do(ctx, http.MethodGet, "/v1/compare/differences?"+url.Values{"job": jobs}.Encode(), nil, &r)
+	return r, err
+}

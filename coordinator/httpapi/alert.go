@@ -59,7 +59,7 @@ func (a *api) getAlert(w http.ResponseWriter, r *http.Request) error {
 // findAlert returns the incident that an id or a prefix of one means.
 func findAlert(v *state.View, on *state.Watch, ref string) (*wire.Alert, error) {
 	k, candidates := v.FindAlert(on, ref)
-	return foundOne(k, "alert", ref, candidates)
+	return service.FoundOne(k, "alert", ref, candidates)
 }
 
 func alertView(k *wire.Alert, silences []*wire.Silence) wire.AlertView {
@@ -138,7 +138,7 @@ func silenceID() string {
 
 func (a *api) endSilence(w http.ResponseWriter, r *http.Request) error {
 	k, candidates := a.State.Read().FindSilence(nil, r.PathValue("id"))
-	s, err := foundOne(k, "silence", r.PathValue("id"), candidates)
+	s, err := service.FoundOne(k, "silence", r.PathValue("id"), candidates)
 	if err != nil {
 		return err
 	}

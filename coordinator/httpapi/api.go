@@ -144,6 +144,8 @@ func newAPI(d Deps) *api {
 	a.handleOnLeader("GET /v1/jobs/{job}/logs", a.readLogs)
 	a.handleOnLeader("POST /v1/jobs/{job}/stop", a.stopJob)
 	a.handleOnLeader("POST /v1/jobs/{job}/retry", a.retryJob)
+	a.handleOnLeader("POST /v1/jobs/{job}/marks", a.markJob)
+	a.handleOnLeader("GET /v1/overview", a.getOverview)
 	a.serveMetrics()
 	a.serveSchedules()
 	a.serveModels()

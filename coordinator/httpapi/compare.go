@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
@@ -33,7 +34,7 @@ func (a *api) compareJobs(w http.ResponseWriter, r *http.Request) error {
 		c := wire.Comparison{Runs: []wire.ComparedRun{}}
 		var settings []map[string]any
 		for _, ref := range refs {
-			j, err := findJob(v, on, ref)
+			j, err := service.FindJob(v, on, ref)
 			if err != nil {
 				return nil, err
 			}
@@ -54,7 +55,7 @@ func (a *api) compareJobs(w http.ResponseWriter, r *http.Request) error {
 
 // comparedRun returns the metrics of the model that a job trains, and the job's result.
 func comparedRun(v *state.View, on *state.Watch, j *wire.Job) (wire.ComparedRun, map[string]json.RawMessage) {
-	run := wire.ComparedRun{ID: j.ID, Name: j.Name, Status: j.Status, Submitted: j.Submitted, Ended: j.Ended}
+	run := wire.ComparedRun{ID: j.ID, Name: j.Name, Nickname: j.NicknameOrDefault(), Marks: j.Marks, Status: j.Status, Submitted: j.Submitted, Ended: j.Ended}
 	for _, s := range v.Stages(on, j.ID) {
 		if s.Kind == stagekind.Train && s.Of == "" {
 			run.Stage, run.Epochs = s.Name, v.Epochs(on, s)

@@ -5,6 +5,7 @@ import (
 
 	"cohort/coordinator/access"
 	"cohort/coordinator/datasets"
+	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 )
@@ -30,7 +31,7 @@ func (a *api) listDatasets(w http.ResponseWriter, r *http.Request) error {
 // findDataset returns the data set whose id is ref, or begins with it.
 func findDataset(v *state.View, on *state.Watch, ref string) (*wire.Dataset, error) {
 	d, candidates := v.FindDataset(on, ref)
-	return foundOne(d, "dataset", ref, candidates)
+	return service.FoundOne(d, "dataset", ref, candidates)
 }
 
 func (a *api) getDataset(w http.ResponseWriter, r *http.Request) error {

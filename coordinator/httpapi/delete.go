@@ -16,7 +16,7 @@ func (a *api) deleteJob(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	v, ref := a.State.Read(), r.PathValue("job")
-	j, err := findJob(v, nil, ref)
+	j, err := service.FindJob(v, nil, ref)
 	if err != nil {
 		return err
 	}

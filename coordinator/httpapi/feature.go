@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -33,7 +34,7 @@ func (a *api) findFeatureSet(ctx context.Context, id string) (*wire.FeatureSet, 
 	if record == nil && candidates == nil {
 		return nil, nil, notFound("feature set, or pipeline with one,", id)
 	}
-	if _, err := foundOne(record, "feature set", id, candidates); err != nil {
+	if _, err := service.FoundOne(record, "feature set", id, candidates); err != nil {
 		return nil, nil, err
 	}
 	set, err := lake.ReadFeatureSet(ctx, a.Blobs, record.ID)

@@ -152,7 +152,7 @@ func (a *api) retryJob(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	j, err := findJob(a.State.Read(), nil, r.PathValue("job"))
+	j, err := service.FindJob(a.State.Read(), nil, r.PathValue("job"))
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ const mostJobs = 200
 // listJobs lists jobs, newest first. Those of a name have stages, unless the request says how many.
 func (a *api) listJobs(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
-	f := state.JobFilter{Name: q.Get("name"), Search: q.Get("search"), Status: wire.Status(q.Get("status"))}
+	f := state.JobFilter{Name: q.Get("name"), Search: q.Get("search"), Status: wire.Status(q.Get("status")), Starred: q.Get("starred") == "true"}
 	if f.Status != "" && !slices.Contains(wire.Statuses(), f.Status) {
 		return invalidRequest("status %q is unknown, want one of %v", f.Status, wire.Statuses())
 	}
@@ -176,6 +176,11 @@ func (a *api) listJobs(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	before, err := countParameter(r, "before", 0)
+	if err != nil {
+		return err
+	}
+	f.Before = uint64(before)
 	stages := 0
 	if f.Name != "" {
 		stages = mostStages
@@ -205,9 +210,10 @@ func (a *api) listJobs(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-// jobView adds the progress of tasks to the state's view. on may be nil.
+// jobView adds the time spent so far, and the progress of tasks, to the state's view. on may be nil.
 func (a *api) jobView(v *state.View, on *state.Watch, j *wire.Job, stages int) wire.JobView {
 	view := state.JobView(v, on, j, stages)
+	view.Worked, view.Waited = v.TimeSpent(j, a.Now().UnixMilli())
 	a.Progress.fill(&view, func(task string) bool {
 		k, ok := v.Task(nil, task)
 		if !ok {
@@ -232,7 +238,7 @@ func (a *api) getJob(w http.ResponseWriter, r *http.Request) error {
 		stages = n
 	}
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
-		j, err := findJob(v, on, id)
+		j, err := service.FindJob(v, on, id)
 		if err != nil {
 			return nil, err
 		}
@@ -245,7 +251,7 @@ func (a *api) stopJob(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	j, err := findJob(a.State.Read(), nil, r.PathValue("job"))
+	j, err := service.FindJob(a.State.Read(), nil, r.PathValue("job"))
 	if err != nil {
 		return err
 	}
@@ -254,7 +260,7 @@ func (a *api) stopJob(w http.ResponseWriter, r *http.Request) error {
 
 func (a *api) readLogs(w http.ResponseWriter, r *http.Request) error {
 	v := a.State.Read()
-	j, err := findJob(v, nil, r.PathValue("job"))
+	j, err := service.FindJob(v, nil, r.PathValue("job"))
 	if err != nil {
 		return err
 	}

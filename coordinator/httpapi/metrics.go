@@ -1,9 +1,7 @@
 package httpapi
 
 import (
-	"fmt"
 	"net/http"
-	"strings"
 
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
@@ -17,28 +15,9 @@ func (a *api) serveMetrics() {
 	a.handleOnLeader("POST /v1/tasks/epochs", a.putEpochs)
 }
 
-// findJob returns the job that an id, a prefix of one or a name means.
-func findJob(v *state.View, on *state.Watch, ref string) (*wire.Job, error) {
-	j, candidates := v.FindJob(on, ref)
-	return foundOne(j, "job", ref, candidates)
-}
-
-// foundOne returns what was found, or why there is not one thing that ref means.
-func foundOne[T any](found *T, what, ref string, candidates []string) (*T, error) {
-	switch {
-	case len(candidates) > 0:
-		return nil, &wire.Error{
-			Code: wire.CodeConflict, Message: fmt.Sprintf("%s is the beginning of several %ss' ids, give more of it: %s", ref, what, strings.Join(candidates, ", ")),
-		}
-	case found == nil:
-		return nil, notFound(what, ref)
-	}
-	return found, nil
-}
-
 func (a *api) getJobMetrics(w http.ResponseWriter, r *http.Request) error {
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
-		j, err := findJob(v, on, r.PathValue("job"))
+		j, err := service.FindJob(v, on, r.PathValue("job"))
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
@@ -22,7 +23,7 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 		return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("format %q is unknown; known: csv, json, parquet", format)}
 	}
 	v := a.State.Read()
-	j, err := findJob(v, nil, r.PathValue("job"))
+	j, err := service.FindJob(v, nil, r.PathValue("job"))
 	if err != nil {
 		return err
 	}

@@ -115,9 +115,11 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"GET /v1/audit/verify": {admin, 0, "Check that nobody has changed the audit trail of this coordinator", nil, nil, wire.AuditCheck{}},
 	"POST /v1/audit/head":  {coordinator, 0, "A coordinator commits where its audit trail ends", nil, wire.PutAudit{}, wire.SubmitReply{}},
 
+	"GET /v1/overview": {readers, 0, "What is in production, what runs, and what waits for a person", change, nil, wire.Overview{}},
 	"GET /v1/jobs": {readers, 0, "List jobs, the newest first", withChange(limit, parameter{"name", "", "only jobs of this name, with their stages"},
-		parameter{"search", "", "only jobs whose id has this in it"}, parameter{"status", "", "only jobs of this status"},
+		parameter{"search", "", "only jobs whose id, nickname or note has this in it"}, parameter{"status", "", "only jobs of this status"},
 		parameter{"since", "", "only jobs submitted within this time, such as 24h"}, parameter{"stages", 0, "how many stages of each job"},
+		parameter{"starred", false, "true: only jobs with a star"}, parameter{"before", 0, "create_index of the last job of the page before"},
 		parameter{"result", "", "only this member of each job's result, such as test; given once for each"}), nil, []wire.JobView{}},
 	"POST /v1/jobs":      {operators, 0, "Run a job", nil, wire.SubmitRequest{}, wire.SubmitReply{}},
 	"POST /v1/jobs/plan": {operators, 0, "What running a job would do", nil, wire.SubmitRequest{}, wire.PlanReply{}},
@@ -130,11 +132,15 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		[]parameter{{"format", "", "csv, json or parquet: one file with a row for each answer, instead"}},
 		nil, octets,
 	},
+	"GET /v1/jobs/{job}/report":   {readers, 0, "The checks of a job's data, and how its model has predicted the test answers of each skill", nil, nil, wire.JobReport{}},
+	"GET /v1/compare/differences": {readers, 0, "How the test AUC of runs differs from that of the first, with 95 % intervals", []parameter{{"job", "", "an id, a prefix of one, a name or a nickname; given once for each run"}}, nil, []wire.TestDifference{}},
+
 	"POST /v1/columns":           {readers, 0, "Which columns of a log are the student, the skill and so on, by their names", nil, wire.ColumnsRequest{}, wire.ColumnsReply{}},
 	"GET /v1/jobs/{job}/metrics": {readers, 0, "Metrics of a job's trainings by epoch", change, nil, wire.JobMetrics{}},
 	"GET /v1/compare":            {readers, 0, "Runs side by side, with the settings that differ", withChange(parameter{"job", "", "an id, a prefix of one, or a name; given once for each run"}, parameter{"name", "", "the newest 200 runs of this name, instead"}, parameter{"epochs", "", "no leaves out the rows of epochs"}), nil, wire.Comparison{}},
 	"POST /v1/jobs/{job}/stop":   {operators, 0, "Stop a job", nil, wire.StopRequest{}, wire.SubmitReply{}},
 	"POST /v1/jobs/{job}/retry":  {operators, 0, "Take a job up again", nil, wire.RetryRequest{}, wire.SubmitReply{}},
+	"POST /v1/jobs/{job}/marks":  {operators, 0, "Change a job's nickname, note or star, or dismiss it from the overview", nil, wire.MarkJob{}, wire.SubmitReply{}},
 	"POST /v1/jobs/{job}/delete": {operators, 0, "Forget a job that has ended", nil, wire.DeleteRequest{}, wire.SubmitReply{}},
 
 	"GET /v1/schedules":                            {readers, 0, "List schedules", change, nil, []wire.ScheduleView{}},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 )
@@ -33,7 +34,7 @@ func (a *api) listStudies(w http.ResponseWriter, r *http.Request) error {
 func (a *api) getStudy(w http.ResponseWriter, r *http.Request) error {
 	id := r.PathValue("job")
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
-		j, err := findJob(v, on, id)
+		j, err := service.FindJob(v, on, id)
 		if err != nil {
 			return nil, err
 		}

@@ -24,7 +24,7 @@ func Expired(v *state.View, rules wire.Retention, now time.Time) []wire.DeletedJ
 		age := now.Sub(time.UnixMilli(j.Ended))
 		why := ""
 		switch {
-		case age < rules.Grace || needed[j.ID] != "":
+		case age < rules.Grace || needed[j.ID] != "" || j.Marks.Starred:
 			continue
 		case rules.Jobs > 0 && age >= rules.Jobs:
 			why = "it ended more than " + periodText(rules.Jobs) + " ago"

@@ -151,6 +151,8 @@ func TestTheRulesSayWhichJobsGo(t *testing.T) {
 	for k := range 5 {
 		c.run(fmt.Sprint("a", k), "a", map[string]string{})
 	}
+	c.run("starred", "c", map[string]string{})
+	c.must(wire.CmdMarkJob, wire.MarkJob{Job: "starred", Starred: new(true)})
 	c.run("b0", "b", map[string]string{})
 	c.run("b1", "b", nil) // runs
 	for _, k := range []struct {

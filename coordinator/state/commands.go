@@ -66,6 +66,7 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdPutQuestions:    applyBody((*tx).putQuestions),
 
 	wire.CmdPutAlertSettings: applyBody((*tx).putAlertSettings),
+	wire.CmdMarkJob:          applyBody((*tx).markJob),
 }
 
 // Commands returns the numbers of all commands, ascending.

@@ -10,8 +10,8 @@ import (
 // mostCandidates bounds the ids that are returned for a prefix.
 const mostCandidates = 10
 
-// FindJob finds a job by its id, by its name (the newest of that name), or by a prefix that only its
-// id has. If several ids have the prefix, it returns no job but the first of them.
+// FindJob finds a job by its id, by its name (the newest of that name), by a prefix that only its id has, or by its
+// nickname. If several jobs have the prefix or the nickname, it returns no job but the first of their ids.
 func (v *View) FindJob(w *Watch, ref string) (j *wire.Job, candidates []string) {
 	if j, ok := v.Job(w, ref); ok {
 		return j, nil
@@ -19,7 +19,13 @@ func (v *View) FindJob(w *Watch, ref string) (j *wire.Job, candidates []string) 
 	if named := v.JobsNamed(w, ref, 1); len(named) > 0 {
 		return named[0], nil
 	}
+	if j := firstRecord[wire.Job](v.txn, tableJobs, "nickname", ref); j != nil {
+		return v.FindJob(w, j.ID)
+	}
 	id, candidates := findPrefix(v, tableJobs, "id", ref, func(j *wire.Job) string { return j.ID })
+	if id == "" && candidates == nil {
+		id, candidates = v.findDefaultNickname(ref)
+	}
 	if id != "" {
 		j, _ = v.Job(w, id)
 	}
@@ -99,10 +105,21 @@ func findPrefix[T any](v *View, table, index, prefix string, idOf func(*T) strin
 
 // JobFilter says which jobs are meant. An empty field means any.
 type JobFilter struct {
-	Name   string // of the runs
-	Search string // a part of the id, which begins with the name; upper and lower case are the same
-	Status wire.Status
-	Since  int64 // submitted then or later, Unix milliseconds
+	Name    string // of the runs
+	Search  string // a part of the id, the nickname or the note; upper and lower case are the same
+	Status  wire.Status
+	Since   int64  // submitted then or later, Unix milliseconds
+	Before  uint64 // created before this index
+	Starred bool
+}
+
+// matches reports whether a job is meant, whatever its name. Search must be in lower case.
+func (f JobFilter) matches(j *wire.Job) bool {
+	if j.Submitted < f.Since || f.Status != "" && j.Status != f.Status || f.Before > 0 && j.CreateIndex >= f.Before || f.Starred && !j.Marks.Starred {
+		return false
+	}
+	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Search) }
+	return has(j.ID) || has(j.Marks.Note) || has(j.NicknameOrDefault())
 }
 
 // clockSkew bounds by how many milliseconds the clocks of two leaders may differ.
@@ -119,13 +136,14 @@ func (v *View) JobsWith(w *Watch, f JobFilter, limit int) (found []*wire.Job) {
 	}
 	w.add(must(v.txn.Get(tableJobs, index, args...)).WatchCh())
 	w.add(v.dropped)
-	it, search := must(v.txn.GetReverse(tableJobs, index, args...)), strings.ToLower(f.Search)
+	f.Search = strings.ToLower(f.Search)
+	it := must(v.txn.GetReverse(tableJobs, index, args...))
 	for r := it.Next(); r != nil && (limit == 0 || len(found) < limit); r = it.Next() {
 		j := r.(*wire.Job)
 		if j.Submitted < f.Since-clockSkew {
 			break // the others are older
 		}
-		if j.Submitted >= f.Since && (f.Status == "" || j.Status == f.Status) && strings.Contains(strings.ToLower(j.ID), search) {
+		if f.matches(j) {
 			found = append(found, j)
 		}
 	}

@@ -123,7 +123,7 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 	if len(rerun) == 0 {
 		return "", refuseWith(wire.CodeConflict, "job %s is done: say from which stage to run it again", j.ID)
 	}
-	t.setJob(*j, func(j *wire.Job) { j.Status, j.Reason, j.Ended = wire.Pending, "", 0 })
+	t.setJob(*j, func(j *wire.Job) { j.Status, j.Reason, j.Ended, j.Marks.Dismissed = wire.Pending, "", 0, false })
 	t.dropStages(dropped)
 	t.restartStages(j.ID, c.From, rerun)
 	t.advanceJob(j.ID)

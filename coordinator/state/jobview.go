@@ -18,7 +18,7 @@ const AllStages = -1
 // merges the result objects of the stages that are not parts; later stages win. The caller fills
 // in the progress of running tasks.
 func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
-	view := wire.JobView{Job: *j, Result: map[string]json.RawMessage{}}
+	view := wire.JobView{Job: *j, Nickname: j.NicknameOrDefault(), Result: map[string]json.RawMessage{}}
 	for _, s := range allRecords[wire.Stage](v, w, tableStages, "told", j.ID) {
 		var part map[string]json.RawMessage
 		if s.Of == "" && json.Unmarshal(s.Result, &part) == nil {

@@ -72,6 +72,7 @@ func tables() []table {
 			newIndex("age", true, func(j *wire.Job) []byte { return append(numberKey(j.CreateIndex), textKey(j.ID)...) }),
 			newIndex("name", false, func(j *wire.Job) []byte { return append(textKey(j.Name), numberKey(j.CreateIndex)...) }),
 			newIndex("status", false, func(j *wire.Job) []byte { return append(textKey(string(j.Status)), numberKey(j.CreateIndex)...) }),
+			newIndex("nickname", true, chosenNicknameKey),
 			newIndex("open", true, func(j *wire.Job) []byte { return openKey(j.Status, j.CreateIndex, j.ID) })),
 		stageTable(),
 		newTable[wire.Task](tableTasks,

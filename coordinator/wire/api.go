@@ -192,6 +192,11 @@ type MemberView struct {
 // training, as after a change of leader, is 0 here and absent in JSON.
 type JobView struct {
 	Job
+	Nickname string `json:"nickname,omitempty"` // see Job.NicknameOrDefault
+	// Worked is for how many milliseconds a stage of the job ran, Waited for how many none did.
+	Worked int64 `json:"worked_ms"`
+	Waited int64 `json:"waited_ms"`
+
 	Epoch    int                        `json:"epoch,omitempty"`
 	Epochs   int                        `json:"epochs,omitempty"`
 	Loss     float64                    `json:"loss,omitempty"`

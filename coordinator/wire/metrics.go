@@ -77,6 +77,8 @@ type Comparison struct {
 type ComparedRun struct {
 	ID        string         `json:"id"`
 	Name      string         `json:"name"`
+	Nickname  string         `json:"nickname,omitempty"` // see Job.NicknameOrDefault
+	Marks     JobMarks       `json:"marks,omitzero"`
 	Status    Status         `json:"status"`
 	Submitted int64          `json:"submitted_ms"`
 	Ended     int64          `json:"ended_ms"`

@@ -72,6 +72,8 @@ const (
 	CmdPutQuestions Number = 120
 
 	CmdPutAlertSettings Number = 125
+
+	CmdMarkJob Number = 130
 )
 
 // command is what all know of a command beside its body.
@@ -139,6 +141,7 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 	CmdPutQuestions:    {11, "put_questions", ""},
 
 	CmdPutAlertSettings: {12, "put_alert_settings", "alerts"},
+	CmdMarkJob:          {13, "mark_job", "$job"},
 }
 
 // Level is the feature level that a command came with.

@@ -26,9 +26,10 @@ type Job struct {
 	Spec     string `json:"spec"`      // the job file's text as resolved by the client
 	SpecHash string `json:"spec_hash"` // SHA-256 of Spec, hex
 	// At is the time that the run is for: of its firing, or of its submission.
-	At       int64  `json:"at_ms,omitempty"`
-	Schedule string `json:"schedule,omitempty"` // that fired it
-	Warning  string `json:"warning,omitempty"`  // what a person should look at though nothing failed
+	At       int64    `json:"at_ms,omitempty"`
+	Schedule string   `json:"schedule,omitempty"` // that fired it
+	Warning  string   `json:"warning,omitempty"`  // what a person should look at though nothing failed
+	Marks    JobMarks `json:"marks,omitzero"`     // from feature level 13 on
 	// Times are the leader's, Unix milliseconds; zero is not yet.
 	Submitted int64 `json:"submitted_ms"`
 	Ended     int64 `json:"ended_ms"`

@@ -1,0 +1,86 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+const (
+	// failureAge is for how long a failure asks for a person: two weeks, in milliseconds.
+	failureAge = 14 * 24 * 3_600_000
+	// mostFailures is how many of the newest failed jobs are looked at, and mostLaterRuns how many runs of each one's name.
+	mostFailures  = 500
+	mostLaterRuns = 50
+)
+
+// Attention returns what waits for a person at a time in Unix milliseconds, the newest first.
+func (v *View) Attention(w *Watch, now int64) []wire.Attention {
+	all := v.failedJobs(w, now)
+	for _, m := range v.Models(w) {
+		if a, ok := v.waitingVersion(w, m); ok {
+			all = append(all, a)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b wire.Attention) int { return cmp.Compare(b.Since, a.Since) })
+	return all
+}
+
+// failedJobs returns the failures after which no run of the same name has ended well, or goes on.
+func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
+	found, seen := []wire.Attention{}, map[string]bool{}
+	for _, j := range v.JobsWith(w, JobFilter{Status: wire.Failed}, mostFailures) {
+		if seen[j.Name] {
+			continue
+		}
+		seen[j.Name] = true
+		if j.Marks.Dismissed || now-j.Ended > failureAge {
+			continue
+		}
+		overtaken := slices.ContainsFunc(v.JobsNamed(w, j.Name, mostLaterRuns), func(later *wire.Job) bool {
+			return later.CreateIndex > j.CreateIndex && later.Status != wire.Stopped
+		})
+		if !overtaken {
+			found = append(found, wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: j.Reason, Since: j.Ended})
+		}
+	}
+	return found
+}
+
+// waitingVersion returns why a model's newest version waits for a person; false if it does not.
+func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
+	version, ok := v.Version(w, m.Name, m.Versions)
+	if !ok || version.Stage == wire.Production || version.Stage == wire.Archived {
+		return wire.Attention{}, false
+	}
+	d, deployed := v.Deployment(w, m.Name)
+	if j, ok := v.Job(w, version.Job); !ok || j.Marks.Dismissed || !j.Status.Final() || deployed && d.Next == version.Version {
+		return wire.Attention{}, false // somebody has seen it, or it is on its way
+	}
+	a := wire.Attention{Kind: wire.Promotable, Job: version.Job, Model: m.Name, Version: version.Version, Reason: "it passes its gates", Since: version.Created}
+	e, evaluated := v.Evaluation(w, version.Evaluation)
+	switch {
+	case deployed && d.Status == wire.RolledBack && d.Started >= version.Created && !d.Undone:
+		return wire.Attention{}, false // a person has taken it back
+	case deployed && d.Status == wire.RolledBack && d.Started >= version.Created:
+		a.Kind, a.Reason, a.Since = wire.TrafficTakenBack, d.Reason, d.Moved
+	case !evaluated:
+		a.Kind, a.Reason = wire.NotPromoted, "it has no evaluation"
+	case e.Candidate == e.BaselineWeights:
+		return wire.Attention{}, false // its weights were in production already
+	case slices.ContainsFunc(e.Gates, func(g wire.GateResult) bool { return !g.Pass }):
+		a.Kind = wire.NotPromoted
+		_, a.Reason = wire.FailedGates(e.Gates)
+	case e.Baseline != m.Production:
+		a.Kind, a.Reason = wire.NotPromoted, "it was compared with "+orNone(e.Baseline)+", but in production is "+orNone(m.Production)
+	}
+	return a, true
+}
+
+// JobsUnderWay returns the jobs that run and then those that wait, each the newest first, without replicas.
+func (v *View) JobsUnderWay(w *Watch) []*wire.Job {
+	open := append(v.JobsWith(w, JobFilter{Status: wire.Running}, 0), v.JobsWith(w, JobFilter{Status: wire.Pending}, 0)...)
+	return slices.DeleteFunc(open, func(j *wire.Job) bool { return j.Kind == string(stagekind.Serve) })
+}

@@ -1,0 +1,90 @@
+package state_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"cohort/coordinator/wire"
+)
+
+// wants checks what waits for a person.
+func (l *log) wants(want string) {
+	l.t.Helper()
+	var got []string
+	for _, a := range l.s.Read().Attention(nil, l.now) {
+		got = append(got, fmt.Sprintf("%s %s: %s", a.Kind, a.Job, a.Reason))
+	}
+	if text := strings.Join(got, "\n"); text != want {
+		l.t.Errorf("a person is wanted for %q, want %q", text, want)
+	}
+}
+
+// ended runs a job of the name nightly to its end, which is a failure if there is a fault.
+func (l *log) ended(id, fault string) {
+	l.t.Helper()
+	l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: id, Name: "nightly"}, Stages: []wire.Stage{batch("s")}})
+	l.finishStage(id, fault)
+}
+
+func (l *log) finishStage(id, fault string) {
+	l.t.Helper()
+	l.must(wire.CmdTaskResult, wire.TaskResult{Task: id + "/s/0", Token: l.place(false, on(id+"/s/0", "a")), Error: fault, Cause: wire.CauseFatal})
+}
+
+func TestAFailureWantsAPersonUntilItIsMendedDismissedOrOld(t *testing.T) {
+	l := registry(t)
+	l.ended("n1", "no rows")
+	l.ended("n2", "no file")
+	failure := "job_failed n2: " + l.job("n2").Reason
+	l.wants(failure)
+	l.must(wire.CmdMarkJob, wire.MarkJob{Job: "n2", Dismissed: new(true)})
+	l.wants("")
+	l.must(wire.CmdRetryJob, wire.RetryJob{Job: "n2"})
+	l.wants("")
+	l.finishStage("n2", "no file")
+	l.wants(failure)
+	l.ended("n3", "")
+	l.wants("")
+	l.ended("n4", "no file")
+	l.now += (15 * 24 * time.Hour).Milliseconds()
+	l.wants("")
+}
+
+func TestTheNewestVersionWantsAPersonUntilItIsInProduction(t *testing.T) {
+	l := registry(t)
+	l.version("j1", "w1", asIs)
+	l.wants("promotable j1: it passes its gates")
+	l.must(wire.CmdPromote, to(1, wire.Production))
+	l.wants("")
+	l.version("j2", "w2", func(e *wire.Evaluation) { e.Of.AUC = 0.6 })
+	l.wants("not_promoted j2: AUC 0.6000 is below 0.75")
+	l.must(wire.CmdMarkJob, wire.MarkJob{Job: "j2", Dismissed: new(true)})
+	l.wants("")
+	l.version("j3", "w3", asIs)
+	l.version("j4", "w4", asIs)
+	l.must(wire.CmdPromote, to(3, wire.Production))
+	l.wants("not_promoted j4: it was compared with version 1, but in production is version 3")
+}
+
+func TestTrafficThatTheLeaderTookBackWantsAPerson(t *testing.T) {
+	for _, byLeader := range []bool{true, false} {
+		l := registry(t)
+		l.version("j1", "w1", asIs)
+		l.start(1)
+		l.serve(1)
+		l.move(all(1)...)
+		l.version("j2", "w2", asIs)
+		l.start(2)
+		l.serve(2)
+		l.move(split(1, 90, 2)...)
+		l.wants("") // it is on its way
+		l.must(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Rollback: true, Auto: byLeader, Reason: "many errors"})
+		if byLeader {
+			l.wants("traffic_taken_back j2: many errors")
+		} else {
+			l.wants("")
+		}
+	}
+}

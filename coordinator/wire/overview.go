@@ -1,0 +1,43 @@
+package wire
+
+// Overview is what a person wants to know first of a cluster.
+type Overview struct {
+	Production []ProductionModel `json:"production"`
+	// Open has the jobs that have not ended, but for replicas: those that run, then those that wait, each the newest
+	// first. OpenLeftOut is how many more there are.
+	Open        []JobView   `json:"open"`
+	OpenLeftOut int         `json:"open_left_out,omitempty"`
+	Attention   []Attention `json:"attention"` // the newest first; alerts are not among them
+}
+
+// ProductionModel is a model that has a version in production, or that answers students.
+type ProductionModel struct {
+	Model
+	AUC        float64         `json:"auc,omitempty"`        // of the version in production, on held-out students
+	Deployment *DeploymentView `json:"deployment,omitempty"` // nil: it answers nobody
+}
+
+// AttentionKind says why something needs a person.
+type AttentionKind string
+
+// The kinds of what needs a person.
+const (
+	// JobFailed is the newest run of its name that was not stopped, and has failed within two weeks.
+	JobFailed AttentionKind = "job_failed"
+	// NotPromoted is a model's newest version, which has never been in production and does not pass its gates.
+	NotPromoted AttentionKind = "not_promoted"
+	// Promotable is likewise, but passes them.
+	Promotable AttentionKind = "promotable"
+	// TrafficTakenBack is a model's newest version, from which the leader has taken its traffic back.
+	TrafficTakenBack AttentionKind = "traffic_taken_back"
+)
+
+// Attention is something that waits for a person, until somebody acts on it or dismisses its job (JobMarks).
+type Attention struct {
+	Kind    AttentionKind `json:"kind"`
+	Job     string        `json:"job"`
+	Model   string        `json:"model,omitempty"`
+	Version int           `json:"version,omitempty"`
+	Reason  string        `json:"reason"`
+	Since   int64         `json:"since_ms"`
+}
