@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
 
@@ -14,7 +17,9 @@ func (p *program) jobCompareCommand() *cli.Command {
 	c.Description = jobHelp + "\n" +
 		"The run with the best AUC in validation comes first, those that go on or broke off last.\n" +
 		"The metrics of validation are those of the best epoch, whose weights are the\n" +
-		"model; those of the test are of held-out students. JSON has all epochs, too."
+		"model; those of the test are of held-out students. JSON has all epochs, too.\n" +
+		"test_auc_diff is the difference to the first run, and diff_low and diff_high bound\n" +
+		"its 95 % interval: where that has 0 in it, the difference may be chance."
 	return c
 }
 
@@ -28,47 +33,104 @@ func (p *program) jobCompare(c *cli.Context) error {
 		return err
 	}
 	found.Rank()
+	compared := comparison{Comparison: found}
+	if compared.Differences, err = readDifferences(c.Context, api, found.Runs); err != nil {
+		return err
+	}
 	switch p.format {
 	case "json":
-		return p.printJSON(found)
+		return p.printJSON(compared)
 	case "csv":
-		return p.printCSV(comparisonTable(found, formatNumber, ""))
+		return p.printCSV(compared.table(formatNumber, ""))
 	}
-	rows := comparisonTable(found, fourDigits, "-")
+	return p.printComparison(compared)
+}
+
+// comparison is what job compare tells. Its runs are ranked.
+type comparison struct {
+	wire.Comparison
+	Differences []wire.TestDifference `json:"differences,omitempty"` // of each run after the first, to that one
+}
+
+// readDifferences reads how the tests of runs differ from that of the first. Coordinators of the release before do not know.
+func readDifferences(ctx context.Context, api *client.Client, runs []wire.ComparedRun) ([]wire.TestDifference, error) {
+	if len(runs) < 2 || runs[0].Test == nil {
+		return nil, nil
+	}
+	var ids []string
+	for _, r := range runs {
+		ids = append(ids, r.ID)
+	}
+	all, err := api.TestDifferences(ctx, ids)
+	if isNotFound(err) {
+		return nil, nil
+	}
+	return all, err
+}
+
+// printComparison writes the table, and below it what is too long for a cell.
+func (p *program) printComparison(c comparison) error {
+	rows := c.table(fourDigits, "-")
+	for k, row := range rows { // the star stands with the nickname, and that beside the id
+		nickname, last := "nickname", len(row)-markColumns
+		if k > 0 {
+			nickname = starredNickname(c.Runs[k-1].Nickname, c.Runs[k-1].Marks)
+		}
+		rows[k] = slices.Insert(row[:last], 1, nickname)
+	}
 	if len(rows[0]) > len(rows) { // few jobs: each has a column
 		rows = transposeRows(rows)
 	}
-	return p.printRows(rows)
+	if err := p.printRows(rows); err != nil {
+		return err
+	}
+	for k, r := range c.Runs {
+		if r.Marks.Note != "" {
+			p.printf("%s: %s\n", r.ID, oneLine(r.Marks.Note))
+		}
+		if d := c.differenceOf(k); d.Reason != "" && r.Test != nil {
+			p.talk("%s has no interval: %s", r.ID, d.Reason)
+		}
+	}
+	return nil
 }
 
-// comparisonTable returns a header and a row for each job: the settings that differ, then metrics.
+// differenceOf returns the difference of run k; the zero value where there is none.
+func (c comparison) differenceOf(k int) wire.TestDifference {
+	if k == 0 || k > len(c.Differences) {
+		return wire.TestDifference{}
+	}
+	return c.Differences[k-1]
+}
+
+// markColumns is how many of the table's last columns have the marks of a job.
+const markColumns = 3
+
+// table returns a header and a row for each job: the settings that differ, then metrics, then marks.
 // Metrics are formatted by number, and missing values are none.
-func comparisonTable(c wire.Comparison, number func(float64) string, none string) [][]string {
+func (c comparison) table(number func(float64) string, none string) [][]string {
 	header := []string{"job", "status"}
 	for _, s := range c.Settings {
 		header = append(header, s.Key)
 	}
-	header = append(header, "epochs", "best_epoch", "loss", "valid_loss", "valid_auc", "valid_accuracy", "test_auc", "test_accuracy", "test_log_loss")
-	rows := [][]string{header}
+	rows := [][]string{append(header, "epochs", "best_epoch", "loss", "valid_loss", "valid_auc", "valid_accuracy",
+		"test_auc", "test_accuracy", "test_log_loss", "test_auc_diff", "diff_low", "diff_high", "nickname", "starred", "note")}
 	for k, r := range c.Runs {
 		row := []string{r.ID, string(r.Status)}
 		for _, s := range c.Settings {
 			row = append(row, settingText(s.Values[k], none))
 		}
-		if r.Best != nil && r.Last != nil {
-			row = append(row, fmt.Sprint(r.Last.Epoch), fmt.Sprint(r.Best.Epoch), number(r.Best.Loss), number(r.Best.ValidLoss),
-				number(r.Best.ValidAUC), number(r.Best.ValidAccuracy))
-		}
-		for len(row) < len(header)-3 {
-			row = append(row, none)
+		valid, test, difference := slices.Repeat([]string{none}, 6), []string{none, none, none}, []string{none, none, none}
+		if b := r.Best; b != nil && r.Last != nil {
+			valid = []string{fmt.Sprint(r.Last.Epoch), fmt.Sprint(b.Epoch), number(b.Loss), number(b.ValidLoss), number(b.ValidAUC), number(b.ValidAccuracy)}
 		}
 		if t := r.Test; t != nil {
-			row = append(row, number(t.AUC), number(t.Accuracy), number(t.LogLoss))
+			test = []string{number(t.AUC), number(t.Accuracy), number(t.LogLoss)}
 		}
-		for len(row) < len(header) {
-			row = append(row, none)
+		if d := c.differenceOf(k).Interval; d != nil {
+			difference = []string{number(d.Difference), number(d.Low), number(d.High)}
 		}
-		rows = append(rows, row)
+		rows = append(rows, slices.Concat(row, valid, test, difference, []string{r.Nickname, fmt.Sprint(r.Marks.Starred), r.Marks.Note}))
 	}
 	return rows
 }

@@ -39,8 +39,11 @@ func (p *program) jobListCommand() *cli.Command {
 		}
 		now := time.Now()
 		return printList(p, jobs, func(j wire.JobView) string { return j.ID },
-			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | REASON", func(j wire.JobView) []string {
-				return []string{j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), timeAgo(j.Submitted, now), valueOrDash(oneLine(j.Reason))}
+			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | NICKNAME | REASON", func(j wire.JobView) []string {
+				return []string{
+					j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), timeAgo(j.Submitted, now), starredNickname(j.Nickname, j.Marks),
+					valueOrDash(oneLine(j.Reason)),
+				}
 			})
 	})
 }

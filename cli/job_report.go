@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -23,6 +22,7 @@ func (p *program) jobReportCommand() *cli.Command {
 	c := p.command("report", "JOB", "show how the job's dataset was judged, and where its model is good", clientFlags(), p.jobReport)
 	c.Description = "The report of the job's validate stage: every gate, its number and its bound.\n" +
 		"Of a job without one: what was left out of its data, and why.\n" +
+		"Of a job that tested a model: the skills that it predicts worst.\n" +
 		"Of a job that evaluated a model: how well groups of the test answers are predicted, too."
 	return c
 }
@@ -36,28 +36,54 @@ func (p *program) jobReport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	skills, err := readTestedSkills(c.Context, api, j.ID)
+	if err != nil {
+		return err
+	}
 	for _, s := range j.Stages {
 		if s.Kind == stagekind.Validate && s.Outputs["report"] != "" {
-			return p.printReport(c, api, s.Outputs["report"], j.Stages)
+			return p.printReport(c, api, s.Outputs["report"], j.Stages, skills)
 		}
 	}
-	if found := j.Result["dataset"]; found != nil {
-		if p.format == "json" {
-			return p.printJSON(found)
-		}
-		return p.printDataset(j)
+	if j.Result["dataset"] != nil || skills != nil {
+		return p.printUnvalidated(j, skills)
 	}
 	return &exitError{code: exitNotFound, text: fmt.Sprintf("job %s has no report: it has validated nothing yet", j.ID)}
+}
+
+// printUnvalidated shows the report of a job without a validate stage.
+func (p *program) printUnvalidated(j wire.JobView, skills []wire.TestedSkill) error {
+	if p.format != "json" {
+		if err := p.printDataset(j); err != nil {
+			return err
+		}
+		return p.printTestedSkills(skills)
+	}
+	shown := map[string]any{}
+	if found := j.Result["dataset"]; found != nil {
+		var members map[string]json.RawMessage
+		if err := json.Unmarshal(found, &members); err != nil {
+			return fmt.Errorf("read result dataset of job %s: %w", j.ID, err)
+		}
+		for key, value := range members {
+			shown[key] = value
+		}
+	}
+	if skills != nil {
+		shown["by_skill"] = skills
+	}
+	return p.printJSON(shown)
 }
 
 // reportShown is what job report tells as JSON.
 type reportShown struct {
 	*quality.Report
-	Groups *wire.AnswerGroups `json:"groups,omitempty"` // nil: the job has evaluated no model
+	Groups  *wire.AnswerGroups `json:"groups,omitempty"` // nil: the job has evaluated no model
+	BySkill []wire.TestedSkill `json:"by_skill,omitempty"`
 }
 
 // printReport shows the report with a hash, and what the job's evaluation found, if stages have one.
-func (p *program) printReport(c *cli.Context, api *client.Client, hash string, stages []wire.StageView) error {
+func (p *program) printReport(c *cli.Context, api *client.Client, hash string, stages []wire.StageView, skills []wire.TestedSkill) error {
 	rc, err := api.Blobs().Get(c.Context, hash)
 	if err != nil {
 		return err
@@ -67,7 +93,7 @@ func (p *program) printReport(c *cli.Context, api *client.Client, hash string, s
 	if err != nil {
 		return fmt.Errorf("read report: %w", err)
 	}
-	r := reportShown{}
+	r := reportShown{BySkill: skills}
 	if r.Report, err = quality.DecodeReport(data); err != nil {
 		return err
 	}
@@ -78,6 +104,9 @@ func (p *program) printReport(c *cli.Context, api *client.Client, hash string, s
 		return p.printJSON(r)
 	}
 	if err := r.WriteText(p.out); err != nil {
+		return err
+	}
+	if err := p.printTestedSkills(skills); err != nil {
 		return err
 	}
 	return p.printGroups(r.Groups)
@@ -91,7 +120,7 @@ func readGroups(ctx context.Context, api *client.Client, stages []wire.StageView
 		return nil, nil
 	}
 	text, err := readBlob(ctx, api, "evaluation", stages[k].Outputs["report"])
-	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
+	if isNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {

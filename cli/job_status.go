@@ -35,7 +35,7 @@ func (p *program) jobStatusCommand() *cli.Command {
 }
 
 // jobHelp says how commands take jobs.
-const jobHelp = "JOB is an id, the beginning of one, or a name, of which the newest run is meant."
+const jobHelp = "JOB is an id, its beginning, a nickname, or a name, which means its newest run."
 
 // printJobWithMetrics writes a job as JSON, with the metrics of its trainings by epoch. Coordinators of
 // the release before do not have them.
@@ -62,9 +62,18 @@ func (p *program) printJob(j wire.JobView) error {
 	if j.Warning != "" {
 		p.printf("warning: %s\n", oneLine(j.Warning))
 	}
+	if j.Marks.Note != "" {
+		p.printf("note: %s\n", oneLine(j.Marks.Note))
+	}
+	if j.Nickname != "" {
+		p.printf("%s, ", starredNickname(j.Nickname, j.Marks))
+	}
 	p.printf("submitted %s", timeAgo(j.Submitted, time.Now()))
 	if j.Ended > 0 {
 		p.printf(", took %s", formatDuration(time.Duration(j.Ended-j.Submitted)*time.Millisecond))
+	}
+	if waited := time.Duration(j.Waited) * time.Millisecond; waited >= time.Second {
+		p.printf(": worked %s, waited %s", formatDuration(time.Duration(j.Worked)*time.Millisecond), formatDuration(waited))
 	}
 	p.printf("\n\n")
 	if err := p.printStages(j.Stages); err != nil {

@@ -1,0 +1,62 @@
+package cli
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/wire"
+)
+
+func (p *program) jobNoteCommand() *cli.Command {
+	c := p.command("note", "JOB TEXT", "write a note on a job", clientFlags(), func(c *cli.Context) error {
+		return p.markJob(c, wire.MarkJob{Note: new(c.Args().Get(1))}, "noted")
+	})
+	c.Description = jobHelp + "\nTEXT takes the place of what was noted; \"\" takes the note away."
+	return c
+}
+
+func (p *program) jobNicknameCommand() *cli.Command {
+	c := p.command("nickname", "JOB NICKNAME", "give a job a name that you can remember", clientFlags(), func(c *cli.Context) error {
+		return p.markJob(c, wire.MarkJob{Nickname: new(c.Args().Get(1))}, "renamed")
+	})
+	c.Description = jobHelp + "\nEach job has a nickname such as calm-otter from the start; \"\" gives it that one again."
+	return c
+}
+
+func (p *program) jobStarCommand() *cli.Command {
+	drop := &cli.BoolFlag{Name: "drop", Usage: "take the star away"}
+	c := p.command("star", "JOB", "mark a job as one to keep", clientFlags(drop), func(c *cli.Context) error {
+		if c.Bool("drop") {
+			return p.markJob(c, wire.MarkJob{Starred: new(false)}, "has no star")
+		}
+		return p.markJob(c, wire.MarkJob{Starred: new(true)}, "starred")
+	})
+	c.Description = jobHelp + "\nNo rule of retention deletes a job with a star."
+	return c
+}
+
+// markJob changes the marks of the job of a command's first argument, and says what was done.
+func (p *program) markJob(c *cli.Context, m wire.MarkJob, done string) error {
+	api, err := p.client(c)
+	if err != nil {
+		return err
+	}
+	r, err := api.MarkJob(c.Context, c.Args().First(), m)
+	if err != nil {
+		return err
+	}
+	if p.format == "json" {
+		return p.printJSON(r)
+	}
+	if !p.quiet {
+		p.printf("%s %s\n", r.ID, done)
+	}
+	return nil
+}
+
+// starredNickname returns a job's nickname, behind a star if it has one. Coordinators of the release before know none.
+func starredNickname(nickname string, m wire.JobMarks) string {
+	if m.Starred {
+		return "* " + nickname
+	}
+	return valueOrDash(nickname)
+}

@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/client"
+	"cohort/coordinator/wire"
+)
+
+// readTestedSkills reads how a job's model has predicted each skill; nil before its test, and from coordinators of the
+// release before.
+func readTestedSkills(ctx context.Context, api *client.Client, job string) ([]wire.TestedSkill, error) {
+	report, err := api.JobReport(ctx, job)
+	if isNotFound(err) {
+		return nil, nil
+	}
+	return report.Skills, err
+}
+
+// printTestedSkills lists the skills that a job's model predicts worst.
+func (p *program) printTestedSkills(skills []wire.TestedSkill) error {
+	worst := slices.DeleteFunc(slices.Clone(skills), func(s wire.TestedSkill) bool { return s.AUC == nil || s.Answers < fewestAnswers })
+	if len(worst) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(worst, func(a, b wire.TestedSkill) int { return cmp.Compare(*a.AUC, *b.AUC) })
+	var rows [][]string
+	for _, s := range worst[:min(len(worst), worstSkills)] {
+		rows = append(rows, []string{
+			oneLine(s.Skill), groupDigits(s.Answers), fourDigits(*s.AUC), fmt.Sprintf("%.0f %%", 100*s.Right), fmt.Sprintf("%.0f %%", 100*s.Predicted),
+		})
+	}
+	p.printf("\nAUC by skill, the lowest first; -o json has all %s\n", groupDigits(int64(len(skills))))
+	return p.printTable("SKILL | PREDICTED ANSWERS | AUC | RIGHT | EXPECTED", rows)
+}
+
+// isNotFound reports whether the API has answered that it does not have something, or does not know the route.
+func isNotFound(err error) bool {
+	reply, ok := errors.AsType[*wire.Error](err)
+	return ok && reply.Code == wire.CodeNotFound
+}
