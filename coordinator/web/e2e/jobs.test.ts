@@ -37,7 +37,7 @@ test('an empty cluster says what to do next', async () => {
 
 test('a job appears, and its curve grows, without a reload', async () => {
   const id = cluster.submit(training)
-  await page.getByRole('link', { name: id }).click()
+  await page.getByRole('link', { name: id }).first().click()
   const epochs = page.getByTestId('epochs')
   await epochs.waitFor({ timeout: 40_000 })
   const first = Number(await epochs.textContent())
@@ -62,7 +62,7 @@ test('runs are compared, and sorted by any column', async () => {
     cluster.runJob(file)
   }
   await page.goto(`${cluster.url}/#/compare?name=rates`)
-  const rates = () => page.locator('tbody tr td:last-child').allTextContents()
+  const rates = () => page.locator('td[data-head="train.lr"]').allTextContents()
   const head = page.getByRole('columnheader', { name: 'train.lr' })
   await head.getByRole('button').click()
   expect(await rates()).toEqual(['0.003', '0.0001'])
@@ -108,6 +108,7 @@ test.each([
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
     const job = cluster.run('job', 'list', '-q').split('\n').at(-1) ?? ''
     const screens = {
+      '': 'Overview',
       jobs: 'Jobs',
       [`jobs/${job}`]: job,
       'compare?name=curve': 'Compare',

@@ -33,17 +33,18 @@ async function logIn(token: string): Promise<Page> {
 
 test('a viewer is offered nothing that the role may not do', async () => {
   const viewer = await logIn(cluster.run('token', 'create', 'ann', '--role', 'viewer', '-q'))
-  await viewer.getByRole('link', { name: job }).click()
+  await viewer.getByRole('link', { name: job }).first().click()
   await viewer.getByRole('heading', { name: job }).waitFor()
   expect(await viewer.getByRole('button', { name: 'Stop' }).count()).toBe(0)
   expect(await viewer.getByRole('link', { name: 'Student' }).count()).toBe(0)
 
   const operator = await logIn(cluster.run('token', 'create', 'ben', '--role', 'operator', '-q'))
-  await operator.getByRole('link', { name: job }).click()
+  await operator.getByRole('link', { name: job }).first().click()
   await operator.getByRole('button', { name: `Stop ${job}` }).waitFor()
 })
 
 const headings: Record<string, string> = {
+  overview: 'Overview',
   jobs: 'Jobs',
   compare: 'Compare',
   schedules: 'Schedules',
@@ -52,7 +53,7 @@ const headings: Record<string, string> = {
   cluster: 'Cluster',
   students: 'Student',
 }
-const screens = ['jobs', 'jobs/waits', 'compare', 'schedules', 'models', 'serving', 'cluster', 'students']
+const screens = ['overview', 'jobs', 'jobs/waits', 'compare', 'schedules', 'models', 'serving', 'cluster', 'students']
 
 // countChangeable walks all screens as a role, and returns on how many it is offered to change something.
 async function countChangeable(role: string): Promise<number> {
@@ -64,7 +65,7 @@ async function countChangeable(role: string): Promise<number> {
     const forbidden = role === 'viewer' && screen === 'students'
     await awaitScreen(page, forbidden ? 'There is nothing here' : (headings[screen] ?? job))
     expect(await page.getByRole('alert').count(), `${screen} as ${role}`).toBe(0)
-    if ((await page.locator('main dialog').count()) > 0) changeable++
+    if ((await page.locator('main :is([aria-haspopup], button.star)').count()) > 0) changeable++
   }
   await page.context().close()
   return changeable
@@ -72,7 +73,7 @@ async function countChangeable(role: string): Promise<number> {
 
 test('each role sees each screen that it may, and is offered what it may do', async () => {
   const counts = await Promise.all(['viewer', 'operator', 'admin'].map(countChangeable))
-  expect(counts).toEqual([0, 3, 3])
+  expect(counts).toEqual([0, 4, 4])
 }, 120_000)
 
 test('the role app is for programs', async () => {

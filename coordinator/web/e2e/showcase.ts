@@ -13,13 +13,15 @@ const data = `data: {events: events.csv, columns: {${columns}}}`
 const minute = 60
 const day = 86_400_000
 
-// simulateEvents writes a log whose answers came one each five minutes, the last of them now.
-function simulateEvents(cluster: Cluster): void {
+// simulateEvents writes a log whose answers came one each five minutes, the last of them now. One row has no skill.
+export function simulateEvents(cluster: Cluster): void {
   cluster.run('data', 'simulate', '--students', '200', '--skills', '8', '--answers', '40', 'simulated.csv')
   const lines = readFileSync(join(cluster.folder, 'simulated.csv'), 'utf8').trim().split('\n')
   const first = Math.floor(Date.now() / 1_000) - lines.length * 5 * minute
   const rows = lines.slice(1).map((line, k) => line.replace(/^\d+/, String(first + k * 5 * minute)))
-  const head = lines[0]?.replace('order_id', 'answered_at')
+  const head = lines[0]?.replace('order_id', 'answered_at') ?? ''
+  const skill = head.split(',').indexOf('skill_id')
+  rows[6] = rows[6]?.split(',').with(skill, '').join(',') ?? ''
   writeFileSync(join(cluster.folder, 'events.csv'), `${[head, ...rows].join('\n')}\n`)
 }
 
@@ -37,6 +39,40 @@ train: {epochs: ${epochs}}
 gates: {auc: 0.5, accuracy: 0.5}
 ${more}
 `
+}
+
+// runGrid trains 20 runs of a name, of which those with a low learning rate learn little, and returns their ids.
+export function runGrid(cluster: Cluster, name: string): string[] {
+  const ids = [0.0001, 0.0005, 0.002, 0.005, 0.01].flatMap((lr) =>
+    [8, 16, 24, 32].map((batch) =>
+      cluster.submit(train(name, `epochs: 4, patience: 0, lr: ${lr}, batch: ${batch}`)),
+    ),
+  )
+  for (const id of ids) cluster.run('job', 'wait', id)
+  return ids
+}
+
+// weekly is a schedule whose model goes into production and answers students if it is better.
+export function weekly(epochs: number): string {
+  const more = `register: {model: ${model}, promote: true}\ndeploy: {replicas: 1}\nschedule: {cron: "0 3 * * 1"}`
+  return version('weekly', epochs, more)
+}
+
+// refuseWeekly runs the schedule with a model that is worse than the one in production.
+export function refuseWeekly(cluster: Cluster): void {
+  const id = cluster.submit(weekly(1).replace('epochs: 1', 'epochs: 1, lr: 0.0001'))
+  try {
+    cluster.run('job', 'wait', id)
+  } catch (err) {
+    if ((err as { status?: number }).status === 3) return
+    throw err
+  }
+  throw new Error(`the model of ${id} was promoted`)
+}
+
+// failJob submits a job whose file names a column that is not there.
+export function failJob(cluster: Cluster): string {
+  return cluster.submit(train('typo', 'epochs: 5').replace('skill_id', 'skil_id'))
 }
 
 function dayOf(ms: number): string {
@@ -74,6 +110,36 @@ export async function sendAnswers(cluster: Cluster, students: string[], answers:
   }
 }
 
+// sendWeeks sends the answers of new simulated students for each of the last days, as their tablets do when they sync.
+export async function sendWeeks(cluster: Cluster, days: number): Promise<void> {
+  const [head = [], ...rows] = readFileSync(join(cluster.folder, 'simulated.csv'), 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => line.split(','))
+  const byStudent = new Map<string, string[][]>()
+  const cell = (row: string[], column: string) => row[head.indexOf(column)] ?? ''
+  for (const row of rows)
+    byStudent.set(cell(row, 'user_id'), [...(byStudent.get(cell(row, 'user_id')) ?? []), row])
+  const perDay = 14
+  const histories = [...byStudent.values()]
+  for (let k = 0; k < days * perDay; k++) {
+    const noon = (Math.floor(Date.now() / day) - days + Math.floor(k / perDay) + 0.5) * day
+    const attempts = (histories[k % histories.length] ?? []).map((row, n) => ({
+      id: `${k}-${n}`,
+      skill: cell(row, 'skill_id'),
+      item: cell(row, 'problem_id'),
+      correct: cell(row, 'correct') === '1',
+      time_us: (noon + n * minute * 1_000) * 1_000,
+    }))
+    const reply = await fetch(`${cluster.url}/v1/students/pupil-${k}/attempts`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify({ attempts }),
+    })
+    if (!reply.ok) throw new Error(`attempts of pupil ${k}: ${await reply.text()}`)
+  }
+}
+
 // countAnswers ends the hour after which live answers count, and waits until they do.
 export async function countAnswers(cluster: Cluster): Promise<void> {
   await fetch(`${cluster.url}/v1/attempts/seal`, { method: 'POST' })
@@ -100,13 +166,17 @@ export function keepAnswering(cluster: Cluster): () => Promise<void> {
 // fillCluster gives a cluster all of that, and returns the job that trains on.
 export async function fillCluster(cluster: Cluster): Promise<string> {
   deployCanary(cluster)
-  for (const lr of [0.0005, 0.002, 0.01]) cluster.runJob(train('rates', `epochs: 12, lr: ${lr}`))
-  cluster.submit(train('typo', 'epochs: 5').replace('skill_id', 'skil_id'))
+  runGrid(cluster, 'rates')
+  cluster.run('job', 'star', 'rates')
+  cluster.run('job', 'note', 'rates', 'for the spring term')
+  refuseWeekly(cluster)
+  failJob(cluster)
   const nightly = `kind: pipeline\nschedule: {cron: "0 3 * * *", zone: Europe/Berlin}\nvalidate: {min_events: 7000}`
   cluster.runJob(train('nightly', 'epochs: 3').replace('\n', `\n${nightly}\n`))
   const range = ['--from', dayOf(Date.now() - 8 * day), '--to', dayOf(Date.now())]
   cluster.run('schedule', 'backfill', 'nightly', ...range, '--parallel', '2')
   const running = cluster.submit(train('deep', 'epochs: 5000, patience: 0, lr: 0.0002, workers: 2'))
+  await sendWeeks(cluster, 27)
   await sendAnswers(cluster, [student], 30)
   await countAnswers(cluster)
   return running

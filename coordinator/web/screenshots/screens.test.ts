@@ -42,14 +42,18 @@ for (const width of [390, 1440]) {
       const viewport = { width, height: 900 }
       const page = await browser.newPage({ bypassCSP: true, viewport, colorScheme, reducedMotion: 'reduce' })
       const screens = {
+        overview: '',
         jobs: 'jobs',
         job: `jobs/${training}`,
+        'job-pipeline': 'jobs/weekly',
+        'job-train': 'jobs/rates',
         compare: 'compare?name=rates',
         data: 'data',
         dataset: `data/${cluster.run('data', 'list', '-q').split('\n')[0]}`,
         schedules: 'schedules',
         models: `models/${model}`,
         version: `models/${model}/1`,
+        'version-refused': `models/${model}/3`,
         serving: 'serving',
         cluster: 'cluster',
         student: `students/${student}`,

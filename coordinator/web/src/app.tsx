@@ -13,6 +13,7 @@ import { JobScreen } from './screens/job'
 import { Jobs } from './screens/jobs'
 import { LogIn } from './screens/login'
 import { Models } from './screens/models'
+import { OverviewScreen } from './screens/overview'
 import { Schedules } from './screens/schedules'
 import { Serving } from './screens/serving'
 import { StudentScreen } from './screens/student'
@@ -25,6 +26,7 @@ interface Screen {
 }
 
 const screens: Screen[] = [
+  { name: 'overview', title: 'Overview', needs: 'viewer', show: OverviewScreen },
   {
     name: 'jobs',
     title: 'Jobs',
@@ -67,7 +69,7 @@ function Page({ who }: { who: WhoAmI }) {
   const route = useRoute()
   const main = useRef<HTMLElement>(null)
   const seen = screens.filter((s) => may(who.role, s.needs))
-  const screen = seen.find((s) => s.name === (route.parts[0] ?? 'jobs'))
+  const screen = seen.find((s) => s.name === (route.parts[0] ?? 'overview'))
   const at = route.parts.slice(0, 2).join('/')
   useEffect(() => {
     document.title = `${route.parts[1] ?? screen?.title ?? 'No such page'} · cohort`
@@ -111,7 +113,7 @@ function Head({ who, screens, current, skip }: HeadProps) {
       <button type="button" class="skip" onClick={skip}>
         Skip to the content
       </button>
-      <a class="brand" href="#/jobs">
+      <a class="brand" href="#/">
         <img src="/assets/icon.svg" alt="" width="24" height="24" /> cohort
       </a>
       <button type="button" class="menu" aria-expanded={open} onClick={() => setOpen(!open)}>

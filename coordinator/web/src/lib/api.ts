@@ -22,7 +22,8 @@ export interface Answer<T> {
   index: number // of the state that the answer was read from
 }
 
-async function call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
+// send returns the reply to a request, unless that is an error.
+async function send(path: string, init: RequestInit): Promise<Response> {
   let reply: Response
   try {
     reply = await fetch(path, { ...init, headers: { ...bearer(), ...init.headers }, cache: 'no-store' })
@@ -30,9 +31,13 @@ async function call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
     if (init.signal?.aborted) throw err
     throw new ApiError('unavailable', 'This coordinator does not answer.')
   }
-  const text = await reply.text()
-  if (!reply.ok) throw errorOf(reply.status, text)
-  return { value: JSON.parse(text) as T, index: Number(reply.headers.get('Cohort-Index') ?? 0) }
+  if (!reply.ok) throw errorOf(reply.status, await reply.text())
+  return reply
+}
+
+async function call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
+  const reply = await send(path, init)
+  return { value: (await reply.json()) as T, index: Number(reply.headers.get('Cohort-Index') ?? 0) }
 }
 
 function errorOf(status: number, text: string): ApiError {
@@ -52,19 +57,30 @@ export function read<T>(path: string, signal?: AbortSignal): Promise<Answer<T>> 
   return call<T>(path, signal ? { signal } : {})
 }
 
+// download reads a file.
+export async function download(path: string): Promise<Blob> {
+  return (await send(path, {})).blob()
+}
+
 // writeTime is how long a write is repeated while there is no leader.
 const writeTime = 10_000
 
 // actor is who did it, in a cluster that asks nobody for a token. Else the token says it.
 const actor = 'browser'
 
-// write sends a request under an id of its own, so that it is done once however often it is sent.
-export async function write<T>(path: string, body: unknown = {}): Promise<T> {
+// write sends a request under an id of its own, so that it is done once however often it is sent. A token
+// is for this request alone, in place of the person's.
+export async function write<T>(path: string, body: unknown = {}, token = ''): Promise<T> {
   const until = Date.now() + writeTime
   const init = {
     method: 'POST',
     body: JSON.stringify(body),
-    headers: { 'Content-Type': 'application/json', 'Cohort-Request-Id': randomText(), 'Cohort-Actor': actor },
+    headers: {
+      'Content-Type': 'application/json',
+      'Cohort-Request-Id': randomText(),
+      'Cohort-Actor': actor,
+      ...(token && { Authorization: `Bearer ${token.trim()}` }),
+    },
   }
   for (let pause = 200; ; pause *= 2) {
     try {

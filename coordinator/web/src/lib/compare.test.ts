@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { csvOf, order, pointsOf, quote, textOf } from './compare'
+import { csvOf, leadsOf, order, pointsOf, quote, textOf } from './compare'
 import type { ComparedRun, Epoch } from './types'
 
 function epoch(n: number, auc: number): Epoch {
@@ -48,10 +48,24 @@ test('settings are written as the job file has them', () => {
 test('a table for spreadsheets has a line for each run, and computes nothing', () => {
   const settings = [{ key: 'train.lr', values: [0.01, null] }]
   const lines = csvOf({ runs: [run('a', 0.5), run('=b')], settings }).split('\r\n')
-  expect(lines[0]).toMatch(/^job,status,.*,train\.lr$/)
-  expect(lines[1]).toBe('a,done,1970-01-01T00:00:00.000Z,1,0.5,,,,0.01')
+  expect(lines[0]).toMatch(/^job,status,.*,train\.lr,nickname,starred,note$/)
+  expect(lines[1]).toBe('a,done,1970-01-01T00:00:00.000Z,1,0.5,,,,0.01,,false,')
   expect(lines[2]).toMatch(/^'=b,done/)
   expect(lines).toHaveLength(4)
   expect(quote('a "b", c')).toBe('"a ""b"", c"')
   expect(quote('-0.5')).toBe('-0.5')
+})
+
+test('the best run leads most by the setting without which no finished run comes near it', () => {
+  const runs = [run('slow', 0.5), run('best', 0.75), run('small', 0.625), run('on', 0.9)]
+  if (runs[3]) runs[3].status = 'running'
+  const settings = [
+    { key: 'hidden', values: [64, 64, 32, 128] },
+    { key: 'lr', values: [0.001, 0.01, 0.01, 0.1] },
+    { key: 'seed', values: [1, 1, 1, 2] },
+  ]
+  expect(leadsOf({ runs, settings }, 1)).toEqual([
+    { key: 'lr', value: '0.01', other: '0.001', lead: 0.25 },
+    { key: 'hidden', value: '64', other: '32', lead: 0.125 },
+  ])
 })

@@ -1,5 +1,6 @@
 // What the screen Compare makes of the API's answer: text of settings, and a CSV file.
 
+import type { Interval } from './findings'
 import type { Sortable } from './sort'
 import type { ComparedRun, Comparison, Epoch, Value } from './types'
 
@@ -33,10 +34,42 @@ export function pointsOf(run: ComparedRun, key: keyof Epoch, epochs: number): (n
   return points
 }
 
+// isFinished says whether a run has a model, which may have failed a gate.
+export function isFinished(run: ComparedRun | undefined): boolean {
+  return run?.status === 'done' || run?.test !== undefined
+}
+
+// verdictOf says what the interval of a run's difference to the best one shows.
+export function verdictOf(d: Interval): 'worse' | 'better' | 'may be chance' {
+  return d.high < 0 ? 'worse' : d.low > 0 ? 'better' : 'may be chance'
+}
+
+// Lead is by how much the best run's validation AUC is above that of the best finished run with another value of a setting.
+export interface Lead {
+  key: string
+  value: string
+  other: string
+  lead: number
+}
+
+// leadsOf returns the leads of the run at a position, the greatest first.
+export function leadsOf({ runs, settings }: Comparison, best: number): Lead[] {
+  const ranked = order(runs).filter((k) => isFinished(runs[k]) && runs[k]?.best)
+  const auc = (k: number) => runs[k]?.best?.valid_auc ?? 0
+  const leads = settings.flatMap(({ key, values }) => {
+    const value = textOf(values[best])
+    const rival = ranked.find((k) => textOf(values[k]) !== value)
+    return rival === undefined
+      ? []
+      : [{ key, value, other: textOf(values[rival]), lead: auc(best) - auc(rival) }]
+  })
+  return leads.sort((a, b) => b.lead - a.lead)
+}
+
 // order returns the positions of the runs, the best first: by the AUC on validation students, and those that have a
 // model before those that have not come to their end. "cohort job compare" has the same order.
 export function order(runs: ComparedRun[]): number[] {
-  const unfinished = (r?: ComparedRun) => (r?.status === 'done' || r?.test ? 0 : 1)
+  const unfinished = (r?: ComparedRun) => (isFinished(r) ? 0 : 1)
   const auc = (r?: ComparedRun) => r?.best?.valid_auc ?? -1
   return runs
     .map((_, k) => k)
@@ -49,7 +82,7 @@ export function quote(field: string): string {
   return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
 }
 
-// csvOf returns a line for each run, with its measures and the settings that differ.
+// csvOf returns a line for each run, with its measures, the settings that differ, and its marks.
 export function csvOf({ runs, settings }: Comparison): string {
   const head = [
     'job',
@@ -71,7 +104,10 @@ export function csvOf({ runs, settings }: Comparison): string {
     r.test?.accuracy,
     r.test?.log_loss,
     ...settings.map((s) => textOf(s.values[k])),
+    r.nickname,
+    r.marks?.starred ?? false,
+    r.marks?.note,
   ])
-  const lines = [[...head, ...settings.map((s) => s.key)], ...rows]
+  const lines = [[...head, ...settings.map((s) => s.key), 'nickname', 'starred', 'note'], ...rows]
   return lines.map((l) => `${l.map((f) => quote(String(f ?? ''))).join(',')}\r\n`).join('')
 }

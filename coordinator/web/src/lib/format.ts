@@ -83,3 +83,8 @@ export function plural(n: number, noun: string): string {
 export function memory(mb: number): string {
   return mb < 1_024 ? `${mb} MiB` : `${(mb / 1_024).toFixed(1)} GiB`
 }
+
+// signed returns a difference with its sign: "+0.012", "−0.003".
+export function signed(n: number | undefined, digits = 3): string {
+  return n === undefined ? '–' : `${n < 0 ? '−' : '+'}${decimal(Math.abs(n), digits)}`
+}

@@ -1,26 +1,47 @@
 import { expect, test } from 'vitest'
-import { jobsPath, selectJobs } from './jobs'
+import { jobsPath, progressOf, runningFirst, warningsOf } from './jobs'
 import type { Job } from './types'
 
+const job = (id: string, status: string, more: object = {}) =>
+  ({ id, status, kind: 'train', result: {}, ...more }) as Job
+
 test('the coordinators look for what the address asks for', () => {
-  expect(jobsPath(new URLSearchParams(), 200)).toBe('/v1/jobs?limit=200&result=test')
-  expect(jobsPath(new URLSearchParams('name=a%26b&status=failed&time=day&kind=all'), 9)).toBe(
-    '/v1/jobs?limit=9&result=test&search=a%26b&status=failed&since=24h',
+  const results = 'result=test&result=baselines'
+  expect(jobsPath(new URLSearchParams(), 200)).toBe(`/v1/jobs?limit=200&${results}`)
+  expect(jobsPath(new URLSearchParams('name=a%26b&status=failed&time=day&kind=all&before=7'), 9)).toBe(
+    `/v1/jobs?limit=9&${results}&search=a%26b&status=failed&before=7&since=24h`,
   )
 })
 
-test('until they answer, the page looks among the jobs that it has', () => {
-  const now = 10 * 3_600_000
-  const job = (id: string, kind: string, status: string, submitted_ms: number) =>
-    ({ id, kind, status, submitted_ms }) as Job
-  const all = [
-    job('Demo-1', 'train', 'done', now),
-    job('demo-2', 'serve', 'done', now),
-    job('x', 'train', 'failed', 0),
-  ]
-  const found = (query: string) => selectJobs(all, new URLSearchParams(query), now).map((j) => j.id)
-  expect(found('')).toEqual(['Demo-1', 'x'])
-  expect(found('kind=all&name=demo')).toEqual(['Demo-1', 'demo-2'])
-  expect(found('status=failed')).toEqual(['x'])
-  expect(found('time=hour')).toEqual(['Demo-1'])
+test('jobs that run come first, also those that are older than the page', () => {
+  const newest = [job('e', 'done'), job('d', 'pending'), job('c', 'running'), job('b', 'failed')]
+  const open = [job('c', 'running'), job('a', 'running'), job('d', 'pending')]
+  expect(runningFirst(newest, open).map((j) => j.id)).toEqual(['c', 'a', 'd', 'e', 'b'])
+})
+
+test('a model that a logistic regression equals is warned of first', () => {
+  const result = (auc: number) => ({ test: { auc }, baselines: { logistic: { auc: 0.7 } } })
+  expect(warningsOf(job('a', 'done', { result: result(0.71) }))).toEqual([])
+  expect(warningsOf(job('a', 'done', { warning: 'late', result: result(0.7) }))).toEqual([
+    'no better than a logistic regression (AUC 0.7000)',
+    'late',
+  ])
+})
+
+test('progress is by epochs in a training, and else by stages', () => {
+  const running = (kind: string) => ({
+    stages: [{ name: kind, kind, status: 'running' }],
+    stage_counts: { done: 1, running: 1, pending: 2 },
+    epoch: 3,
+    epochs: 6,
+  })
+  expect(progressOf(job('a', 'running', running('train')))).toEqual({
+    text: 'epoch 3 of at most 6',
+    share: 0.5,
+  })
+  expect(progressOf(job('a', 'running', running('test')))).toEqual({
+    text: 'test; 1 of 4 stages done',
+    share: 0.25,
+  })
+  expect(progressOf(job('a', 'pending', { reason: 'waits for a GPU' }))).toEqual({ text: 'waits for a GPU' })
 })

@@ -1,39 +1,61 @@
-// What the list of jobs can be asked for.
+// What the list of jobs can be asked for, and what a job says of itself.
 
+import { decimal } from './format'
 import type { Job } from './types'
 
-const hour = 3_600_000
-
-export const times: [value: string, label: string, hours: number][] = [
-  ['', 'Any time', Number.POSITIVE_INFINITY],
+export const times: [value: string, label: string, hours?: number][] = [
+  ['', 'Any time'],
   ['hour', 'Last hour', 1],
   ['day', 'Last day', 24],
   ['week', 'Last week', 168],
 ]
 
-function hoursOf(query: URLSearchParams): number {
-  return times.find(([value]) => value === query.get('time'))?.[2] ?? Number.POSITIVE_INFINITY
-}
+// The parameters of the page's address that choose jobs, with their names in the API.
+const filters = { name: 'search', status: 'status', starred: 'starred', before: 'before' }
 
 // jobsPath returns where the API has the newest jobs that the page's address asks for.
 export function jobsPath(query: URLSearchParams, limit: number): string {
   const asked = new URLSearchParams({ limit: String(limit), result: 'test' }) // results may be long
-  const hours = hoursOf(query)
-  if (query.get('name')) asked.set('search', query.get('name') ?? '')
-  if (query.get('status')) asked.set('status', query.get('status') ?? '')
-  if (hours < Number.POSITIVE_INFINITY) asked.set('since', `${hours}h`)
+  asked.append('result', 'baselines')
+  for (const [ours, theirs] of Object.entries(filters)) {
+    const value = query.get(ours)
+    if (value) asked.set(theirs, value)
+  }
+  const hours = times.find(([value]) => value === query.get('time'))?.[2]
+  if (hours) asked.set('since', `${hours}h`)
   return `/v1/jobs?${asked}`
 }
 
-// selectJobs returns those of some jobs that the address asks for.
-export function selectJobs(jobs: Job[], query: URLSearchParams, now: number): Job[] {
-  const name = (query.get('name') ?? '').toLowerCase()
-  const status = query.get('status')
-  return jobs.filter(
-    (j) =>
-      (query.get('kind') === 'all' || j.kind !== 'serve') &&
-      j.id.toLowerCase().includes(name) &&
-      (!status || j.status === status) &&
-      now - j.submitted_ms <= hoursOf(query) * hour,
-  )
+// runningFirst returns the jobs that run, then those that wait, then the others. open has jobs that have not ended, and
+// may be older than all of the newest.
+export function runningFirst(newest: Job[], open: Job[]): Job[] {
+  const listed = new Set(newest.map((j) => j.id))
+  const rank = (j: Job) =>
+    j.kind === 'serve' ? 2 : j.status === 'running' ? 0 : j.status === 'pending' ? 1 : 2
+  return [...newest, ...open.filter((j) => !listed.has(j.id))].sort((a, b) => rank(a) - rank(b))
+}
+
+// warningsOf returns what a person should know of a job although nothing failed.
+export function warningsOf({ warning, result: r }: Job): string[] {
+  const all = [...(warning ? [warning] : []), ...(r.dataset?.warnings ?? [])]
+  const logistic = r.baselines?.logistic
+  if (r.test && logistic && r.test.auc <= logistic.auc) {
+    all.unshift(`no better than a logistic regression (AUC ${decimal(logistic.auc)})`)
+  }
+  return all
+}
+
+// progressOf returns what a job does now, and which share of that is done if that is known.
+export function progressOf(j: Job): { text: string; share?: number } {
+  const stage = j.stages?.find((s) => s.status === 'running')
+  if (!stage) return { text: j.reason || 'waits' }
+  const report = j.progress?.find((p) => p.task.startsWith(`${j.id}/${stage.name}/`))
+  if (stage.kind === 'train' && j.epochs) {
+    const auc = j.valid_auc ? `, validation AUC ${decimal(j.valid_auc)}` : ''
+    return { text: `epoch ${j.epoch ?? 0} of at most ${j.epochs}${auc}`, share: (j.epoch ?? 0) / j.epochs }
+  }
+  const counts = Object.values(j.stage_counts ?? {}).reduce((sum, n) => sum + n, 0)
+  const done = j.stage_counts?.done ?? 0
+  const doing = `${stage.name}${report?.message ? `: ${report.message}` : ''}`
+  return { text: `${doing}; ${done} of ${counts} stages done`, share: done / Math.max(1, counts) }
 }

@@ -112,20 +112,20 @@ function share(path: string, wait: string, show: (live: Live<unknown>) => void):
 
 // useLive follows a path of the API; without one it reads nothing. Some values, such as the progress of a
 // training, change without the replicated state: a short wait reads them often enough.
-export function useLive<T>(path: string | undefined, wait = '30s'): Live<T> {
+export function useLive<T>(path: string | undefined, wait = '30s', turn: unknown = 0): Live<T> {
   const [live, setLive] = useState<{ path?: string | undefined; now: Live<T> }>({ now: {} })
   useEffect(() => {
     if (!path) return
     return share(path, wait, (now) => setLive({ path, now: now as Live<T> }))
-  }, [path, wait])
+  }, [path, wait, turn])
   if (live.path === path) return live.now
   const value = path === undefined ? undefined : (latest.get(path) as T | undefined)
   return value === undefined ? {} : { value }
 }
 
-// useOnce reads a path of the API once, which it tries until somebody answers.
-export function useOnce<T>(path: string | undefined): Live<T> {
-  return useLive<T>(path, once)
+// useOnce reads a path of the API once, which it tries until somebody answers, and again whenever turn changes.
+export function useOnce<T>(path: string | undefined, turn?: unknown): Live<T> {
+  return useLive<T>(path, once, turn)
 }
 
 // useNow returns the time, anew after each so many milliseconds.

@@ -1,5 +1,7 @@
 // Types of the API's JSON, with the fields that the page reads. Package wire of the coordinator defines them.
 
+import type { LeftOut } from '../screens/left-out'
+
 export type Status = 'pending' | 'running' | 'done' | 'failed' | 'stopped'
 
 export interface Measures {
@@ -30,6 +32,8 @@ export interface Stage {
   status: Status
   reason: string
   reused?: string
+  outputs?: Record<string, string> | null
+  resolved?: Record<string, string>
   started_ms: number
   ended_ms: number
   task_list: Task[] | null
@@ -53,8 +57,34 @@ export interface Training {
   members: Member[] | null
 }
 
-export interface Job {
+// Marked is a job with what people have said of it.
+export interface Marked {
   id: string
+  nickname?: string
+  marks?: { note?: string; starred?: boolean }
+}
+
+export interface JobResult {
+  kind?: string
+  test?: Measures
+  test_by_skill?: Measures
+  baselines?: { logistic?: Measures; skill_mean?: Measures }
+  dataset?: { answers?: number; students: number; skills: number; left_out?: LeftOut[]; warnings?: string[] }
+  evaluation?: Evaluation
+  model?: string
+  version?: number
+  promoted?: boolean // absent: nobody asked for it
+  why?: string
+  tune?: { best: Record<string, Value> | null; value: number; best_trial: number }
+  cross?: { auc: number[] | null; mean: number; spread: number }
+  answers_per_second?: number
+  epochs?: number
+  best_epoch?: number
+  weights_sha256?: string
+}
+
+export interface Job extends Marked {
+  create_index: number
   name: string
   kind: string
   status: Status
@@ -65,6 +95,8 @@ export interface Job {
   at_ms?: number
   submitted_ms: number
   ended_ms: number
+  worked_ms?: number
+  waited_ms?: number
   epoch?: number
   epochs?: number
   loss?: number
@@ -72,9 +104,10 @@ export interface Job {
   answers_per_second?: number
   progress: { task: string; message?: string; done: number; total: number }[] | null
   stages?: Stage[]
+  stage_counts?: Partial<Record<Status, number>>
   stages_left_out?: number
   training?: Training
-  result: { test?: Measures; test_by_skill?: Measures }
+  result: JobResult
 }
 
 export interface Epoch {
@@ -105,8 +138,7 @@ export interface JobMetrics {
   stages: StageMetrics[]
 }
 
-export interface ComparedRun {
-  id: string
+export interface ComparedRun extends Marked {
   name: string
   status: Status
   submitted_ms: number
@@ -161,6 +193,7 @@ export interface Evaluation {
   id: string
   job: string
   baseline: number
+  baseline_weights?: string // absent: it was compared with the mean of each skill
   dataset: string
   shards: string
   of: Measures
@@ -296,6 +329,7 @@ export interface Deployment {
   spec: DeploySpec
   auto: boolean
   moved_ms: number
+  started_ms: number
   default?: boolean // it answers requests that name no model; leaders of the release before do not say
   modify_index: number
   versions: DeployedVersion[] | null

@@ -68,16 +68,7 @@ function Actions({ alert: a }: { alert: Alert }) {
   if (!operator || a.status === 'resolved') return null
   return (
     <span class="actions">
-      {a.status === 'firing' && (
-        <Ask
-          label="Acknowledge"
-          of={a.rule}
-          title="Do you take care of it?"
-          text="Others see that, and nobody is told again unless it grows."
-          fields={[{ name: 'note', label: 'Note', optional: true }]}
-          run={({ note }) => write(path('alerts', a.id, 'ack'), { note })}
-        />
-      )}
+      {a.status === 'firing' && <Acknowledge alert={a} />}
       {!a.silence && (
         <Ask
           label="Silence"
@@ -94,6 +85,19 @@ function Actions({ alert: a }: { alert: Alert }) {
         />
       )}
     </span>
+  )
+}
+
+export function Acknowledge({ alert: a }: { alert: Alert }) {
+  return (
+    <Ask
+      label="Acknowledge"
+      of={a.rule}
+      title="Do you take care of it?"
+      text="Others see that, and nobody is told again unless it grows."
+      fields={[{ name: 'note', label: 'Note', optional: true }]}
+      run={({ note }) => write(path('alerts', a.id, 'ack'), { note })}
+    />
   )
 }
 

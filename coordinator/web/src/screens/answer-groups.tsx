@@ -54,7 +54,7 @@ function GroupTable({ of, head, groups }: { of: string; head: string; groups: Gr
               </>
             ),
           },
-          { head: 'Answers', num: true, cell: (g) => count(g.answers) },
+          { head: 'Predicted answers', num: true, cell: (g) => count(g.answers) },
           { head: 'AUC', num: true, cell: (g) => decimal(g.candidate?.auc, 3) },
           { head: 'Error', num: true, cell: (g) => decimal(g.candidate?.calibration_error, 3) },
         ]}

@@ -1,14 +1,16 @@
 import { useMemo, useState } from 'preact/hooks'
-import { csvOf, metrics, order, pointsOf, sortableOf, textOf } from '../lib/compare'
-import { decimal, plural } from '../lib/format'
-import { useLive } from '../lib/live'
+import { csvOf, isFinished, type Metric, metrics, order, pointsOf } from '../lib/compare'
+import type { TestDifference } from '../lib/findings'
+import { plural } from '../lib/format'
+import { type Live, useLive, useOnce } from '../lib/live'
 import { link, type Route, setQuery } from '../lib/route'
+import { save } from '../lib/save'
 import type { ComparedRun, Comparison, Job } from '../lib/types'
 import { Curve, lineColor, lineColors } from '../ui/curve'
 import { Copy, Hint, Loaded } from '../ui/hint'
-import { Scroll } from '../ui/scroll'
-import { State } from '../ui/state'
-import { Table } from '../ui/table'
+import { Best } from './compare-best'
+import { type Row, RunTable } from './compare-table'
+import { nicknameOf } from './marks'
 
 // Compare shows runs side by side: those of the address, "?job=A&job=B", or all of "?name=NAME".
 export function Compare({ route }: { route: Route }) {
@@ -78,120 +80,106 @@ function Runs({ of, query }: { of: string[][]; query: URLSearchParams }) {
   )
 }
 
-// Side draws the curves above the table, whose rows light them up.
+// Side names the best run, and draws the curves above the table. Each lights the other up.
 function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
   const [lit, setLit] = useState<string>()
-  const metric = metrics.find((m) => m.key === query.get('metric')) ?? metrics[0]
-  const key = metric?.key ?? 'valid_auc'
-  const few = c.runs.length <= lineColors
-  const best = useMemo(() => order(c.runs), [c])
-  const epochs = Math.max(0, ...c.runs.map((r) => r.epochs?.at(-1)?.epoch ?? 0))
-  const x = useMemo(() => Array.from({ length: epochs }, (_, k) => k + 1), [epochs])
-  const lines = useMemo(
-    () =>
-      c.runs.map((r, k) => ({
-        label: r.id,
-        points: pointsOf(r, key, epochs),
-        color: few || k === best[0] ? lineColor(few ? k : 0) : '--dim',
-        faint: !few && k !== best[0],
-      })),
-    [c, key, epochs, few, best],
-  )
-  const litLine = lit === undefined ? undefined : c.runs.findIndex((r) => r.id === lit)
+  const ranked = useMemo(() => order(c.runs), [c])
+  const differences = useDifferences(ranked.flatMap((k) => c.runs[k] ?? []))
+  const rows = ranked.flatMap((k, rank): Row[] => {
+    const run = c.runs[k]
+    const color = rank < coloredRuns || c.runs.length <= lineColors ? lineColor(rank) : undefined
+    return run ? [{ k, run, color, difference: differences.value?.find((d) => d.job === run.id) }] : []
+  })
   return (
     <>
-      <div class="title">
-        <label class="inline">
-          Curves of
-          <select value={key} onChange={(e) => setQuery('metric', e.currentTarget.value)}>
-            {metrics.map((m) => (
-              <option key={m.key} value={m.key}>
-                {m.label}
-              </option>
-            ))}
-          </select>
-        </label>
-        <span class="actions">
-          <Copy text={location.href} label="Copy link" />
-          <button type="button" onClick={() => save('compare.csv', csvOf(c))}>
-            Save as CSV
-          </button>
-        </span>
+      <div class="lead">
+        <Best of={c} rows={rows} />
+        <Curves
+          rows={rows}
+          metric={metrics.find((m) => m.key === query.get('metric'))}
+          lit={lit}
+          light={setLit}
+        />
       </div>
-      {epochs > 0 ? (
-        <Curve title={metric?.label ?? ''} x={x} lines={lines} lit={litLine} legend={false} height={280} />
-      ) : (
-        <p class="dim">None of these runs has ended an epoch yet.</p>
-      )}
-      <RunTable of={c} best={best} few={few} light={setLit} />
+      <section class="runs">
+        <div class="title">
+          <h2>{plural(c.runs.length, 'run')}, the best in validation first</h2>
+          <span class="actions">
+            <Copy text={location.href} label="Copy link" />
+            <button
+              type="button"
+              onClick={() => save('compare.csv', new Blob([csvOf(c)], { type: 'text/csv' }))}
+            >
+              Save as CSV
+            </button>
+          </span>
+        </div>
+        {differences.error && <p class="fault">{differences.error.message}</p>}
+        <RunTable settings={c.settings} rows={rows} lit={lit} light={setLit} />
+        <p class="dim">
+          Validation students choose the best run, so that the test stays a fair figure. An interval covers
+          the chance of which students were held out, not that of a training’s seed.
+        </p>
+      </section>
     </>
   )
 }
 
-interface TableProps {
-  of: Comparison
-  best: number[]
-  few: boolean
+// coloredRuns is how many of many runs have a colour of their own.
+const coloredRuns = 3
+
+// useDifferences reads how the tests of ranked runs differ from that of the first.
+function useDifferences(ranked: ComparedRun[]): Live<TestDifference[]> {
+  const tested = ranked[0]?.test ? ranked.filter((r) => r.test) : []
+  const query = new URLSearchParams(tested.map((r) => ['job', r.id]))
+  return useOnce<TestDifference[]>(tested.length > 1 ? `/v1/compare/differences?${query}` : undefined)
+}
+
+interface CurvesProps {
+  rows: Row[]
+  metric: Metric | undefined
+  lit: string | undefined
   light: (id: string | undefined) => void
 }
 
-function RunTable({ of: c, best, few, light }: TableProps) {
-  const rows = best.flatMap((k) => (c.runs[k] ? [{ k, run: c.runs[k] }] : []))
-  const name = ({ k, run }: { k: number; run: ComparedRun }) => (
-    <a href={link(['jobs', run.id])} onFocus={() => light(run.id)} onBlur={() => light(undefined)}>
-      {few && <span class="key" style={{ background: `var(${lineColor(k)})` }} />}
-      {run.id}
-    </a>
-  )
+function Curves({ rows, metric = metrics[0], lit, light }: CurvesProps) {
+  const key = metric?.key ?? 'valid_auc'
+  const epochs = Math.max(0, ...rows.map((r) => r.run.epochs?.at(-1)?.epoch ?? 0))
+  const drawn = rows.toReversed() // the best on top
+  const lines = drawn.map(({ run, color }) => ({
+    label: nicknameOf(run),
+    points: pointsOf(run, key, epochs),
+    color: color ?? '--dim',
+    faint: !color,
+    dashed: !isFinished(run),
+  }))
+  const litLine = drawn.findIndex((r) => r.run.id === lit)
   return (
-    <>
-      <h2>{plural(c.runs.length, 'run')}, the best in validation first</h2>
-      {c.settings.length === 0 && c.runs.length > 1 && <p class="dim">All of them have the same settings.</p>}
-      <Scroll label="Runs and the settings that differ">
-        <Table
-          caption="Runs, and the settings that differ"
-          id={(r) => r.run.id}
-          rows={rows}
-          hover={(r) => light(r?.run.id)}
-          columns={[
-            { head: 'Run', main: true, cell: name, sort: (r) => r.run.id },
-            { head: 'State', cell: (r) => <State of={r.run.status} />, sort: (r) => r.run.status },
-            {
-              head: 'Best valid AUC',
-              num: true,
-              cell: (r) => decimal(r.run.best?.valid_auc),
-              sort: (r) => r.run.best?.valid_auc,
-            },
-            {
-              head: 'At epoch',
-              num: true,
-              cell: (r) => r.run.best?.epoch ?? '–',
-              sort: (r) => r.run.best?.epoch,
-            },
-            {
-              head: 'Test AUC',
-              num: true,
-              cell: (r) => decimal(r.run.test?.auc),
-              sort: (r) => r.run.test?.auc,
-            },
-            ...c.settings.map((s) => ({
-              head: s.key,
-              num: true,
-              cell: (r: { k: number }) => textOf(s.values[r.k]) || '–',
-              sort: (r: { k: number }) => sortableOf(s.values[r.k]),
-            })),
-          ]}
+    <section>
+      <label class="inline">
+        Curves of
+        <select value={key} onChange={(e) => setQuery('metric', e.currentTarget.value)}>
+          {metrics.map((m) => (
+            <option key={m.key} value={m.key}>
+              {m.label}
+            </option>
+          ))}
+        </select>
+      </label>
+      {epochs > 0 ? (
+        <Curve
+          title={`${metric?.label} by epoch`}
+          yLabel={metric?.label ?? ''}
+          x={Array.from({ length: epochs }, (_, k) => k + 1)}
+          lines={lines}
+          lit={litLine < 0 ? undefined : litLine}
+          pointed={(k) => light(k === undefined ? undefined : drawn[k]?.run.id)}
+          legend={false}
+          height={290}
         />
-      </Scroll>
-    </>
+      ) : (
+        <p class="dim">None of these runs has ended an epoch yet.</p>
+      )}
+    </section>
   )
-}
-
-// save lets the browser keep a text as a file.
-function save(name: string, text: string) {
-  const a = document.createElement('a')
-  a.href = URL.createObjectURL(new Blob([text], { type: 'text/csv' }))
-  a.download = name
-  a.click()
-  URL.revokeObjectURL(a.href)
 }

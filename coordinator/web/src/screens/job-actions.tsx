@@ -17,14 +17,17 @@ export function JobActions({ job }: { job: Job }) {
       />
     )
   }
-  if (job.status === 'done') return null
+  return job.status === 'done' ? null : <Retry job={job.id} />
+}
+
+export function Retry({ job }: { job: string }) {
   return (
     <Ask
       label="Retry"
-      of={job.id}
-      title={`Take ${job.id} up again?`}
+      of={job}
+      title={`Take ${job} up again?`}
       text="It goes on with what is not done. Stages that ended well are not run again."
-      run={() => write(path('jobs', job.id, 'retry'))}
+      run={() => write(path('jobs', job, 'retry'))}
     />
   )
 }

@@ -76,12 +76,14 @@ function Epochs({ of: s }: { of: StageMetrics }) {
       </p>
       <Curve
         title="AUC on validation students"
+        yLabel="AUC"
         x={x}
         lines={[{ label: 'AUC', points: of('valid_auc') }]}
         height={200}
       />
       <Curve
         title="Loss"
+        yLabel="Log loss"
         x={x}
         height={200}
         lines={[

@@ -1,11 +1,13 @@
 import { useState } from 'preact/hooks'
 import { decimal, duration, fromNow, moment, plural } from '../lib/format'
+import { warningsOf } from '../lib/jobs'
 import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { JobActions } from './job-actions'
+import { Star } from './marks'
 
 // JobTable lists jobs, of which a person can choose some to compare.
 export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
@@ -32,7 +34,7 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
         </p>
       )}
       <Table
-        caption="Jobs, newest first"
+        caption="Jobs, running ones first, then the newest"
         id={(j) => j.id}
         rows={jobs}
         columns={[
@@ -54,8 +56,10 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
             main: true,
             cell: (j) => (
               <>
-                <a href={link(['jobs', j.id])}>{j.id}</a>
+                <Star run={j} />
+                <a href={link(['jobs', j.id])}>{j.id}</a> <span class="nickname">{j.nickname}</span>
                 <small>{standing(j)}</small>
+                {j.marks?.note && <small class="noted">{j.marks.note}</small>}
               </>
             ),
           },
@@ -64,12 +68,8 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
             num: true,
             cell: (j) => <time title={moment(j.submitted_ms)}>{fromNow(j.submitted_ms, now)}</time>,
           },
-          {
-            head: 'Took',
-            num: true,
-            wide: true,
-            cell: (j) => duration((j.ended_ms || now) - j.submitted_ms),
-          },
+          { head: 'Waited', num: true, wide: true, cell: (j) => duration(j.waited_ms ?? 0) },
+          { head: 'Worked', num: true, wide: true, cell: (j) => duration(j.worked_ms ?? 0) },
           {
             head: 'Actions',
             wide: true,
@@ -91,8 +91,7 @@ export function standing(j: Job): string {
   const parts: string[] = []
   if (j.status === 'running' && j.epochs) parts.push(`epoch ${j.epoch ?? 0} of at most ${j.epochs}`)
   if (j.status === 'running' && j.valid_auc) parts.push(`validation AUC ${decimal(j.valid_auc)}`)
-  if (j.result.test) parts.push(`AUC ${decimal(j.result.test.auc)}`)
+  if (j.result.test) parts.push(`test AUC ${decimal(j.result.test.auc)}`)
   if (j.reason) parts.push(j.reason)
-  if (j.warning) parts.push(j.warning)
-  return parts.join(' · ')
+  return [...parts, ...warningsOf(j)].join(' · ')
 }

@@ -1,16 +1,21 @@
+import { path } from '../lib/api'
+import type { JobReport } from '../lib/findings'
 import { duration, fromNow, moment } from '../lib/format'
-import { useLive, useNow } from '../lib/live'
+import { warningsOf } from '../lib/jobs'
+import { useLive, useNow, useOnce } from '../lib/live'
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
-import type { Job, Measures } from '../lib/types'
+import type { Job } from '../lib/types'
 import { Copy, Loaded } from '../ui/hint'
 import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
 import { JobActions } from './job-actions'
 import { TrainingCurves } from './job-curves'
+import { JobData } from './job-data'
 import { Logs } from './job-logs'
+import { Groups, Result, TestedSkills } from './job-result'
 import { Members, Stages } from './job-stages'
-import { MeasureTable } from './measures'
+import { EditMarks, Star } from './marks'
 import { StageGraph } from './stage-graph'
 
 const views: [name: string, title: string][] = [
@@ -50,13 +55,17 @@ export function JobScreen({ route }: { route: Route }) {
 function Head({ job: j }: { job: Job }) {
   const now = useNow(1_000)
   const operator = useMay('operator')
+  const r = j.result
   return (
     <>
       <div class="title">
         <h1>{j.id}</h1>
+        <span class="nickname">{j.nickname}</span>
+        <Star run={j} />
         <State of={j.status} />
         <span class="actions">
           <a href={link(['compare'], { name: j.name })}>Compare its runs</a>
+          <EditMarks run={j} />
           {operator && <JobActions job={j} />}
         </span>
       </div>
@@ -68,42 +77,54 @@ function Head({ job: j }: { job: Job }) {
             by the schedule <a href={link(['schedules', j.schedule])}>{j.schedule}</a>
           </>
         )}
-        , {j.ended_ms ? 'took' : 'for'} {duration((j.ended_ms || now) - j.submitted_ms)}
+        ; worked {duration(j.worked_ms ?? 0)}, waited {duration(j.waited_ms ?? 0)}
       </p>
       {j.reason && <p class={j.status === 'failed' ? 'fault' : 'note'}>{j.reason}</p>}
-      {j.warning && <p class="note">{j.warning}</p>}
+      {warningsOf(j).map((text) => (
+        <p key={text} class="note wait">
+          <strong>Warning:</strong> {text}
+        </p>
+      ))}
+      {r.promoted === false && r.model && r.version && (
+        <p class="note wait">
+          <a href={link(['models', r.model, r.version])}>
+            {r.model}@{r.version}
+          </a>{' '}
+          was not promoted: {r.why}
+        </p>
+      )}
+      {j.marks?.note && <p class="note">{j.marks.note}</p>}
     </>
   )
 }
 
 function Overview({ job }: { job: Job }) {
+  // What the report is made of changes only when a stage ends.
+  const ended = (job.stages ?? []).filter((s) => s.ended_ms).length
+  const report = useOnce<JobReport>(path('jobs', job.id, 'report'), ended)
   return (
     <>
+      <Result job={job} />
       <div class="halves">
         <div class="column">
           <section>
             <h2>Stages</h2>
             <StageGraph stages={job.stages ?? []} />
           </section>
-          {job.training && <Members training={job.training} />}
+          <JobData job={job} checks={report.value?.checks} />
+          {job.training && !job.ended_ms && <Members training={job.training} />}
         </div>
         <section>
           <h2>Training</h2>
           <TrainingCurves job={job} />
         </section>
       </div>
-      {job.result.test && <Result test={job.result.test} />}
+      {report.error && <p class="fault">{report.error.message}</p>}
+      {report.value && <TestedSkills report={report.value} />}
+      <Groups result={job.result} />
       <Stages job={job} />
+      {job.training && job.ended_ms > 0 && <Members training={job.training} />}
     </>
-  )
-}
-
-function Result({ test }: { test: Measures }) {
-  return (
-    <section>
-      <h2>Test on held-out students</h2>
-      <MeasureTable caption="Measures on held-out students" rows={[{ name: 'This model', of: test }]} />
-    </section>
   )
 }
 

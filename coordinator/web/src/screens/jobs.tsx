@@ -1,51 +1,59 @@
-import { useState } from 'preact/hooks'
-import { fromNow, plural } from '../lib/format'
-import { jobsPath, selectJobs, times } from '../lib/jobs'
-import { useLive, useNow } from '../lib/live'
+import { useRef } from 'preact/hooks'
+import type { Overview } from '../lib/findings'
+import { jobsPath, runningFirst, times } from '../lib/jobs'
+import { type Live, useLive, useNow } from '../lib/live'
 import { link, type Route, setQuery } from '../lib/route'
 import type { Job, Status } from '../lib/types'
 import { Hint, Loaded } from '../ui/hint'
-import { State } from '../ui/state'
 import { JobTable } from './job-table'
 
-const day = 86_400_000
 const statuses: Status[] = ['running', 'pending', 'done', 'failed', 'stopped']
-const page = 200
+const page = 50
 
-export function Jobs({ route }: { route: Route }) {
-  const [limit, setLimit] = useState(page)
-  const newest = jobsPath(new URLSearchParams(), page)
-  const jobs = useLive<Job[]>(newest, '3s')
-  const asked = jobsPath(route.query, limit)
-  const answer = useLive<Job[]>(asked === newest ? undefined : asked, '3s')
+// useOverview follows what is in production, runs, and needs a person. Progress is not of the replicated state.
+export function useOverview(wanted = true): Live<Overview> {
+  return useLive<Overview>(wanted ? '/v1/overview' : undefined, '2s')
+}
+
+// Jobs lists a page of jobs. The coordinators search and count, so that it is as fast with 100,000 of them as with ten.
+export function Jobs({ route: { query } }: { route: Route }) {
+  const asked = jobsPath(query, page)
+  const unfiltered = asked === jobsPath(new URLSearchParams(), page)
+  const answer = useLive<Job[]>(asked, '3s')
+  const open = useOverview(unfiltered).value?.open ?? []
+  const shown = useRef(answer) // the list before stays while a person types
+  if (answer.value || answer.error || answer.lost) shown.current = answer
   const now = useNow()
   return (
     <>
       <h1>Jobs</h1>
-      <Loaded live={jobs}>
-        {(all) => {
-          if (all.length === 0) {
-            return (
-              <Hint
-                title="No job has run here yet"
-                command="cohort job init > train.yaml && cohort job run train.yaml"
-              >
-                The first line below writes a job file with comments, and runs it.
-              </Hint>
-            )
-          }
-          const matching = answer.value ?? all
-          const found = selectJobs(matching, route.query, now)
+      <Filter query={query} />
+      <Loaded live={shown.current}>
+        {(jobs) => {
+          if (jobs.length === 0 && unfiltered && answer.value) return <NoJobYet />
+          const found = runningFirst(jobs, open).filter(
+            (j) => query.get('kind') === 'all' || j.kind !== 'serve',
+          )
+          const from = (before: string) => link(['jobs'], { ...Object.fromEntries(query), before })
           return (
             <>
-              <Health jobs={all} now={now} />
-              <Filter query={route.query} />
               {found.length > 0 ? <JobTable jobs={found} now={now} /> : <NoneFound />}
-              {matching.length >= limit && (
-                <button type="button" onClick={() => setLimit(limit * 5)}>
-                  Show older jobs
-                </button>
-              )}
+              <p class="actions">
+                {query.get('before') && (
+                  <a class="button" href={from('')}>
+                    Newest jobs
+                  </a>
+                )}
+                {jobs.length >= page && (
+                  <a
+                    class="button"
+                    href={from(String(jobs.at(-1)?.create_index))}
+                    onClick={() => scrollTo(0, 0)}
+                  >
+                    Older jobs
+                  </a>
+                )}
+              </p>
             </>
           )
         }}
@@ -54,50 +62,34 @@ export function Jobs({ route }: { route: Route }) {
   )
 }
 
-// Health says in a line whether a person has to look at something.
-function Health({ jobs, now }: { jobs: Job[]; now: number }) {
-  const own = jobs.filter((j) => j.kind !== 'serve')
-  const running = own.filter((j) => j.status === 'running').length
-  const waiting = own.filter((j) => j.status === 'pending').length
-  // A failure counts until a newer run of the same name has ended well.
-  const newest = new Map<string, Job>()
-  for (const j of own) if (j.ended_ms && j.status !== 'stopped' && !newest.has(j.name)) newest.set(j.name, j)
-  const failed = [...newest.values()].filter((j) => j.status === 'failed' && now - j.ended_ms < 7 * day)
+export function NoJobYet() {
   return (
-    <div class={failed.length > 0 ? 'health bad' : 'health good'}>
-      <p>
-        {running > 0 ? `${plural(running, 'job')} running` : 'Nothing runs now'}
-        {waiting > 0 && `, ${waiting} waiting`}.{' '}
-        {newest.size > 0 && failed.length === 0 && 'The last run of every job ended well.'}
-      </p>
-      {failed.length > 0 && (
-        <ul>
-          {failed.slice(0, 5).map((j) => (
-            <li key={j.id}>
-              <State of="failed" /> <a href={link(['jobs', j.id])}>{j.name}</a> {fromNow(j.ended_ms, now)}:{' '}
-              {j.reason}
-            </li>
-          ))}
-        </ul>
-      )}
-    </div>
+    <Hint title="No job has run here yet" command="cohort job init > train.yaml && cohort job run train.yaml">
+      The line below writes a job file with comments, and runs it.
+    </Hint>
   )
+}
+
+// choose changes the filter, which then begins with the newest jobs.
+function choose(name: string, value: string): void {
+  setQuery('before', '')
+  setQuery(name, value)
 }
 
 function Filter({ query }: { query: URLSearchParams }) {
   return (
     <search class="filter">
       <label>
-        Name
+        Name or note
         <input
           type="search"
           value={query.get('name') ?? ''}
-          onInput={(e) => setQuery('name', e.currentTarget.value)}
+          onInput={(e) => choose('name', e.currentTarget.value)}
         />
       </label>
       <label>
         State
-        <select value={query.get('status') ?? ''} onChange={(e) => setQuery('status', e.currentTarget.value)}>
+        <select value={query.get('status') ?? ''} onChange={(e) => choose('status', e.currentTarget.value)}>
           <option value="">Any state</option>
           {statuses.map((s) => (
             <option key={s}>{s}</option>
@@ -106,7 +98,7 @@ function Filter({ query }: { query: URLSearchParams }) {
       </label>
       <label>
         Submitted
-        <select value={query.get('time') ?? ''} onChange={(e) => setQuery('time', e.currentTarget.value)}>
+        <select value={query.get('time') ?? ''} onChange={(e) => choose('time', e.currentTarget.value)}>
           {times.map(([value, label]) => (
             <option key={value} value={value}>
               {label}
@@ -114,14 +106,19 @@ function Filter({ query }: { query: URLSearchParams }) {
           ))}
         </select>
       </label>
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={query.get('kind') === 'all'}
-          onChange={(e) => setQuery('kind', e.currentTarget.checked ? 'all' : '')}
-        />
-        Replicas of models
-      </label>
+      {[
+        ['starred', 'true', 'Starred'],
+        ['kind', 'all', 'Replicas of models'],
+      ].map(([name = '', value = '', label]) => (
+        <label key={name} class="check">
+          <input
+            type="checkbox"
+            checked={query.get(name) === value}
+            onChange={(e) => choose(name, e.currentTarget.checked ? value : '')}
+          />
+          {label}
+        </label>
+      ))}
     </search>
   )
 }

@@ -2,7 +2,7 @@ import { path } from '../lib/api'
 import { count, decimal, percent } from '../lib/format'
 import { useOnce } from '../lib/live'
 import type { LiveReport, VersionView } from '../lib/types'
-import { Curve } from '../ui/curve'
+import { Curve, type Line } from '../ui/curve'
 import { AnswerGroupTables } from './answer-groups'
 
 const day = 24 * 60 * 60 * 1000
@@ -11,8 +11,6 @@ const day = 24 * 60 * 60 * 1000
 export function LiveAnswers({ version: v }: { version: VersionView }) {
   const report = useOnce<LiveReport>(`${path('models', v.model, 'live')}?version=${v.version}`).value
   if (!report?.answers) return null
-  const days = report.days.filter((d) => d.version === v.version)
-  const last = Date.parse(days.at(-1)?.day ?? '')
   const { mastered } = report
   return (
     <>
@@ -35,17 +33,49 @@ export function LiveAnswers({ version: v }: { version: VersionView }) {
             </span>
           )}
         </p>
-        <Curve
-          title="AUC by day"
-          xLabel={`Days until ${days.at(-1)?.day}`}
-          x={days.map((d) => (Date.parse(d.day) - last) / day)}
-          lines={[{ label: 'AUC', points: days.map((d) => d.auc ?? null) }]}
-          height={180}
-        />
+        <div class="live">
+          <LiveCurve report={report} of="auc" only={v.version} />
+          <LiveCurve report={report} of="calibration_error" only={v.version} />
+        </div>
       </section>
       {report.groups && (
         <AnswerGroupTables groups={report.groups} title="Live answers by what was known" of="Live answers" />
       )}
     </>
+  )
+}
+
+// mostVersions is how many of the newest versions a curve has.
+const mostVersions = 3
+
+interface CurveProps {
+  report: LiveReport
+  of: 'auc' | 'calibration_error'
+  only?: number // a version
+}
+
+// LiveCurve draws a measure of the live answers by day, with a line for each version.
+export function LiveCurve({ report, of, only }: CurveProps) {
+  const days = report.days.filter((d) => !only || d.version === only)
+  const names = [...new Set(days.map((d) => d.day))]
+  const versions = [...new Set(days.map((d) => d.version))].sort((a, b) => a - b).slice(-mostVersions)
+  const lines: Line[] = versions.map((version) => ({
+    label: `@${version}`,
+    points: names.map((name) => days.find((d) => d.day === name && d.version === version)?.[of] ?? null),
+  }))
+  const tested = report.reported_auc
+  if (of === 'auc' && tested) {
+    lines.push({ label: 'Test', points: names.map(() => tested), color: '--dim', dashed: true })
+  }
+  const title = of === 'auc' ? 'AUC by day' : 'Calibration error by day'
+  return (
+    <Curve
+      title={title}
+      x={names.map((name) => Date.parse(name) / day)}
+      days
+      lines={lines}
+      height={130}
+      digits={2}
+    />
   )
 }

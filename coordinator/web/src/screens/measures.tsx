@@ -31,7 +31,7 @@ export function MeasureTable({ caption, rows }: { caption: string; rows: Row[] }
         { head: 'F1', num: true, wide: true, cell: (r) => decimal(r.of?.f1) },
         { head: 'Log loss', num: true, wide: true, cell: (r) => decimal(r.of?.log_loss) },
         { head: 'Calibration error', num: true, wide: true, cell: (r) => decimal(r.of?.calibration_error) },
-        { head: 'Answers', num: true, wide: true, cell: (r) => (r.of ? count(r.of.answers) : '–') },
+        { head: 'Predicted answers', num: true, wide: true, cell: (r) => (r.of ? count(r.of.answers) : '–') },
       ]}
     />
   )

@@ -10,6 +10,7 @@ import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { rollbackOf } from './deploy-actions'
 import { History } from './model-history'
+import { Promote } from './promote'
 import { VersionScreen } from './version'
 
 export function Models({ route }: { route: Route }) {
@@ -110,7 +111,13 @@ function ModelScreen({ name }: { name: string }) {
               },
               { head: 'By job', wide: true, cell: (v) => <a href={link(['jobs', v.job])}>{v.job}</a> },
               ...(operator
-                ? [{ head: 'Actions', wide: true, cell: (v: Version) => <Promote version={v} /> }]
+                ? [
+                    {
+                      head: 'Actions',
+                      wide: true,
+                      cell: (v: Version) => v.stage !== 'production' && <Promote version={v} />,
+                    },
+                  ]
                 : []),
             ]}
           />
@@ -133,23 +140,6 @@ function RollBack({ model: m }: { model: ModelView }) {
       text={`Version ${m.production} leaves production. Gates are not asked again. ${back.traffic}`.trim()}
       fields={[{ name: 'reason', label: 'Reason' }]}
       run={({ reason }) => write(back.path, { ...back.body, reason })}
-    />
-  )
-}
-
-// Promote moves a version into production, if its gates pass.
-export function Promote({ version: v }: { version: Version }) {
-  if (v.stage === 'production') return null
-  return (
-    <Ask
-      label="Promote"
-      of={`version ${v.version}`}
-      title={`Put ${v.model}@${v.version} into production?`}
-      text="It is refused unless all gates of its evaluation pass, and unless it was compared with the version that is in production now."
-      fields={[{ name: 'reason', label: 'Reason', optional: true }]}
-      run={({ reason }) =>
-        write(path('models', v.model, 'promote'), { version: v.version, stage: 'production', reason })
-      }
     />
   )
 }

@@ -112,7 +112,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
             ? [{ head: 'Live AUC', num: true, cell: (v: DeployedVersion) => decimal(v.live?.auc, 3) }]
             : []),
           { head: 'Calibration error', num: true, cell: (v) => calibration(v.live) },
-          { head: 'Answers', num: true, cell: (v) => (v.live ? count(v.live.answers) : '–') },
+          { head: 'Recent answers', num: true, cell: (v) => (v.live ? count(v.live.answers) : '–') },
         ]}
       />
       {versions.every((v) => !v.live) && (
@@ -125,7 +125,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
 }
 
 // Answering says who answers now, against what is in production.
-function Answering({
+export function Answering({
   deployment: d,
   production,
 }: {

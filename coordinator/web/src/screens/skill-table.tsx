@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { count, decimal, percent, plural } from '../lib/format'
+import { count, decimal, percent, plural, signed } from '../lib/format'
 import type { SkillMeasures } from '../lib/types'
 import { Table } from '../ui/table'
 
@@ -75,7 +75,7 @@ export function SkillTable({ skills, leftOut, names }: Props) {
         rows={shown}
         columns={[
           { head: 'Skill', main: true, cell: (s) => s.skill },
-          { head: 'Answers', num: true, wide: true, cell: (s) => count(s.answers) },
+          { head: 'Predicted answers', num: true, wide: true, cell: (s) => count(s.answers) },
           { head: 'Right', num: true, wide: true, cell: (s) => percent(s.right) },
           { head: names[0], num: true, cell: (s) => decimal(s.auc?.candidate, 3) },
           { head: names[1], num: true, wide: true, cell: (s) => decimal(s.auc?.baseline, 3) },
@@ -97,9 +97,4 @@ export function SkillTable({ skills, leftOut, names }: Props) {
       )}
     </section>
   )
-}
-
-function signed(n: number | undefined): string {
-  if (n === undefined) return '–'
-  return `${n < 0 ? '−' : '+'}${decimal(Math.abs(n), 3)}`
 }

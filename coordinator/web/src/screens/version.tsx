@@ -1,22 +1,20 @@
 import { path } from '../lib/api'
 import { useLive, useOnce } from '../lib/live'
 import { link } from '../lib/route'
-import { useMay } from '../lib/session'
 import type { Evaluation, EvaluationReport, Job, VersionView } from '../lib/types'
-import { Hint, Loaded } from '../ui/hint'
+import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { AnswerGroupTables } from './answer-groups'
 import { Calibration } from './calibration'
 import { Lineage } from './lineage'
 import { LiveAnswers } from './live-answers'
 import { MeasureTable } from './measures'
-import { Promote } from './models'
+import { Verdict } from './promote'
 import { ROC } from './roc'
 import { SkillTable } from './skill-table'
 
 export function VersionScreen({ model, version }: { model: string; version: string }) {
   const live = useLive<VersionView>(path('models', model, 'versions', version))
-  const operator = useMay('operator')
   return (
     <Loaded live={live}>
       {(v) => (
@@ -28,16 +26,10 @@ export function VersionScreen({ model, version }: { model: string; version: stri
             <span role="status">
               <State of={v.stage} />
             </span>
-            <span class="actions">{operator && <Promote version={v} />}</span>
           </div>
+          <Verdict version={v} />
           {v.notes && <p class="note">{v.notes}</p>}
-          {v.found ? (
-            <Found of={v.found} version={v} />
-          ) : (
-            <Hint title="This version was not evaluated">
-              Without an evaluation only an admin can promote it.
-            </Hint>
-          )}
+          {v.found && <Found of={v.found} version={v} />}
           <LiveAnswers version={v} />
           <Lineage version={v} />
         </>

@@ -1,11 +1,11 @@
-import { useId, useRef, useState } from 'preact/hooks'
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 export interface Field {
   name: string
   label: string
   value?: string | undefined
   choices?: [value: string, label: string][]
-  type?: 'date' | 'number'
+  type?: 'date' | 'number' | 'password'
   limits?: { min?: string | number; max?: string | number }
   optional?: boolean
 }
@@ -14,6 +14,7 @@ type Values = Record<string, string>
 
 interface Props {
   label: string // of the button
+  confirm?: string // of the button that does it, where that is another
   of?: string // what it is about, for screen readers: a page may have many such buttons
   title: string
   text?: string | undefined
@@ -24,8 +25,12 @@ interface Props {
 }
 
 // Ask is a button that says what it will do, asks what it needs to know, and then does it.
-export function Ask({ label, of, title, text, fields = [], bad, plan, run }: Props) {
+export function Ask({ label, confirm, of, title, text, fields = [], bad, plan, run }: Props) {
   const dialog = useRef<HTMLDialogElement>(null)
+  const [open, setOpen] = useState(false) // a long list has no dialog for each row, and fields begin with today's values
+  useLayoutEffect(() => {
+    if (open) dialog.current?.showModal()
+  }, [open])
   const id = useId()
   const [busy, setBusy] = useState(false)
   const [fault, setFault] = useState('')
@@ -54,40 +59,49 @@ export function Ask({ label, of, title, text, fields = [], bad, plan, run }: Pro
   }
   return (
     <>
-      <button type="button" class={bad ? 'bad' : ''} onClick={() => dialog.current?.showModal()}>
+      <button type="button" class={bad ? 'bad' : ''} aria-haspopup="dialog" onClick={() => setOpen(true)}>
         {label}
         {of && <span class="unseen"> {of}</span>}
       </button>
-      <dialog ref={dialog} aria-labelledby={id} onClose={forget}>
-        <form onSubmit={submit} onInput={forget}>
-          <h2 id={id}>{title}</h2>
-          {text && <p>{text}</p>}
-          {fields.map((f) => (
-            <label key={f.name}>
-              {f.label}
-              <Input field={f} />
-            </label>
-          ))}
-          {planned && (
-            <p class="note" role="status">
-              {planned}
-            </p>
-          )}
-          {fault && (
-            <p class="fault" role="alert">
-              {fault}
-            </p>
-          )}
-          <div class="buttons">
-            <button type="button" onClick={() => dialog.current?.close()}>
-              Cancel
-            </button>
-            <button type="submit" class={bad ? 'bad main' : 'main'} disabled={busy}>
-              {busy ? 'Working…' : plan && !planned ? 'Show what it does' : label}
-            </button>
-          </div>
-        </form>
-      </dialog>
+      {open && (
+        <dialog
+          ref={dialog}
+          aria-labelledby={id}
+          onClose={() => {
+            forget()
+            setOpen(false)
+          }}
+        >
+          <form onSubmit={submit} onInput={forget}>
+            <h2 id={id}>{title}</h2>
+            {text && <p>{text}</p>}
+            {fields.map((f) => (
+              <label key={f.name}>
+                {f.label}
+                <Input field={f} />
+              </label>
+            ))}
+            {planned && (
+              <p class="note" role="status">
+                {planned}
+              </p>
+            )}
+            {fault && (
+              <p class="fault" role="alert">
+                {fault}
+              </p>
+            )}
+            <div class="buttons">
+              <button type="button" onClick={() => dialog.current?.close()}>
+                Cancel
+              </button>
+              <button type="submit" class={bad ? 'bad main' : 'main'} disabled={busy}>
+                {busy ? 'Working…' : plan && !planned ? 'Show what it does' : (confirm ?? label)}
+              </button>
+            </div>
+          </form>
+        </dialog>
+      )}
     </>
   )
 }

@@ -19,10 +19,13 @@ interface Props {
   digits?: number
   legend?: boolean
   xLabel?: string
+  yLabel?: string // without one the title says it
+  days?: boolean // x counts days since 1970
   spans?: boolean // lines go over missing points
   steps?: boolean // a value holds until the next one
   shares?: boolean // the values are between 0 and 1, and are shown in per cent
   lit?: number | undefined // the line that is to be seen among the others
+  pointed?: (line: number | undefined) => void // the line that the mouse is near
 }
 
 // lineColors is how many colours of lines the style sheet has.
@@ -37,12 +40,12 @@ function styleOf(name: string): string {
 }
 
 // strokeOf returns the colour of a line at each drawing, so that another one can be lit without new paths.
-function strokeOf(line: Line, k: number, lit: { current: number | undefined }): () => string {
+function strokeOf(line: Line, k: number, props: { current: Props }): () => string {
   const color = styleOf(line.color ?? lineColor(k))
   const bright = styleOf(line.faint ? lineColor(0) : (line.color ?? lineColor(k)))
   return () => {
-    if (lit.current === k) return bright
-    if (lit.current !== undefined) return `${color}22`
+    if (props.current.lit === k) return bright
+    if (props.current.lit !== undefined) return `${color}22`
     return line.faint ? `${color}55` : color
   }
 }
@@ -50,30 +53,84 @@ function strokeOf(line: Line, k: number, lit: { current: number | undefined }): 
 // wholeSteps are the distances that marks on the x axis may have.
 const wholeSteps = [1, 10, 100, 1_000, 10_000].flatMap((n) => [n, 2 * n, 5 * n])
 
-function options(p: Props, width: number, lit: { current: number | undefined }): uPlot.Options {
+const dayNames = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', timeZone: 'UTC' })
+
+// pointing names the line that the mouse is near, with its value there.
+function pointing(
+  props: { current: Props },
+  place: (x: number) => string,
+  text: (v: number) => string,
+): uPlot.Plugin {
+  const tip = Object.assign(document.createElement('div'), { className: 'pointed', hidden: true })
+  let series: number | null = null
+  const show = (u: uPlot) => {
+    const at = u.cursor.idx ?? -1
+    const [x, value] = [u.data[0][at], series === null ? null : u.data[series]?.[at]]
+    tip.hidden = true
+    if (series === null || x === undefined || value === null || value === undefined) return
+    tip.hidden = false
+    tip.textContent = `${u.series[series]?.label}: ${text(value)}, ${place(x)}`
+    const left = u.valToPos(x, 'x') - tip.offsetWidth / 2
+    tip.style.left = `${Math.max(-40, Math.min(left, u.over.clientWidth - tip.offsetWidth))}px`
+    tip.style.top = `${u.valToPos(value, 'y') - tip.offsetHeight - 10}px`
+  }
+  const focus = (u: uPlot, near: number | null, change: object) => {
+    if (!('focus' in change)) return
+    series = near
+    props.current.pointed?.(near === null ? undefined : near - 1)
+    show(u)
+  }
+  return { hooks: { init: (u) => u.over.append(tip), setSeries: focus, setCursor: show } }
+}
+
+function options(props: { current: Props }, width: number): uPlot.Options {
+  const p = props.current
+  const xLabel = p.xLabel ?? (p.days ? 'Day' : 'Epoch')
+  const dayOf = (x: number) => dayNames.format(x * 86_400_000)
+  const place = (x: number) => (p.days ? dayOf(x) : `${xLabel.toLowerCase()} ${x}`)
   const digits = p.digits ?? 3
   const text = (v: number, digits: number) => (p.shares ? percent(v) : v.toFixed(digits))
   const axis = {
     stroke: styleOf('--dim'),
     grid: { stroke: styleOf('--rule'), width: 1 },
     ticks: { show: false },
+    labelFont: '12px system-ui, sans-serif',
+    labelSize: 18,
   }
   return {
     width,
     height: p.height ?? 220,
     scales: { x: { time: false }, y: p.shares ? { range: [0, 1] } : {} },
     legend: { show: p.legend ?? true },
-    cursor: { y: false },
+    cursor: { y: false, focus: { prox: 24 }, drag: { x: false }, points: { one: true } },
+    focus: { alpha: 1 },
+    plugins: [pointing(props, place, (v) => text(v, 4))],
     hooks: { setCursor: [showLast] },
     axes: [
-      { ...axis, size: 30, grid: { show: false }, incrs: wholeSteps },
-      { ...axis, size: 58, values: (_, ticks) => ticks.map((t) => text(t, digits)) },
+      {
+        ...axis,
+        size: 26,
+        grid: { show: false },
+        incrs: wholeSteps,
+        ...(p.days
+          ? { space: 70, values: (_: uPlot, ticks: number[]) => ticks.map(dayOf) }
+          : { label: xLabel }),
+      },
+      {
+        ...axis,
+        size: 52,
+        ...(p.yLabel && { label: p.yLabel }),
+        values: (_, ticks) => ticks.map((t) => text(t, digits)),
+      },
     ],
     series: [
-      { label: p.xLabel ?? 'Epoch' },
+      {
+        label: xLabel,
+        ...(p.days && { value: (_: uPlot, x: number | null) => (x === null ? '–' : dayOf(x)) }),
+      },
       ...p.lines.map((l, k) => ({
         label: l.label,
-        stroke: strokeOf(l, k, lit),
+        stroke: strokeOf(l, k, props),
         width: 2,
         spanGaps: p.spans ?? false,
         points: { show: p.x.length < 3 },
@@ -109,8 +166,8 @@ export function Curve(p: Props) {
   const data: uPlot.AlignedData = [p.x, ...p.lines.map((l) => l.points)]
   const latest = useRef(data)
   latest.current = data
-  const lit = useRef(p.lit)
-  lit.current = p.lit
+  const props = useRef(p)
+  props.current = p
   const shape = JSON.stringify([
     p.title,
     p.height,
@@ -123,7 +180,7 @@ export function Curve(p: Props) {
     if (!at) return
     const draw = () => {
       plot.current?.destroy()
-      plot.current = new uPlot(options(p, at.clientWidth, lit), latest.current, at)
+      plot.current = new uPlot(options(props, at.clientWidth), latest.current, at)
     }
     draw()
     const resized = new ResizeObserver(() => {
@@ -144,7 +201,7 @@ export function Curve(p: Props) {
   useEffect(() => {
     plot.current?.setData(latest.current)
     if (plot.current) showLast(plot.current)
-  }, [p.x, p.lines])
+  }, [JSON.stringify(data)])
   useEffect(() => plot.current?.redraw(false, false), [p.lit])
 
   return (

@@ -4,6 +4,7 @@ const looks: Record<string, [tone: string, sign: string]> = {
   pending: ['wait', '○'],
   waiting: ['wait', '○'],
   starting: ['wait', '○'],
+  warned: ['wait', '!'],
   draining: ['wait', '◐'],
   running: ['busy', '◐'],
   shifting: ['busy', '◐'],

@@ -19,13 +19,14 @@ interface Props<T> {
   shown?: boolean // the caption is to be seen
   cards?: boolean // narrow screens show each row as a card with all that it has
   hover?: (row: T | undefined) => void // the row that the mouse is over
+  marked?: string | undefined // the id of a row that stands out
 }
 
 function kind(c: { num?: boolean; wide?: boolean; main?: boolean }): string {
   return [c.num && 'num', c.wide && 'wide', c.main && 'named'].filter(Boolean).join(' ')
 }
 
-export function Table<T>({ caption, columns, rows, id, shown, cards, hover }: Props<T>) {
+export function Table<T>({ caption, columns, rows, id, shown, cards, hover, marked }: Props<T>) {
   const [sorted, setSorted] = useState<Sorted>()
   const value = columns.find((c) => c.head === sorted?.head)?.sort
   const shownRows = sorted && value ? sortRows(rows, value, sorted.falling) : rows
@@ -47,7 +48,12 @@ export function Table<T>({ caption, columns, rows, id, shown, cards, hover }: Pr
       </thead>
       <tbody>
         {shownRows.map((row) => (
-          <tr key={id(row)} onMouseEnter={() => hover?.(row)} onMouseLeave={() => hover?.(undefined)}>
+          <tr
+            key={id(row)}
+            class={id(row) === marked ? 'marked' : undefined}
+            onMouseEnter={() => hover?.(row)}
+            onMouseLeave={() => hover?.(undefined)}
+          >
             {columns.map((c) =>
               c.main ? (
                 <th key={c.head} scope="row" class={kind(c)}>

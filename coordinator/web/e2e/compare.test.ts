@@ -1,0 +1,140 @@
+import { readFileSync } from 'node:fs'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { awaitScreen, expectAccessible, launch } from './browser'
+import { Cluster } from './cluster'
+import { runGrid, simulateEvents } from './showcase'
+
+let cluster: Cluster
+let browser: Browser
+let page: Page
+let ranked: { id: string; nickname: string; best: { valid_auc: number } }[]
+let unfinished: string
+
+beforeAll(async () => {
+  ;[cluster, browser] = await Promise.all([Cluster.dev(), launch()])
+  simulateEvents(cluster)
+  const runs = runGrid(cluster, 'grid')
+  ranked = JSON.parse(cluster.run('job', 'compare', '-o', 'json', ...runs)).runs
+  page = await browser.newPage({ bypassCSP: true, viewport: { width: 1440, height: 900 } })
+}, 180_000)
+
+afterAll(async () => {
+  await browser?.close()
+  await cluster?.close()
+})
+
+const rows = () => page.getByRole('table', { name: /^Runs/ }).locator('tbody tr')
+const nickname = (rank: number) => ranked.at(rank)?.nickname ?? ''
+
+test('the best of 20 runs is found, and why it is better', async () => {
+  await page.goto(cluster.url)
+  await page.getByRole('link', { name: 'Compare', exact: true }).click()
+  await page.getByRole('link', { name: 'grid', exact: true }).click()
+  const best = page.getByRole('region', { name: 'The best run' })
+  await best.getByRole('link', { name: nickname(0) }).waitFor()
+  expect(ranked[0]?.best.valid_auc).toBe(Math.max(...ranked.map((r) => r.best.valid_auc)))
+  await best.getByText(/clearly better than \d+ runs/).waitFor()
+  expect(await best.getByRole('listitem').first().textContent()).toMatch(
+    /^train\.lr: 0\.0\d+With another value/,
+  )
+
+  expect(await rows().getByRole('link').allTextContents()).toEqual(ranked.map((r) => r.nickname))
+  expect(await rows().last().textContent()).toMatch(/−0\.\d{4} worse−0\.\d{4} to −0\.\d{4}/)
+  const heads = await page.getByRole('columnheader').allTextContents()
+  expect(heads.slice(0, 5)).toEqual(['Run', 'train.batch', 'train.lr', 'Validation AUC', 'Test AUC'])
+})
+
+test('pointing at a curve names its run and value', async () => {
+  const plot = page.locator('.u-over')
+  const { width = 0, height = 0 } = (await plot.boundingBox()) ?? {}
+  const tip = page.locator('.pointed')
+  // The highest point of the last epoch is met on the way down.
+  for (let y = 1; y < height && !(await tip.isVisible()); y += 4)
+    await plot.hover({ position: { x: width - 1, y } })
+  const [, name, value] = (await tip.textContent())?.match(/^(\S+): (0\.\d{4}), epoch 4$/) ?? []
+  const epochs = JSON.parse(cluster.run('job', 'metrics', '-o', 'json', name ?? '')).stages[0].epochs
+  expect(value).toBe(epochs[3].valid_auc.toFixed(4))
+  expect(await page.locator('tr.marked').getByRole('link').textContent()).toBe(name)
+})
+
+test('a run gets a star, a name and a note, which the command line has too', async () => {
+  await page.getByRole('button', { name: `Star ${nickname(0)}` }).press('Enter')
+  await page.getByRole('button', { name: `Star ${nickname(0)}`, pressed: true }).waitFor()
+  await page.getByRole('button', { name: `Note on ${nickname(0)}` }).click()
+  await page.getByRole('dialog').getByLabel('Nickname').fill('the winner')
+  await page.getByRole('dialog').getByLabel('Note').fill('for the spring term')
+  await page.keyboard.press('Enter')
+  await page.getByRole('alert').filter({ hasText: 'nickname "the winner" is not' }).waitFor()
+  await page.getByRole('dialog').getByLabel('Nickname').fill('winner')
+  await page.keyboard.press('Enter')
+  await rows().first().getByText('for the spring term').waitFor()
+  expect(cluster.run('job', 'status', 'winner')).toMatch(/note: for the spring term\n\* winner, submitted/)
+
+  cluster.run('job', 'note', nickname(-1), 'too slow')
+  await rows().last().getByText('too slow').waitFor()
+  await page.goto(`${cluster.url}/#/jobs`)
+  await page.getByLabel('Starred').check()
+  await expect.poll(() => page.locator('tbody th a').allTextContents()).toEqual([ranked[0]?.id])
+})
+
+test('a run that goes on is marked, and is not first however good it is', async () => {
+  const file = JSON.parse(cluster.run('job', 'status', '-o', 'json', 'winner')).spec
+  unfinished = cluster.submit(
+    file.replace(/epochs: \d+/, 'epochs: 5000').replace(/patience: \d+/, 'patience: 0'),
+  )
+  await page.goto(`${cluster.url}/#/compare?job=${unfinished}&job=${ranked.at(-1)?.id}`)
+  const aucs = async () =>
+    (await rows().locator('small.narrow').allTextContents()).map((t) => Number(t.split(' ')[1]))
+  await expect
+    .poll(async () => ((await aucs())[1] ?? 0) > ((await aucs())[0] ?? 1), { timeout: 30_000 })
+    .toBe(true)
+  expect(await rows().last().textContent()).toMatch(/running.*unfinished/)
+
+  await page.goto(cluster.url)
+  const running = page.getByRole('region', { name: 'Running now' })
+  await running.getByText(/^epoch \d+ of at most 5000/).waitFor()
+  await running.getByText(/^worked .*, waited /).waitFor()
+  cluster.run('job', 'stop', unfinished)
+})
+
+test('the screen of a plain training has its warning, baselines, skills and predictions', async () => {
+  await page.goto(`${cluster.url}/#/jobs/${ranked.at(-1)?.id}`)
+  await page.getByText('Warning: no better than a logistic regression').waitFor()
+  const status = cluster.run('job', 'status', nickname(-1))
+  const logistic = page.getByRole('row', { name: /^Logistic regression/ })
+  expect(status).toMatch(new RegExp(`logistic +${await logistic.getByRole('cell').first().textContent()}`))
+  await page
+    .getByRole('row', { name: /skill.* 1 (row|event)/ })
+    .filter({ hasText: 'events.csv' })
+    .waitFor()
+
+  const skills = page.getByRole('table', { name: 'The model by skill' }).locator('tbody tr')
+  await expect.poll(() => skills.count()).toBe(8)
+  const counted = await skills.locator('[data-head="Predicted answers"]').allTextContents()
+  const answers = counted.reduce((sum, text) => sum + Number(text.replace(',', '')), 0)
+  expect(status).toContain(`${answers.toLocaleString('en')} answers predicted`)
+  expect(JSON.parse(cluster.run('job', 'report', '-o', 'json', nickname(-1))).by_skill).toHaveLength(8)
+
+  const saved = page.waitForEvent('download')
+  await page.getByRole('button', { name: 'Save each prediction' }).click()
+  const lines = readFileSync(await (await saved).path(), 'utf8')
+    .trim()
+    .split('\n')
+  expect(lines).toHaveLength(1 + answers)
+})
+
+test.each([
+  [390, 'dark'],
+  [1440, 'light'],
+] as const)('runs can be compared by everybody, at %i px, %s', async (width, colorScheme) => {
+  await page.setViewportSize({ width, height: 900 })
+  await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
+  for (const hash of ['', `jobs/${ranked.at(-1)?.id}`, 'compare?name=grid']) {
+    await page.goto(`${cluster.url}/#/${hash}`)
+    await awaitScreen(page)
+    await expectAccessible(page)
+  }
+  const setting = await page.getByRole('columnheader', { name: 'train.lr' }).boundingBox()
+  expect((setting?.x ?? width) + (setting?.width ?? 0)).toBeLessThan(width)
+})

@@ -1,0 +1,89 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { awaitScreen, expectAccessible, launch } from './browser'
+import { Cluster } from './cluster'
+import { countAnswers, failJob, model, refuseWeekly, sendWeeks, simulateEvents, weekly } from './showcase'
+
+let cluster: Cluster
+let browser: Browser
+let page: Page
+
+beforeAll(async () => {
+  ;[cluster, browser] = await Promise.all([Cluster.dev(4), launch()])
+  simulateEvents(cluster)
+  cluster.runJob(weekly(4))
+  await vi.waitUntil(() => JSON.parse(cluster.run('deploy', 'status', model, '-o', 'json')).status === 'live', 30_000)
+  await sendWeeks(cluster, 3)
+  await countAnswers(cluster)
+  refuseWeekly(cluster)
+  page = await browser.newPage({ bypassCSP: true })
+}, 120_000)
+
+afterAll(async () => {
+  await browser?.close()
+  await cluster?.close()
+})
+
+const needs = () => page.getByRole('region', { name: 'Needs a person' })
+const production = () => page.getByRole('region', { name: `In production: ${model}` })
+
+test('the first screen has what is in production, and how it does', async () => {
+  await page.goto(cluster.url)
+  await production().getByText('Version 1 answers all students').waitFor()
+  await production()
+    .getByRole('img', { name: /^AUC by day\. @1: 3 values/ })
+    .waitFor()
+  await production()
+    .getByRole('img', { name: /^Calibration error by day\. @1: 3 values/ })
+    .waitFor()
+  const live = JSON.parse(cluster.run('model', 'live', model, '-o', 'json'))
+  expect(await production().getByRole('definition').first().textContent()).toBe(live.auc.toFixed(3))
+})
+
+test('a failure is there once with its alert, until a person dismisses it', async () => {
+  const id = failJob(cluster)
+  await expect.poll(() => cluster.run('alert', 'list'), { timeout: 30_000 }).toContain('firing')
+  await page.reload()
+  await page.getByText('open alerts').waitFor({ state: 'attached' })
+  await needs()
+    .getByRole('button', { name: `Retry ${id}` })
+    .waitFor()
+  expect(await needs().getByRole('listitem').count()).toBe(2)
+  await expectAccessible(page)
+  await needs()
+    .getByRole('button', { name: `Dismiss ${id}` })
+    .click()
+  await expect.poll(() => needs().getByRole('listitem').count(), { timeout: 10_000 }).toBe(1)
+  expect(cluster.run('alert', 'list')).not.toContain('firing')
+})
+
+test('a person sees why the weekly model was not promoted, and promotes it', async () => {
+  await needs().getByText(`${model}@2 was not promoted`).waitFor()
+  await needs().getByRole('link', { name: 'See why' }).click()
+  const why = page.getByRole('region', { name: 'Why it is not in production' })
+  await why.getByText(/^AUC is -[\d.]+ % against version 1/).waitFor()
+  await awaitScreen(page)
+  await expectAccessible(page)
+
+  await why.getByRole('button', { name: 'Promote anyway' }).click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByLabel('Reason').fill('it knows the new chapter')
+  await dialog.getByLabel('Admin token').fill('a guess')
+  await dialog.getByRole('button', { name: 'Promote anyway' }).click()
+  await dialog.getByRole('alert').filter({ hasText: 'admin token' }).waitFor()
+  await dialog
+    .getByLabel('Admin token')
+    .fill(readFileSync(join(cluster.folder, 'data', 'admin.token'), 'utf8').trim())
+  await dialog.getByRole('button', { name: 'Promote anyway' }).click()
+  await page
+    .getByRole('status')
+    .filter({ hasText: /^✓ production$/ })
+    .waitFor()
+
+  await page.getByRole('link', { name: 'Overview' }).click()
+  await production().getByText('Version 2 answers all students').waitFor()
+  await needs().getByText('Nothing needs you now.').waitFor()
+  expect(cluster.run('model', 'history', model)).toContain('it knows the new chapter')
+})

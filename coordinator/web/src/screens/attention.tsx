@@ -1,0 +1,86 @@
+import { path, write } from '../lib/api'
+import type { Attention, Overview } from '../lib/findings'
+import { fromNow } from '../lib/format'
+import { useLive, useNow } from '../lib/live'
+import { link } from '../lib/route'
+import { useMay } from '../lib/session'
+import type { Alert } from '../lib/types'
+import { Act } from '../ui/act'
+import { Acknowledge } from './alerts'
+import { Retry } from './job-actions'
+import { Promote } from './promote'
+
+const titles: Record<Attention['kind'], string> = {
+  job_failed: 'failed',
+  not_promoted: 'was not promoted',
+  promotable: 'is ready to be promoted',
+  traffic_taken_back: 'was rolled back by itself',
+}
+
+// NeedsAPerson lists failures, versions that wait and alerts that fire, each with what a person can do about it.
+export function NeedsAPerson({ overview: o }: { overview: Overview }) {
+  const now = useNow()
+  const operator = useMay('operator')
+  const alerts = useLive<Alert[]>('/v1/alerts?ended=5').value ?? []
+  const firing = alerts.filter((a) => a.status === 'firing' && !a.silence)
+  const others = firing.filter((a) => !o.attention.some((item) => item.job === a.labels?.run))
+  return (
+    <section aria-labelledby="attention">
+      <h2 id="attention">Needs a person</h2>
+      {o.attention.length + others.length === 0 && <p class="dim">Nothing needs you now.</p>}
+      <ul class="items">
+        {o.attention.map((a) => (
+          <li key={`${a.kind} ${a.job}`} class={a.kind === 'promotable' ? 'good' : a.model ? 'wait' : 'bad'}>
+            <div>
+              <a href={placeOf(a)}>{nameOf(a)}</a> {titles[a.kind]}{' '}
+              <span class="dim">{fromNow(a.since_ms, now)}</span>
+              <small>{a.reason}</small>
+            </div>
+            {operator && <Actions item={a} alerts={firing.filter((each) => each.labels?.run === a.job)} />}
+          </li>
+        ))}
+        {others.map((a) => (
+          <li key={a.id} class="bad">
+            <div>
+              <a href="#/cluster">Alert {a.rule}</a> <span class="dim">{fromNow(a.since_ms, now)}</span>
+              <small>{a.text}</small>
+            </div>
+            {operator && <Acknowledge alert={a} />}
+          </li>
+        ))}
+      </ul>
+    </section>
+  )
+}
+
+function nameOf(a: Attention): string {
+  return a.model ? `${a.model}@${a.version}` : a.job
+}
+
+function placeOf(a: Attention): string {
+  return link(a.model ? ['models', a.model, a.version ?? 0] : ['jobs', a.job])
+}
+
+// Actions are the buttons of an item. To dismiss it also acknowledges the alerts of its job.
+function Actions({ item: a, alerts }: { item: Attention; alerts: Alert[] }) {
+  const dismiss = async () => {
+    for (const alert of alerts) await write(path('alerts', alert.id, 'ack'), { note: 'dismissed' })
+    await write(path('jobs', a.job, 'marks'), { dismissed: true })
+  }
+  return (
+    <span class="actions">
+      {a.kind === 'job_failed' ? (
+        <Retry job={a.job} />
+      ) : a.kind === 'promotable' ? (
+        <Promote version={{ model: a.model ?? '', version: a.version ?? 0 }} />
+      ) : (
+        <a class="button" href={placeOf(a)}>
+          See why<span class="unseen"> {nameOf(a)}</span>
+        </a>
+      )}
+      <Act class="quiet" run={dismiss}>
+        Dismiss<span class="unseen"> {nameOf(a)}</span>
+      </Act>
+    </span>
+  )
+}

@@ -1,0 +1,127 @@
+import { isFinished, sortableOf, textOf, verdictOf } from '../lib/compare'
+import type { Interval, TestDifference } from '../lib/findings'
+import { decimal, signed } from '../lib/format'
+import { link } from '../lib/route'
+import { useMay } from '../lib/session'
+import type { ComparedRun, Comparison } from '../lib/types'
+import { Scroll } from '../ui/scroll'
+import { State } from '../ui/state'
+import { type Column, Table } from '../ui/table'
+import { EditMarks, nicknameOf, Star } from './marks'
+
+// Row is a run in a comparison.
+export interface Row {
+  k: number // its position in the comparison
+  run: ComparedRun
+  color: string | undefined // of its curve; none: it is one of many grey ones
+  difference: TestDifference | undefined
+}
+
+interface Props {
+  settings: Comparison['settings']
+  rows: Row[] // the best first
+  lit: string | undefined
+  light: (id: string | undefined) => void
+}
+
+// RunTable has a row for each run: what it is called, the settings that differ, and how good it is.
+export function RunTable({ settings, rows, lit, light }: Props) {
+  const bounds = rows.flatMap(({ difference: d }) => (d?.interval ? [d.interval.low, d.interval.high] : []))
+  const range: [number, number] = [Math.min(0, ...bounds), Math.max(0, ...bounds)]
+  const measure = (
+    head: string,
+    value: (run: ComparedRun) => number | undefined,
+    digits = 4,
+  ): Column<Row> => ({
+    head,
+    num: true,
+    cell: (r) => decimal(value(r.run), digits),
+    sort: (r) => value(r.run),
+  })
+  const columns: Column<Row>[] = [
+    { head: 'Run', main: true, cell: (r) => <Name row={r} light={light} />, sort: (r) => nicknameOf(r.run) },
+    ...settings.map((s) => ({
+      head: s.key,
+      num: true,
+      cell: (r: Row) => <Setting text={textOf(s.values[r.k])} />,
+      sort: (r: Row) => sortableOf(s.values[r.k]),
+    })),
+    measure('Validation AUC', (run) => run.best?.valid_auc),
+    measure('Test AUC', (run) => run.test?.auc),
+    {
+      head: 'Test AUC less the best run’s, 95 %',
+      num: true,
+      cell: (r) => <Difference row={r} best={r === rows[0]} range={range} />,
+      sort: (r) => (r === rows[0] ? 0 : r.difference?.interval?.difference),
+    },
+    measure('Best epoch', (run) => run.best?.epoch, 0),
+  ]
+  if (useMay('operator')) columns.push({ head: 'Note', cell: (r) => <EditMarks run={r.run} /> })
+  return (
+    <Scroll label="Runs and the settings that differ">
+      <Table
+        caption="Runs, and the settings that differ"
+        id={(r) => r.run.id}
+        rows={rows}
+        hover={(r) => light(r?.run.id)}
+        marked={lit}
+        columns={columns}
+      />
+    </Scroll>
+  )
+}
+
+function Name({ row: { run, color }, light }: { row: Row; light: Props['light'] }) {
+  return (
+    <>
+      <Star run={run} />
+      <a href={link(['jobs', run.id])} onFocus={() => light(run.id)} onBlur={() => light(undefined)}>
+        <span class="key" style={{ background: `var(${color ?? '--rule'})` }} />
+        {nicknameOf(run)}
+      </a>{' '}
+      {run.status !== 'done' && <State of={run.status} />}
+      <small class="wide">{run.id}</small>
+      <small class="narrow">validation {decimal(run.best?.valid_auc)}</small>
+      {run.marks?.note && <small class="noted">{run.marks.note}</small>}
+    </>
+  )
+}
+
+function Setting({ text }: { text: string }) {
+  return (
+    <span class="setting" title={text}>
+      {text || '–'}
+    </span>
+  )
+}
+
+function Difference({ row, best, range }: { row: Row; best: boolean; range: [number, number] }) {
+  const d = row.difference?.interval
+  if (!isFinished(row.run)) return <span class="dim">unfinished</span>
+  if (best) return <strong>the best in validation</strong>
+  if (!d) return <span class="dim">{row.difference?.reason ?? '–'}</span>
+  return (
+    <span class="difference">
+      <span>
+        {signed(d.difference, 4)} {verdictOf(d)}
+        <small>
+          {signed(d.low, 4)} to {signed(d.high, 4)}
+        </small>
+      </span>
+      <IntervalBar of={d} range={range} />
+    </span>
+  )
+}
+
+// IntervalBar draws an interval beside the line of no difference. All rows have the same range.
+function IntervalBar({ of: d, range: [from, to] }: { of: Interval; range: [number, number] }) {
+  const x = (v: number) => 4 + (88 * (v - from)) / (to - from || 1)
+  const tone = { worse: 'bad', better: 'good', 'may be chance': 'still' }[verdictOf(d)]
+  return (
+    <svg class={tone} width="96" height="28" aria-hidden="true">
+      <path class="zero" d={`M${x(0)} 0v28`} />
+      <path d={`M${x(d.low)} 14H${x(d.high)}`} />
+      <circle cx={x(d.difference)} cy="14" r="3" />
+    </svg>
+  )
+}

@@ -1,0 +1,69 @@
+import type { DataCheck } from '../lib/findings'
+import { plural } from '../lib/format'
+import { link } from '../lib/route'
+import type { Job } from '../lib/types'
+import { State } from '../ui/state'
+import { LeftOutTable } from './left-out'
+
+// datasetOf returns the id of the data set that a job has learnt from, or else has read.
+export function datasetOf(job: Job): string | undefined {
+  const named = (job.stages ?? []).map((s) => s.outputs?.dataset ?? s.resolved?.dataset)
+  return named.findLast((id) => /^[0-9a-f]{64}$/.test(id ?? ''))
+}
+
+// JobData shows what a job has read, what it has left out of that, and how the data were checked.
+export function JobData({ job, checks }: { job: Job; checks: DataCheck[] | undefined }) {
+  const d = job.result.dataset
+  const id = datasetOf(job)
+  if (!d && !id && !checks) return null
+  return (
+    <section>
+      <div class="title">
+        <h2>Data</h2>
+        <span class="actions">{id && <a href={link(['data', id])}>The data set</a>}</span>
+      </div>
+      {d?.answers ? (
+        <p>
+          {plural(d.answers, 'answer')} of {plural(d.students, 'student')} on {plural(d.skills, 'skill')}.
+        </p>
+      ) : null}
+      {d && <LeftOutTable rows={d.left_out} />}
+      {checks && <Checks checks={checks} />}
+    </section>
+  )
+}
+
+const order = ['failed', 'warned', 'noted']
+
+// Checks lists the checks that have found something. The others are a press away.
+function Checks({ checks }: { checks: DataCheck[] }) {
+  const found = order.flatMap((status) => checks.filter((c) => c.status === status))
+  const others = checks.filter((c) => !order.includes(c.status))
+  const list = (some: DataCheck[]) => (
+    <ul class="checks">
+      {some.map((c) => (
+        <li key={c.name}>
+          <State of={c.status} />
+          <div>
+            {c.text}
+            {c.lines?.map((line) => (
+              <small key={line}>{line}</small>
+            ))}
+          </div>
+        </li>
+      ))}
+    </ul>
+  )
+  return (
+    <>
+      <h3>Checks of the data</h3>
+      {found.length > 0 && list(found)}
+      {others.length > 0 && (
+        <details>
+          <summary>{plural(others.length, 'check')} found nothing</summary>
+          {list(others)}
+        </details>
+      )}
+    </>
+  )
+}

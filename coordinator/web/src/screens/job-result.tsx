@@ -1,0 +1,135 @@
+import { download, path } from '../lib/api'
+import { textOf } from '../lib/compare'
+import type { JobReport, TestedSkill } from '../lib/findings'
+import { count, decimal, percent, plural, signed } from '../lib/format'
+import { useOnce } from '../lib/live'
+import { link } from '../lib/route'
+import { save } from '../lib/save'
+import { useMay } from '../lib/session'
+import type { EvaluationReport, Job, JobResult } from '../lib/types'
+import { Act } from '../ui/act'
+import { Scroll } from '../ui/scroll'
+import { Table } from '../ui/table'
+import { AnswerGroupTables } from './answer-groups'
+import { MeasureTable } from './measures'
+
+// Result shows a job's model beside its baselines, and what became of it.
+export function Result({ job: { id, result: r } }: { job: Job }) {
+  const operator = useMay('operator')
+  if (!r.test) return null
+  const rows = [
+    { name: `This model, ${r.kind ?? 'dkt'}`, of: r.test },
+    { name: 'This model, told the skill alone', of: r.test_by_skill },
+    { name: 'Logistic regression', of: r.baselines?.logistic },
+    { name: 'Mean of each skill', of: r.baselines?.skill_mean },
+    {
+      name: 'In production at that time',
+      of: r.evaluation?.baseline_weights ? r.evaluation.against : undefined,
+    },
+  ]
+  const savePredictions = async () =>
+    save(`${id}.csv`, await download(`${path('jobs', id, 'predictions')}?format=csv`))
+  return (
+    <section>
+      <div class="title">
+        <h2>Test on held-out students</h2>
+        <span class="actions">{operator && <Act run={savePredictions}>Save each prediction</Act>}</span>
+      </div>
+      <MeasureTable caption="Measures on held-out students" rows={rows.filter((row) => row.of)} />
+      <Facts of={r} />
+    </section>
+  )
+}
+
+function Facts({ of: r }: { of: JobResult }) {
+  const { evaluation: e, tune, cross } = r
+  const gain = (share: number) => `${signed(100 * share, 2)} %`
+  const facts = {
+    Model: r.model && r.version && (
+      <>
+        <a href={link(['models', r.model, r.version])}>
+          {r.model}@{r.version}
+        </a>
+        {e &&
+          `, AUC ${gain(e.gain)} against ${e.baseline_weights ? 'production' : 'the mean of each skill'} (95 %: ${gain(e.gain_low)} to ${gain(e.gain_high)})`}
+      </>
+    ),
+    Study:
+      tune?.best &&
+      `trial ${tune.best_trial} is the best, validation AUC ${decimal(tune.value)}: ${Object.entries(
+        tune.best,
+      )
+        .map(([key, value]) => `${key}=${textOf(value)}`)
+        .join(' ')}`,
+    Folds:
+      cross?.auc?.length &&
+      `${cross.auc.length}, mean AUC ${decimal(cross.mean)}, spread ${percent(cross.spread, 1)}`,
+    Training:
+      r.answers_per_second &&
+      `${count(Math.round(r.answers_per_second))} answers a second, ${plural(r.epochs ?? 0, 'epoch')}, the best was ${r.best_epoch}`,
+    Weights: r.weights_sha256 && <code>sha256:{r.weights_sha256}</code>,
+  }
+  return (
+    <dl>
+      {Object.entries(facts).flatMap(([name, text]) =>
+        text ? [<dt key={name}>{name}</dt>, <dd key={`${name} is`}>{text}</dd>] : [],
+      )}
+    </dl>
+  )
+}
+
+// Groups shows where the model of a pipeline is good.
+export function Groups({ result: r }: { result: JobResult }) {
+  const at = r.model && r.version ? path('models', r.model, 'versions', r.version, 'evaluation') : undefined
+  const groups = useOnce<EvaluationReport>(at).value?.groups
+  return groups ? (
+    <AnswerGroupTables groups={groups} title="Where the model is good" of="Test answers" />
+  ) : null
+}
+
+// TestedSkills shows how the model has predicted the answers on each skill.
+export function TestedSkills({ report: { skills, skills_left_out: leftOut } }: { report: JobReport }) {
+  if (!skills) return null
+  const column = (
+    head: string,
+    value: (s: TestedSkill) => number | undefined,
+    text: (n: number) => string,
+  ) => ({
+    head,
+    num: true,
+    sort: value,
+    cell: (s: TestedSkill) => {
+      const n = value(s)
+      return n === undefined ? '–' : text(n)
+    },
+  })
+  return (
+    <section>
+      <h2>AUC by skill</h2>
+      <Scroll label="Skills" tall>
+        <Table
+          caption="The model by skill"
+          id={(s) => s.skill}
+          rows={skills}
+          columns={[
+            { head: 'Skill', main: true, cell: (s) => s.skill, sort: (s) => s.skill },
+            column(
+              'AUC',
+              (s) => s.auc,
+              (n) => decimal(n, 3),
+            ),
+            column('Predicted answers', (s) => s.answers, count),
+            column('Right', (s) => s.right, percent),
+            column('Expected', (s) => s.predicted, percent),
+          ]}
+        />
+      </Scroll>
+      <p class="dim">
+        {plural(skills.length, 'skill')}
+        {leftOut ? `, and ${count(leftOut)} more with fewer answers` : ''}. A skill has an AUC once ten
+        answers to it are right and ten are wrong. Expected is the share of right answers that the model has
+        predicted.
+      </p>
+    </section>
+  )
+}

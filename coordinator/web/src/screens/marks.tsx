@@ -1,0 +1,49 @@
+import { path, write } from '../lib/api'
+import { useMay } from '../lib/session'
+import type { Marked } from '../lib/types'
+import { Act } from '../ui/act'
+import { Ask } from '../ui/ask'
+
+// nicknameOf returns the name by which people know a run. Leaders of the release before know none.
+export function nicknameOf(run: Marked): string {
+  return run.nickname ?? run.id
+}
+
+// Star shows whether a run has a star, which an operator may give and take.
+export function Star({ run }: { run: Marked }) {
+  const starred = run.marks?.starred ?? false
+  if (!useMay('operator')) {
+    return starred ? (
+      <span class="star" role="img" aria-label="starred">
+        ★
+      </span>
+    ) : null
+  }
+  const toggle = () => write(path('jobs', run.id, 'marks'), { starred: !starred })
+  return (
+    <Act class="star" label={`Star ${nicknameOf(run)}`} pressed={starred} run={toggle}>
+      {starred ? '★' : '☆'}
+    </Act>
+  )
+}
+
+// EditMarks lets an operator name a run and write a note on it.
+export function EditMarks({ run }: { run: Marked }) {
+  if (!useMay('operator')) return null
+  return (
+    <Ask
+      label="Note"
+      confirm="Save"
+      of={`on ${nicknameOf(run)}`}
+      title={`Name and note of ${run.id}`}
+      text="Everybody who may see the cluster reads them. Do not name students."
+      fields={[
+        { name: 'nickname', label: 'Nickname', value: nicknameOf(run), optional: true },
+        { name: 'note', label: 'Note', value: run.marks?.note, optional: true },
+      ]}
+      run={({ nickname, note }) =>
+        write(path('jobs', run.id, 'marks'), { note, ...(nickname !== nicknameOf(run) && { nickname }) })
+      }
+    />
+  )
+}

@@ -1,0 +1,90 @@
+import type { Overview } from '../lib/findings'
+import { duration, plural } from '../lib/format'
+import { jobsPath, progressOf, runningFirst } from '../lib/jobs'
+import { useLive, useNow } from '../lib/live'
+import { link } from '../lib/route'
+import type { Job } from '../lib/types'
+import { Loaded } from '../ui/hint'
+import { State } from '../ui/state'
+import { NeedsAPerson } from './attention'
+import { JobTable } from './job-table'
+import { NoJobYet, useOverview } from './jobs'
+import { Production } from './production'
+
+const newestJobs = 10
+const runningShown = 5
+
+// OverviewScreen is the first screen: what is in production, what runs, what needs a person, and the newest jobs.
+export function OverviewScreen() {
+  const overview = useOverview()
+  const jobs = useLive<Job[]>(jobsPath(new URLSearchParams(), newestJobs), '3s')
+  const now = useNow()
+  return (
+    <>
+      <h1>Overview</h1>
+      <Loaded live={overview}>
+        {(o) =>
+          jobs.value?.length === 0 && o.production.length === 0 ? (
+            <NoJobYet />
+          ) : (
+            <>
+              <Production models={o.production} />
+              <div class="halves">
+                <Running of={o} />
+                <NeedsAPerson overview={o} />
+              </div>
+              <section>
+                <div class="title">
+                  <h2>Jobs</h2>
+                  <span class="actions">
+                    <a href="#/jobs">All jobs</a>
+                  </span>
+                </div>
+                <Loaded live={jobs}>
+                  {(newest) => {
+                    const shown = runningFirst(newest, o.open).filter((j) => j.kind !== 'serve')
+                    return <JobTable jobs={shown.slice(0, newestJobs)} now={now} />
+                  }}
+                </Loaded>
+              </section>
+            </>
+          )
+        }
+      </Loaded>
+    </>
+  )
+}
+
+function Running({ of: o }: { of: Overview }) {
+  const more = o.open.length - runningShown + (o.open_left_out ?? 0)
+  return (
+    <section aria-labelledby="running">
+      <h2 id="running">Running now</h2>
+      {o.open.length === 0 && <p class="dim">Nothing runs or waits.</p>}
+      <ul class="items">
+        {o.open.slice(0, runningShown).map((j) => (
+          <Progress key={j.id} job={j} />
+        ))}
+      </ul>
+      {more > 0 && <a href="#/jobs">and {plural(more, 'more job')}</a>}
+    </section>
+  )
+}
+
+function Progress({ job: j }: { job: Job }) {
+  const { text, share } = progressOf(j)
+  return (
+    <li>
+      <div>
+        <a href={link(['jobs', j.id])}>{j.id}</a>
+        {share !== undefined && <progress value={share} aria-label={`Progress of ${j.id}`} />}
+        <small>{text}</small>
+        <small>
+          worked {duration(j.worked_ms ?? 0)}, waited {duration(j.waited_ms ?? 0)}
+          {j.warning && `; ${j.warning}`}
+        </small>
+      </div>
+      <State of={j.status} />
+    </li>
+  )
+}

@@ -1,0 +1,91 @@
+import { path } from '../lib/api'
+import type { ProductionModel } from '../lib/findings'
+import { count, decimal } from '../lib/format'
+import { useNow, useOnce } from '../lib/live'
+import { link } from '../lib/route'
+import type { LiveReport } from '../lib/types'
+import { State } from '../ui/state'
+import { LiveCurve } from './live-answers'
+import { Answering } from './serving'
+
+// Production shows each model that is in production, and how it has predicted the answers of the last weeks.
+export function Production({ models }: { models: ProductionModel[] }) {
+  if (models.length > 0) {
+    return (
+      <>
+        {models.map((m) => (
+          <One key={m.name} model={m} />
+        ))}
+      </>
+    )
+  }
+  return (
+    <section>
+      <h2>Nothing is in production</h2>
+      <p class="dim">
+        A pipeline with <code>{'register: {model: NAME, promote: true}'}</code> puts a model there if it
+        passes its gates: <code>cohort job init pipeline</code>
+      </p>
+    </section>
+  )
+}
+
+// minute is how often the live answers are read again. They change when the log of attempts is sealed.
+const minute = 60_000
+
+function One({ model: m }: { model: ProductionModel }) {
+  const d = m.deployment
+  const turn = Math.floor(useNow(minute) / minute)
+  const query = `${m.production ? `version=${m.production}&` : ''}days=28`
+  const live = useOnce<LiveReport>(d && `${path('models', m.name, 'live')}?${query}`, turn).value
+  const name = m.production ? `${m.name}@${m.production}` : m.name
+  return (
+    <section aria-label={`In production: ${m.name}`}>
+      <div class="title">
+        <h2>
+          <span class="dim">In production</span>{' '}
+          <a href={link(['models', m.name, m.production].filter(Boolean))}>{name}</a>
+        </h2>
+        {d && <State of={d.status} />}
+        <span class="actions">
+          <a href="#/serving">Serving</a>
+        </span>
+      </div>
+      <p>
+        {d ? (
+          <Answering deployment={d} production={m.production} />
+        ) : (
+          'It is not deployed, and answers nobody.'
+        )}
+      </p>
+      <div class="live">
+        <dl class="tiles">
+          <div>
+            <dt>Live AUC</dt>
+            <dd>{decimal(live?.auc, 3)}</dd>
+          </div>
+          <div>
+            <dt>Test AUC</dt>
+            <dd>{decimal(m.auc, 3)}</dd>
+          </div>
+          <div>
+            <dt>Live calibration error</dt>
+            <dd>{decimal(live?.calibration_error, 3)}</dd>
+          </div>
+          <div>
+            <dt>Answers in four weeks</dt>
+            <dd>{live ? count(live.answers) : '–'}</dd>
+          </div>
+        </dl>
+        {live?.days.length ? (
+          <>
+            <LiveCurve report={live} of="auc" />
+            <LiveCurve report={live} of="calibration_error" />
+          </>
+        ) : (
+          live && <p class="dim">Curves begin an hour after the first answers of students.</p>
+        )}
+      </div>
+    </section>
+  )
+}

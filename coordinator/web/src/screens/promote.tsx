@@ -1,0 +1,100 @@
+import { path, write } from '../lib/api'
+import { useLive } from '../lib/live'
+import { useMay } from '../lib/session'
+import { hasToken } from '../lib/token'
+import type { Deployment, ModelView, VersionView } from '../lib/types'
+import { Ask, type Field } from '../ui/ask'
+
+interface Props {
+  version: { model: string; version: number }
+  force?: boolean // it passes over the gates, which an admin may
+}
+
+// Promote moves a version into production. Where the model answers students, their traffic can move with it.
+export function Promote({ version: v, force = false }: Props) {
+  const deployments = useLive<Deployment[]>('/v1/deployments').value
+  const d = deployments?.find((d) => d.model === v.model && d.status !== 'ended')
+  const fields: Field[] = [{ name: 'reason', label: 'Reason', optional: !force }]
+  if (d && !d.next) {
+    const how = d.spec.strategy === 'canary' ? 'step by step' : 'as soon as it is ready'
+    const choices: Field['choices'] = [
+      ['move', `It answers them ${how}`],
+      ['stay', 'They keep the version that answers now'],
+    ]
+    fields.push({ name: 'students', label: 'Students', choices })
+  }
+  if (force && !hasToken()) {
+    fields.push({
+      name: 'token',
+      label: 'Admin token, from admin.token in the data folder',
+      type: 'password',
+    })
+  }
+  const run = ({ reason, students, token }: Record<string, string>) => {
+    const body = { version: v.version, reason, force }
+    return students === 'move'
+      ? write(path('deployments', v.model, 'start'), { ...body, auto: true }, token)
+      : write(path('models', v.model, 'promote'), { ...body, stage: 'production' }, token)
+  }
+  return (
+    <Ask
+      label={force ? 'Promote anyway' : 'Promote'}
+      of={`version ${v.version}`}
+      bad={force}
+      title={`Put ${v.model}@${v.version} into production?`}
+      text={
+        force
+          ? 'This passes over its gates. The history of the model keeps who did so, and why.'
+          : 'It is refused unless all gates of its evaluation pass, and unless it was compared with the version that is in production now.'
+      }
+      fields={fields}
+      run={run}
+    />
+  )
+}
+
+// obstaclesOf returns why a version is refused for production; nothing if it is not.
+export function obstaclesOf({ found: e }: VersionView, production: number): string[] {
+  if (!e) return ['It was not evaluated.']
+  const failed = (e.gates ?? []).filter((g) => !g.pass).map((g) => g.text)
+  if (failed.length > 0 || e.baseline === production) return failed
+  const name = (n: number) => (n ? `version ${n}` : 'no version')
+  return [`It was compared with ${name(e.baseline)}, but in production is ${name(production)}.`]
+}
+
+// Verdict says of a version that is not in production why not, or that nothing stands against it.
+export function Verdict({ version: v }: { version: VersionView }) {
+  const model = useLive<ModelView>(path('models', v.model)).value
+  const d = useLive<Deployment[]>('/v1/deployments').value?.find((d) => d.model === v.model)
+  const [operator, admin] = [useMay('operator'), useMay('admin')]
+  if (!model || v.stage === 'production') return null
+  if (d?.next === v.version) {
+    return (
+      <p class="note busy" role="status">
+        It is on its way into production: see <a href="#/serving">Serving</a>.
+      </p>
+    )
+  }
+  const obstacles = obstaclesOf(v, model.production)
+  const takenBack =
+    d?.status === 'rolled back' && d.started_ms >= v.created_ms && v.version === model.versions
+  const title = v.stage === 'archived' ? 'It is archived' : 'Why it is not in production'
+  return (
+    <section class={`verdict ${obstacles.length > 0 || takenBack ? 'wait' : 'good'}`} aria-label={title}>
+      <div class="title">
+        <h2>{title}</h2>
+        <span class="actions">
+          {(obstacles.length > 0 ? admin : operator) && <Promote version={v} force={obstacles.length > 0} />}
+        </span>
+      </div>
+      <ul>
+        {takenBack && <li>Its traffic was taken back: {d.reason}</li>}
+        {obstacles.map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+        {obstacles.length === 0 && !takenBack && <li>It passes its gates, and nobody has promoted it.</li>}
+      </ul>
+      {obstacles.length > 0 && !admin && <p>An admin may promote it anyway.</p>}
+    </section>
+  )
+}
