@@ -95,6 +95,11 @@ func settingsOf(j *wire.Job, result map[string]json.RawMessage) map[string]any {
 	if err != nil {
 		return nil
 	}
+	for _, key := range []string{"train.lr", "train.batch"} {
+		if all[key] == json.Number("0") { // the training chooses it by the size of the data
+			delete(all, key)
+		}
+	}
 	return all
 }
 

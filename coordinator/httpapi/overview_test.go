@@ -63,3 +63,14 @@ func TestMarksAreCheckedAndShown(t *testing.T) {
 		t.Errorf("older: %+v; starred: %+v", older, starred)
 	}
 }
+
+// A learning rate of 0 would look like the reason why a run is better or worse.
+func TestARateThatTheTrainingChoosesIsComparedAsNone(t *testing.T) {
+	b := newTrainingBench(t)
+	b.trainedJob("demo-a1", "demo", "lr: 0.02}\nmodel: {kind: rekt", 2)
+	b.trainedJob("demo-a2", "demo", "}\nmodel: {kind: rekt", 2)
+	c, err := b.api.Compare(t.Context(), []string{"demo-a1", "demo-a2"}, false)
+	if got := fmt.Sprint(c.Settings); err != nil || got != "[{train.lr [0.02 <nil>]}]" {
+		t.Errorf("%s, %v", got, err)
+	}
+}

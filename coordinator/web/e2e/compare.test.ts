@@ -35,9 +35,10 @@ test('the best of 20 runs is found, and why it is better', async () => {
   await best.getByRole('link', { name: nickname(0) }).waitFor()
   expect(ranked[0]?.best.valid_auc).toBe(Math.max(...ranked.map((r) => r.best.valid_auc)))
   await best.getByText(/clearly better than \d+ runs/).waitFor()
-  expect(await best.getByRole('listitem').first().textContent()).toMatch(
-    /^train\.lr: 0\.0\d+With another value/,
-  )
+  const why = best.getByRole('listitem').first()
+  expect(await why.locator('code').textContent()).toBe('train.lr')
+  const rate = await rows().first().locator('[data-head="train.lr"]').textContent()
+  expect(await why.getByRole('term').first().textContent()).toBe(rate)
 
   expect(await rows().getByRole('link').allTextContents()).toEqual(ranked.map((r) => r.nickname))
   expect(await rows().last().textContent()).toMatch(/−0\.\d{4} worse−0\.\d{4} to −0\.\d{4}/)

@@ -14,7 +14,10 @@ beforeAll(async () => {
   ;[cluster, browser] = await Promise.all([Cluster.dev(4), launch()])
   simulateEvents(cluster)
   cluster.runJob(weekly(4))
-  await vi.waitUntil(() => JSON.parse(cluster.run('deploy', 'status', model, '-o', 'json')).status === 'live', 30_000)
+  await vi.waitUntil(
+    () => JSON.parse(cluster.run('deploy', 'status', model, '-o', 'json')).status === 'live',
+    30_000,
+  )
   await sendWeeks(cluster, 3)
   await countAnswers(cluster)
   refuseWeekly(cluster)

@@ -53,7 +53,17 @@ const headings: Record<string, string> = {
   cluster: 'Cluster',
   students: 'Student',
 }
-const screens = ['overview', 'jobs', 'jobs/waits', 'compare', 'schedules', 'models', 'serving', 'cluster', 'students']
+const screens = [
+  'overview',
+  'jobs',
+  'jobs/waits',
+  'compare',
+  'schedules',
+  'models',
+  'serving',
+  'cluster',
+  'students',
+]
 
 // countChangeable walks all screens as a role, and returns on how many it is offered to change something.
 async function countChangeable(role: string): Promise<number> {

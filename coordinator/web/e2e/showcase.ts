@@ -5,7 +5,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cluster } from './cluster'
 
-export const student = 'ada'
 export const model = 'algebra'
 
 const columns = 'student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at'
@@ -60,14 +59,7 @@ export function weekly(epochs: number): string {
 
 // refuseWeekly runs the schedule with a model that is worse than the one in production.
 export function refuseWeekly(cluster: Cluster): void {
-  const id = cluster.submit(weekly(1).replace('epochs: 1', 'epochs: 1, lr: 0.0001'))
-  try {
-    cluster.run('job', 'wait', id)
-  } catch (err) {
-    if ((err as { status?: number }).status === 3) return
-    throw err
-  }
-  throw new Error(`the model of ${id} was promoted`)
+  cluster.runJob(weekly(1).replace('epochs: 1', 'epochs: 1, lr: 0.0001'))
 }
 
 // failJob submits a job whose file names a column that is not there.
@@ -177,7 +169,6 @@ export async function fillCluster(cluster: Cluster): Promise<string> {
   cluster.run('schedule', 'backfill', 'nightly', ...range, '--parallel', '2')
   const running = cluster.submit(train('deep', 'epochs: 5000, patience: 0, lr: 0.0002, workers: 2'))
   await sendWeeks(cluster, 27)
-  await sendAnswers(cluster, [student], 30)
   await countAnswers(cluster)
   return running
 }

@@ -6,18 +6,23 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, test } from 'vitest'
 import { awaitScreen, expectAccessible, launch } from '../e2e/browser'
 import { Cluster } from '../e2e/cluster'
-import { fillCluster, keepAnswering, model, student } from '../e2e/showcase'
+import { classHash, sendClass } from '../e2e/school'
+import { fillCluster, keepAnswering, model } from '../e2e/showcase'
 
 const folder = resolve(import.meta.dirname, '../../../bin/screens')
 
 let cluster: Cluster
 let browser: Browser
 let training: string
+let pupils: string[]
+let dataset: string
 let endAnswers: () => Promise<void>
 
 beforeAll(async () => {
   ;[cluster, browser] = await Promise.all([Cluster.dev(6), launch()])
   training = await fillCluster(cluster)
+  pupils = await sendClass(cluster)
+  dataset = cluster.run('data', 'list', '-q').split('\n')[0] ?? ''
   endAnswers = keepAnswering(cluster)
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
@@ -56,7 +61,10 @@ for (const width of [390, 1440]) {
         'version-refused': `models/${model}/3`,
         serving: 'serving',
         cluster: 'cluster',
-        student: `students/${student}`,
+        data: 'data',
+        dataset: `data/${dataset}`,
+        class: classHash(pupils),
+        student: `students/${pupils[0]}`,
       }
       for (const [name, hash] of Object.entries(screens)) {
         await takePicture(page, `${name}-${width}-${colorScheme}`, hash).catch((err) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { csvOf, leadsOf, order, pointsOf, quote, textOf } from './compare'
+import { csvOf, effectsOf, order, pointsOf, quote, textOf } from './compare'
 import type { ComparedRun, Epoch } from './types'
 
 function epoch(n: number, auc: number): Epoch {
@@ -56,7 +56,7 @@ test('a table for spreadsheets has a line for each run, and computes nothing', (
   expect(quote('-0.5')).toBe('-0.5')
 })
 
-test('the best run leads most by the setting without which no finished run comes near it', () => {
+test('the setting whose values lead to the most different runs comes first, and unfinished runs do not count', () => {
   const runs = [run('slow', 0.5), run('best', 0.75), run('small', 0.625), run('on', 0.9)]
   if (runs[3]) runs[3].status = 'running'
   const settings = [
@@ -64,8 +64,8 @@ test('the best run leads most by the setting without which no finished run comes
     { key: 'lr', values: [0.001, 0.01, 0.01, 0.1] },
     { key: 'seed', values: [1, 1, 1, 2] },
   ]
-  expect(leadsOf({ runs, settings }, 1)).toEqual([
-    { key: 'lr', value: '0.01', other: '0.001', lead: 0.25 },
-    { key: 'hidden', value: '64', other: '32', lead: 0.125 },
+  expect(effectsOf({ runs, settings }).map((e) => `${e.key} ${e.spread}: ${e.values.join(' ')}`)).toEqual([
+    'lr 0.25: 0.01,0.75 0.001,0.5',
+    'hidden 0.125: 64,0.75 32,0.625',
   ])
 })

@@ -44,26 +44,24 @@ export function verdictOf(d: Interval): 'worse' | 'better' | 'may be chance' {
   return d.high < 0 ? 'worse' : d.low > 0 ? 'better' : 'may be chance'
 }
 
-// Lead is by how much the best run's validation AUC is above that of the best finished run with another value of a setting.
-export interface Lead {
+// Effect has, for each value of a setting, the validation AUC of the best finished run with it, the highest first.
+export interface Effect {
   key: string
-  value: string
-  other: string
-  lead: number
+  values: [value: string, auc: number][]
+  spread: number // between the highest and the lowest
 }
 
-// leadsOf returns the leads of the run at a position, the greatest first.
-export function leadsOf({ runs, settings }: Comparison, best: number): Lead[] {
+// effectsOf returns the settings that differ between finished runs, those first whose values lead to the most different AUCs.
+export function effectsOf({ runs, settings }: Comparison): Effect[] {
   const ranked = order(runs).filter((k) => isFinished(runs[k]) && runs[k]?.best)
-  const auc = (k: number) => runs[k]?.best?.valid_auc ?? 0
-  const leads = settings.flatMap(({ key, values }) => {
-    const value = textOf(values[best])
-    const rival = ranked.find((k) => textOf(values[k]) !== value)
-    return rival === undefined
-      ? []
-      : [{ key, value, other: textOf(values[rival]), lead: auc(best) - auc(rival) }]
+  const effects = settings.map(({ key, values }) => {
+    const best = new Map<string, number>()
+    for (const k of ranked) {
+      if (!best.has(textOf(values[k]))) best.set(textOf(values[k]), runs[k]?.best?.valid_auc ?? 0)
+    }
+    return { key, values: [...best], spread: Math.max(...best.values()) - Math.min(...best.values()) }
   })
-  return leads.sort((a, b) => b.lead - a.lead)
+  return effects.filter((e) => e.values.length > 1).sort((a, b) => b.spread - a.spread)
 }
 
 // order returns the positions of the runs, the best first: by the AUC on validation students, and those that have a

@@ -1,13 +1,15 @@
-import { isFinished, leadsOf, verdictOf } from '../lib/compare'
+import { type Effect, effectsOf, isFinished, verdictOf } from '../lib/compare'
 import { decimal, plural } from '../lib/format'
 import { link } from '../lib/route'
 import type { Comparison } from '../lib/types'
+import { Bar } from '../ui/bar'
 import type { Row } from './compare-table'
 import { nicknameOf } from './marks'
 
-const mostLeads = 4
+const mostEffects = 4
+const mostValues = 5
 
-// Best names the best run, says how sure that is, and by which settings it leads.
+// Best names the best run, says how sure that is, and which settings make the difference.
 export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
   const [best, ...others] = rows
   if (!best?.run.best || !isFinished(best.run)) {
@@ -41,25 +43,36 @@ export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
         </div>
       </dl>
       <p role="status">{sentences.filter(Boolean).join(' ')}</p>
-      <h3>What sets it apart</h3>
-      {c.settings.length === 0 && <p class="dim">No setting: all of these runs have the same.</p>}
-      <ul class="items">
-        {leadsOf(c, best.k)
-          .slice(0, mostLeads)
-          .map((l) => (
-            <li key={l.key}>
-              <div>
-                <code>
-                  {l.key}: {l.value || 'not set'}
-                </code>
-                <small>
-                  With another value, the best run has {decimal(l.lead)} less in validation (
-                  {l.other || 'not set'}).
-                </small>
-              </div>
-            </li>
-          ))}
-      </ul>
+      <Effects of={effectsOf(c)} />
     </section>
+  )
+}
+
+function Effects({ of: effects }: { of: Effect[] }) {
+  const [first] = effects
+  if (!first) return <p class="dim">All finished runs have the same settings.</p>
+  const lowest = first.values.at(-1)?.[1] ?? 0
+  return (
+    <>
+      <h3>What makes the difference</h3>
+      <p class="dim">The best validation AUC with each value; the setting that matters most comes first.</p>
+      <ul class="effects">
+        {effects.slice(0, mostEffects).map(({ key, values }) => (
+          <li key={key}>
+            <code>{key}</code>
+            <dl>
+              {values
+                .filter((_, k) => k < mostValues - 1 || k === values.length - 1)
+                .flatMap(([value, auc]) => [
+                  <dt key={value} class="setting" title={value}>{value || 'not set'}</dt>,
+                  <dd key={`${value} has`}>
+                    <Bar share={0.05 + (0.95 * (auc - lowest)) / (first.spread || 1)} label={decimal(auc)} />
+                  </dd>,
+                ])}
+            </dl>
+          </li>
+        ))}
+      </ul>
+    </>
   )
 }

@@ -1,5 +1,5 @@
 import { path } from '../lib/api'
-import { count, moment, plural } from '../lib/format'
+import { moment, plural } from '../lib/format'
 import { useOnce } from '../lib/live'
 import { link } from '../lib/route'
 import type { Dataset, VersionView } from '../lib/types'
@@ -16,7 +16,7 @@ export function Lineage({ version: v }: { version: VersionView }) {
         <dd>
           {data && (
             <>
-              {count(data.events)} answers of {plural(data.students, 'student')} to{' '}
+              {plural(data.events, 'event')} of {plural(data.students, 'student')} to{' '}
               {plural(data.skills, 'skill')}, read {moment(data.created_ms)}.{' '}
             </>
           )}
@@ -25,7 +25,7 @@ export function Lineage({ version: v }: { version: VersionView }) {
         {v.found && (
           <>
             <dt>Data set</dt>
-            <dd>{short(v.found.dataset)}</dd>
+            <dd><a href={link(['data', v.found.dataset])}>{short(v.found.dataset)}</a></dd>
             <dt>Histories</dt>
             <dd>{short(v.found.shards)}</dd>
           </>

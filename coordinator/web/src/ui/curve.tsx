@@ -21,7 +21,6 @@ interface Props {
   xLabel?: string
   yLabel?: string // without one the title says it
   days?: boolean // x counts days since 1970
-  spans?: boolean // lines go over missing points
   steps?: boolean // a value holds until the next one
   shares?: boolean // the values are between 0 and 1, and are shown in per cent
   lit?: number | undefined // the line that is to be seen among the others
@@ -132,7 +131,6 @@ function options(props: { current: Props }, width: number): uPlot.Options {
         label: l.label,
         stroke: strokeOf(l, k, props),
         width: 2,
-        spanGaps: p.spans ?? false,
         points: { show: p.x.length < 3 },
         ...(p.steps && uPlot.paths.stepped ? { paths: uPlot.paths.stepped({ align: 1 }) } : {}),
         ...(l.dashed ? { dash: [5, 4] } : {}),
