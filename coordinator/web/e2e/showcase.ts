@@ -9,12 +9,14 @@ export const model = 'algebra'
 
 const columns = 'student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at'
 const data = `data: {events: events.csv, columns: {${columns}}}`
+const trained = 200 // students of the log
+const world = ['--skills', '8', '--answers', '40']
 const minute = 60
 const day = 86_400_000
 
 // simulateEvents writes a log whose answers came one each five minutes, the last of them now. One row has no skill.
 export function simulateEvents(cluster: Cluster): void {
-  cluster.run('data', 'simulate', '--students', '200', '--skills', '8', '--answers', '40', 'simulated.csv')
+  cluster.run('data', 'simulate', '--students', String(trained), ...world, 'simulated.csv')
   const lines = readFileSync(join(cluster.folder, 'simulated.csv'), 'utf8').trim().split('\n')
   const first = Math.floor(Date.now() / 1_000) - lines.length * 5 * minute
   const rows = lines.slice(1).map((line, k) => line.replace(/^\d+/, String(first + k * 5 * minute)))
@@ -52,14 +54,14 @@ export function runGrid(cluster: Cluster, name: string): string[] {
 }
 
 // weekly is a schedule whose model goes into production and answers students if it is better.
-export function weekly(epochs: number): string {
-  const more = `register: {model: ${model}, promote: true}\ndeploy: {replicas: 1}\nschedule: {cron: "0 3 * * 1"}`
+export function weekly(epochs: number, deploy = 'deploy: {replicas: 1}'): string {
+  const more = `register: {model: ${model}, promote: true}\n${deploy}\nschedule: {cron: "0 3 * * 1"}`
   return version('weekly', epochs, more)
 }
 
 // refuseWeekly runs the schedule with a model that is worse than the one in production.
 export function refuseWeekly(cluster: Cluster): void {
-  cluster.runJob(weekly(1).replace('epochs: 1', 'epochs: 1, lr: 0.0001'))
+  cluster.runJob(weekly(1, '').replace('epochs: 1', 'epochs: 1, lr: 0.0001'))
 }
 
 // failJob submits a job whose file names a column that is not there.
@@ -104,7 +106,9 @@ export async function sendAnswers(cluster: Cluster, students: string[], answers:
 
 // sendWeeks sends the answers of new simulated students for each of the last days, as their tablets do when they sync.
 export async function sendWeeks(cluster: Cluster, days: number): Promise<void> {
-  const [head = [], ...rows] = readFileSync(join(cluster.folder, 'simulated.csv'), 'utf8')
+  const perDay = 30
+  cluster.run('data', 'simulate', '--students', String(trained + days * perDay), ...world, 'more.csv')
+  const [head = [], ...rows] = readFileSync(join(cluster.folder, 'more.csv'), 'utf8')
     .trim()
     .split('\n')
     .map((line) => line.split(','))
@@ -112,11 +116,10 @@ export async function sendWeeks(cluster: Cluster, days: number): Promise<void> {
   const cell = (row: string[], column: string) => row[head.indexOf(column)] ?? ''
   for (const row of rows)
     byStudent.set(cell(row, 'user_id'), [...(byStudent.get(cell(row, 'user_id')) ?? []), row])
-  const perDay = 14
   const histories = [...byStudent.values()]
   for (let k = 0; k < days * perDay; k++) {
     const noon = (Math.floor(Date.now() / day) - days + Math.floor(k / perDay) + 0.5) * day
-    const attempts = (histories[k % histories.length] ?? []).map((row, n) => ({
+    const attempts = (histories[trained + k] ?? []).map((row, n) => ({
       id: `${k}-${n}`,
       skill: cell(row, 'skill_id'),
       item: cell(row, 'problem_id'),

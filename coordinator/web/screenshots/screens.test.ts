@@ -15,14 +15,12 @@ let cluster: Cluster
 let browser: Browser
 let training: string
 let pupils: string[]
-let dataset: string
 let endAnswers: () => Promise<void>
 
 beforeAll(async () => {
   ;[cluster, browser] = await Promise.all([Cluster.dev(6), launch()])
   training = await fillCluster(cluster)
   pupils = await sendClass(cluster)
-  dataset = cluster.run('data', 'list', '-q').split('\n')[0] ?? ''
   endAnswers = keepAnswering(cluster)
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
@@ -61,8 +59,6 @@ for (const width of [390, 1440]) {
         'version-refused': `models/${model}/3`,
         serving: 'serving',
         cluster: 'cluster',
-        data: 'data',
-        dataset: `data/${dataset}`,
         class: classHash(pupils),
         student: `students/${pupils[0]}`,
       }

@@ -25,7 +25,9 @@ export function Lineage({ version: v }: { version: VersionView }) {
         {v.found && (
           <>
             <dt>Data set</dt>
-            <dd><a href={link(['data', v.found.dataset])}>{short(v.found.dataset)}</a></dd>
+            <dd>
+              <a href={link(['data', v.found.dataset])}>{short(v.found.dataset)}</a>
+            </dd>
             <dt>Histories</dt>
             <dd>{short(v.found.shards)}</dd>
           </>

@@ -56,7 +56,7 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
           title={`${s.mastery ? 'Mastery after' : 'Chance before'} each answer${chosen ? '' : ', in the weakest skills'}`}
           x={old.map((h, k) => (chosen ? k : h.at) + 1)}
           xLabel="Answer"
- yLabel={s.mastery ? 'Mastery' : 'Chance'}
+          yLabel={s.mastery ? 'Mastery' : 'Chance'}
           steps
           shares
           lines={drawn.map((label, k) => ({ label, dashed: k === 1, points: stepsOf(old, label, field) }))}
