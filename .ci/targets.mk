@@ -1,6 +1,6 @@
 # Targets for special cases, and the parts of `make test-all`. "cohort docs how" has a table of them.
 
-.PHONY: race race-training plain processes web web-test screens python interop interop-short coverage fuzz emulate
+.PHONY: race race-training plain processes web web-test screens page-speed python interop interop-short coverage fuzz emulate
 .PHONY: installed helm founding failover restarts live sim-chaos quarter chaos chaos-coordinators chaos-cells chaos-matrix
 .PHONY: build-gpu kernels sbom scale memory idle snapshots new-questions deep benchcmp bench-peers lint tidy-check vuln
 
@@ -49,6 +49,11 @@ screens: build # pictures of every screen with a small cluster at work, bin/scre
 	@.ci/interop/chromium/install
 	$(WEB) ci --no-audit --no-fund
 	$(WEB) run screens
+
+page-speed: build # first paint, paging and searching in Debian's Chromium with JOBS=100000 jobs
+	@.ci/interop/chromium/install
+	$(WEB) ci --no-audit --no-fund
+	JOBS=$(JOBS) $(WEB) run speed
 
 python: build # the Python client: its types, style and tests, and its page's examples with it installed as a wheel and from git
 	@.ci/interop/client/run

@@ -55,9 +55,14 @@ export class Cluster {
     return Cluster.coordinator('c1', 'https', (url) => ['tls: {mode: on}', login(url)])
   }
 
+  // alone starts a coordinator that asks for no token, and no worker.
+  static alone(): Promise<Cluster> {
+    return Cluster.coordinator('c1', 'http', () => [])
+  }
+
   // three starts three coordinators that ask for no token, and no worker.
   static async three(): Promise<Cluster[]> {
-    const first = await Cluster.coordinator('c1', 'http', () => [])
+    const first = await Cluster.alone()
     const join = `join: ["${new URL(first.url).host}"]`
     const others = ['c2', 'c3'].map((id) => Cluster.coordinator(id, 'http', () => [join]))
     return [first, ...(await Promise.all(others))]

@@ -45,12 +45,27 @@ const screens: Screen[] = [
 
 export function App() {
   const session = useSession()
-  if (session.kind === 'asking') return session.lost ? <Silent /> : null
+  if (session.kind === 'asking')
+    return session.lost ? (
+      <Silent />
+    ) : (
+      <header>
+        <Brand />
+      </header>
+    )
   if (session.kind === 'stranger') return <LogIn why={session.why} />
   return (
     <PersonProvider value={session.who}>
       <Page who={session.who} />
     </PersonProvider>
+  )
+}
+
+function Brand() {
+  return (
+    <a class="brand" href="#/">
+      <img src="/assets/icon.svg" alt="" width="24" height="24" /> cohort
+    </a>
   )
 }
 
@@ -113,9 +128,7 @@ function Head({ who, screens, current, skip }: HeadProps) {
       <button type="button" class="skip" onClick={skip}>
         Skip to the content
       </button>
-      <a class="brand" href="#/">
-        <img src="/assets/icon.svg" alt="" width="24" height="24" /> cohort
-      </a>
+      <Brand />
       <button type="button" class="menu" aria-expanded={open} onClick={() => setOpen(!open)}>
         Menu
       </button>

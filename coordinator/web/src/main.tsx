@@ -7,4 +7,7 @@ import './style/index.css'
 const page = document.getElementById('page')
 const problem = await finishLogin()
 if (problem) refuse(problem)
-if (page) render(<App />, page)
+if (page) {
+  page.replaceChildren()
+  render(<App />, page)
+}

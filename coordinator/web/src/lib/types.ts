@@ -69,7 +69,14 @@ export interface JobResult {
   test?: Measures
   test_by_skill?: Measures
   baselines?: { logistic?: Measures; skill_mean?: Measures }
-  dataset?: { answers?: number; students: number; skills: number; left_out?: LeftOut[]; warnings?: string[] }
+  dataset?: {
+    events: number
+    answers?: number
+    students: number
+    skills: number
+    left_out?: LeftOut[]
+    warnings?: string[]
+  }
   evaluation?: Evaluation
   model?: string
   version?: number

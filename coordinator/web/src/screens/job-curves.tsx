@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { decimal } from '../lib/format'
+import { decimal, plural } from '../lib/format'
 import { useLive } from '../lib/live'
 import type { Epoch, Job, JobMetrics, StageMetrics } from '../lib/types'
 import { Curve } from '../ui/curve'
@@ -70,7 +70,8 @@ function Epochs({ of: s }: { of: StageMetrics }) {
           {s.best_epoch}
         </span>
         <span>
-          <strong data-testid="epochs">{s.epochs.length}</strong> of at most {s.epochs_planned} epochs
+          <strong data-testid="epochs">{s.epochs.length}</strong> of at most{' '}
+          {plural(s.epochs_planned, 'epoch')}
         </span>
         {s.reused && <span>reused from {s.reused}</span>}
       </p>

@@ -22,9 +22,10 @@ export function JobData({ job, checks }: { job: Job; checks: DataCheck[] | undef
         <h2>Data</h2>
         <span class="actions">{id && <a href={link(['data', id])}>The data set</a>}</span>
       </div>
-      {d?.answers ? (
+      {d?.students ? (
         <p>
-          {plural(d.answers, 'answer')} of {plural(d.students, 'student')} on {plural(d.skills, 'skill')}.
+          {d.answers ? plural(d.answers, 'answer') : plural(d.events, 'event')} of{' '}
+          {plural(d.students, 'student')} on {plural(d.skills, 'skill')}.
         </p>
       ) : null}
       {d && <LeftOutTable rows={d.left_out} />}

@@ -36,6 +36,7 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
         <span class="actions">{operator && <Act run={savePredictions}>Save each prediction</Act>}</span>
       </div>
       <MeasureTable caption="Measures on held-out students" rows={rows.filter((row) => row.of)} />
+      <p class="dim">A student’s first answer is not predicted: nothing is known before it.</p>
       <Facts of={r} />
     </section>
   )

@@ -16,7 +16,7 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
   const toggle = (id: string) =>
     setChosen(chosen.includes(id) ? chosen.filter((c) => c !== id) : [...chosen, id])
   return (
-    <>
+    <div class="jobs column">
       {chosen.length > 0 && (
         <p class="chosen">
           <a
@@ -82,7 +82,7 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
           },
         ]}
       />
-    </>
+    </div>
   )
 }
 

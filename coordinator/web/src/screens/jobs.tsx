@@ -37,7 +37,13 @@ export function Jobs({ route: { query } }: { route: Route }) {
           const from = (before: string) => link(['jobs'], { ...Object.fromEntries(query), before })
           return (
             <>
-              {found.length > 0 ? <JobTable jobs={found} now={now} /> : <NoneFound />}
+              {found.length > 0 ? (
+                <section>
+                  <JobTable jobs={found} now={now} />
+                </section>
+              ) : (
+                <NoneFound />
+              )}
               <p class="actions">
                 {query.get('before') && (
                   <a class="button" href={from('')}>

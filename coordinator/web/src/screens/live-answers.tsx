@@ -69,13 +69,6 @@ export function LiveCurve({ report, of, only }: CurveProps) {
   }
   const title = of === 'auc' ? 'AUC by day' : 'Calibration error by day'
   return (
-    <Curve
-      title={title}
-      x={names.map((name) => Date.parse(name) / day)}
-      days
-      lines={lines}
-      height={130}
-      digits={2}
-    />
+    <Curve title={title} x={names.map((name) => Date.parse(name) / day)} days lines={lines} height={130} />
   )
 }

@@ -73,7 +73,7 @@ function One({ model: m }: { model: ProductionModel }) {
             <dd>{decimal(live?.calibration_error, 3)}</dd>
           </div>
           <div>
-            <dt>Answers in four weeks</dt>
+            <dt>Predicted in four weeks</dt>
             <dd>{live ? count(live.answers) : '–'}</dd>
           </div>
         </dl>

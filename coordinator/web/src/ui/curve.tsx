@@ -16,7 +16,6 @@ interface Props {
   x: number[]
   lines: Line[]
   height?: number
-  digits?: number
   legend?: boolean
   xLabel?: string
   yLabel?: string // without one the title says it
@@ -87,7 +86,6 @@ function options(props: { current: Props }, width: number): uPlot.Options {
   const xLabel = p.xLabel ?? (p.days ? 'Day' : 'Epoch')
   const dayOf = (x: number) => dayNames.format(x * 86_400_000)
   const place = (x: number) => (p.days ? dayOf(x) : `${xLabel.toLowerCase()} ${x}`)
-  const digits = p.digits ?? 3
   const text = (v: number, digits: number) => (p.shares ? percent(v) : v.toFixed(digits))
   const axis = {
     stroke: styleOf('--dim'),
@@ -119,7 +117,9 @@ function options(props: { current: Props }, width: number): uPlot.Options {
         ...axis,
         size: 52,
         ...(p.yLabel && { label: p.yLabel }),
-        values: (_, ticks) => ticks.map((t) => text(t, digits)),
+        space: 22,
+        values: (_, ticks, _axis, _space, step) =>
+          ticks.map((t) => text(t, String(step).split('.')[1]?.length ?? 0)),
       },
     ],
     series: [

@@ -1,0 +1,95 @@
+// How fast the page is with 100,000 jobs, in a browser on the machine of the cluster: "make page-speed". It asserts no time.
+
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, test } from 'vitest'
+import { launch } from '../e2e/browser'
+import { Cluster } from '../e2e/cluster'
+
+const jobs = Number(process.env.JOBS || 100_000)
+const rounds = 9
+const senders = 32
+
+let cluster: Cluster
+let browser: Browser
+
+async function post(path: string, body: object): Promise<{ id: string }> {
+  const reply = await fetch(`${cluster.url}/v1/${path}`, { method: 'POST', body: JSON.stringify(body) })
+  if (!reply.ok) throw new Error(`${path}: ${await reply.text()}`)
+  return reply.json()
+}
+
+// submit adds a job of four stages, and stops it.
+async function submit(name: string): Promise<string> {
+  const stages = ['a', 'b', 'c', 'd'].map((stage) => `{name: ${stage}, kind: noop}`)
+  const { id } = await post('jobs', { spec: `name: ${name}\nkind: graph\nstages: [${stages.join(', ')}]\n` })
+  await post(`jobs/${id}/stop`, {})
+  return id
+}
+
+let oldest: string
+
+beforeAll(async () => {
+  ;[cluster, browser] = await Promise.all([Cluster.alone(), launch()])
+  oldest = await submit('needle')
+  let sent = 1
+  const send = async () => {
+    while (sent < jobs) await submit(`nightly${sent++ % 50}`)
+  }
+  await Promise.all(Array.from({ length: senders }, send))
+}, 3_600_000)
+
+afterAll(async () => {
+  await browser?.close()
+  await cluster?.close()
+})
+
+// shown returns when, in the page's time, a frame is drawn in which an expression holds.
+async function shown(page: Page, holds: string): Promise<number> {
+  return Number(
+    await (
+      await page.waitForFunction(`(${holds}) && performance.now()`, undefined, { polling: 'raf' })
+    ).jsonValue(),
+  )
+}
+
+const firstJob = `document.querySelector('tbody th a')?.textContent`
+
+// changed returns how long it takes from a person's action until the list begins with another job.
+async function changed(page: Page, action: () => Promise<unknown>): Promise<number> {
+  const before = await page.evaluate(firstJob)
+  await page.evaluate(
+    `for (const e of ['click', 'input']) addEventListener(e, () => { window.acted = performance.now() }, true)`,
+  )
+  const [at] = await Promise.all([
+    shown(page, `${firstJob} && ${firstJob} !== ${JSON.stringify(before)}`),
+    action(),
+  ])
+  return at - Number(await page.evaluate('acted'))
+}
+
+test(`the page with ${jobs} jobs`, async ({ expect }) => {
+  const took: Record<string, number[]> = {}
+  const note = (what: string, ms: number) => {
+    took[what] = [...(took[what] ?? []), Math.round(ms)]
+  }
+  for (let round = 0; round < rounds; round++) {
+    const page = await browser.newPage({ bypassCSP: true, viewport: { width: 1440, height: 900 } }) // with an empty cache
+    await page.goto(cluster.url, { waitUntil: 'commit' })
+    note('first screen with its jobs', await shown(page, firstJob))
+    const painted = `performance.getEntriesByName('first-contentful-paint')[0]?.startTime`
+    note('first contentful paint', Number(await (await page.waitForFunction(painted)).jsonValue()))
+    await page.getByRole('link', { name: 'All jobs' }).click()
+    await page.getByRole('link', { name: 'Older jobs' }).waitFor()
+    note('older jobs', await changed(page, () => page.getByRole('link', { name: 'Older jobs' }).click()))
+    note(
+      'search for the oldest job',
+      await changed(page, () => page.getByLabel('Name or note').fill('needle')),
+    )
+    expect(await page.evaluate(firstJob)).toBe(oldest)
+    await page.close()
+  }
+  for (const [what, all] of Object.entries(took)) {
+    all.sort((a, b) => a - b)
+    process.stdout.write(`${what}: median ${all[rounds >> 1]} ms, ${all[0]} to ${all.at(-1)}\n`)
+  }
+}, 600_000)
