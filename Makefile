@@ -61,7 +61,7 @@ install: $(BUILD) ## the binary and its shell completion, below PREFIX: make ins
 DIST = cohort-$(VERSION)-linux-$(shell $(GO) env GOARCH)
 dist: sbom ## the same with the manual as bin/cohort-VERSION-linux-ARCH.tar.gz, for machines without Go
 	rm -rf bin/$(DIST) && mkdir -p bin/$(DIST)/docs
-	cp bin/cohort $(SBOM) cli/completion.bash bin/$(DIST) && cp cli/docs/*.md bin/$(DIST)/docs
+	cp bin/cohort $(SBOM) cli/completion.bash bin/$(DIST) && cp cli/docs/*.md cli/docs/*.png bin/$(DIST)/docs
 	sed 's|cli/docs/|docs/|g' README.md > bin/$(DIST)/README.md
 	tar -C bin --sort=name --owner=0 --group=0 --numeric-owner --mtime=@$$(git log -1 --format=%ct 2> /dev/null || echo 0) -czf bin/$(DIST).tar.gz $(DIST)
 	rm -r bin/$(DIST)

@@ -29,7 +29,7 @@ func (p *program) dataShowCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		d, err := readDataset(c.Context, api, c.Args().First())
+		d, err := p.readDataset(c.Context, api, c.Args().First())
 		if err != nil {
 			return err
 		}
@@ -44,7 +44,7 @@ under several skills has an event for each.`
 	return c
 }
 
-func readDataset(ctx context.Context, api *client.Client, ref string) (d shownDataset, err error) {
+func (p *program) readDataset(ctx context.Context, api *client.Client, ref string) (d shownDataset, err error) {
 	if d.Dataset, err = api.Dataset(ctx, ref); err != nil {
 		return d, err
 	}
@@ -54,9 +54,13 @@ func readDataset(ctx context.Context, api *client.Client, ref string) (d shownDa
 	} else if err != nil {
 		return d, err
 	}
-	counts, err := api.DatasetCounts(ctx, d.ID)
-	d.Counts, d.Lineage = &counts, &lineage
-	return d, err
+	d.Lineage = &lineage
+	if counts, err := api.DatasetCounts(ctx, d.ID); err == nil {
+		d.Counts = &counts
+	} else {
+		p.talk("warning: its answers were not counted: %v", err)
+	}
+	return d, ctx.Err()
 }
 
 func datasetRows(d shownDataset) [][]string {

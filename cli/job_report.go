@@ -36,10 +36,7 @@ func (p *program) jobReport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	skills, err := readTestedSkills(c.Context, api, j.ID)
-	if err != nil {
-		return err
-	}
+	skills := p.readTestedSkills(c.Context, api, j.ID)
 	for _, s := range j.Stages {
 		if s.Kind == stagekind.Validate && s.Outputs["report"] != "" {
 			return p.printReport(c, api, s.Outputs["report"], j.Stages, skills)

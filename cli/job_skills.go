@@ -11,14 +11,14 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// readTestedSkills reads how a job's model has predicted each skill; nil before its test, and from coordinators of the
-// release before.
-func readTestedSkills(ctx context.Context, api *client.Client, job string) ([]wire.TestedSkill, error) {
+// readTestedSkills reads how a job's model has predicted each skill. It returns nil before its test, and where that can't be
+// read: the rest of a report is still of use.
+func (p *program) readTestedSkills(ctx context.Context, api *client.Client, job string) []wire.TestedSkill {
 	report, err := api.JobReport(ctx, job)
-	if isNotFound(err) {
-		return nil, nil
+	if err != nil && !isNotFound(err) { // coordinators of the release before do not know it
+		p.talk("warning: the AUC by skill is missing: %v", err)
 	}
-	return report.Skills, err
+	return report.Skills
 }
 
 // printTestedSkills lists the skills that a job's model predicts worst.

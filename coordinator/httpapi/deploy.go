@@ -110,7 +110,7 @@ func (a *api) startDeployment(w http.ResponseWriter, r *http.Request) error {
 	if c.Admin, err = a.isAdmin(r); err != nil {
 		return err
 	}
-	if c.Job, c.Stages, err = schedule.Serve(version, public, q.Spec, jobID(schedule.ServeName(model, version.Version))); err != nil {
+	if c.Job, c.Stages, err = schedule.Serve(version, public, q.Spec, a.newJobID(wire.ServeName(model, version.Version))); err != nil {
 		return err
 	}
 	return a.proposeForOutcome(w, r, wire.CmdStartDeployment, c)

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -118,19 +119,26 @@ func (a *api) submitJob(w http.ResponseWriter, r *http.Request) error {
 	sum := sha256.Sum256([]byte(q.Spec))
 	return a.proposeForID(w, r, wire.CmdSubmitJob, wire.SubmitJob{
 		Job: wire.Job{
-			ID: jobID(spec.Name), Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, At: run.At,
+			ID: a.newJobID(spec.Name), Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, At: run.At,
 			Spec: q.Spec, SpecHash: hex.EncodeToString(sum[:]),
 		},
 		Stages: stages,
 	})
 }
 
-// jobID returns the job's name and six random hex digits. A repeated submit gets another id
-// here, but the same request id makes it return the first job.
-func jobID(name string) string {
-	var b [3]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return name + "-" + hex.EncodeToString(b[:])
+// newJobID returns a job's name and six random hex digits, as no job has them: among 5,000 runs of a name, two are more likely
+// than not to draw the same. A repeated submit gets another id here, but the same request id makes it return the first job.
+func (a *api) newJobID(name string) string { return unusedJobID(a.State.Read(), name, rand.Reader) }
+
+func unusedJobID(v *state.View, name string, random io.Reader) string {
+	for {
+		var b [3]byte
+		_, _ = io.ReadFull(random, b[:]) // that of crypto/rand never fails
+		id := name + "-" + hex.EncodeToString(b[:])
+		if _, taken := v.Job(nil, id); !taken {
+			return id
+		}
+	}
 }
 
 // planJob answers what a submit of the job file would do.

@@ -45,10 +45,10 @@ func (a *api) reproduceVersion(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return invalidRequest("%v", err)
 	}
-	name := "reproduce-" + schedule.ServeName(v.Model, v.Version)
+	name := "reproduce-" + wire.ServeName(v.Model, v.Version)
 	return a.proposeForID(w, r, wire.CmdSubmitJob, wire.SubmitJob{
 		Job: wire.Job{
-			ID: jobID(name), Name: name, Kind: made.Kind, Priority: made.Priority, At: a.Now().UnixMilli(),
+			ID: a.newJobID(name), Name: name, Kind: made.Kind, Priority: made.Priority, At: a.Now().UnixMilli(),
 			Spec: made.Spec, SpecHash: made.SpecHash,
 		},
 		Stages: stages,

@@ -22,6 +22,8 @@ import (
 const (
 	cacheBytes   = 32 << 20
 	mostCompared = 500
+	// mostIntervals is how many of the compared runs are read. The summaries of so many fit the cache at 80,000 test students.
+	mostIntervals = 50
 )
 
 type reports struct {
@@ -89,7 +91,10 @@ func (s *reports) readChecks(ctx context.Context, hash string) (checks []wire.Da
 	return checks, nil
 }
 
-var errNoPredictions = errors.New("no predictions of a test are kept")
+var (
+	errNoPredictions  = errors.New("no predictions of a test are kept")
+	errBeyondTheFirst = errors.New("not among the first 50 runs")
+)
 
 // summaryOf returns the summary of the test of a job's model.
 func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*summary, error) {
@@ -100,13 +105,16 @@ func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*s
 	if hash == "" {
 		return &summary{fault: errNoPredictions}, nil
 	}
+	if found := s.summaries.Get(hash); found != nil {
+		return found, nil
+	}
 	select {
 	case s.reading <- struct{}{}:
 		defer func() { <-s.reading }()
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	if found := s.summaries.Get(hash); found != nil {
+	if found := s.summaries.Get(hash); found != nil { // another request has read it meanwhile
 		return found, nil
 	}
 	file, err := s.Blobs.Get(ctx, hash)
@@ -135,9 +143,11 @@ func (s *reports) serveDifferences(w http.ResponseWriter, r *http.Request) error
 		if err != nil {
 			return err
 		}
-		found, err := s.summaryOf(r.Context(), v, j)
-		if err != nil {
-			return err
+		found := &summary{fault: errBeyondTheFirst}
+		if k < mostIntervals {
+			if found, err = s.summaryOf(r.Context(), v, j); err != nil {
+				found = &summary{fault: err} // the other runs can still be compared
+			}
 		}
 		if k == 0 {
 			first = found

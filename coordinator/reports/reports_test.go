@@ -150,7 +150,12 @@ func TestDifferencesTellWorseRunsFromChance(t *testing.T) {
 		t.Error(diff)
 	}
 	c.run("damaged", stagekind.Test, "predictions", []byte("no Arrow"))
-	for query, want := range map[string]string{"": "job is given 0 times", "job=best&job=none": `no job "none"`, "job=best&job=damaged": "predictions of job damaged"} {
+	got = nil
+	c.get("/v1/compare/differences?job=best&job=damaged"+strings.Repeat("&job=worse", 49), &got)
+	if !strings.Contains(got[0].Reason, "predictions of job damaged") || got[48].Interval == nil || got[49].Reason != "not among the first 50 runs" {
+		t.Errorf("%+v", got)
+	}
+	for query, want := range map[string]string{"": "job is given 0 times", "job=best&job=none": `no job "none"`} {
 		if fault := c.get("/v1/compare/differences?"+query, &got); !strings.Contains(fault, want) {
 			t.Errorf("%q: %q, want %q", query, fault, want)
 		}

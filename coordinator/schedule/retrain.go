@@ -66,7 +66,7 @@ func isRetraining(v *state.View, model string) bool {
 // retrainingID returns the id of the job that trains a model again from the remaining data of a version.
 func retrainingID(old *wire.ModelVersion) string {
 	sum := sha256.Sum256([]byte(old.Remaining.Dataset + "/" + old.Remaining.Folds))
-	return fmt.Sprintf("forget-%s-%s", ServeName(old.Model, old.Version), hex.EncodeToString(sum[:4]))
+	return fmt.Sprintf("forget-%s-%s", wire.ServeName(old.Model, old.Version), hex.EncodeToString(sum[:4]))
 }
 
 // Retrain returns the job that trains a model again from the remaining data of a version: shard → train →

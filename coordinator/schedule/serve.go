@@ -1,8 +1,6 @@
 package schedule
 
 import (
-	"fmt"
-
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/state"
@@ -23,12 +21,9 @@ func Serve(v *wire.ModelVersion, public []byte, spec jobfile.DeploySpec, id stri
 		Settings: b.settings(wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature, Public: public}),
 	})
 	b.stages[0].Resources = wire.Resources{}
-	job := wire.Job{ID: id, Name: ServeName(v.Model, v.Version), Kind: "serve", Priority: servePriority}
+	job := wire.Job{ID: id, Name: wire.ServeName(v.Model, v.Version), Kind: "serve", Priority: servePriority}
 	return job, b.stages, b.err
 }
-
-// ServeName returns the name of the jobs that serve a version.
-func ServeName(model string, version int) string { return fmt.Sprintf("%s-v%d", model, version) }
 
 // countReplicas returns the number of a stage's running tasks on each node. The caller adds
 // those that it assigns.

@@ -21,7 +21,7 @@ func (v *View) Attention(w *Watch, now int64) []wire.Attention {
 	all := v.failedJobs(w, now)
 	for _, m := range v.Models(w) {
 		if a, ok := v.waitingVersion(w, m); ok {
-			all = append(all, a)
+			all = append(slices.DeleteFunc(all, func(failed wire.Attention) bool { return failed.Model == "" && failed.Job == a.Job }), a)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b wire.Attention) int { return cmp.Compare(b.Since, a.Since) })
@@ -43,7 +43,11 @@ func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 			return later.CreateIndex > j.CreateIndex && later.Status != wire.Stopped
 		})
 		if !overtaken {
-			found = append(found, wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: j.Reason, Since: j.Ended})
+			a := wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: j.Reason, Since: j.Ended}
+			if slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool { return s.Cause == wire.CauseGate }) {
+				a.Kind = wire.JobRefused
+			}
+			found = append(found, a)
 		}
 	}
 	return found
@@ -61,10 +65,13 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 	}
 	a := wire.Attention{Kind: wire.Promotable, Job: version.Job, Model: m.Name, Version: version.Version, Reason: "it passes its gates", Since: version.Created}
 	e, evaluated := v.Evaluation(w, version.Evaluation)
+	// The version that was started last is the one whose replicas' job was submitted then.
+	replicas := v.JobsNamed(w, wire.ServeName(m.Name, version.Version), 1)
+	takenBack := deployed && d.Status == wire.RolledBack && len(replicas) > 0 && replicas[0].Submitted >= d.Started
 	switch {
-	case deployed && d.Status == wire.RolledBack && d.Started >= version.Created && !d.Undone:
+	case takenBack && !d.Undone:
 		return wire.Attention{}, false // a person has taken it back
-	case deployed && d.Status == wire.RolledBack && d.Started >= version.Created:
+	case takenBack:
 		a.Kind, a.Reason, a.Since = wire.TrafficTakenBack, d.Reason, d.Moved
 	case !evaluated:
 		a.Kind, a.Reason = wire.NotPromoted, "it has no evaluation"

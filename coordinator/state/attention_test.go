@@ -88,3 +88,31 @@ func TestTrafficThatTheLeaderTookBackWantsAPerson(t *testing.T) {
 		}
 	}
 }
+
+func TestARollbackOfAnOlderVersionIsNotBlamedOnTheNewest(t *testing.T) {
+	l := registry(t)
+	l.version("j1", "w1", asIs)
+	l.start(1)
+	l.serve(1)
+	l.move(all(1)...)
+	l.version("j2", "w2", asIs)
+	l.version("j3", "w3", func(e *wire.Evaluation) { e.Of.AUC = 0.6 })
+	l.start(2)
+	l.serve(2)
+	l.move(split(1, 90, 2)...)
+	l.must(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Rollback: true, Auto: true, Reason: "many errors"})
+	l.wants("not_promoted j3: AUC 0.6000 is below 0.75")
+}
+
+func TestAJobThatAGateRefusesIsThereOnce(t *testing.T) {
+	l := registry(t)
+	refuse := func(job string) {
+		l.must(wire.CmdTaskResult, wire.TaskResult{Task: job + "/s/0", Token: l.place(false, on(job+"/s/0", "a")), Error: "bad", Cause: wire.CauseGate})
+	}
+	l.submit("model", append(l.lifeOf("w1"), batch("s", "register"))...)
+	l.ends("model", "w1", func(e *wire.Evaluation) { e.Of.AUC = 0.6 })
+	refuse("model")
+	l.submit("data", batch("s"))
+	refuse("data")
+	l.wants("job_refused data: " + l.job("data").Reason + "\nnot_promoted model: AUC 0.6000 is below 0.75")
+}

@@ -30,6 +30,8 @@ func (t *tx) deleteJobs(c wire.DeleteJobs) (string, *wire.Error) {
 			continue
 		case !j.Status.Final():
 			why = fmt.Sprintf("is %s: stop it first", j.Status)
+		case c.ByRule && j.Marks.Starred:
+			why = "has a star"
 		default:
 			why = needed[id]
 		}

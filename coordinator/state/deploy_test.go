@@ -29,7 +29,9 @@ func serveStages(replicas int) []wire.Stage {
 	return []wire.Stage{{Name: state.ServeStage, Kind: stagekind.Serve, Run: jobfile.Service, Tasks: replicas}}
 }
 
-func serveJob(version int) wire.Job { return wire.Job{ID: fmt.Sprint("serve", version)} }
+func serveJob(version int) wire.Job {
+	return wire.Job{ID: fmt.Sprint("serve", version), Name: wire.ServeName(rasch, version)}
+}
 
 func startOf(version int) wire.StartDeployment {
 	return wire.StartDeployment{

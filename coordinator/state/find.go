@@ -106,7 +106,7 @@ func findPrefix[T any](v *View, table, index, prefix string, idOf func(*T) strin
 // JobFilter says which jobs are meant. An empty field means any.
 type JobFilter struct {
 	Name    string // of the runs
-	Search  string // a part of the id, the nickname or the note; upper and lower case are the same
+	Search  string // a part of the id or of the marks, or the nickname; upper and lower case are the same
 	Status  wire.Status
 	Since   int64  // submitted then or later, Unix milliseconds
 	Before  uint64 // created before this index
@@ -119,7 +119,8 @@ func (f JobFilter) matches(j *wire.Job) bool {
 		return false
 	}
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Search) }
-	return has(j.ID) || has(j.Marks.Note) || has(j.NicknameOrDefault())
+	// A part of a nickname that nobody chose would find jobs by chance.
+	return has(j.ID) || has(j.Marks.Note) || has(j.Marks.Nickname) || strings.Contains(f.Search, "-") && j.NicknameOrDefault() == f.Search
 }
 
 // clockSkew bounds by how many milliseconds the clocks of two leaders may differ.

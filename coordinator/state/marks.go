@@ -9,12 +9,12 @@ func (t *tx) markJob(c wire.MarkJob) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeNotFound, "no job %s", c.Job)
 	}
 	if c.Nickname != nil && *c.Nickname != "" {
-		// FindJob looks for these in this order, so each would hide the nickname or be hidden by it.
-		for _, index := range []string{"id", "name", "nickname"} {
-			other := firstRecord[wire.Job](t.Txn, tableJobs, index, *c.Nickname)
-			if other != nil && (other.ID != j.ID || index != "nickname") {
-				return "", refuseWith(wire.CodeConflict, "%s is the %s of job %s: choose another nickname", *c.Nickname, index, other.ID)
-			}
+		other, ids := (&View{txn: t.Txn}).FindJob(nil, *c.Nickname)
+		if other != nil && other.ID != j.ID {
+			ids = []string{other.ID}
+		}
+		if len(ids) > 0 {
+			return "", refuseWith(wire.CodeConflict, "%s names job %s already: choose another nickname", *c.Nickname, ids[0])
 		}
 	}
 	t.setJob(*j, func(j *wire.Job) {

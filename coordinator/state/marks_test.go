@@ -35,6 +35,9 @@ func TestAJobIsFoundByItsMarks(t *testing.T) {
 	}
 	const fromID = "rustic-osprey" // of rates-2, in every release
 	finds(fromID, "rates-2")
+	if whole, part := l.ids(state.JobFilter{Search: fromID}), l.ids(state.JobFilter{Search: fromID[1:]}); whole != "rates-2" || part != "" {
+		t.Errorf("the nickname finds %q, a part of it %q", whole, part)
+	}
 	l.must(wire.CmdMarkJob, wire.MarkJob{Job: "rates-2", Nickname: new("winner"), Note: new("Long Windows")})
 	l.must(wire.CmdMarkJob, wire.MarkJob{Job: "rates-2", Nickname: new("winner"), Starred: new(true)})
 	if got, want := l.job("rates-2").Marks, (wire.JobMarks{Nickname: "winner", Note: "Long Windows", Starred: true}); got != want {
@@ -50,8 +53,9 @@ func TestAJobIsFoundByItsMarks(t *testing.T) {
 			t.Errorf("%+v finds %q, want %q", f, got, want)
 		}
 	}
-	l.declined(wire.CmdMarkJob, wire.MarkJob{Job: "rates-1", Nickname: new("winner")}, wire.CodeConflict, "nickname of job rates-2")
-	l.declined(wire.CmdMarkJob, wire.MarkJob{Job: "rates-1", Nickname: new("rates-3")}, wire.CodeConflict, "id of job rates-3")
+	l.declined(wire.CmdMarkJob, wire.MarkJob{Job: "rates-1", Nickname: new("winner")}, wire.CodeConflict, "names job rates-2")
+	l.declined(wire.CmdMarkJob, wire.MarkJob{Job: "rates-1", Nickname: new("rates-3")}, wire.CodeConflict, "names job rates-3")
+	l.declined(wire.CmdMarkJob, wire.MarkJob{Job: "rates-1", Nickname: new(new(l.job("rates-3")).NicknameOrDefault())}, wire.CodeConflict, "names job rates-3")
 	l.declined(wire.CmdMarkJob, wire.MarkJob{Job: "none", Starred: new(true)}, wire.CodeNotFound, "no job none")
 	l.must(wire.CmdMarkJob, wire.MarkJob{Job: "rates-2", Nickname: new("")})
 	finds(fromID, "rates-2")
@@ -96,4 +100,44 @@ func TestTimeIsSpentWorkingOrWaiting(t *testing.T) {
 	l.must(wire.CmdTaskResult, wire.TaskResult{Task: "j/last/0", Token: l.place(false, on("j/last/0", "a"))})
 	l.now += 5000
 	spent(520, 3000)
+}
+
+func TestWorkCountsAcrossLostWorkersAndRetries(t *testing.T) {
+	l := newLog(t)
+	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelRunTimes})
+	l.node("a", "s-a", 8)
+	l.submit("j", batch("s"))
+	const rounds = 40 // more than a stage keeps by themselves
+	for k := range rounds {
+		token := l.place(false, on("j/s/0", "a"))
+		l.now += 90
+		if k%2 == 0 {
+			l.must(wire.CmdReleaseTasks, wire.ReleaseTasks{Tasks: []wire.TokenOf{{Task: "j/s/0", Token: token}}, Cause: wire.CauseLease})
+			l.now += 1000
+			continue
+		}
+		l.must(wire.CmdTaskResult, wire.TaskResult{Task: "j/s/0", Token: token, Error: "no file", Cause: wire.CauseFatal})
+		l.now += 990
+		l.must(wire.CmdRetryJob, wire.RetryJob{Job: "j"})
+	}
+	if worked, waited := l.s.Read().TimeSpent(new(l.job("j")), l.now); worked != rounds*100 || waited != rounds*1010 {
+		t.Errorf("worked %d ms and waited %d", worked, waited)
+	}
+	if s, _ := l.s.Read().Stage(nil, "j", "s"); len(s.Ran) > 16 {
+		t.Errorf("%d spans are kept", len(s.Ran))
+	}
+}
+
+// The leader may have chosen a job before a person gave it a star.
+func TestARuleLeavesAJobWithAStar(t *testing.T) {
+	l := newLog(t)
+	l.submit("j", batch("s"))
+	l.must(wire.CmdStopJob, wire.StopJob{Job: "j"})
+	l.must(wire.CmdMarkJob, wire.MarkJob{Job: "j", Starred: new(true)})
+	for _, byRule := range []bool{true, false} {
+		l.must(wire.CmdDeleteJobs, wire.DeleteJobs{Jobs: []string{"j"}, ByRule: byRule})
+		if _, kept := l.s.Read().Job(nil, "j"); kept != byRule {
+			t.Errorf("by rule %v, kept %v", byRule, kept)
+		}
+	}
 }

@@ -89,6 +89,7 @@ func (t *tx) setJob(j wire.Job, change func(*wire.Job)) {
 
 func (t *tx) setStage(s wire.Stage, change func(*wire.Stage)) {
 	change(&s)
+	t.noteRunning(&s)
 	s.ModifyIndex = t.index
 	t.put(tableStages, &s)
 }

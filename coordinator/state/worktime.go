@@ -7,15 +7,43 @@ import (
 	"cohort/coordinator/wire"
 )
 
+// mostSpans bounds Stage.Ran. Older spans become one of the same length.
+const mostSpans = 16
+
+// noteRunning begins a span of Stage.Ran when a stage runs, and ends it when it does not.
+func (t *tx) noteRunning(s *wire.Stage) {
+	n := len(s.Ran)
+	open := n > 0 && s.Ran[n-1][1] == 0
+	if open == (s.Status == wire.Running) || t.level() < wire.LevelRunTimes {
+		return
+	}
+	s.Ran = slices.Clone(s.Ran)
+	switch {
+	case open:
+		s.Ran[n-1][1] = max(t.now, 1)
+		return
+	case n == 0:
+		s.Ran = [][2]int64{{cmp.Or(s.Started, t.now), 0}} // it may have started before the upgrade
+		return
+	case n == mostSpans:
+		s.Ran[1][0] -= s.Ran[0][1] - s.Ran[0][0]
+		s.Ran = s.Ran[1:]
+	}
+	s.Ran = append(s.Ran, [2]int64{t.now, 0})
+}
+
 // TimeSpent divides the time from a job's submission to its end, or until now, in milliseconds. The job has worked while
-// a stage was between its start and its end, and has waited otherwise: for workers, or for a retry. The state does not
-// keep when a stage lost its workers, so all of its time counts as waiting until it has new ones.
+// a stage was running, and has waited otherwise: for workers, or for a retry.
 func (v *View) TimeSpent(j *wire.Job, now int64) (worked, waited int64) {
 	end := max(cmp.Or(j.Ended, now), j.Submitted)
 	var spans [][2]int64
 	for s := range eachRecord[wire.Stage](v, tableStages, "order", j.ID) {
-		if s.Started > 0 && s.Status != wire.Pending {
-			spans = append(spans, [2]int64{s.Started, min(cmp.Or(s.Ended, end), end)})
+		ran := s.Ran
+		if ran == nil && s.Started > 0 && s.Status != wire.Pending { // from before LevelRunTimes
+			ran = [][2]int64{{s.Started, s.Ended}}
+		}
+		for _, span := range ran {
+			spans = append(spans, [2]int64{span[0], min(cmp.Or(span[1], end), end)})
 		}
 	}
 	slices.SortFunc(spans, func(a, b [2]int64) int { return cmp.Compare(a[0], b[0]) })

@@ -35,6 +35,9 @@ const LevelLiveCounts = 12
 // LevelScaling is the feature level from which on a version that is deployed can get other settings and more or fewer replicas.
 const LevelScaling = 12
 
+// LevelRunTimes is the feature level from which on stages keep when they ran.
+const LevelRunTimes = 13
+
 // levelOf is the feature level that a graph of stages needs: coordinators below 3
 // know neither fans nor a model as an input, those below 4 no elastic stages, and
 // would run them as they stand.

@@ -1,6 +1,10 @@
 package wire
 
-import "cohort/coordinator/jobfile"
+import (
+	"fmt"
+
+	"cohort/coordinator/jobfile"
+)
 
 // Route is a version's part of the traffic.
 type Route struct {
@@ -176,3 +180,6 @@ type AttemptSegment struct {
 	Bytes int64  `json:"bytes"`
 	Meta
 }
+
+// ServeName returns the name of the jobs that serve a version.
+func ServeName(model string, version int) string { return fmt.Sprintf("%s-v%d", model, version) }

@@ -24,6 +24,8 @@ type AttentionKind string
 const (
 	// JobFailed is the newest run of its name that was not stopped, and has failed within two weeks.
 	JobFailed AttentionKind = "job_failed"
+	// JobRefused is likewise, but a gate has refused its data or its model, so that no retry helps.
+	JobRefused AttentionKind = "job_refused"
 	// NotPromoted is a model's newest version, which has never been in production and does not pass its gates.
 	NotPromoted AttentionKind = "not_promoted"
 	// Promotable is likewise, but passes them.

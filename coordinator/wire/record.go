@@ -86,6 +86,8 @@ type Stage struct {
 	Cause      Cause             `json:"cause,omitempty"`   // of a failed stage
 	Started    int64             `json:"started_ms"`
 	Ended      int64             `json:"ended_ms"`
+	// Ran has from when until when it was running, also before retries; the last end is 0 while it is. See LevelRunTimes.
+	Ran [][2]int64 `json:"ran_ms,omitempty"`
 	Meta
 }
 

@@ -8,7 +8,7 @@ export interface ProductionModel extends Model {
 }
 
 export interface Attention {
-  kind: 'job_failed' | 'not_promoted' | 'promotable' | 'traffic_taken_back'
+  kind: 'job_failed' | 'job_refused' | 'not_promoted' | 'promotable' | 'traffic_taken_back'
   job: string
   model?: string
   version?: number

@@ -8,7 +8,9 @@ const units: [number, string][] = [
 ]
 
 // duration returns a length of time in its two largest units: "2 h 5 min".
-export function duration(ms: number): string {
+export function duration(length: number | undefined): string {
+  if (length === undefined) return '–'
+  let ms = length
   if (ms < 1_000) return ms > 0 ? '< 1 s' : '0 s'
   const first = units.findIndex(([size]) => ms >= size)
   const parts: string[] = []

@@ -32,6 +32,14 @@ function keep(path: string, value: unknown): void {
   if (latest.size > mostLatest && !oldest.done) latest.delete(oldest.value)
 }
 
+// hiding ends the requests that wait when the page is hidden, so that other tabs get their connections.
+let hiding = new AbortController()
+globalThis.document?.addEventListener('visibilitychange', () => {
+  if (!document.hidden) return
+  hiding.abort()
+  hiding = new AbortController()
+})
+
 // visible resolves when the page is seen. A hidden one asks nothing: browsers allow few connections.
 function visible(signal: AbortSignal): Promise<void> {
   if (!document.hidden) return Promise.resolve()
@@ -54,9 +62,10 @@ async function follow<T>(path: string, wait: string, signal: AbortSignal, show: 
   while (!signal.aborted) {
     await visible(signal)
     const began = Date.now()
+    const seen = hiding.signal
     try {
       const query = `${path.includes('?') ? '&' : '?'}index=${index}&wait=${wait}`
-      const answer = await read<T>(wait === once ? path : path + query, signal)
+      const answer = await read<T>(wait === once ? path : path + query, AbortSignal.any([signal, seen]))
       index = answer.index
       value = answer.value
       pause = index > 0 ? leastGap : plainGap
@@ -65,6 +74,7 @@ async function follow<T>(path: string, wait: string, signal: AbortSignal, show: 
       if (wait === once) return
     } catch (err) {
       if (signal.aborted) return
+      if (seen.aborted) continue
       if (!(err instanceof ApiError)) throw err
       if (!err.passing) {
         show({ error: err })

@@ -336,7 +336,6 @@ export interface Deployment {
   spec: DeploySpec
   auto: boolean
   moved_ms: number
-  started_ms: number
   default?: boolean // it answers requests that name no model; leaders of the release before do not say
   modify_index: number
   versions: DeployedVersion[] | null

@@ -12,6 +12,7 @@ import { Promote } from './promote'
 
 const titles: Record<Attention['kind'], string> = {
   job_failed: 'failed',
+  job_refused: 'was stopped by a gate',
   not_promoted: 'was not promoted',
   promotable: 'is ready to be promoted',
   traffic_taken_back: 'was rolled back by itself',

@@ -114,7 +114,9 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
             </button>
           </span>
         </div>
-        {differences.error && <p class="fault">{differences.error.message}</p>}
+        {differences.error && differences.error.code !== 'not_found' && (
+          <p class="fault">{differences.error.message}</p>
+        )}
         <RunTable settings={c.settings} rows={rows} lit={lit} light={setLit} />
         <p class="dim">
           Validation students choose the best run, so that the test stays a fair figure. An interval covers

@@ -12,7 +12,6 @@ function canary(routes: Route[]): Deployment {
     spec: { replicas: 1, strategy: 'canary', canary: [10, 50], hold: '5m' },
     auto: true,
     moved_ms: 0,
-    started_ms: 0,
     modify_index: 42,
     versions: [],
   }

@@ -1,5 +1,8 @@
+import { path } from '../lib/api'
+import type { Lineage } from '../lib/datasets'
 import type { DataCheck } from '../lib/findings'
 import { plural } from '../lib/format'
+import { useOnce } from '../lib/live'
 import { link } from '../lib/route'
 import type { Job } from '../lib/types'
 import { State } from '../ui/state'
@@ -15,6 +18,9 @@ export function datasetOf(job: Job): string | undefined {
 export function JobData({ job, checks }: { job: Job; checks: DataCheck[] | undefined }) {
   const d = job.result.dataset
   const id = datasetOf(job)
+  // The place of a row may name a student. The data set's lineage has those that this person may see.
+  const lineage = useOnce<Lineage>(id && d?.left_out ? path('datasets', id, 'lineage') : undefined).value
+  const allowed = lineage?.origin?.left_out?.map((l) => l.at) ?? []
   if (!d && !id && !checks) return null
   return (
     <section>
@@ -28,7 +34,11 @@ export function JobData({ job, checks }: { job: Job; checks: DataCheck[] | undef
           {plural(d.students, 'student')} on {plural(d.skills, 'skill')}.
         </p>
       ) : null}
-      {d && <LeftOutTable rows={d.left_out} />}
+      {d && (
+        <LeftOutTable
+          rows={d.left_out?.map((l) => ({ ...l, at: l.at && allowed.includes(l.at) ? l.at : '' }))}
+        />
+      )}
       {checks && <Checks checks={checks} />}
     </section>
   )

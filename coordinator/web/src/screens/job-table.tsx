@@ -68,8 +68,8 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
             num: true,
             cell: (j) => <time title={moment(j.submitted_ms)}>{fromNow(j.submitted_ms, now)}</time>,
           },
-          { head: 'Waited', num: true, wide: true, cell: (j) => duration(j.waited_ms ?? 0) },
-          { head: 'Worked', num: true, wide: true, cell: (j) => duration(j.worked_ms ?? 0) },
+          { head: 'Waited', num: true, wide: true, cell: (j) => duration(j.waited_ms) },
+          { head: 'Worked', num: true, wide: true, cell: (j) => duration(j.worked_ms) },
           {
             head: 'Actions',
             wide: true,

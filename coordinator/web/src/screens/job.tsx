@@ -77,7 +77,7 @@ function Head({ job: j }: { job: Job }) {
             by the schedule <a href={link(['schedules', j.schedule])}>{j.schedule}</a>
           </>
         )}
-        ; worked {duration(j.worked_ms ?? 0)}, waited {duration(j.waited_ms ?? 0)}
+        ; worked {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
       </p>
       {j.reason && <p class={j.status === 'failed' ? 'fault' : 'note'}>{j.reason}</p>}
       {warningsOf(j).map((text) => (
@@ -119,7 +119,7 @@ function Overview({ job }: { job: Job }) {
           <TrainingCurves job={job} />
         </section>
       </div>
-      {report.error && <p class="fault">{report.error.message}</p>}
+      {report.error && report.error.code !== 'not_found' && <p class="fault">{report.error.message}</p>}
       {report.value && <TestedSkills report={report.value} />}
       <Groups result={job.result} />
       <Stages job={job} />

@@ -2,23 +2,24 @@ import type { Overview } from '../lib/findings'
 import { duration, plural } from '../lib/format'
 import { jobsPath, progressOf, runningFirst } from '../lib/jobs'
 import { useLive, useNow } from '../lib/live'
-import { link } from '../lib/route'
+import { link, type Route } from '../lib/route'
 import type { Job } from '../lib/types'
 import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { NeedsAPerson } from './attention'
 import { JobTable } from './job-table'
-import { NoJobYet, useOverview } from './jobs'
+import { Jobs, NoJobYet, useOverview } from './jobs'
 import { Production } from './production'
 
 const newestJobs = 10
 const runningShown = 5
 
 // OverviewScreen is the first screen: what is in production, what runs, what needs a person, and the newest jobs.
-export function OverviewScreen() {
+export function OverviewScreen({ route }: { route: Route }) {
   const overview = useOverview()
   const jobs = useLive<Job[]>(jobsPath(new URLSearchParams(), newestJobs), '3s')
   const now = useNow()
+  if (overview.error?.code === 'not_found') return <Jobs route={route} /> // the leader is of the release before
   return (
     <>
       <h1>Overview</h1>
@@ -80,7 +81,7 @@ function Progress({ job: j }: { job: Job }) {
         {share !== undefined && <progress value={share} aria-label={`Progress of ${j.id}`} />}
         <small>{text}</small>
         <small>
-          worked {duration(j.worked_ms ?? 0)}, waited {duration(j.waited_ms ?? 0)}
+          worked {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
           {j.warning && `; ${j.warning}`}
         </small>
       </div>

@@ -1,5 +1,6 @@
 import { path, write } from '../lib/api'
-import { useLive } from '../lib/live'
+import type { Overview } from '../lib/findings'
+import { useLive, useOnce } from '../lib/live'
 import { useMay } from '../lib/session'
 import { hasToken } from '../lib/token'
 import type { Deployment, ModelView, VersionView } from '../lib/types'
@@ -66,6 +67,7 @@ export function obstaclesOf({ found: e }: VersionView, production: number): stri
 export function Verdict({ version: v }: { version: VersionView }) {
   const model = useLive<ModelView>(path('models', v.model)).value
   const d = useLive<Deployment[]>('/v1/deployments').value?.find((d) => d.model === v.model)
+  const attention = useOnce<Overview>('/v1/overview', d?.status).value?.attention
   const [operator, admin] = [useMay('operator'), useMay('admin')]
   if (!model || v.stage === 'production') return null
   if (d?.next === v.version) {
@@ -76,8 +78,7 @@ export function Verdict({ version: v }: { version: VersionView }) {
     )
   }
   const obstacles = obstaclesOf(v, model.production)
-  const takenBack =
-    d?.status === 'rolled back' && d.started_ms >= v.created_ms && v.version === model.versions
+  const takenBack = attention?.find((a) => a.kind === 'traffic_taken_back' && a.job === v.job)
   const title = v.stage === 'archived' ? 'It is archived' : 'Why it is not in production'
   return (
     <section class={`verdict ${obstacles.length > 0 || takenBack ? 'wait' : 'good'}`} aria-label={title}>
@@ -88,7 +89,7 @@ export function Verdict({ version: v }: { version: VersionView }) {
         </span>
       </div>
       <ul>
-        {takenBack && <li>Its traffic was taken back: {d.reason}</li>}
+        {takenBack && <li>Its traffic was taken back: {takenBack.reason}</li>}
         {obstacles.map((text) => (
           <li key={text}>{text}</li>
         ))}
