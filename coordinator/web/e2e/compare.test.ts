@@ -136,6 +136,6 @@ test.each([
     await awaitScreen(page)
     await expectAccessible(page)
   }
-  const setting = await page.getByRole('columnheader', { name: 'train.lr' }).boundingBox()
+  const setting = await page.getByRole('columnheader', { name: 'train.batch' }).boundingBox()
   expect((setting?.x ?? width) + (setting?.width ?? 0)).toBeLessThan(width)
 })

@@ -90,6 +90,6 @@ test.each([
   expect(await rows.count()).toBe(12)
   await page.getByLabel('Skill').fill('30')
   await expect.poll(() => rows.count()).toBe(1)
-  await page.getByText(/answers of 60 students/).waitFor()
+  await page.getByText(/events of 60 students/).waitFor()
   await expectAccessible(page)
 })

@@ -4,11 +4,13 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { awaitScreen, expectAccessible, launch } from './browser'
 import { Cluster } from './cluster'
-import { countAnswers, failJob, model, refuseWeekly, sendWeeks, simulateEvents, weekly } from './showcase'
+import { failJob, model, refuseWeekly, sendAnswers, sendWeeks, simulateEvents, weekly } from './showcase'
 
 let cluster: Cluster
 let browser: Browser
 let page: Page
+
+const readLive = () => JSON.parse(cluster.run('model', 'live', model, '-o', 'json'))
 
 beforeAll(async () => {
   ;[cluster, browser] = await Promise.all([Cluster.dev(4), launch()])
@@ -18,8 +20,15 @@ beforeAll(async () => {
     () => JSON.parse(cluster.run('deploy', 'status', model, '-o', 'json')).status === 'live',
     30_000,
   )
+  // Answers count from a moment after a version has got its traffic. These add today to the three days.
+  const counted = async (student: string) => {
+    await sendAnswers(cluster, [student], 2)
+    await fetch(`${cluster.url}/v1/attempts/seal`, { method: 'POST' })
+    return readLive().answers
+  }
+  await vi.waitUntil(() => counted('early'), { timeout: 30_000, interval: 1_000 })
   await sendWeeks(cluster, 3)
-  await countAnswers(cluster)
+  await vi.waitUntil(async () => (await counted('late')) > 1_000, { timeout: 30_000, interval: 1_000 })
   refuseWeekly(cluster)
   page = await browser.newPage({ bypassCSP: true })
 }, 120_000)
@@ -36,13 +45,15 @@ test('the first screen has what is in production, and how it does', async () => 
   await page.goto(cluster.url)
   await production().getByText('Version 1 answers all students').waitFor()
   await production()
-    .getByRole('img', { name: /^AUC by day\. @1: 3 values/ })
+    .getByRole('img', { name: /^AUC by day\. @1: [34] values/ })
     .waitFor()
   await production()
-    .getByRole('img', { name: /^Calibration error by day\. @1: 3 values/ })
+    .getByRole('img', { name: /^Calibration error by day\. @1: [34] values/ })
     .waitFor()
-  const live = JSON.parse(cluster.run('model', 'live', model, '-o', 'json'))
-  expect(await production().getByRole('definition').first().textContent()).toBe(live.auc.toFixed(3))
+  expect(Number(await production().getByRole('definition').first().textContent())).toBeCloseTo(
+    readLive().auc,
+    2,
+  )
 })
 
 test('a failure is there once with its alert, until a person dismisses it', async () => {

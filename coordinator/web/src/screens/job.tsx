@@ -83,6 +83,8 @@ function Head({ job: j }: { job: Job }) {
       {warningsOf(j).map((text) => (
         <p key={text} class="note wait">
           <strong>Warning:</strong> {text}
+          {text.startsWith('no better') &&
+            (r.kind ? ': there may be too few answers to learn from' : ': try model: {kind: rekt}')}
         </p>
       ))}
       {r.promoted === false && r.model && r.version && (
