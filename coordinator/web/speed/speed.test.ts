@@ -1,7 +1,8 @@
 // How fast the page is with 100,000 jobs, in a browser on the machine of the cluster: "make page-speed". It asserts no time.
 
+import { randomUUID } from 'node:crypto'
 import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, test } from 'vitest'
+import { afterAll, beforeAll, test, vi } from 'vitest'
 import { launch } from '../e2e/browser'
 import { Cluster } from '../e2e/cluster'
 
@@ -13,7 +14,11 @@ let cluster: Cluster
 let browser: Browser
 
 async function post(path: string, body: object): Promise<{ id: string }> {
-  const reply = await fetch(`${cluster.url}/v1/${path}`, { method: 'POST', body: JSON.stringify(body) })
+  const init = { method: 'POST', body: JSON.stringify(body), headers: { 'Cohort-Request-Id': randomUUID() } }
+  const reply = await vi.waitUntil(async () => {
+    const r = await fetch(`${cluster.url}/v1/${path}`, init)
+    return r.status !== 503 && r // the leader is busy
+  }, 120_000)
   if (!reply.ok) throw new Error(`${path}: ${await reply.text()}`)
   return reply.json()
 }
