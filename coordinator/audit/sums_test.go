@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -94,10 +95,14 @@ func written(t *testing.T, l *audit.Log) (all []wire.AuditLine) {
 // ran through.
 func TestRestartsChangeNoSums(t *testing.T) {
 	t.Parallel()
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
+	if err != nil {
+		seed = uint64(time.Now().UnixNano())
+	}
+	t.Logf("COHORT_SEED=%d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
 	log, now := newRaftLog(1), int64(0)
+	log.addAt(t, now, wire.CmdAssign, wire.Assign{}) // Raft's first entry never has attempts: a line can't say that none is summed
 	grow := func() {
 		for range 800 + r.IntN(3000) {
 			now += r.Int64N(hour / 500)
