@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -111,6 +112,9 @@ func (s *encryptedSnapshots) encryptOld(transport raft.Transport, log *slog.Logg
 	kept := false
 	for _, m := range all {
 		encrypted, err := s.isEncrypted(m.ID)
+		if kept && errors.Is(err, fs.ErrNotExist) {
+			continue // the store has removed its oldest snapshot to make room for the copy
+		}
 		if err != nil {
 			return fmt.Errorf("read snapshot %s: %w", m.ID, err)
 		}

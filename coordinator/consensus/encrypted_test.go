@@ -124,6 +124,33 @@ func TestAPlainLogAndItsSnapshotsAreEncryptedAtTheNextStart(t *testing.T) {
 	}
 }
 
+// A member that has run for a while has as many snapshots as are kept, so the encrypted copy displaces one.
+func TestAMemberWithAllItsSnapshotsStartsWithKeys(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := member(t, dir, nil)
+	level(t, n, wire.FeatureLevel)
+	for k := range keepSnapshots {
+		silence(t, n, fmt.Sprint(secretText, k))
+		if err := n.raft.Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+	n = member(t, dir, atresttest.NewKeyring(t))
+	if got := len(n.state.Read().Silences(nil)); got != keepSnapshots {
+		t.Errorf("%d records", got)
+	}
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if found := append(filesWith(t, dir, secretText), filesWith(t, dir, secretBase64)...); len(found) > 0 {
+		t.Errorf("plain in %v", found)
+	}
+}
+
 // Members have keys of their own, so that a snapshot goes from one to the other as plain bytes.
 func TestAMemberWithOtherKeysGetsTheSnapshot(t *testing.T) {
 	t.Parallel()
