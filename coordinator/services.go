@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/backup"
 	"cohort/coordinator/erasure"
 	"cohort/coordinator/leader"
+	"cohort/coordinator/mlflow"
 	"cohort/coordinator/questions"
 	"cohort/coordinator/rejoin"
 	"cohort/coordinator/reports"
@@ -47,6 +48,7 @@ func (n *Node) openServices() {
 		}),
 		kept.Declare(),
 		reports.New(core),
+		mlflow.New(mlflow.Config{Core: core, VerifyLeader: n.consensus.VerifyLeader, Score: n.gateway.Score()}),
 		erasure.New(erasure.Config{
 			Core: core, MaskKey: n.cfg.MaskKey, Coordinators: n.memberIDs, Attempts: n.countAttempts,
 			NoteStudent: func(ctx context.Context, student string) { audit.Name(ctx, student) },

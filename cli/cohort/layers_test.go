@@ -13,7 +13,7 @@ import (
 // lower lines, never its own.
 var layers = []string{
 	"dataplane",
-	"coordinator/cron coordinator/stagekind coordinator/web bench/proxy bench/history dataplane/settings dataplane/value dataplane/delimited dataplane/durable dataplane/excel dataplane/intern dataplane/lru dataplane/sleep cli/docs cli/fields cli/package/machine cli/package/systemd",
+	"coordinator/cron coordinator/mlflow/search coordinator/stagekind coordinator/web bench/proxy bench/history dataplane/settings dataplane/value dataplane/delimited dataplane/durable dataplane/excel dataplane/intern dataplane/lru dataplane/sleep cli/docs cli/fields cli/package/machine cli/package/systemd",
 	"dataplane/bucket dataplane/parquet dataplane/secret kernels dataplane/durable/durabletest coordinator/metrics/machine coordinator/simnet",
 	"dataplane/atrest dataplane/mask dataplane/bucket/buckettest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/logtest",
@@ -21,11 +21,11 @@ var layers = []string{
 	"coordinator/access coordinator/direct coordinator/memory",
 	"kernels/cpu kernels/cuda kernels/rekt dkt/metric dkt/tune dkt/input dkt/sequence dkt/simulate dataplane/batch dataplane/predictions coordinator/state coordinator/gossip coordinator/client worker/supervise",
 	"coordinator/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective",
-	"dataplane/archive coordinator/attempts coordinator/blobs coordinator/service dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/fetch dataplane/quality coordinator/alert/notify coordinator/metrics coordinator/login coordinator/login/logintest",
+	"dataplane/archive coordinator/attempts coordinator/blobs coordinator/service coordinator/runs dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/fetch dataplane/quality coordinator/alert/notify coordinator/metrics coordinator/login coordinator/login/logintest",
 	"dkt/onnx dataplane/source/files dataplane/source/kafka dataplane/source/postgres dataplane/table/tabletest coordinator/alert/watch coordinator/audit coordinator/datasets coordinator/rejoin coordinator/retention coordinator/trainingdata coordinator/erasure",
 	"dataplane/source dataplane/source/kafka/kafkatest coordinator/httpapi worker/train worker/train/traintest",
 	"worker/stage worker/serve",
-	"coordinator/backup coordinator/gateway coordinator/leader coordinator/membership coordinator/questions coordinator/reports coordinator/security coordinator/streams worker/evaluate cli/signin cli/apply",
+	"coordinator/backup coordinator/gateway coordinator/leader coordinator/membership coordinator/mlflow coordinator/questions coordinator/reports coordinator/security coordinator/streams worker/evaluate cli/signin cli/apply",
 	"coordinator worker",
 	"cli/startup",
 	"bench",
@@ -36,7 +36,7 @@ var layers = []string{
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its
 // Config.
 const services = "coordinator/alert/watch coordinator/audit coordinator/backup coordinator/erasure coordinator/leader " +
-	"coordinator/membership coordinator/questions coordinator/reports coordinator/retention coordinator/security coordinator/streams"
+	"coordinator/membership coordinator/mlflow coordinator/questions coordinator/reports coordinator/retention coordinator/security coordinator/streams"
 
 // tools are programs of the build, outside the product.
 var tools = []string{"kernels/vector/gen", ".ci/coverage", ".ci/exported"}

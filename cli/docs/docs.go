@@ -19,7 +19,7 @@ type Page struct {
 // Pages returns the whole manual, in the order in which a newcomer reads it.
 func Pages() []Page {
 	names := []string{
-		"start", "page", "jobs", "data", "datasets", "models", "rekt", "serving", "python", "onnx", "schedules", "cluster", "alerts", "gpu", "security", "forgetting", "benchmarks", "commands", "how",
+		"start", "page", "jobs", "data", "datasets", "models", "rekt", "serving", "python", "onnx", "mlflow", "schedules", "cluster", "alerts", "gpu", "security", "forgetting", "benchmarks", "commands", "how",
 	}
 	pages := make([]Page, len(names))
 	for k, name := range names {

@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/attempts"
-	"cohort/coordinator/httpapi"
+	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -84,7 +84,7 @@ func (o *fakeCluster) open(s *state.Store, blobs lake.Blobs, dir string) {
 	for _, p := range g.Parts() {
 		mux.HandleFunc(p.Pattern, func(w http.ResponseWriter, r *http.Request) {
 			if err := p.Serve(w, r); err != nil {
-				w.WriteHeader(httpapi.Fault(err).Code.Status())
+				w.WriteHeader(service.Fault(err).Code.Status())
 				_, _ = io.WriteString(w, err.Error())
 			}
 		})

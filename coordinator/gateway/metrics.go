@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cohort/coordinator/httpapi"
+	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 )
 
@@ -58,7 +58,7 @@ func (g *Gateway) instrument(path string, serve func(http.ResponseWriter, *http.
 		rec, start := &recorder{w, http.StatusOK}, time.Now()
 		err := serve(rec, r)
 		if err != nil {
-			rec.status = httpapi.Fault(err).Code.Status()
+			rec.status = service.Fault(err).Code.Status()
 		}
 		model := w.Header().Get(wire.HeaderModel)
 		g.metrics.requests.WithLabelValues(path, model, w.Header().Get(headerVersion), strconv.Itoa(rec.status)).Inc()

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"net/http"
 
 	"cohort/coordinator/httpapi"
 	"cohort/coordinator/service"
@@ -16,7 +17,7 @@ func (g *Gateway) Declare() service.Service {
 // return. Routes with Leader are served by the leader only.
 func (g *Gateway) Parts() []httpapi.Part {
 	return []httpapi.Part{
-		{Pattern: "/invocations", Serve: g.instrument("/invocations", g.score)},
+		{Pattern: "/invocations", Serve: g.Score()},
 		{Pattern: "/ping", Serve: g.health},
 		{Pattern: "/health", Serve: g.health},
 		{Pattern: "/version", Serve: g.health},
@@ -31,4 +32,9 @@ func (g *Gateway) Parts() []httpapi.Part {
 		{Pattern: "POST /v1/attempts/seal", Leader: true, Serve: g.sealAttempts},
 		{Pattern: "GET /v1/attempts", Leader: true, Serve: g.logStatus},
 	}
+}
+
+// Score returns the handler of /invocations.
+func (g *Gateway) Score() func(http.ResponseWriter, *http.Request) error {
+	return g.instrument("/invocations", g.score)
 }

@@ -6,10 +6,10 @@ import (
 	"context"
 	"crypto/ed25519"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,9 +17,9 @@ import (
 	"cohort/coordinator/access"
 	"cohort/coordinator/audit"
 	"cohort/coordinator/blobs"
-	"cohort/coordinator/consensus"
 	"cohort/coordinator/datasets"
 	"cohort/coordinator/login"
+	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -257,33 +257,21 @@ func (a *api) handleOnLeader(pattern string, h handler) {
 	})
 }
 
-// Fault returns the API's answer to an error. Its code is CodeInternal unless the request is
-// wrong or the leader was lost.
-func Fault(err error) *wire.Error {
-	var reply *wire.Error
-	switch {
-	case errors.As(err, &reply):
-		return reply
-	case errors.Is(err, consensus.ErrNotLeader), errors.Is(err, consensus.ErrUnknown), errors.Is(err, consensus.ErrBusy), errors.Is(err, context.Canceled):
-		return &wire.Error{Code: wire.CodeNoLeader, Message: err.Error()}
-	case errors.Is(err, lake.ErrNotFound):
-		return &wire.Error{Code: wire.CodeNotFound, Message: err.Error()}
-	default:
-		return &wire.Error{Code: wire.CodeInternal, Message: err.Error()}
-	}
-}
-
 // writeError writes the answer to an error. Internal errors are logged with the route's pattern,
 // not its path, which may contain a student's name.
 func (a *api) writeError(w http.ResponseWriter, r *http.Request, err error) {
-	reply := Fault(err)
+	reply := service.Fault(err)
 	if reply.Code == wire.CodeInternal {
 		a.Logger.Warn("request failed", "method", r.Method, "page", r.Pattern, "error", err)
 	}
-	w.Header().Set("Content-Type", "application/json")
 	if reply.Code == wire.CodeUnauthenticated {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 	}
+	if k := slices.IndexFunc(a.Parts, func(p Part) bool { return p.Pattern == r.Pattern }); k >= 0 && a.Parts[k].WriteError != nil {
+		a.Parts[k].WriteError(w, reply)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
 	if r.Method == http.MethodHead {
 		w.Header().Set(wire.HeaderError, strings.Join(strings.Fields(reply.Message), " "))
 	}

@@ -1,9 +1,6 @@
 package httpapi
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"net/http"
 
 	"cohort/coordinator/jobfile"
@@ -11,7 +8,6 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/lake"
 )
 
 // LiveStats returns, by version of a model, what the gateways have measured lately.
@@ -91,7 +87,7 @@ func (a *api) startDeployment(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := a.checkServable(r.Context(), version, "deployed"); err != nil {
+	if err := service.CheckServable(r.Context(), a.Blobs, version, "deployed"); err != nil {
 		return err
 	}
 	if q.Spec.Replicas == 0 {
@@ -140,22 +136,6 @@ func findDeployable(v *state.View, model string, n int) (*wire.ModelVersion, []b
 		return nil, nil, notFound("signing key", version.Key)
 	}
 	return version, key.Public, nil
-}
-
-// checkServable refuses a version whose settings replicas can't serve. If the manifest is not on
-// this node, the replicas will check it. wanted says for the error what the version should be.
-func (a *api) checkServable(ctx context.Context, v *wire.ModelVersion, wanted string) error {
-	m, err := a.readManifest(ctx, v)
-	if errors.Is(err, lake.ErrNotFound) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("manifest of version %d: %w", v.Version, err)
-	}
-	if why := m.Spec.Unserved(); why != "" {
-		return invalidRequest("version %d of model %s cannot be %s: %s", v.Version, v.Model, wanted, why)
-	}
-	return nil
 }
 
 // moveTraffic returns a handler that moves traffic; what sets the change in the command.

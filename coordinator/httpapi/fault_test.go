@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/consensus"
 	"cohort/coordinator/httpapi"
+	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -40,7 +41,7 @@ func TestAnErrorIsAnsweredByWhatItIs(t *testing.T) {
 		}}})
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/students/ann-smith/attempts", nil))
-		if w.Code != c.code.Status() || httpapi.Fault(c.err).Code != c.code || !strings.Contains(w.Body.String(), c.err.Error()) {
+		if w.Code != c.code.Status() || service.Fault(c.err).Code != c.code || !strings.Contains(w.Body.String(), c.err.Error()) {
 			t.Errorf("%v: %d %s", c.err, w.Code, w.Body)
 		}
 		if text := log.String(); (text != "") != c.log || strings.Contains(text, "ann-smith") || c.log && !strings.Contains(text, "/v1/students/{student}/attempts") {

@@ -147,7 +147,7 @@ func (a *api) promoteVersion(rollback bool) handler {
 		}
 		q.Model, q.Rollback = r.PathValue("model"), rollback
 		if v, ok := a.State.Read().Version(nil, q.Model, q.Version); ok && !rollback && q.Stage == wire.Production {
-			if err := a.checkServable(r.Context(), v, "promoted to production"); err != nil {
+			if err := service.CheckServable(r.Context(), a.Blobs, v, "promoted to production"); err != nil {
 				return err
 			}
 		}
@@ -178,17 +178,14 @@ func (a *api) setAlias(w http.ResponseWriter, r *http.Request) error {
 	return a.proposeForOutcome(w, r, wire.CmdSetModel, q)
 }
 
-// longestNote bounds a version's notes, in bytes.
-const longestNote = 10_000
-
 func (a *api) setNotes(w http.ResponseWriter, r *http.Request) error {
 	q, err := service.ReadJSON[wire.SetModel](r)
 	if err != nil {
 		return err
 	}
 	q.Model, q.Alias, q.Drop = r.PathValue("model"), "", false
-	if q.Notes == nil || len(*q.Notes) > longestNote {
-		return invalidRequest("notes are a text of at most %d bytes", longestNote)
+	if q.Notes == nil || len(*q.Notes) > service.LongestNotes {
+		return invalidRequest("notes are a text of at most %d bytes", service.LongestNotes)
 	}
 	return a.proposeForOutcome(w, r, wire.CmdSetModel, q)
 }

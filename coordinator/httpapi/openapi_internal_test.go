@@ -74,6 +74,7 @@ func describeAPI(t *testing.T) object {
 				method = "POST"
 			}
 		}
+		path = strings.Replace(path, "...}", "}", 1) // OpenAPI has no parameters of several segments
 		if paths[path] == nil {
 			paths[path] = object{}
 		}

@@ -93,8 +93,8 @@ func (a *api) signedManifest(r *http.Request, view *state.View, v *wire.ModelVer
 	if !v.SignedBy(key.Public) {
 		return m, refuse("the signature is not key " + v.Key + "'s of manifest " + v.Manifest)
 	}
-	if m, err = a.readManifest(r.Context(), v); err != nil {
-		if code := Fault(err).Code; code == wire.CodeNotFound || code == wire.CodeInvalid || errors.Is(err, lake.ErrCorrupt) {
+	if m, err = service.ReadManifest(r.Context(), a.Blobs, v); err != nil {
+		if code := service.Fault(err).Code; code == wire.CodeNotFound || code == wire.CodeInvalid || errors.Is(err, lake.ErrCorrupt) {
 			return m, refuse("manifest: " + err.Error())
 		}
 		return m, err

@@ -52,6 +52,11 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"GET /{$}": {anyone, 0, "", nil, nil, nil},
 	// likewise
 	"GET /assets/{file}": {anyone, 0, "", nil, nil, nil},
+	// its service lets only operators write
+	"/api/": {readers, 0, "Below this path are the calls of MLflow's client, in its own protocol: \"cohort docs mlflow\"", nil, nil, anyJSON},
+	"GET /api/2.0/mlflow-artifacts/artifacts/{folder}/{path...}": {operators, readsStudents, "A file of a model, for that client", nil, nil, octets},
+
+	"POST /endpoints/{model}/invocations": {operators | app, large | readsStudents, "The same as /invocations, for that client", nil, anyJSON, anyJSON},
 	// for load balancers
 	"/ping":                {anyone, 0, "Whether a model answers", []parameter{model}, nil, text},
 	"/health":              {anyone, 0, "Whether a model answers", []parameter{model}, nil, text},

@@ -3,11 +3,10 @@ package httpapi
 import (
 	"context"
 	"crypto/ed25519"
-	"encoding/json"
 	"fmt"
 
+	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/lake"
 )
 
 // signModel adds this coordinator's signature to the model version in a task's result. If the
@@ -34,23 +33,10 @@ func (a *api) signModel(ctx context.Context, q *wire.TaskResult) error {
 	return nil
 }
 
-// readManifest returns the manifest of a version. The code of the error is CodeInvalid if the
-// blob is not a manifest.
-func (a *api) readManifest(ctx context.Context, v *wire.ModelVersion) (m wire.ModelManifest, err error) {
-	text, err := lake.Read(ctx, a.Blobs, v.Manifest)
-	if err != nil {
-		return m, err
-	}
-	if err := json.Unmarshal(text, &m); err != nil {
-		return m, invalidRequest("manifest of model %s: %v", v.Model, err)
-	}
-	return m, nil
-}
-
 // checkManifest refuses a manifest that differs from the version's record, so that it is not
 // signed.
 func (a *api) checkManifest(ctx context.Context, v *wire.ModelVersion) error {
-	m, err := a.readManifest(ctx, v)
+	m, err := service.ReadManifest(ctx, a.Blobs, v)
 	if err != nil {
 		return fmt.Errorf("manifest of model %s: %w", v.Model, err)
 	}

@@ -32,6 +32,8 @@ type Route struct {
 	Pattern string // a pattern of http.ServeMux
 	Leader  bool   // served by the leader; other nodes forward the request
 	Serve   func(w http.ResponseWriter, r *http.Request) error
+	// WriteError answers errors in the form of another protocol, also those of access and of a lost leader; nil: as the API does.
+	WriteError func(w http.ResponseWriter, e *wire.Error)
 }
 
 // Core is what every service may use of its coordinator.

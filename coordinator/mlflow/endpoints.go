@@ -1,0 +1,36 @@
+package mlflow
+
+import (
+	"cohort/coordinator/wire"
+)
+
+// endpoint is a deployment as mlflow.deployments knows it.
+type endpoint struct {
+	Name  string            `json:"name"`
+	Type  string            `json:"endpoint_type"`
+	Model map[string]string `json:"model"`
+	URL   string            `json:"endpoint_url"`
+	Limit *struct{}         `json:"limit"` // null: there is none
+}
+
+func endpointOf(model string) endpoint {
+	return endpoint{Name: model, Type: "scoring", Model: map[string]string{"name": model, "provider": "cohort"}, URL: "/endpoints/" + model + "/invocations"}
+}
+
+func listEndpoints(q *request) (any, error) {
+	var all []endpoint
+	for _, d := range q.view.Deployments(nil) {
+		if d.Status != wire.Ended {
+			all = append(all, endpointOf(d.Model))
+		}
+	}
+	return listReply("endpoints", all, ""), nil
+}
+
+func getEndpoint(q *request) (any, error) {
+	model := q.http.PathValue("model")
+	if d, ok := q.view.Deployment(nil, model); !ok || d.Status == wire.Ended {
+		return nil, notFound("no model %q is deployed", model)
+	}
+	return endpointOf(model), nil
+}

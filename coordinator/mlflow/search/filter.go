@@ -1,0 +1,114 @@
+package search
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Filter is conditions that all must hold. The zero value matches every record.
+type Filter []condition
+
+type condition struct {
+	field  Field
+	absent bool // it holds for records without the field
+	holds  func(Value) bool
+}
+
+// PromptTag is the tag by which MLflow's client tells models from prompts. It asks for models as those whose tag is not 'true',
+// and means those without the tag, too.
+const PromptTag = "mlflow.prompt.is_prompt"
+
+// ParseFilter reads comparisons that are joined by AND.
+func (s Schema) ParseFilter(text string) (f Filter, err error) {
+	t, err := tokenize(text)
+	for err == nil && len(t) > 0 {
+		if len(f) > 0 && !t.skip("AND") {
+			err = fmt.Errorf("want AND, got %s", describe(t.next()))
+			break
+		}
+		var c condition
+		c, err = s.parseCondition(&t)
+		f = append(f, c)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("filter %.200q: %w", text, err)
+	}
+	return f, nil
+}
+
+func (s Schema) parseCondition(t *tokens) (c condition, err error) {
+	var numeric bool
+	if c.field, numeric, err = s.field(t.next()); err != nil {
+		return c, err
+	}
+	if numeric {
+		c.holds, err = parseNumberTest(t)
+		return c, err
+	}
+	if c.field.Kind == Tag || c.field.Kind == Param {
+		if c.absent = t.skip("IS NULL"); c.absent || t.skip("IS NOT NULL") {
+			c.holds = func(Value) bool { return !c.absent }
+			return c, nil
+		}
+	}
+	c.holds, err = parseTextTest(t)
+	c.absent = err == nil && c.field == Field{Tag, PromptTag} && c.holds(Value{Text: "false"})
+	return c, err
+}
+
+func parseNumberTest(t *tokens) (func(Value) bool, error) {
+	operator, token := t.next(), t.next()
+	bound, err := strconv.ParseFloat(token, 64)
+	test := map[string]func(Value) bool{
+		"=": func(v Value) bool { return v.Number == bound }, "!=": func(v Value) bool { return v.Number != bound },
+		"<": func(v Value) bool { return v.Number < bound }, "<=": func(v Value) bool { return v.Number <= bound },
+		">": func(v Value) bool { return v.Number > bound }, ">=": func(v Value) bool { return v.Number >= bound },
+	}[operator]
+	switch {
+	case test == nil:
+		return nil, fmt.Errorf("numbers are compared by =, !=, <, <=, > or >=, not by %s", describe(operator))
+	case err != nil:
+		return nil, fmt.Errorf("want a number, got %s", describe(token))
+	}
+	return test, nil
+}
+
+func parseTextTest(t *tokens) (func(Value) bool, error) {
+	if negated := t.skip("NOT IN"); negated || t.skip("IN") {
+		list, err := t.list()
+		return func(v Value) bool { return slices.Contains(list, v.Text) != negated }, err
+	}
+	operator := strings.ToUpper(t.next())
+	if !slices.Contains([]string{"=", "!=", "LIKE", "ILIKE"}, operator) {
+		return nil, fmt.Errorf("texts are compared by =, !=, LIKE, ILIKE, IN or NOT IN, not by %s", describe(operator))
+	}
+	text, err := t.text()
+	if err != nil {
+		return nil, err
+	}
+	if operator == "=" || operator == "!=" {
+		return func(v Value) bool { return (v.Text == text) == (operator == "=") }, nil
+	}
+	flags := "(?s)"
+	if operator == "ILIKE" {
+		flags = "(?si)"
+	}
+	pattern, err := regexp.Compile(flags + "^" + strings.NewReplacer("%", ".*", "_", ".").Replace(regexp.QuoteMeta(text)) + "$")
+	if err != nil {
+		return nil, fmt.Errorf("pattern %.40q: %w", text, err)
+	}
+	return func(v Value) bool { return pattern.MatchString(v.Text) }, nil
+}
+
+// Matches reports whether all conditions hold for a record.
+func (f Filter) Matches(r Record) bool {
+	for _, c := range f {
+		if v, ok := r.Lookup(c.field); ok && !c.holds(v) || !ok && !c.absent {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,84 @@
+package search
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// tokenPattern matches an operator, a bracket, a comma, or a word. A word is a name, a number or a text: it may have quoted parts,
+// as in params.`model.kind`.
+var tokenPattern = regexp.MustCompile(`^\s*(!=|<>|[<>]=?|=|[(),]|(?:'(?:''|[^'])*'|"(?:""|[^"])*"|` + "`[^`]*`" + `|[^\s'"` + "`" + `!<>=(),])+)`)
+
+// tokens are those of a text that have not been read yet.
+type tokens []string
+
+func tokenize(text string) (all tokens, err error) {
+	for text = strings.TrimSpace(text); text != ""; {
+		m := tokenPattern.FindStringSubmatch(text)
+		if m == nil {
+			return nil, fmt.Errorf("%.40s can't be read: is a quote missing?", strings.TrimSpace(text))
+		}
+		all, text = append(all, m[1]), text[len(m[0]):]
+	}
+	return all, nil
+}
+
+// next takes a token; it is empty at the end.
+func (t *tokens) next() string {
+	if len(*t) == 0 {
+		return ""
+	}
+	first := (*t)[0]
+	*t = (*t)[1:]
+	return first
+}
+
+// skip takes the words of a phrase such as "NOT IN", in upper or lower case, if they come next.
+func (t *tokens) skip(phrase string) bool {
+	words := strings.Fields(phrase)
+	for k, word := range words {
+		if k >= len(*t) || !strings.EqualFold((*t)[k], word) {
+			return false
+		}
+	}
+	*t = (*t)[len(words):]
+	return true
+}
+
+// text takes a text in quotes.
+func (t *tokens) text() (string, error) {
+	token := t.next()
+	if token == "" || token[0] == '`' || unquote(token) == token {
+		return "", fmt.Errorf("want a text in quotes, got %s", describe(token))
+	}
+	return unquote(token), nil
+}
+
+// list takes texts in brackets, such as ('a', 'b'). A comma may follow the last, as Python writes a tuple of one.
+func (t *tokens) list() (all []string, err error) {
+	if !t.skip("(") {
+		return nil, fmt.Errorf("want a list such as ('a', 'b'), got %s", describe(t.next()))
+	}
+	for {
+		text, err := t.text()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, text)
+		more := t.skip(",")
+		if t.skip(")") {
+			return all, nil
+		}
+		if !more {
+			return nil, fmt.Errorf("want a comma or the end of the list, got %s", describe(t.next()))
+		}
+	}
+}
+
+func describe(token string) string {
+	if token == "" {
+		return "the end"
+	}
+	return fmt.Sprintf("%.40s", token)
+}
