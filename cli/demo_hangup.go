@@ -45,8 +45,10 @@ func (p *program) untilAbandoned(ctx context.Context) (_ context.Context, stop f
 	return ctx, func() {
 		cancel(nil)
 		<-done
-		signal.Stop(hangup)
-		signal.Stop(pipe)
+		if abandoned(ctx) == nil { // else whatever is still written must not end the process before it has its exit code
+			signal.Stop(hangup)
+			signal.Stop(pipe)
+		}
 	}
 }
 
