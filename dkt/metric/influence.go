@@ -30,7 +30,7 @@ func NewInfluence(z []float32, right []uint8, student []int32) (Influence, error
 	// An answer's placement is the share of the answers of the other kind with which it is in the right order. The AUC is the
 	// mean placement of either kind.
 	in := Influence{Students: make([]float64, students)}
-	ranked.eachPlacement(all, func(_, kind uint32, placement float64) { in.AUC += placement / all[kind] / 2 })
+	ranked.eachPlacement(all, func(_, kind uint32, placement float64) { in.AUC += float64(placement / all[kind] / 2) })
 	ranked.eachPlacement(all, func(student, kind uint32, placement float64) {
 		in.Students[student] += (placement - in.AUC) / all[kind]
 	})
@@ -54,7 +54,7 @@ func (r ranking) eachPlacement(all [2]float64, visit func(student, kind uint32, 
 		}
 		ties := r[first : k+1]
 		equal := ties.count()
-		placement := [2]float64{1 - (below[1]+equal[1]/2)/all[1], (below[0] + equal[0]/2) / all[0]}
+		placement := [2]float64{1 - (below[1]+float64(equal[1]/2))/all[1], (below[0] + float64(equal[0]/2)) / all[0]}
 		for _, code := range ties {
 			visit(code>>2, code&1, placement[code&1])
 		}
