@@ -13,7 +13,7 @@ import (
 
 // ReleaseBefore is the last commit of the feature level below wire.FeatureLevel: the
 // release that can return until an upgrade is finished.
-const ReleaseBefore = "aad8fbfd8e54f9a5387c5d30ab550290ed22b63d"
+const ReleaseBefore = "ed508e69a88fc0e77e52bb6fc724d57e847923c5"
 
 // ErrNoHistory says that a commit is not in this copy of the repository.
 var ErrNoHistory = errors.New("the repository's history is not here (a shallow clone?)")
