@@ -27,6 +27,12 @@ type request struct {
 	MetricKey      string   `json:"metric_key"`
 	Path           string   `json:"path"`
 
+	Key     string `json:"key"`
+	Value   string `json:"value"`
+	Tags    pairs  `json:"tags"` // in the client's order
+	NewName string `json:"new_name"`
+	ModelID string `json:"model_id"`
+
 	Name        string   `json:"name"`
 	Version     string   `json:"version"`
 	Alias       string   `json:"alias"`
@@ -161,4 +167,11 @@ func number[N int | int64](n N) (search.Value, bool) { return search.Value{Numbe
 
 func notFound(format string, args ...any) error {
 	return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf(format, args...)}
+}
+
+// codeExists is the code of an error that only this protocol has: clients go on after it.
+const codeExists wire.Code = "exists"
+
+func alreadyExists(format string, args ...any) error {
+	return &wire.Error{Code: codeExists, Message: fmt.Sprintf(format, args...)}
 }

@@ -4,6 +4,7 @@ package mlflow
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"net/url"
 
@@ -32,7 +33,9 @@ type server struct {
 func New(c Config) service.Service {
 	s := &server{Config: c, exporting: make(chan struct{}, 1), ended: lru.New(cacheBytes, func(_ runKey, d *runData) int64 { return d.size() })}
 	mux := http.NewServeMux()
-	for pattern, serve := range s.calls() {
+	calls := s.calls()
+	maps.Copy(calls, s.registryCalls())
+	for pattern, serve := range calls {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			if err := serve(w, r); err != nil {
 				writeError(w, s.faultOf(r, err))
@@ -73,21 +76,6 @@ func (s *server) calls() map[string]handler {
 		"GET" + api + "metrics/get-history":     s.call(s.getMetricHistory),
 		// There are none. The client looks among them when it lists the files of a run.
 		"POST" + api + "logged-models/search": s.call(func(*request) (any, error) { return struct{}{}, nil }),
-
-		"GET" + api + "registered-models/get":                  s.call(getModel),
-		"GET" + api + "registered-models/search":               s.call(searchModels),
-		"GET" + api + "registered-models/get-latest-versions":  s.call(getLatestVersions),
-		"POST" + api + "registered-models/get-latest-versions": s.call(getLatestVersions),
-		"GET" + api + "registered-models/alias":                s.call(getVersionByAlias),
-		"GET" + api + "model-versions/get":                     s.call(getVersion),
-		"GET" + api + "model-versions/search":                  s.call(searchVersions),
-		"GET" + api + "model-versions/get-download-uri":        s.call(getDownloadURI),
-
-		"POST" + api + "registered-models/alias":         forOperators(s.call(s.setAlias)),
-		"DELETE" + api + "registered-models/alias":       forOperators(s.call(s.deleteAlias)),
-		"POST" + api + "model-versions/transition-stage": forOperators(s.call(s.transitionStage)),
-		"PATCH" + api + "model-versions/update":          forOperators(s.call(s.updateVersion)),
-		"DELETE" + api + "model-versions/delete":         forOperators(s.call(s.deleteVersion)),
 
 		"GET /api/2.0/mlflow-artifacts/artifacts": s.call(listArtifacts),
 
@@ -158,6 +146,8 @@ func writeError(w http.ResponseWriter, e *wire.Error) {
 		code, status = "ENDPOINT_NOT_FOUND", http.StatusNotFound
 	case wire.CodeGate, wire.CodeConflict:
 		code, status = "INVALID_STATE", http.StatusBadRequest
+	case codeExists:
+		code, status = "RESOURCE_ALREADY_EXISTS", http.StatusBadRequest
 	case wire.CodeDenied:
 		code = "PERMISSION_DENIED"
 	case wire.CodeUnauthenticated:
