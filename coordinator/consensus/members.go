@@ -66,8 +66,18 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 }
 
 // Reach returns the indexes of the last entry in this member's log and of the last one that
-// is applied to its state.
-func (n *Node) Reach() (last, applied uint64) { return n.raft.LastIndex(), n.raft.AppliedIndex() }
+// is applied to its state. That includes every command that Propose has returned an outcome for.
+func (n *Node) Reach() (last, applied uint64) {
+	// Raft counts a command just after it has handed it to the state machine, so its count may be
+	// behind the state or ahead of it. It is right only for Raft's own entries.
+	handed := n.raft.AppliedIndex()
+	applied = max(n.fsm.applied.Load(), n.snapshotIndex())
+	var entry raft.Log
+	for applied < handed && n.logs.GetLog(applied+1, &entry) == nil && entry.Type != raft.LogCommand {
+		applied++
+	}
+	return n.raft.LastIndex(), applied
+}
 
 // CaughtUp reports whether this member's state has what was committed before it started. Until then the
 // state may lack records that the cluster has: Raft applies the log only once a leader has said how much

@@ -1,0 +1,37 @@
+package consensus
+
+import (
+	"testing"
+
+	"cohort/coordinator/wire"
+)
+
+// Raft counts a command as applied after it has handed it to the state machine, which may have answered by then.
+func TestReachIncludesAnAcknowledgedCommand(t *testing.T) {
+	t.Parallel()
+	n, _ := overTCP(t, "c1", "", true)
+	level(t, n, wire.FeatureLevel)
+	for range 200 {
+		propose(t, n)
+		if last, applied := n.Reach(); applied != last {
+			t.Fatalf("entry %d is acknowledged, but only %d is applied", last, applied)
+		}
+	}
+}
+
+// Raft's own entries count as applied, but not while a command before them waits for the state machine.
+func TestReachEndsBeforeACommandThatTheStateLacks(t *testing.T) {
+	t.Parallel()
+	n, _ := overTCP(t, "c1", "", true)
+	level(t, n, wire.FeatureLevel)
+	before := n.fsm.applied.Load()
+	propose(t, n)
+	if err := n.raft.Barrier(0).Error(); err != nil {
+		t.Fatal(err)
+	}
+	poll(t, "Raft's own entry is applied", func() bool { last, applied := n.Reach(); return applied == last })
+	n.fsm.applied.Store(before) // as while the state machine works on the command
+	if _, applied := n.Reach(); applied != before {
+		t.Errorf("entry %d counts as applied, but the state ends at %d", applied, before)
+	}
+}
