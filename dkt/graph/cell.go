@@ -50,6 +50,9 @@ func (c Cell) gates() int {
 	return kernels.Gates
 }
 
+// hasCellState reports whether the cell has a c besides its h.
+func (c Cell) hasCellState() bool { return c != GRU && c != RNN }
+
 // preActivations returns the two parts of a gate's pre-activation: that of the input, with the
 // bias, and that of the previous h.
 func (m *model) preActivations(b *build, l, gate int, x, h *gorgonia.Node) (input, recurrent *gorgonia.Node) {

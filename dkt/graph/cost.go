@@ -1,8 +1,8 @@
 package graph
 
 import (
-	"errors"
 	"fmt"
+	"sync"
 
 	"cohort/kernels"
 
@@ -60,72 +60,98 @@ func (b *build) apply(f func(*gorgonia.Node) (*gorgonia.Node, error), x *gorgoni
 	return b.do("apply", n, err)
 }
 
-// cost returns a scalar node: the summed loss of a sequence of up to so many steps.
-func (m *model) cost(steps int) (*gorgonia.Node, error) {
-	if steps == 0 {
-		return nil, errors.New("no steps")
-	}
+// buildForward builds a graph that computes a step's loss and the state after it.
+func (m *model) buildForward() error {
 	b := &build{}
-	states := m.zeroStates()
-	var total *gorgonia.Node
-	for t := range steps {
-		x := m.pickSum(fmt.Sprintf("x%d", t), m.shape.EmbedRows(), t, m.shape.EmbedParts,
-			func(s kernels.Sequence) []int32 { return s.In })
-		if m.embed.node != nil {
-			x = b.mul(x, m.embed.node)
-		}
-		for l := range m.layers {
-			states[l] = m.step(b, l, x, states[l])
-			x = b.hadamard(states[l].h, m.mask(l, t))
-		}
-		loss := m.loss(b, t, x)
-		if total == nil {
-			total = loss
-		} else {
-			total = b.add(total, loss)
-		}
-	}
+	loss, after := m.stepAll(b)
 	if b.err != nil {
-		return nil, b.err
+		return b.err
 	}
-	return gorgonia.Sum(total)
+	gorgonia.Read(loss, &m.lossValue)
+	m.after = make([]gorgonia.Value, len(after))
+	for k, n := range after {
+		gorgonia.Read(n, &m.after[k])
+	}
+	return nil
+}
+
+// differentiating is held during gorgonia.Grad, which writes to constants that all graphs share.
+var differentiating sync.Mutex //nolint:gochecknoglobals // guards what is global, too
+
+// buildBackward builds a graph that differentiates the loss of a step and of all later ones. By
+// the chain rule, the product of the state after the step with stepInput.later stands for those.
+func (m *model) buildBackward() error {
+	b := &build{}
+	total, after := m.stepAll(b)
+	for k, n := range after {
+		later := m.input(fmt.Sprintf("later%d", k), m.shape.Hidden, 1, func(to []float64, in stepInput) {
+			copy(to, in.later[k*len(to):])
+		})
+		total = b.add(total, b.mul(n, later))
+	}
+	cost := b.apply(sumNode, total)
+	if b.err != nil {
+		return b.err
+	}
+	differentiating.Lock()
+	defer differentiating.Unlock()
+	if _, err := gorgonia.Grad(cost, m.variables()...); err != nil {
+		return fmt.Errorf("differentiate: %w", err)
+	}
+	return nil
+}
+
+// stepAll adds a step of all layers. It returns the step's loss, and the state after it in the
+// order of m.before.
+func (m *model) stepAll(b *build) (loss *gorgonia.Node, after gorgonia.Nodes) {
+	x := m.pickSum("x", m.shape.EmbedRows(), m.shape.EmbedParts, func(s kernels.Sequence) []int32 { return s.In })
+	if m.embed.node != nil {
+		x = b.mul(x, m.embed.node)
+	}
+	for l := range m.layers {
+		before := state{h: m.addState()}
+		if m.cell.hasCellState() {
+			before.c = m.addState()
+		}
+		next := m.step(b, l, x, before)
+		if after = append(after, next.h); m.cell.hasCellState() {
+			after = append(after, next.c)
+		}
+		x = b.hadamard(next.h, m.mask(l))
+	}
+	return m.loss(b, x), after
 }
 
 // state is the state of a layer. c is nil except in an LSTM.
 type state struct{ h, c *gorgonia.Node }
 
-// zeroStates returns the initial state of each layer.
-func (m *model) zeroStates() []state {
-	all := make([]state, len(m.layers))
-	zero := func(name string, l int) *gorgonia.Node {
-		return m.matrix(fmt.Sprintf("%s%d", name, l), 1, m.shape.Hidden, nil)
-	}
-	for l := range all {
-		all[l] = state{h: zero("h", l), c: zero("c", l)}
-	}
-	return all
+// addState adds the next vector of the state before the step.
+func (m *model) addState() *gorgonia.Node {
+	k := len(m.before)
+	m.before = append(m.before, m.input(fmt.Sprintf("state%d", k), 1, m.shape.Hidden, func(to []float64, in stepInput) {
+		copy(to, in.state[k*len(to):])
+	}))
+	return m.before[k]
 }
 
-// isAsked reports whether the sequence has a step t at which something is asked.
-func isAsked(s kernels.Sequence, t int) bool {
-	return t < len(s.Right) && s.Right[t] != kernels.Unasked
+// isAsked reports whether something is asked at the step.
+func (in stepInput) isAsked() bool {
+	return in.t < len(in.seq.Right) && in.seq.Right[in.t] != kernels.Unasked
 }
 
-// loss returns log(1 + exp(z)) − z·y for the logit z of what is asked at step t, shape [1][1]. It
-// is 0 if the sequence has no such step or if nothing is asked there. hd is the output of the last
-// layer.
-func (m *model) loss(b *build, t int, hd *gorgonia.Node) *gorgonia.Node {
-	asked := m.pickSum(fmt.Sprintf("q%d", t), m.shape.HeadRows(), t, m.shape.HeadParts,
-		func(s kernels.Sequence) []int32 { return s.Ask })
+// loss returns log(1 + exp(z)) − z·y for the logit z of what is asked at the step, shape [1][1]. It
+// is 0 if nothing is asked there. hd is the output of the last layer.
+func (m *model) loss(b *build, hd *gorgonia.Node) *gorgonia.Node {
+	asked := m.pickSum("q", m.shape.HeadRows(), m.shape.HeadParts, func(s kernels.Sequence) []int32 { return s.Ask })
 	row := b.mul(asked, m.head.node)
 	z := b.add(b.mul(hd, b.apply(transposeNode, row)), b.mul(asked, m.offset.node))
-	sign := m.matrix(fmt.Sprintf("y%d", t), 1, 1, func(to []float64, _ *kernels.Params, s kernels.Sequence, _ Mask) {
-		if to[0] = 0; isAsked(s, t) {
-			to[0] = -float64(s.Right[t])
+	sign := m.input("y", 1, 1, func(to []float64, in stepInput) {
+		if to[0] = 0; in.isAsked() {
+			to[0] = -float64(in.seq.Right[in.t])
 		}
 	})
-	there := m.matrix(fmt.Sprintf("w%d", t), 1, 1, func(to []float64, _ *kernels.Params, s kernels.Sequence, _ Mask) {
-		if to[0] = 0; isAsked(s, t) {
+	there := m.input("w", 1, 1, func(to []float64, in stepInput) {
+		if to[0] = 0; in.isAsked() {
 			to[0] = 1
 		}
 	})
@@ -134,18 +160,20 @@ func (m *model) loss(b *build, t int, hd *gorgonia.Node) *gorgonia.Node {
 
 func transposeNode(n *gorgonia.Node) (*gorgonia.Node, error) { return gorgonia.Transpose(n) }
 
-// pickSum returns a row of n numbers with ones at the parts of step t's id. Its product with a
-// matrix is the sum of these rows of the matrix.
+func sumNode(n *gorgonia.Node) (*gorgonia.Node, error) { return gorgonia.Sum(n) }
+
+// pickSum returns a row of n numbers with ones at the parts of one of the step's ids. Its product
+// with a matrix is the sum of these rows of the matrix.
 func (m *model) pickSum(
-	name string, n, t int, parts func(int32) (own, more int32), ids func(kernels.Sequence) []int32,
+	name string, n int, parts func(int32) (own, more int32), ids func(kernels.Sequence) []int32,
 ) *gorgonia.Node {
-	return m.matrix(name, 1, n, func(to []float64, _ *kernels.Params, s kernels.Sequence, _ Mask) {
+	return m.input(name, 1, n, func(to []float64, in stepInput) {
 		clear(to)
-		of := ids(s)
-		if t >= len(of) {
+		of := ids(in.seq)
+		if in.t >= len(of) {
 			return
 		}
-		own, more := parts(of[t])
+		own, more := parts(of[in.t])
 		to[own] = 1
 		if more >= 0 {
 			to[more] = 1
@@ -153,12 +181,11 @@ func (m *model) pickSum(
 	})
 }
 
-// mask returns the dropout factors of layer l after step t.
-func (m *model) mask(l, t int) *gorgonia.Node {
-	fill := func(to []float64, _ *kernels.Params, s kernels.Sequence, mask Mask) {
+// mask returns the dropout factors of layer l after the step.
+func (m *model) mask(l int) *gorgonia.Node {
+	return m.input(fmt.Sprintf("keep%d", l), 1, m.shape.Hidden, func(to []float64, in stepInput) {
 		for u := range to {
-			to[u] = mask(s, l, t, u)
+			to[u] = in.mask(in.seq, l, in.t, u)
 		}
-	}
-	return m.matrix(fmt.Sprintf("keep%d.%d", l, t), 1, m.shape.Hidden, fill)
+	})
 }

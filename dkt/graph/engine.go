@@ -22,24 +22,12 @@ type Engine struct {
 	cell    Cell
 	threads int
 	forward forward
-	graphs  []*lru.Cache[size, *compiled] // of each thread
+	graphs  []*lru.Cache[int, *compiled] // of each thread, by the skills of the narrow model
 }
 
-// size identifies a compiled graph: the size of its narrow model and its number of steps.
-type size struct{ skills, steps int }
-
-// maxGraphs is how many graphs a thread keeps, the last used ones. Windows of 200 answers need no
-// more.
-const maxGraphs = 128
-
-// sizeStep is the multiple that sizes are rounded up to, so that a graph serves all sequences that
-// fit.
-const sizeStep = 16
-
-func (s size) rounded() size {
-	up := func(n int) int { return (n + sizeStep - 1) / sizeStep * sizeStep }
-	return size{up(s.skills), up(s.steps)}
-}
+// maxGraphs is for how many sizes of narrow models a thread keeps the graphs, the last used ones.
+// Windows of 500 answers need no more.
+const maxGraphs = 32
 
 var errPlaces = errors.New("graph: sums of another shape, or without a place for all that occurs")
 
@@ -55,9 +43,7 @@ func New(s kernels.Shape, c Cell, threads int) (*Engine, error) {
 	}
 	made := &Engine{Engine: e, cell: c, threads: max(threads, 1)}
 	for range made.threads {
-		graphs, err := lru.NewWithEvict(maxGraphs, func(_ size, k *compiled) {
-			k.vm.Close() //nolint:errcheck // always nil
-		})
+		graphs, err := lru.NewWithEvict(maxGraphs, func(_ int, k *compiled) { k.close() })
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("graph: %w", err), made.Close())
 		}
@@ -120,8 +106,8 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 
 // addSequence adds the gradients and the loss of one sequence to g, with the graphs of a thread.
 func (e *Engine) addSequence(thread int, g *kernels.Sums, s kernels.Sequence, d kernels.Dropout) error {
-	small, own, steps := e.narrowTo(s)
-	k, err := e.graphFor(thread, small.p.Shape, steps)
+	small, own := e.narrowTo(s)
+	k, err := e.graphsFor(thread, small.p.Shape)
 	if err != nil {
 		return err
 	}
@@ -144,14 +130,13 @@ func (e *Engine) addSequence(thread int, g *kernels.Sums, s kernels.Sequence, d 
 	return nil
 }
 
-// graphFor returns a thread's graph for a narrow model of shape s and so many steps. It compiles
-// one if there is none.
-func (e *Engine) graphFor(thread int, s kernels.Shape, steps int) (k *compiled, err error) {
-	of := size{s.Skills, steps}
-	k, ok := e.graphs[thread].Get(of)
+// graphsFor returns a thread's graphs for a narrow model of shape s. It compiles them if there are
+// none.
+func (e *Engine) graphsFor(thread int, s kernels.Shape) (k *compiled, err error) {
+	k, ok := e.graphs[thread].Get(s.Skills)
 	if !ok {
-		if k, err = compileGraph(s, e.cell, steps); err == nil {
-			e.graphs[thread].Add(of, k)
+		if k, err = compileGraphs(s, e.cell); err == nil {
+			e.graphs[thread].Add(s.Skills, k)
 		}
 	}
 	return k, err

@@ -27,27 +27,82 @@ func TestFusedGradientsAreTheDerivative(t *testing.T) {
 		}
 		seed := rapid.Uint32().Draw(t, "seed")
 		drop := kernels.Dropout{Seed: seed, Epoch: 3, Rate: rapid.SampledFrom([]float64{0, 0.3}).Draw(t, "dropout")}
-		p := kernels.InitParams(s, seed)
-		for k, v := range p.Data {
-			if v == 0 { // kinds and levels
-				p.Data[k] = p.Data[k/2] / 2
-			}
-		}
-		seqs := randomSequences(rand.New(rand.NewPCG(1, uint64(seed))), s)
-
-		fused := make([]float32, s.ParamCount())
-		answers := fusedGradients(t, p, seqs, drop, fused)
-		_, exact, err := Gradients(p, LSTM, seqs, func(q kernels.Sequence, l, step, u int) float64 {
-			if drop.Rate > 0 && !drop.Keeps(q.ID, l, step, u) {
-				return 0
-			}
-			return 1 / (1 - drop.Rate)
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		compare(t, s, fused, exact, float64(answers))
+		checkFused(t, drawnParams(s, seed), randomSequences(rand.New(rand.NewPCG(1, uint64(seed))), s), drop)
 	})
+}
+
+// A Gorgonia graph of all four steps of this case's first sequence has two nodes with one hash.
+func TestGradientsAreRightWhereHashesOfAWholeSequenceCollide(t *testing.T) {
+	t.Parallel()
+	const seed = 0x2e08b
+	s := kernels.Shape{Skills: 1, Embed: 4, Hidden: 5, Layers: 2, Levels: 3}
+	checkFused(t, drawnParams(s, seed), randomSequences(rand.New(rand.NewPCG(1, seed)), s), kernels.Dropout{})
+}
+
+func TestFusedGradientsOfAFullWindowAreTheDerivative(t *testing.T) {
+	if testing.Short() {
+		t.Skip("arithmetic of one goroutine, which the race detector makes slow: a run that is not short does it")
+	}
+	t.Parallel()
+	s := kernels.Shape{Skills: 20, Embed: 8, Hidden: 8, Layers: 2}
+	checkFused(t, drawnParams(s, 1), []kernels.Sequence{fullWindow(s)}, kernels.Dropout{Seed: 1, Rate: 0.3})
+}
+
+func BenchmarkGradientsOfAFullWindow(b *testing.B) {
+	s := kernels.Shape{Skills: 100, Embed: 64, Hidden: 64, Layers: 1}
+	e, err := New(s, GRU, 1)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer e.Close() //nolint:errcheck // nothing to lose
+	if err := e.Load(kernels.InitParams(s, 1)); err != nil {
+		b.Fatal(err)
+	}
+	seqs, sums := []kernels.Sequence{fullWindow(s)}, kernels.NewSums(s)
+	sums.Place(seqs)
+	for b.Loop() {
+		if err := e.Gradients(seqs, kernels.Dropout{}, sums); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+// fullWindow returns a sequence as long as a job's default window, with 16 of the model's skills.
+func fullWindow(s kernels.Shape) (q kernels.Sequence) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 200 {
+		q.In = append(q.In, int32(r.IntN(min(s.Rows(), 32))))
+		q.Ask = append(q.Ask, int32(r.IntN(min(s.Asks(), 16))))
+		q.Right = append(q.Right, uint8(r.IntN(2)))
+	}
+	return q
+}
+
+// drawnParams returns initial parameters of which those of kinds and levels are not zero either.
+func drawnParams(s kernels.Shape, seed uint32) *kernels.Params {
+	p := kernels.InitParams(s, seed)
+	for k, v := range p.Data {
+		if v == 0 {
+			p.Data[k] = p.Data[k/2] / 2
+		}
+	}
+	return p
+}
+
+// checkFused compares the fused gradients with those of the graph.
+func checkFused(t rapid.TB, p *kernels.Params, seqs []kernels.Sequence, drop kernels.Dropout) {
+	fused := make([]float32, len(p.Data))
+	answers := fusedGradients(t, p, seqs, drop, fused)
+	_, exact, err := Gradients(p, LSTM, seqs, func(q kernels.Sequence, l, step, u int) float64 {
+		if drop.Rate > 0 && !drop.Keeps(q.ID, l, step, u) {
+			return 0
+		}
+		return 1 / (1 - drop.Rate)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	compare(t, p.Shape, fused, exact, float64(answers))
 }
 
 func randomSequences(r *rand.Rand, s kernels.Shape) []kernels.Sequence {
@@ -65,7 +120,7 @@ func randomSequences(r *rand.Rand, s kernels.Shape) []kernels.Sequence {
 	return seqs
 }
 
-func fusedGradients(t *rapid.T, p *kernels.Params, seqs []kernels.Sequence, d kernels.Dropout, out []float32) int64 {
+func fusedGradients(t rapid.TB, p *kernels.Params, seqs []kernels.Sequence, d kernels.Dropout, out []float32) int64 {
 	e, err := cpu.New(p.Shape, cpu.Options{Path: cpu.Portable})
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +140,7 @@ func fusedGradients(t *rapid.T, p *kernels.Params, seqs []kernels.Sequence, d ke
 
 // compare compares the gradients tensor by tensor. exact is the gradient of the summed loss, fused
 // that of the mean.
-func compare(t *rapid.T, s kernels.Shape, fused []float32, exact []float64, n float64) {
+func compare(t rapid.TB, s kernels.Shape, fused []float32, exact []float64, n float64) {
 	view := &kernels.Params{Shape: s, Data: fused}
 	sizes := map[string]int{"E": len(view.E()), "Wout": len(view.Wout()), "Bout": len(view.Bout())}
 	order := []string{"E"}

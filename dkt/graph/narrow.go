@@ -15,15 +15,17 @@ type narrowModel struct {
 	asked []int32 // skill that each of the first rows of its head belongs to
 }
 
-// narrowTo returns the narrow model for s, and s with the ids of that model. The model's size and
-// steps, the number of steps of its graph, are rounded up, so that other sequences can use the
-// same graph.
-func (e *Engine) narrowTo(s kernels.Sequence) (n *narrowModel, own kernels.Sequence, steps int) {
+// sizeStep is the multiple that the skills of a narrow model are rounded up to, so that its graphs
+// serve all sequences that fit.
+const sizeStep = 16
+
+// narrowTo returns the narrow model for s, and s with the ids of that model.
+func (e *Engine) narrowTo(s kernels.Sequence) (n *narrowModel, own kernels.Sequence) {
 	from := e.forward.p
 	n = &narrowModel{rows: distinctIDs(s.In), asked: distinctIDs(s.Ask)}
 	shape := from.Shape
-	of := size{max((len(n.rows)+1)/2, len(n.asked)), len(s.In)}.rounded()
-	shape.Embed, shape.Skills = 0, of.skills
+	skills := max((len(n.rows)+1)/2, len(n.asked))
+	shape.Embed, shape.Skills = 0, (skills+sizeStep-1)/sizeStep*sizeStep
 	n.p = kernels.NewParams(shape)
 	for k, x := range n.rows {
 		e.forward.tableRow(x, n.p.E()[k*shape.Width():][:shape.Width()])
@@ -41,7 +43,7 @@ func (e *Engine) narrowTo(s kernels.Sequence) (n *narrowModel, own kernels.Seque
 	}
 	own = s
 	own.In, own.Ask = renumberIDs(s.In, n.rows), renumberIDs(s.Ask, n.asked)
-	return n, own, of.steps
+	return n, own
 }
 
 func distinctIDs(ids []int32) []int32 { return slices.Compact(slices.Sorted(slices.Values(ids))) }

@@ -1,0 +1,160 @@
+package graph
+
+import (
+	"errors"
+	"fmt"
+
+	"cohort/kernels"
+
+	"gorgonia.org/gorgonia"
+)
+
+// machine runs the graph of a model.
+type machine struct {
+	*model
+	vm gorgonia.VM
+}
+
+// newMachine compiles the graph that complete makes of a model's weights.
+func newMachine(s kernels.Shape, c Cell, complete func(*model) error) (*machine, error) {
+	m, err := buildDistinct(func(salt int) (*model, error) {
+		m, err := newModel(s, c, salt)
+		if err != nil {
+			return nil, err
+		}
+		return m, complete(m)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &machine{m, gorgonia.NewTapeMachine(m.g, gorgonia.BindDualValues(m.variables()...))}, nil
+}
+
+// maxSalts is how often buildDistinct builds at most. About one graph in 100,000 needs a third time.
+const maxSalts = 16
+
+// buildDistinct returns a model in whose graph Gorgonia confuses no nodes.
+//
+// Gorgonia identifies a node by a 32-bit hash of its operation and, in the end, of the names of its
+// leaves. Of two nodes with one hash it silently computes only one. If they differ in operation or
+// shape, both are in the graph and can be found there. Otherwise the second is never added, which
+// shows only in that the graph has fewer nodes than with other names. So a graph is taken if its
+// hashes are distinct, and one with another salt had as many nodes, and none had more.
+func buildDistinct(build func(salt int) (*model, error)) (*model, error) {
+	most := 0
+	for salt := range maxSalts {
+		m, err := build(salt)
+		if err != nil {
+			return nil, err
+		}
+		nodes := m.g.AllNodes()
+		hashes := make(map[uint32]bool, len(nodes))
+		for _, n := range nodes {
+			hashes[n.Hashcode()] = true
+		}
+		if len(hashes) == len(nodes) && len(nodes) == most {
+			return m, nil
+		}
+		most = max(most, len(nodes))
+	}
+	return nil, errors.New("the model has too many layers for Gorgonia to tell its nodes apart")
+}
+
+func (m *machine) close() {
+	m.vm.Close() //nolint:errcheck // always nil
+}
+
+// load sets the weights for the next runs.
+func (m *machine) load(p *kernels.Params) {
+	for _, w := range m.weights() {
+		for r := range w.rows {
+			for c := range w.cols {
+				w.data[r*w.cols+c] = float64(p.Data[w.at+r*w.stride+c])
+			}
+		}
+	}
+}
+
+func (m *machine) run(in stepInput) error {
+	for _, fill := range m.fill {
+		fill(in)
+	}
+	m.vm.Reset()
+	if err := m.vm.RunAll(); err != nil {
+		return fmt.Errorf("run graph: %w", err)
+	}
+	return nil
+}
+
+// advance runs a forward graph. It sets after to the state after the step, and returns the step's
+// loss.
+func (m *machine) advance(in stepInput, after []float64) (float64, error) {
+	if err := m.run(in); err != nil {
+		return 0, err
+	}
+	for k, value := range m.after {
+		data, err := numbersOf(value, m.shape.Hidden)
+		if err != nil {
+			return 0, fmt.Errorf("state %d: %w", k, err)
+		}
+		copy(after[k*len(data):], data)
+	}
+	loss, err := numbersOf(m.lossValue, 1)
+	if err != nil {
+		return 0, fmt.Errorf("loss: %w", err)
+	}
+	return loss[0], nil
+}
+
+// backpropagate runs a backward graph. It sets before, which may be in.later, to the gradient by the
+// state before the step. The weights' gradients add up from run to run, until collect takes them.
+func (m *machine) backpropagate(in stepInput, before []float64) error {
+	if err := m.run(in); err != nil {
+		return err
+	}
+	for k, n := range m.before {
+		data, err := gradientOf(n)
+		if err != nil {
+			return err
+		}
+		copy(before[k*len(data):], data)
+		clear(data)
+	}
+	return nil
+}
+
+// collect adds the weights' gradients to grad, which is in the order of Params.Data, and clears them.
+func (m *machine) collect(grad []float64) error {
+	for _, w := range m.weights() {
+		data, err := gradientOf(w.node)
+		if err != nil {
+			return err
+		}
+		for k, v := range data {
+			grad[w.at+k/w.cols*w.stride+k%w.cols] += v
+		}
+		clear(data)
+	}
+	return nil
+}
+
+// gradientOf returns the memory that each run adds the gradient of a leaf to.
+func gradientOf(n *gorgonia.Node) (data []float64, err error) {
+	value, err := n.Grad()
+	if err == nil {
+		data, err = numbersOf(value, n.Shape().TotalSize())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("gradient of %s: %w", n.Name(), err)
+	}
+	return data, nil
+}
+
+// numbersOf returns the memory of a matrix that has so many entries.
+func numbersOf(value gorgonia.Value, size int) ([]float64, error) {
+	data, ok := value.Data().([]float64)
+	if !ok || len(data) != size {
+		return nil, fmt.Errorf("it is a %T of shape %v", value.Data(), value.Shape())
+	}
+	return data, nil
+}

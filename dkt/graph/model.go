@@ -1,0 +1,137 @@
+package graph
+
+import (
+	"fmt"
+	"slices"
+
+	"cohort/kernels"
+
+	"gorgonia.org/gorgonia"
+	"gorgonia.org/tensor"
+)
+
+// weight is a leaf of the graph: a matrix whose entries are in Params.Data.
+type weight struct {
+	node       *gorgonia.Node
+	data       []float64 // that the node reads
+	rows, cols int
+	at, stride int // entry (r, c) is Params.Data[at + r·stride + c]
+}
+
+// layer has a layer's weights, one matrix for each gate. Layer 0 of a direct model has the table
+// as its input weights, and no bias.
+type layer struct {
+	input, recurrent, bias [kernels.Gates]weight
+}
+
+// model is the graph of one step. Vectors are matrices with one row.
+type model struct {
+	g      *gorgonia.ExprGraph
+	salt   int // is part of the names of all leaves, and so changes the hashes of all nodes
+	shape  kernels.Shape
+	cell   Cell
+	fill   []filler // called before each run
+	at     int      // offset in Params.Data of the next weights
+	embed  weight   // node is nil in a direct model
+	layers []layer
+	head   weight
+	offset weight // the head's bias
+
+	// The state that steps hand on is h of each layer, in an LSTM followed by its c.
+	before    gorgonia.Nodes
+	after     []gorgonia.Value // set by a run of the forward graph
+	lossValue gorgonia.Value   // set by a run of the forward graph
+}
+
+// stepInput is what a run of a graph reads besides the weights.
+type stepInput struct {
+	seq   kernels.Sequence
+	t     int
+	mask  Mask
+	state []float64 // before step t: Hidden numbers for each node of model.before
+	later []float64 // gradient of the later steps' loss by the state after step t; only for the backward graph
+}
+
+// filler writes the input of a run to the memory that a node of the graph reads.
+type filler func(stepInput)
+
+func newModel(s kernels.Shape, c Cell, salt int) (*model, error) {
+	m := &model{g: gorgonia.NewGraph(), salt: salt, shape: s, cell: c}
+	if err := s.Check(); err != nil {
+		return nil, err
+	}
+	if !s.Direct() {
+		m.embed = m.addWeight("E", s.EmbedRows(), s.Embed, 0, s.Embed)
+		m.at += s.EmbedRows() * s.Embed
+	}
+	for l := range s.Layers {
+		m.layers = append(m.layers, m.addLayer(l))
+	}
+	m.head = m.addWeight("Wout", s.HeadRows(), s.Hidden, 0, s.Hidden)
+	m.offset = m.addWeight("Bout", s.HeadRows(), 1, s.HeadRows()*s.Hidden, 1)
+	return m, nil
+}
+
+// addWeight adds a leaf for rows × cols entries of the parameters that begin offset after m.at and
+// whose rows are stride apart.
+func (m *model) addWeight(name string, rows, cols, offset, stride int) weight {
+	node, data := m.leaf(name, rows, cols)
+	return weight{node: node, data: data, rows: rows, cols: cols, at: m.at + offset, stride: stride}
+}
+
+// addLayer adds the leaves of layer l.
+func (m *model) addLayer(l int) (made layer) {
+	s, width := m.shape, m.shape.Width()
+	in, bias := s.Hidden, 1
+	if l == 0 {
+		in = s.Embed
+	}
+	if l == 0 && s.Direct() {
+		in, bias = s.EmbedRows(), 0
+	}
+	for gate := range m.cell.gates() {
+		name := fmt.Sprintf("%d.%d", l, gate)
+		made.input[gate] = m.addWeight("W"+name, in, s.Hidden, gate*s.Hidden, width)
+		made.recurrent[gate] = m.addWeight("U"+name, s.Hidden, s.Hidden, in*width+gate*s.Hidden, width)
+		if bias > 0 {
+			made.bias[gate] = m.addWeight("B"+name, 1, s.Hidden, (in+s.Hidden)*width+gate*s.Hidden, width)
+		}
+	}
+	m.at += (in + s.Hidden + bias) * width
+	return made
+}
+
+// leaf adds a matrix, and returns its node and the memory that the node reads.
+func (m *model) leaf(name string, rows, cols int) (*gorgonia.Node, []float64) {
+	data := make([]float64, rows*cols)
+	t := tensor.New(tensor.WithShape(rows, cols), tensor.WithBacking(data))
+	return gorgonia.NewMatrix(m.g, tensor.Float64,
+		gorgonia.WithShape(rows, cols), gorgonia.WithName(fmt.Sprintf("%s#%d", name, m.salt)), gorgonia.WithValue(t)), data
+}
+
+// input adds a matrix that fill sets before each run.
+func (m *model) input(name string, rows, cols int, fill func(to []float64, in stepInput)) *gorgonia.Node {
+	node, data := m.leaf(name, rows, cols)
+	m.fill = append(m.fill, func(in stepInput) { fill(data, in) })
+	return node
+}
+
+func (m *model) weights() []weight {
+	all := []weight{m.embed}
+	for _, l := range m.layers {
+		all = append(all, l.input[:]...)
+		all = append(all, l.recurrent[:]...)
+		all = append(all, l.bias[:]...)
+	}
+	all = append(all, m.head, m.offset)
+	return slices.DeleteFunc(all, func(w weight) bool { return w.node == nil })
+}
+
+// variables returns the leaves that the backward graph has gradients of.
+func (m *model) variables() gorgonia.Nodes {
+	nodes := slices.Clone(m.before)
+	for _, w := range m.weights() {
+		nodes = append(nodes, w.node)
+	}
+	return nodes
+}
