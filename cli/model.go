@@ -26,12 +26,15 @@ func (p *program) modelCommand() *cli.Command {
 
 const refHelp = `MODEL is NAME@VERSION, where VERSION is a number, an alias, production, staging
 or latest; NAME alone is its version in production or, before there is one, the
-latest.`
+latest. Where pipelines have registered, these three words mean their versions alone.`
 
-// splitRef takes NAME@VERSION apart; VERSION may be missing.
+// splitRef takes NAME@VERSION apart; VERSION may be missing. A NAME that has an "@" itself is written with a VERSION.
 func splitRef(ref string) (name, version string, err error) {
-	name, version, named := strings.Cut(ref, "@")
-	if name == "" || named && version == "" || strings.Contains(version, "@") {
+	name, at := ref, strings.LastIndex(ref, "@")
+	if at >= 0 {
+		name, version = ref[:at], ref[at+1:]
+	}
+	if name == "" || at >= 0 && version == "" {
 		return "", "", usagef("%q names no model: want NAME or NAME@VERSION", ref)
 	}
 	return name, version, nil
@@ -52,6 +55,9 @@ func lookUp(ctx context.Context, api *client.Client, ref string, otherwise ...st
 		if reply, ok := errors.AsType[*wire.Error](err); !ok || reply.Code != wire.CodeNotFound {
 			return v, err
 		}
+	}
+	if strings.Contains(name, "@") { // more likely a slip than such a name
+		return v, usagef("%q names no version: want NAME or NAME@VERSION", ref)
 	}
 	return v, err
 }

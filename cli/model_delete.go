@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -18,7 +19,7 @@ func (p *program) modelDeleteCommand() *cli.Command {
 	c := p.command("delete", "MODEL", "forget a version, or all old ones", flags, p.deleteModel)
 	c.Description = `MODEL is NAME@VERSION; with --keep, NAME. What is in production or staging, has an
 alias, or is what a rollback goes to stays. Its history stays, and its number is
-not given again.`
+not given again. An external version that is named goes in any stage, with its aliases.`
 	return c
 }
 
@@ -47,10 +48,10 @@ func (p *program) deleteModel(c *cli.Context) error {
 // retain forgets the older of the versions that nothing needs. One that is needed
 // by the time it is asked for stays.
 func (p *program) retain(ctx context.Context, api *client.Client, name string, keep int, reason string) error {
-	if _, version, err := splitRef(name); err != nil || version != "" {
+	m, _, err := api.Model(ctx, name, 0, 0)
+	if err != nil && (name == "" || strings.Contains(name, "@")) {
 		return usagef("%q: with --keep, want NAME", name)
 	}
-	m, _, err := api.Model(ctx, name, 0, 0)
 	if err != nil {
 		return err
 	}

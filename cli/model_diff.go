@@ -59,6 +59,11 @@ func (p *program) printModelDiff(d modelDiff) error {
 // versionFields returns a version's manifest and measures, flat; of the skills only those
 // that are new or gone can be told, so each is a field of its own.
 func versionFields(s modelShown) map[string]string {
+	if s.External != nil {
+		all := fields.Of(s.External)
+		all["stage"] = string(s.Stage)
+		return all
+	}
 	m := s.Lineage
 	m.Skills = nil
 	all := fields.Of(m)

@@ -7,8 +7,11 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// checkWeights returns an error for a version whose weights were deleted.
+// checkWeights returns an error for a version whose weights were deleted, and for an external one.
 func checkWeights(v *wire.ModelVersion) error {
+	if v.External != nil {
+		return v.RefuseExternal()
+	}
 	if v.HasWeights() {
 		return nil
 	}
@@ -32,8 +35,11 @@ func describeForgotten(v *wire.ModelVersion) string {
 	return "it has learned from students who are forgotten" + since + "; job " + v.Remaining.Job + " trains the model again without them"
 }
 
-// describeStage returns a version's stage, and whether it is forgotten.
+// describeStage returns a version's stage, and whether it is external or forgotten.
 func describeStage(v *wire.ModelVersion) string {
+	if v.External != nil {
+		return string(v.Stage) + ", external"
+	}
 	if !v.HasWeights() {
 		return string(v.Stage) + ", forgotten"
 	}

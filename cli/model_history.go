@@ -56,10 +56,11 @@ func (p *program) printModelHistory(h wire.HistoryReply, at time.Time) error {
 	if !at.IsZero() {
 		when = "at " + at.Format(time.RFC3339)
 	}
-	if h.Production == 0 {
-		p.printf("in production %s: no version of %s\n", when, h.Model)
-	} else {
+	if h.Production > 0 {
 		p.printf("in production %s: %s@%d\n", when, h.Model, h.Production)
+	}
+	if !p.printExternalProduction(h, when) && h.Production == 0 {
+		p.printf("in production %s: no version of %s\n", when, h.Model)
 	}
 	rows := make([][]string, 0, len(h.Changes))
 	for _, c := range slices.Backward(h.Changes) {

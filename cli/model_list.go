@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -31,7 +32,11 @@ func (p *program) modelListCommand() *cli.Command {
 		}
 		return printList(p, all, func(m wire.Model) string { return m.Name },
 			"NAME | VERSIONS | PRODUCTION | STAGING | PREVIOUS | ALIASES", func(m wire.Model) []string {
-				return []string{m.Name, fmt.Sprint(m.Versions), versionOrDash(m.Production), versionOrDash(m.Staging), versionOrDash(m.Previous), valueOrDash(aliasesOf(m, 0))}
+				external := cmp.Or(m.External, &wire.ExternalVersions{})
+				return []string{
+					m.Name, fmt.Sprint(m.Versions), versionsInStage(m.Production, external.Production), versionsInStage(m.Staging, external.Staging),
+					versionOrDash(m.Previous), valueOrDash(aliasesOf(m, 0)),
+				}
 			})
 	})
 	c.Description = "VERSIONS counts the numbers given so far; a deleted version's is not given again."
@@ -52,16 +57,30 @@ func aliasesOf(m wire.Model, version int) string {
 	return strings.Join(all, " ")
 }
 
-// listVersions lists a model's versions, the newest first.
+// listVersions lists a model's versions, the newest first. If some are external, it says where their files are; if all are, it
+// leaves out what only pipelines' versions have.
 func (p *program) listVersions(m wire.ModelView) error {
 	slices.Reverse(m.List)
 	now := time.Now()
+	external := slices.ContainsFunc(m.List, func(v wire.ModelVersion) bool { return v.External != nil })
+	trained := !external || slices.ContainsFunc(m.List, func(v wire.ModelVersion) bool { return v.External == nil })
+	head := "VERSION | STAGE"
+	if trained {
+		head += " | AUC | ENGINE | JOB"
+	}
+	if external {
+		head += " | SOURCE"
+	}
 	return printList(p, m.List, func(v wire.ModelVersion) string { return refOf(&v) },
-		"VERSION | STAGE | AUC | ENGINE | JOB | MADE | ALIASES | NOTES", func(v wire.ModelVersion) []string {
-			return []string{
-				refOf(&v), describeStage(&v), versionAUC(&v), valueOrDash(v.Engine), valueOrDash(v.Job), timeAgo(v.Created, now),
-				valueOrDash(aliasesOf(m.Model, v.Version)), valueOrDash(oneLine(v.Notes)),
+		head+" | MADE | ALIASES | NOTES", func(v wire.ModelVersion) []string {
+			row := []string{refOf(&v), describeStage(&v)}
+			if trained {
+				row = append(row, versionAUC(&v), valueOrDash(v.Engine), valueOrDash(v.Job))
 			}
+			if external {
+				row = append(row, valueOrDash(oneLine(cmp.Or(v.External, &wire.External{}).Source)))
+			}
+			return append(row, timeAgo(v.Created, now), valueOrDash(aliasesOf(m.Model, v.Version)), valueOrDash(oneLine(v.Notes)))
 		})
 }
 

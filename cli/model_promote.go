@@ -18,7 +18,8 @@ func (p *program) modelPromoteCommand() *cli.Command {
 	c := p.command("promote", "MODEL", "put a version into production, or into another stage", flags, p.promoteModel)
 	c.Description = `MODEL is NAME@VERSION; NAME alone is its latest version. Into production goes only
 what passes its gates (exit code 3), compared with what is in production now
-(exit code 5). The version before is archived; rollback puts it back.`
+(exit code 5). The version before is archived; rollback puts it back. An external
+version displaces none, and has gates only if it is a copy of a pipeline's version.`
 	return c
 }
 
@@ -55,7 +56,7 @@ func (p *program) promoteModel(c *cli.Context) error {
 	if err := p.modelChanged(out, "%s is in %s", refOf(&v.ModelVersion), stage); err != nil {
 		return err
 	}
-	if stage == wire.Production {
+	if stage == wire.Production && v.External == nil {
 		p.noteTraffic(c, api, &v.ModelVersion)
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 // modelShown is what model show tells as JSON.
 type modelShown struct {
 	wire.VersionView
-	Lineage wire.ModelManifest     `json:"lineage"`
+	Lineage wire.ModelManifest     `json:"lineage"`          // empty for an external version
 	Curves  *wire.EvaluationCurves `json:"curves,omitempty"` // nil: it was not evaluated, or the report is gone
 }
 
@@ -47,7 +47,7 @@ func (p *program) modelShowCommand() *cli.Command {
 
 // readShownModel reads a version with its manifest.
 func readShownModel(ctx context.Context, api *client.Client, ref string) (s modelShown, err error) {
-	if s.VersionView, err = lookUp(ctx, api, ref, currentVersions()...); err != nil {
+	if s.VersionView, err = lookUp(ctx, api, ref, currentVersions()...); err != nil || s.External != nil {
 		return s, err
 	}
 	if s.Lineage, err = manifestOf(ctx, api, &s.ModelVersion); !s.HasWeights() {
@@ -81,7 +81,7 @@ func manifestOf(ctx context.Context, api *client.Client, v *wire.ModelVersion) (
 }
 
 func (p *program) printModel(s modelShown) error {
-	err := p.printTable("KEY | VALUE", versionRows(s.ModelVersion, s.Lineage))
+	err := p.printTable("KEY | VALUE", append(versionRows(s.ModelVersion, s.Lineage), tagRows(s.Tags)...))
 	if err != nil || s.Found == nil {
 		return err
 	}
@@ -97,6 +97,9 @@ func (p *program) printModel(s modelShown) error {
 
 // versionRows lists what is known of a version. One that is forgotten has no manifest.
 func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
+	if v.External != nil {
+		return externalRows(v)
+	}
 	forgotten := describeForgotten(&v)
 	if !v.HasWeights() {
 		return [][]string{

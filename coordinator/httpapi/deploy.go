@@ -124,12 +124,15 @@ func findDeployable(v *state.View, model string, n int) (*wire.ModelVersion, []b
 			n = standing
 		}
 	}
-	if versions := v.Versions(nil, model); n == 0 && len(versions) > 0 {
-		n = versions[len(versions)-1].Version
+	if latest, ok := v.VersionNamed(nil, model, wire.Latest); n == 0 && ok {
+		n = latest.Version
 	}
 	version, ok := v.Version(nil, model, n)
 	if !ok {
 		return nil, nil, &wire.Error{Code: wire.CodeNotFound, Message: "model " + model + " has no such version"}
+	}
+	if version.External != nil {
+		return nil, nil, version.RefuseExternal()
 	}
 	key, ok := v.Key(nil, version.Key)
 	if !ok {

@@ -172,7 +172,7 @@ func (a *api) setAlias(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if q.Model, q.Notes = r.PathValue("model"), nil; q.Alias == "" {
+	if q.Model, q.Notes, q.AnyAlias = r.PathValue("model"), nil, false; q.Alias == "" {
 		return invalidRequest("alias is missing")
 	}
 	return a.proposeForOutcome(w, r, wire.CmdSetModel, q)
@@ -183,7 +183,7 @@ func (a *api) setNotes(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q.Model, q.Alias, q.Drop = r.PathValue("model"), "", false
+	q.Model, q.Alias, q.Drop, q.AnyAlias = r.PathValue("model"), "", false, false
 	if q.Notes == nil || len(*q.Notes) > service.LongestNotes {
 		return invalidRequest("notes are a text of at most %d bytes", service.LongestNotes)
 	}

@@ -70,6 +70,9 @@ func findVersionAndJob(view *state.View, model string, n int) (*wire.ModelVersio
 	if !ok {
 		return nil, nil, notFound("version of model "+model+" that is called", strconv.Itoa(n))
 	}
+	if v.External != nil {
+		return nil, nil, v.RefuseExternal()
+	}
 	made, ok := view.Job(nil, v.Job)
 	if !ok {
 		return nil, nil, notFound("job, which made "+versionRef(v)+", called", v.Job)

@@ -1,17 +1,25 @@
 package metrics
 
-import "cohort/coordinator/wire"
+import (
+	"slices"
+
+	"cohort/coordinator/wire"
+)
 
 // collectModels exports which version of each model is in which stage, and the evaluation of the
-// newest one.
+// newest one. External versions are left out.
 func (s *scrape) collectModels() {
-	for k, m := range s.v.Models(nil) {
+	trained := slices.DeleteFunc(s.v.Models(nil), func(m *wire.Model) bool { return m.LastTrained() == 0 })
+	for k, m := range trained {
 		if k == mostNames {
 			return
 		}
 		newest := map[wire.ModelStage]*wire.ModelVersion{}
 		var last *wire.ModelVersion
 		for _, v := range s.v.Versions(nil, m.Name) {
+			if v.External != nil {
+				continue
+			}
 			if of := newest[v.Stage]; of == nil || v.Version > of.Version {
 				newest[v.Stage] = v
 			}

@@ -38,7 +38,9 @@ func findModelFolder(v *state.View, path string) (version *wire.ModelVersion, re
 	parts := strings.Split(strings.Trim(path, "/"), "/")
 	if len(parts) >= 3 && parts[0] == modelsFolder {
 		n, _ := strconv.Atoi(parts[2]) // no version has the number 0
-		version, _ = v.Version(nil, parts[1], n)
+		if version, _ = v.Version(nil, parts[1], n); version != nil && version.External != nil {
+			return nil, ""
+		}
 		return version, strings.Join(parts[3:], "/")
 	}
 	if len(parts) < 4 || strings.Join(parts[:4], "/") != runArtifacts(parts[1])+"/model" {

@@ -6,12 +6,14 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"cohort/coordinator/mlflow/search"
+	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 )
+
+// Models and versions as the client knows them.
 
 // stageNames are MLflow's names of the stages.
 var stageNames = map[wire.ModelStage]string{ //nolint:gochecknoglobals // only read
@@ -19,13 +21,17 @@ var stageNames = map[wire.ModelStage]string{ //nolint:gochecknoglobals // only r
 }
 
 type registeredModel struct {
-	Name    string          `json:"name"`
-	Created int64           `json:"creation_timestamp"`
-	Updated int64           `json:"last_updated_timestamp"`
-	Latest  []*modelVersion `json:"latest_versions,omitempty"` // the newest one of each stage
-	Aliases []alias         `json:"aliases,omitempty"`
+	Name        string          `json:"name"`
+	Created     int64           `json:"creation_timestamp"`
+	Updated     int64           `json:"last_updated_timestamp"`
+	Description string          `json:"description"`
+	Latest      []*modelVersion `json:"latest_versions,omitempty"` // set by addLatest
+	Tags        pairs           `json:"tags,omitempty"`
+	Aliases     []alias         `json:"aliases,omitempty"`
 
-	versions []*modelVersion // the newest first
+	view    *state.View
+	changed map[int]int64 // when each version was moved or described last
+	renamed int64
 }
 
 type alias struct {
@@ -39,44 +45,82 @@ type modelVersion struct {
 	Created     int64    `json:"creation_timestamp"`
 	Updated     int64    `json:"last_updated_timestamp"`
 	Stage       string   `json:"current_stage"`
-	Description string   `json:"description,omitempty"`
+	Description string   `json:"description"`
 	Source      string   `json:"source"`
 	RunID       string   `json:"run_id"`
+	RunLink     string   `json:"run_link"`
+	ModelID     string   `json:"model_id,omitempty"`
 	Status      string   `json:"status"`
-	Tags        pairs    `json:"tags"`
+	Tags        pairs    `json:"tags,omitempty"`
 	Aliases     []string `json:"aliases,omitempty"`
 
-	record *wire.ModelVersion
+	location string // of its files
+	record   *wire.ModelVersion
 }
 
-// describeModel returns a model with its versions. Their times of change follow from its history.
+// describeModel returns a model without its versions. The times of changes follow from its history. As with MLflow, aliases and tags
+// move none of them, and a version's description does not move the model's.
 func describeModel(v *state.View, m *wire.Model) *registeredModel {
-	model, changed := &registeredModel{Name: m.Name}, map[int]int64{}
+	model := &registeredModel{Name: m.Name, Description: m.Description, Tags: sortedTags(m.Tags), view: v, changed: map[int]int64{}}
 	for _, c := range v.History(nil, m.Name) {
-		model.Created, model.Updated = cmp.Or(model.Created, c.Time), c.Time
-		changed[c.Version], changed[c.Before] = c.Time, c.Time
+		if c.What == wire.ChangeAlias {
+			continue
+		}
+		model.changed[c.Version], model.changed[c.Before] = c.Time, c.Time
+		if c.What != wire.ChangeNote {
+			model.Created, model.Updated = cmp.Or(model.Created, c.Time), c.Time
+		}
+		if c.What == wire.ChangeRenamed {
+			model.renamed = c.Time
+		}
 	}
-	aliases := map[int][]string{}
 	for _, name := range slices.Sorted(maps.Keys(m.Aliases)) {
-		model.Aliases, aliases[m.Aliases[name]] = append(model.Aliases, alias{name, m.Aliases[name]}), append(aliases[m.Aliases[name]], name)
-	}
-	for _, record := range slices.Backward(v.Versions(nil, m.Name)) {
-		version := &modelVersion{
-			Name: m.Name, Version: record.Version, Created: record.Created, Updated: max(record.Created, changed[record.Version]),
-			Stage: stageNames[record.Stage], Description: record.Notes, RunID: record.Job, Status: "READY",
-			Source:  fmt.Sprintf("%s%s/%s/%d", artifactScheme, modelsFolder, m.Name, record.Version),
-			Aliases: aliases[record.Version], Tags: versionTags(v, record), record: record,
-		}
-		model.versions = append(model.versions, version)
-		if !slices.ContainsFunc(model.Latest, func(newer *modelVersion) bool { return newer.Stage == version.Stage }) {
-			model.Latest = append(model.Latest, version)
-		}
+		model.Aliases = append(model.Aliases, alias{name, m.Aliases[name]})
 	}
 	return model
 }
 
+// addLatest gives a model the newest version of each stage, the newest first.
+func (m *registeredModel) addLatest() {
+	for _, record := range slices.Backward(m.view.Versions(nil, m.Name)) {
+		if !slices.ContainsFunc(m.Latest, func(newer *modelVersion) bool { return newer.record.Stage == record.Stage }) {
+			m.Latest = append(m.Latest, m.describeVersion(record))
+		}
+	}
+}
+
+func (m *registeredModel) describeVersion(record *wire.ModelVersion) *modelVersion {
+	version := &modelVersion{
+		Name: m.Name, Version: record.Version, Created: record.Created, Updated: max(record.Created, m.changed[record.Version], m.renamed),
+		Stage: stageNames[record.Stage], Description: record.Notes, Status: "READY", Tags: versionTags(m.view, record), record: record,
+	}
+	if e := record.External; e != nil {
+		version.Source, version.location = e.Source, cmp.Or(e.Location, e.Source)
+		version.RunID, version.RunLink, version.ModelID = e.Run, e.RunLink, e.LoggedModel
+	} else {
+		version.Source = fmt.Sprintf("%s%s/%s/%d", artifactScheme, modelsFolder, m.Name, record.Version)
+		version.RunID, version.location = record.Job, version.Source
+	}
+	for _, a := range m.Aliases {
+		if a.Version == record.Version {
+			version.Aliases = append(version.Aliases, a.Alias)
+		}
+	}
+	return version
+}
+
+// versionTags returns the tags that clients have set, and those that tell of a pipeline's version or of the one that a copy is of.
 func versionTags(v *state.View, record *wire.ModelVersion) pairs {
-	tags := map[string]string{"cohort.weights_sha256": record.WeightsHash}
+	tags := map[string]string{}
+	maps.Copy(tags, record.Tags)
+	if record.External != nil {
+		var isCopy bool
+		if record, isCopy = v.Version(nil, record.External.Original.Model, record.External.Original.Version); !isCopy {
+			return sortedTags(tags)
+		}
+		tags["cohort.copy_of"] = fmt.Sprintf("%s@%d", record.Model, record.Version)
+	}
+	tags["cohort.weights_sha256"] = record.WeightsHash
 	if !record.HasWeights() {
 		tags["cohort.erased"] = "its weights had learned from students who are forgotten"
 	}
@@ -84,14 +128,22 @@ func versionTags(v *state.View, record *wire.ModelVersion) pairs {
 		_, failed := wire.FailedGates(e.Gates)
 		tags["cohort.gates"], tags["cohort.test_auc"] = cmp.Or(failed, "passed"), fmt.Sprintf("%.4f", e.Of.AUC)
 	}
-	return pairsOf(tags)
+	return sortedTags(tags)
+}
+
+// sortedTags returns all tags of a map, also those with empty values.
+func sortedTags(tags map[string]string) (all pairs) {
+	for _, key := range slices.Sorted(maps.Keys(tags)) {
+		all = append(all, pair{key, tags[key]})
+	}
+	return all
 }
 
 // Lookup implements search.Record.
 func (m *registeredModel) Lookup(f search.Field) (search.Value, bool) {
 	switch {
-	case f.Kind != search.Attribute:
-		return search.Value{}, false
+	case f.Kind == search.Tag:
+		return m.Tags.lookup(f.Key)
 	case f.Key == "creation_timestamp":
 		return number(m.Created)
 	case f.Key == "last_updated_timestamp":
@@ -120,94 +172,37 @@ func (m *modelVersion) Lookup(f search.Field) (search.Value, bool) {
 	return text(m.Name)
 }
 
+// findModelRecord returns the model of a name. Programs match on the words of its error, and of findVersion's.
+func findModelRecord(v *state.View, name string) (*wire.Model, error) {
+	if m, ok := v.Model(nil, name); ok {
+		return m, nil
+	}
+	if err := checkModelName("name", name); err != nil {
+		return nil, err
+	}
+	return nil, notFound("Registered Model with name=%s not found", name)
+}
+
 func findModel(v *state.View, name string) (*registeredModel, error) {
-	m, ok := v.Model(nil, name)
-	if !ok {
-		return nil, notFound("no model is called %q", name)
+	m, err := findModelRecord(v, name)
+	if err != nil {
+		return nil, err
 	}
 	return describeModel(v, m), nil
 }
 
 func findVersion(v *state.View, name, version string) (*modelVersion, error) {
-	m, err := findModel(v, name)
-	if err != nil {
-		return nil, err
+	n, err := strconv.Atoi(version)
+	if err != nil && version != "" {
+		return nil, service.Invalid("Parameter 'version' must be an integer, got '%.100s'.", version)
 	}
-	k := slices.IndexFunc(m.versions, func(each *modelVersion) bool { return strconv.Itoa(each.Version) == version })
-	if k < 0 {
-		return nil, notFound("model %s has no version %q", name, version)
+	if record, ok := v.Version(nil, name, n); ok {
+		m, _ := v.Model(nil, name)
+		return describeModel(v, m).describeVersion(record), nil
 	}
-	return m.versions[k], nil
-}
-
-func getModel(q *request) (any, error) {
-	m, err := findModel(q.view, q.Name)
-	return map[string]any{"registered_model": m}, err
-}
-
-func getVersion(q *request) (any, error) {
-	version, err := findVersion(q.view, q.Name, q.Version)
-	return map[string]any{"model_version": version}, err
-}
-
-func getVersionByAlias(q *request) (any, error) {
-	version, ok := q.view.VersionNamed(nil, q.Name, q.Alias)
-	if !ok {
-		return nil, notFound("no version of a model %q has the alias %q", q.Name, q.Alias)
+	if version != "" && checkModelName("name", name) == nil {
+		return nil, notFound("Model Version (name=%s, version=%d) not found", name, n)
 	}
-	q.Version = strconv.Itoa(version.Version)
-	return getVersion(q)
-}
-
-func getDownloadURI(q *request) (any, error) {
-	version, err := findVersion(q.view, q.Name, q.Version)
-	if err != nil {
-		return nil, err
-	}
-	return map[string]any{"artifact_uri": version.Source}, nil
-}
-
-func getLatestVersions(q *request) (any, error) {
-	m, err := findModel(q.view, q.Name)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range q.Stages {
-		if _, err := parseStage(name); err != nil {
-			return nil, err
-		}
-	}
-	latest := slices.DeleteFunc(m.Latest, func(version *modelVersion) bool {
-		return len(q.Stages) > 0 && !slices.ContainsFunc(q.Stages, func(name string) bool { return strings.EqualFold(name, version.Stage) })
-	})
-	return listReply("model_versions", latest, ""), nil
-}
-
-func searchModels(q *request) (any, error) {
-	schema := search.Schema{
-		Kinds: []search.Kind{search.Tag}, Texts: []string{"name"}, Numbers: []string{"creation_timestamp", "last_updated_timestamp"},
-		Aliases: map[string]string{"timestamp": "last_updated_timestamp"},
-	}
-	var all []*registeredModel
-	for _, m := range q.view.Models(nil) {
-		all = append(all, describeModel(q.view, m))
-	}
-	page, next, err := searchPage(q, schema, all)
-	return listReply("registered_models", page, next), err
-}
-
-func searchVersions(q *request) (any, error) {
-	schema := search.Schema{
-		Kinds: []search.Kind{search.Tag}, Texts: []string{"name", "run_id", "source_path"},
-		Numbers: []string{"version_number", "creation_timestamp", "last_updated_timestamp"},
-	}
-	var all []*modelVersion
-	for _, m := range q.view.Models(nil) {
-		all = append(all, describeModel(q.view, m).versions...)
-	}
-	if len(q.OrderBy) == 0 {
-		q.OrderBy = []string{"last_updated_timestamp DESC"}
-	}
-	page, next, err := searchPage(q, schema, all)
-	return listReply("model_versions", page, next), err
+	_, err = findModelRecord(v, name)
+	return nil, cmp.Or(err, missingField("version"))
 }

@@ -33,6 +33,7 @@ type request struct {
 	NewName string `json:"new_name"`
 	ModelID string `json:"model_id"`
 
+	registryFields
 	Name        string   `json:"name"`
 	Version     string   `json:"version"`
 	Alias       string   `json:"alias"`

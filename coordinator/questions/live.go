@@ -65,6 +65,9 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 	if !ok {
 		return reply, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no version %d of model %q", m.Version, m.Name)}
 	}
+	if version.External != nil {
+		return reply, version.RefuseExternal()
+	}
 	reply = wire.LiveReport{Model: m, ReportedAUC: version.AUC, Groups: &wire.AnswerGroups{}, Mastered: &wire.LivePromise{}, Days: []wire.LiveDay{}}
 	for _, q := range v.ModelQuestions(m.Name) {
 		counts, err := readCounts(ctx, s.Blobs, q.Counts)

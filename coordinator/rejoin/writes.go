@@ -43,6 +43,9 @@ func writesOf(v *state.View) (all []Write) {
 		}
 	}
 	for _, m := range v.Models(nil) {
+		if m.Versions == 0 {
+			all = append(all, Write{Kind: "model", Name: m.Name})
+		}
 		for _, n := range v.Versions(nil, m.Name) {
 			all = append(all, Write{Kind: "model", Name: fmt.Sprintf("%s@%d", n.Model, n.Version), At: n.Created})
 		}

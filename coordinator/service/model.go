@@ -16,6 +16,9 @@ const LongestNotes = 10_000
 // ReadManifest returns the manifest of a version. The code of the error is CodeInvalid if the
 // blob is not a manifest.
 func ReadManifest(ctx context.Context, b lake.Blobs, v *wire.ModelVersion) (m wire.ModelManifest, err error) {
+	if v.External != nil {
+		return m, v.RefuseExternal()
+	}
 	text, err := lake.Read(ctx, b, v.Manifest)
 	if err != nil {
 		return m, err
@@ -28,7 +31,11 @@ func ReadManifest(ctx context.Context, b lake.Blobs, v *wire.ModelVersion) (m wi
 
 // CheckServable refuses a version whose settings replicas can't serve. If the manifest is not on
 // this node, the replicas will check it. wanted says for the error what the version should be.
+// An external version has no settings, and passes.
 func CheckServable(ctx context.Context, b lake.Blobs, v *wire.ModelVersion, wanted string) error {
+	if v.External != nil {
+		return nil
+	}
 	m, err := ReadManifest(ctx, b, v)
 	if errors.Is(err, lake.ErrNotFound) {
 		return nil

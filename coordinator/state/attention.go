@@ -53,9 +53,9 @@ func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 	return found
 }
 
-// waitingVersion returns why a model's newest version waits for a person; false if it does not.
+// waitingVersion returns why a model's newest version from a pipeline waits for a person; false if it does not.
 func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
-	version, ok := v.Version(w, m.Name, m.Versions)
+	version, ok := v.Version(w, m.Name, m.LastTrained())
 	if !ok || version.Stage == wire.Production || version.Stage == wire.Archived {
 		return wire.Attention{}, false
 	}

@@ -67,6 +67,13 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 
 	wire.CmdPutAlertSettings: applyBody((*tx).putAlertSettings),
 	wire.CmdMarkJob:          applyBody((*tx).markJob),
+
+	wire.CmdCreateModel:   applyBody((*tx).createModel),
+	wire.CmdDescribeModel: applyBody((*tx).describeModel),
+	wire.CmdRenameModel:   applyBody((*tx).renameModel),
+	wire.CmdDeleteModel:   applyBody((*tx).deleteModel),
+	wire.CmdTagModel:      applyBody((*tx).tagModel),
+	wire.CmdAddVersion:    applyBody((*tx).addVersion),
 }
 
 // Commands returns the numbers of all commands, ascending.

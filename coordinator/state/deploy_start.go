@@ -59,7 +59,7 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	if v == nil {
 		return nil, false, refuseUnknownVersion(c.Model, c.Version)
 	}
-	if err := refuseForgotten(v); err != nil {
+	if err := refuseWithoutWeights(v); err != nil {
 		return nil, false, err
 	}
 	d = t.deployment(c.Model)

@@ -93,8 +93,11 @@ func versionInUse(txn *memdb.Txn, v *wire.ModelVersion) string {
 // VersionInUse returns why a version needs its weights, or "".
 func (v *View) VersionInUse(of *wire.ModelVersion) string { return versionInUse(v.txn, of) }
 
-// refuseForgotten refuses a version that has lost its weights.
-func refuseForgotten(v *wire.ModelVersion) *wire.Error {
+// refuseWithoutWeights refuses a version that has lost its weights, or is external.
+func refuseWithoutWeights(v *wire.ModelVersion) *wire.Error {
+	if v.External != nil {
+		return v.RefuseExternal()
+	}
 	if v.HasWeights() {
 		return nil
 	}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"crypto/ed25519"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -46,7 +47,7 @@ func (t *tx) editModel(c wire.SetModel) (string, *wire.Error) {
 
 // setAlias points an alias to a version, or deletes it.
 func (t *tx) setAlias(m *wire.Model, c wire.SetModel) *wire.Error {
-	if err := wire.CheckAlias(c.Alias); err != nil {
+	if err := wire.CheckAlias(c.Alias); err != nil && !c.AnyAlias && m.Aliases[c.Alias] == 0 {
 		return refuseWith(wire.CodeInvalid, "%v", err)
 	}
 	aliases := maps.Clone(m.Aliases)
@@ -84,13 +85,20 @@ func (t *tx) deleteVersion(c wire.DeleteVersion) (string, *wire.Error) {
 	}
 	must(0, t.Delete(tableVersions, v))
 	t.deleteQuestions(v)
-	t.appendChange(wire.ModelChange{Model: m.Name, Version: v.Version, What: wire.ChangeDeleted, From: v.Stage, Reason: c.Reason})
-	t.putModel(*m, func(*wire.Model) {})
+	t.appendChange(wire.ModelChange{Model: m.Name, Version: v.Version, What: wire.ChangeDeleted, From: v.Stage, Reason: c.Reason, External: v.External != nil})
+	t.putModel(*m, func(m *wire.Model) {
+		if v.External != nil {
+			forgetExternal(m, v.Version)
+		}
+	})
 	return m.Name, nil
 }
 
 // reasonToKeep returns why a version can't be deleted, or "" if it can.
 func (t *tx) reasonToKeep(m *wire.Model, v *wire.ModelVersion) string {
+	if v.External != nil {
+		return ""
+	}
 	if v.Stage == wire.Production || v.Stage == wire.Staging {
 		return "is in " + string(v.Stage)
 	}
@@ -104,6 +112,9 @@ func (t *tx) reasonToKeep(m *wire.Model, v *wire.ModelVersion) string {
 		if m.Aliases[alias] == v.Version {
 			return "has the alias " + alias
 		}
+	}
+	if c := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "original", m.Name, uint64(v.Version)); c != nil {
+		return fmt.Sprintf("has the files of its copy %s@%d: delete that first", c.Model, c.Version)
 	}
 	return ""
 }

@@ -20,10 +20,19 @@ func (t *tx) moveModel(p wire.Promote) *wire.Error {
 		return t.rollBackModel(p)
 	}
 	v, passed, err := t.checkPromotion(p)
-	if err != nil || v.Stage == p.Stage {
+	if err != nil {
 		return err
 	}
-	t.moveVersion(v, wire.ModelChange{What: moveName(p.Stage), To: p.Stage, Reason: p.Reason, Passed: passed})
+	if p.ArchiveExternal {
+		t.archiveExternal(p)
+	}
+	switch c := (wire.ModelChange{What: moveName(p.Stage), To: p.Stage, Reason: p.Reason, Passed: passed}); {
+	case v.Stage == p.Stage:
+	case v.External != nil:
+		t.moveExternal(v, c)
+	default:
+		t.moveVersion(v, c)
+	}
 	return nil
 }
 
@@ -58,20 +67,27 @@ func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, passed string
 		return nil, "", refuseWith(wire.CodeInvalid, "stage %q is unknown; known: development, staging, production, archived", p.Stage)
 	case v.Stage == p.Stage:
 		return v, "", nil
-	case v.Stage == wire.Production:
+	case v.Stage == wire.Production && v.External == nil:
 		return nil, "", refuseWith(wire.CodeConflict, "version %d of model %s is in production: promote another, or roll back", v.Version, m.Name)
 	case p.Stage != wire.Production:
 		return v, "", nil
 	}
-	if err := refuseForgotten(v); err != nil {
-		return nil, "", err
+	if v.External != nil {
+		passed, err = t.checkCopy(v)
+	} else {
+		if err := refuseWithoutWeights(v); err != nil {
+			return nil, "", err
+		}
+		passed, err = t.checkGates(m, v)
 	}
-	passed, err = t.checkGates(m, v)
 	if err != nil && !p.Force {
 		return nil, "", err
 	}
 	return v, passed, nil
 }
+
+// failedBaseline stands among the names of gates for an evaluation against another version than the one in production.
+const failedBaseline = "baseline"
 
 // checkGates refuses a version that does not pass all gates of its evaluation, or was not
 // compared with what is in production now. failed names what is wrong.
@@ -84,7 +100,7 @@ func (t *tx) checkGates(m *wire.Model, v *wire.ModelVersion) (failed string, err
 		return names, refuseWith(wire.CodeGate, "version %d of model %s does not pass its gates: %s", v.Version, m.Name, texts)
 	}
 	if e.Baseline != m.Production {
-		return "baseline", refuseWith(wire.CodeConflict, "version %d of model %s was compared with %s, but in production is %s: evaluate it again",
+		return failedBaseline, refuseWith(wire.CodeConflict, "version %d of model %s was compared with %s, but in production is %s: evaluate it again",
 			v.Version, m.Name, orNone(e.Baseline), orNone(m.Production))
 	}
 	return "", nil
@@ -112,12 +128,14 @@ func (t *tx) rollBackModel(p wire.Promote) *wire.Error {
 		return refuseWith(wire.CodeConflict, "model %s has nothing to roll back to: no version was in production before", m.Name)
 	case v == nil:
 		return refuseUnknownVersion(m.Name, p.Version)
+	case v.External != nil:
+		return refuseWithoutWeights(v)
 	case v.Stage == wire.Production:
 		return nil
 	case !slices.Contains(past, v.Version):
 		return refuseWith(wire.CodeConflict, "version %d of model %s was not in production before: promote it", v.Version, m.Name)
 	}
-	if err := refuseForgotten(v); err != nil {
+	if err := refuseWithoutWeights(v); err != nil {
 		return err
 	}
 	t.moveVersion(v, wire.ModelChange{What: wire.ChangeRolledBack, To: wire.Production, Reason: p.Reason})

@@ -97,7 +97,12 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 		m = *old
 	}
 	v.Version, v.Stage, v.Created, v.Notes, v.Meta = m.Versions+1, wire.Development, t.now, "", wire.Meta{}
-	t.putModel(m, func(m *wire.Model) { m.Versions = v.Version })
+	v.Tags, v.External = nil, nil
+	t.putModel(m, func(m *wire.Model) {
+		if m.Versions = v.Version; m.External != nil {
+			editExternal(m, func(e *wire.ExternalVersions) { e.LastTrained = v.Version })
+		}
+	})
 	t.putVersion(v, func(*wire.ModelVersion) {})
 	t.appendChange(wire.ModelChange{Model: v.Model, Version: v.Version, What: wire.ChangeRegistered, To: v.Stage})
 	return v.Version, nil

@@ -479,14 +479,15 @@ func TestKeysAreCheckedAndKept(t *testing.T) {
 	}
 }
 
-// Property: for any sequence of commands, at most one version is in production, and exactly one
+// Property: for any sequence of commands, at most one version from a pipeline is in production, and exactly one
 // after the first promotion. The history agrees with the records, and replay and restore give
 // equal states.
 func TestTheRegistryIsConsistent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := registry(t)
+		l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelExternal})
 		ever := false
-		steps := rapid.IntRange(1, 25).Draw(rt, "steps")
+		steps := rapid.IntRange(1, 35).Draw(rt, "steps")
 		for k := range steps {
 			l.step(rt, k)
 			ever = l.consistent(rt, ever)
@@ -516,7 +517,7 @@ func (l *log) step(rt *rapid.T, k int) {
 	n := rapid.IntRange(0, 5).Draw(rt, "version")
 	stage := rapid.SampledFrom([]wire.ModelStage{wire.Development, wire.Staging, wire.Production, wire.Production, wire.Archived}).Draw(rt, "stage")
 	alias := rapid.SampledFrom([]string{"x", "y"}).Draw(rt, "alias")
-	switch rapid.IntRange(0, 8).Draw(rt, "what") {
+	switch rapid.IntRange(0, 12).Draw(rt, "what") {
 	case 0, 1, 2:
 		good := rapid.Bool().Draw(rt, "good")
 		l.version(fmt.Sprint("j", k), fmt.Sprint("w", rapid.IntRange(0, 5).Draw(rt, "weights")), func(e *wire.Evaluation) {
@@ -536,6 +537,13 @@ func (l *log) step(rt *rapid.T, k int) {
 		l.apply(wire.CmdSetModel, wire.SetModel{Model: rasch, Version: n, Alias: alias, Drop: k%3 == 0})
 	case 8:
 		l.apply(wire.CmdDeleteVersion, wire.DeleteVersion{Model: rasch, Version: n})
+	case 9:
+		l.apply(wire.CmdAddVersion, external(rasch))
+	case 10:
+		l.apply(wire.CmdPromote, wire.Promote{Model: rasch, Version: n, Stage: stage, ArchiveExternal: true})
+	default:
+		number := wire.Number(rapid.IntRange(140, 145).Draw(rt, "command"))
+		l.apply(number, modelBodies(rt)[number])
 	}
 }
 
@@ -547,13 +555,17 @@ func (l *log) consistent(rt *rapid.T, ever bool) bool {
 	}
 	ever = ever || m.Production != 0
 	stages, in := map[int]wire.ModelStage{}, map[wire.ModelStage]int{}
+	externals := externalStages(rt, view, m)
 	for _, v := range view.Versions(nil, rasch) {
+		if v.External != nil {
+			continue
+		}
 		stages[v.Version] = v.Stage
 		in[v.Stage]++
 	}
 	production, staging := in[wire.Production], in[wire.Staging]
 	for alias, n := range m.Aliases {
-		if stages[n] == "" {
+		if stages[n] == "" && externals[n] == "" {
 			rt.Fatalf("alias %s names version %d, which is gone", alias, n)
 		}
 	}
@@ -578,7 +590,18 @@ func (l *log) consistent(rt *rapid.T, ever bool) bool {
 func modelBodies(t *rapid.T) map[wire.Number]any {
 	_, key := signer()
 	n := rapid.IntRange(0, 2).Draw(t, "version")
+	name, other := rasch, "Other model"
+	if rapid.Bool().Draw(t, "other") {
+		name, other = other, name
+	}
 	return map[wire.Number]any{
+		wire.CmdCreateModel:   wire.CreateModel{Model: name, Tags: map[string]string{"a": "b"}},
+		wire.CmdDescribeModel: wire.DescribeModel{Model: name, Description: other},
+		wire.CmdRenameModel:   wire.RenameModel{Model: name, To: other},
+		wire.CmdDeleteModel:   wire.DeleteModel{Model: name},
+		wire.CmdTagModel:      wire.TagModel{Model: name, Version: n, Key: "a", Value: rapid.Ptr(rapid.Just("c"), true).Draw(t, "tag")},
+		wire.CmdAddVersion:    copyOf(name, n),
+
 		wire.CmdPutKey:        wire.PutKey{Key: key},
 		wire.CmdPromote:       to(n, wire.Production),
 		wire.CmdSetModel:      wire.SetModel{Model: rasch, Version: n, Alias: "x"},

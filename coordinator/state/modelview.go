@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"strconv"
 
 	"cohort/coordinator/wire"
@@ -25,21 +26,27 @@ func (v *View) Version(w *Watch, model string, n int) (*wire.ModelVersion, bool)
 }
 
 // VersionNamed finds a version by its number, its stage (production or staging), an alias, or
-// "latest".
+// "latest". In a model into which pipelines have registered, the stages and "latest" mean their versions alone, so that
+// an external one never stands in for what is to be served. In any other they mean the newest one that fits, and an
+// alias that is called like a stage comes first.
 func (v *View) VersionNamed(w *Watch, model, name string) (*wire.ModelVersion, bool) {
 	m, ok := v.Model(w, model)
 	if !ok {
 		return nil, false
 	}
-	n := m.Aliases[name]
-	switch name {
-	case string(wire.Production):
+	n, trained := m.Aliases[name], m.LastTrained() > 0
+	switch stage := wire.ModelStage(name); {
+	case stage == wire.Production && trained:
 		n = m.Production
-	case string(wire.Staging):
+	case stage == wire.Staging && trained:
 		n = m.Staging
-	case wire.Latest:
+	case n == 0 && len(externalIn(m, stage)) > 0:
+		n = slices.Max(externalIn(m, stage))
+	case name == wire.Latest:
 		for _, version := range v.Versions(w, model) {
-			n = version.Version
+			if version.External == nil || !trained {
+				n = version.Version
+			}
 		}
 	default:
 		if number, err := strconv.Atoi(name); err == nil {

@@ -104,9 +104,7 @@ func tables() []table {
 			newIndex("id", true, func(f *wire.FeatureSet) []byte { return textKey(f.Name, f.ID) }),
 			newIndex("set", false, func(f *wire.FeatureSet) []byte { return textKey(f.ID) })),
 		newTable[wire.Model](tableModels, newIndex("id", true, func(m *wire.Model) []byte { return textKey(m.Name) })),
-		newTable[wire.ModelVersion](tableVersions,
-			newIndex("id", true, func(v *wire.ModelVersion) []byte { return append(textKey(v.Model), numberKey(uint64(v.Version))...) }),
-			newIndex("manifest", true, func(v *wire.ModelVersion) []byte { return textKey(v.Model, v.Manifest) })),
+		versionTable(),
 		newTable[wire.Evaluation](tableEvaluations, newIndex("id", true, func(e *wire.Evaluation) []byte { return textKey(e.ID) })),
 		newTable[wire.SigningKey](tableKeys, newIndex("id", true, func(k *wire.SigningKey) []byte { return textKey(k.ID) })),
 		newTable[wire.ModelChange](tableHistory, newIndex("id", true, changeKey)),
@@ -174,6 +172,18 @@ func stageTable() table {
 		}),
 		indexStages("told", func(s *wire.Stage) bool { return len(s.Result) > 0 }),
 		&memdb.IndexSchema{Name: "after", AllowMissing: true, Indexer: successorIndexer{}})
+}
+
+func versionTable() table {
+	return newTable[wire.ModelVersion](tableVersions,
+		newIndex("id", true, func(v *wire.ModelVersion) []byte { return append(textKey(v.Model), numberKey(uint64(v.Version))...) }),
+		newIndex("manifest", true, func(v *wire.ModelVersion) []byte {
+			if v.External != nil {
+				return nil
+			}
+			return textKey(v.Model, v.Manifest)
+		}),
+		newIndex("original", false, originalKey))
 }
 
 // derivedTable returns the table that is computed from the others when a snapshot is loaded.

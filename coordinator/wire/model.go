@@ -3,7 +3,7 @@ package wire
 import "cohort/coordinator/jobfile"
 
 // Model is a registered name with versions, of which one at most is in
-// production. Every change of a version's stage is one command.
+// production, not counting external ones. Every change of a version's stage is one command.
 type Model struct {
 	Name       string `json:"name"`
 	Versions   int    `json:"versions"`           // numbers given so far, from 1; a deleted one's is not given again
@@ -12,6 +12,10 @@ type Model struct {
 	Previous   int    `json:"previous,omitempty"` // was in production before; 0: none
 	// Aliases name versions beside the stages.
 	Aliases map[string]int `json:"aliases,omitempty"`
+
+	Description string            `json:"description,omitempty"`
+	Tags        map[string]string `json:"tags,omitempty"`
+	External    *ExternalVersions `json:"external,omitempty"`
 	Meta
 }
 
@@ -45,12 +49,15 @@ type ModelVersion struct {
 	Notes       string  `json:"notes,omitempty"`
 	Created     int64   `json:"created_ms"`
 	// Remaining is set once students are forgotten whom the version has learned from.
-	Remaining *RemainingData `json:"remaining,omitempty"`
+	Remaining *RemainingData    `json:"remaining,omitempty"`
+	Tags      map[string]string `json:"tags,omitempty"`
+	// External is set for a version that no pipeline has registered. The fields from Manifest to Key are then empty.
+	External *External `json:"external,omitempty"`
 	Meta
 }
 
 // HasWeights reports whether the version still has its weights: those that have learned from forgotten
-// students lose them.
+// students lose them, and external ones have none.
 func (v *ModelVersion) HasWeights() bool { return v.Weights != "" && v.Weights != ErasedFile }
 
 // SignedText is what a model's signature is over.
@@ -96,6 +103,8 @@ type ModelChange struct {
 	Alias  string `json:"alias,omitempty"` // set to Version, or dropped where that is 0
 	Reason string `json:"reason,omitempty"`
 	Passed string `json:"passed_over,omitempty"` // gates that an admin passed over
+	// External says that Version is an external one.
+	External bool `json:"external,omitempty"`
 }
 
 // What changes a model.
@@ -108,6 +117,11 @@ const (
 	ChangeDeleted    = "deleted"
 	ChangeAlias      = "alias"
 	ChangeNote       = "note"
+
+	// These are changes of the model itself; their Version is 0.
+	ChangeCreated   = "created"
+	ChangeDescribed = "described"
+	ChangeRenamed   = "renamed"
 )
 
 // SigningKey is a coordinator's public key.
@@ -258,6 +272,8 @@ type Promote struct {
 	Admin      bool       `json:"admin,omitempty"`    // the API's finding: the actor is one
 	Reason     string     `json:"reason,omitempty"`
 	CheckIndex uint64     `json:"check_index,omitempty"` // of the model
+	// ArchiveExternal archives the other external versions in Stage, if that is staging or production.
+	ArchiveExternal bool `json:"archive_external,omitempty"`
 }
 
 // SetModel sets an alias, a note or takes either away.
@@ -268,9 +284,12 @@ type SetModel struct {
 	Drop       bool    `json:"drop,omitempty"` // the alias
 	Notes      *string `json:"notes,omitempty"`
 	CheckIndex uint64  `json:"check_index,omitempty"`
+	// AnyAlias takes a new alias that CheckAlias refuses. The API sets it for clients that have rules of their own.
+	AnyAlias bool `json:"any_alias,omitempty"`
 }
 
-// DeleteVersion deletes a version that is in no stage, no alias and no deployment.
+// DeleteVersion deletes a version that is in no stage, no alias and no deployment, and has no copy. An external one is
+// deleted in any case, with its aliases.
 type DeleteVersion struct {
 	Model   string `json:"model"`
 	Version int    `json:"version"`

@@ -74,6 +74,13 @@ const (
 	CmdPutAlertSettings Number = 125
 
 	CmdMarkJob Number = 130
+
+	CmdCreateModel   Number = 140
+	CmdDescribeModel Number = 141
+	CmdRenameModel   Number = 142
+	CmdDeleteModel   Number = 143
+	CmdTagModel      Number = 144
+	CmdAddVersion    Number = 145
 )
 
 // command is what all know of a command beside its body.
@@ -142,6 +149,13 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 
 	CmdPutAlertSettings: {12, "put_alert_settings", "alerts"},
 	CmdMarkJob:          {13, "mark_job", "$job"},
+
+	CmdCreateModel:   {14, "create_model", "$model"},
+	CmdDescribeModel: {14, "describe_model", "$model"},
+	CmdRenameModel:   {14, "rename_model", "$model to $to"},
+	CmdDeleteModel:   {14, "delete_model", "$model"},
+	CmdTagModel:      {14, "tag_model", "$model@$version $key"},
+	CmdAddVersion:    {14, "add_version", "$model"},
 }
 
 // Level is the feature level that a command came with.

@@ -4,7 +4,8 @@ import "slices"
 
 // VersionStages has the stage of each version of a model, as its history gives it.
 type VersionStages struct {
-	Stages map[int]ModelStage // of each version that is not deleted
+	Stages   map[int]ModelStage // of each version that is not deleted, but for external ones
+	External map[int]ModelStage // of those; nil if there never was one
 	// Past are the versions that production can go back through; the last one is
 	// in production.
 	Past []int
@@ -24,9 +25,16 @@ func (s *VersionStages) apply(c ModelChange) {
 	switch {
 	case c.What == ChangeDeleted:
 		delete(s.Stages, c.Version)
+		delete(s.External, c.Version)
 		s.Past = slices.Compact(slices.DeleteFunc(s.Past, func(v int) bool { return v == c.Version }))
 		return
 	case c.To == "":
+		return
+	case c.External:
+		if s.External == nil {
+			s.External = map[int]ModelStage{}
+		}
+		s.External[c.Version] = c.To
 		return
 	case c.To == Production && c.What == ChangeRolledBack:
 		for len(s.Past) > 0 && s.Production() != c.Version {

@@ -171,6 +171,8 @@ export interface Model {
   staging: number
   previous?: number
   aliases?: Record<string, number>
+  description?: string
+  external?: { production?: number[]; staging?: number[]; last_trained?: number } // once it has had such a version
 }
 
 export interface Version {
@@ -184,6 +186,7 @@ export interface Version {
   job: string
   notes?: string
   created_ms: number
+  external?: { source: string } // a client has added it: cohort has no weights of it
 }
 
 export interface ModelView extends Model {

@@ -108,7 +108,7 @@ export function DeployActions({ deployment: d, versions }: { deployment: Deploym
 export function Deploy({ model, deployment: d }: { model: string; deployment?: Deployment }) {
   const view = useOnce<ModelView>(path('models', model)).value
   const serving = new Set(d?.routes?.map((r) => r.version))
-  const versions = (view?.list ?? []).filter((v) => !serving.has(v.version)).toReversed()
+  const versions = (view?.list ?? []).filter((v) => !v.external && !serving.has(v.version)).toReversed()
   if (versions.length === 0) return null
   const start = ({ version, strategy }: Record<string, string>) =>
     write(path('deployments', model, 'start'), {

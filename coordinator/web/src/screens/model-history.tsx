@@ -46,6 +46,6 @@ export function sentence(c: ModelChange): string {
     case 'returned':
       return `${who} returned ${version} to development`
     default:
-      return `${who} ${c.what} ${version}`
+      return `${who} ${c.what} ${c.version ? version : 'the model'}`
   }
 }

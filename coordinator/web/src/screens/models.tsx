@@ -44,12 +44,16 @@ function ModelList() {
                 {
                   head: 'In production',
                   num: true,
-                  cell: (m) => <VersionLink model={m.name} version={m.production} />,
+                  cell: (m) => (
+                    <VersionLink model={m.name} version={m.production || m.external?.production?.at(-1)} />
+                  ),
                 },
                 {
                   head: 'Staging',
                   num: true,
-                  cell: (m) => <VersionLink model={m.name} version={m.staging} />,
+                  cell: (m) => (
+                    <VersionLink model={m.name} version={m.staging || m.external?.staging?.at(-1)} />
+                  ),
                 },
                 { head: 'Versions', num: true, wide: true, cell: (m) => m.versions },
               ]}
@@ -61,7 +65,7 @@ function ModelList() {
   )
 }
 
-export function VersionLink({ model, version }: { model: string; version: number }) {
+export function VersionLink({ model, version }: { model: string; version: number | undefined }) {
   if (!version) return <>–</>
   return (
     <a href={link(['models', model, version])}>
@@ -82,11 +86,14 @@ function ModelScreen({ name }: { name: string }) {
             <h1>{m.name}</h1>
             <span class="actions">{operator && m.previous ? <RollBack model={m} /> : null}</span>
           </div>
+          {m.description && <p class="note">{m.description}</p>}
           <p role="status">
             {m.production ? (
               <>
                 Version <VersionLink model={m.name} version={m.production} /> is in production.
               </>
+            ) : m.external?.production ? (
+              'Only external versions are in production: cohort does not serve them.'
             ) : (
               'No version is in production.'
             )}
@@ -109,13 +116,18 @@ function ModelScreen({ name }: { name: string }) {
                 wide: true,
                 cell: (v) => <time title={moment(v.created_ms)}>{fromNow(v.created_ms, now)}</time>,
               },
-              { head: 'By job', wide: true, cell: (v) => <a href={link(['jobs', v.job])}>{v.job}</a> },
+              {
+                head: 'By job',
+                wide: true,
+                cell: (v) => (v.external ? 'external' : <a href={link(['jobs', v.job])}>{v.job}</a>),
+              },
               ...(operator
                 ? [
                     {
                       head: 'Actions',
                       wide: true,
-                      cell: (v: Version) => v.stage !== 'production' && <Promote version={v} />,
+                      cell: (v: Version) =>
+                        v.stage !== 'production' && !v.external && <Promote version={v} />,
                     },
                   ]
                 : []),

@@ -21,7 +21,10 @@ export function Serving() {
       <Loaded live={deployments}>
         {(all) => {
           const now = all.filter((d) => d.status !== 'ended')
-          const idle = (models.value ?? []).filter((m) => !now.some((d) => d.model === m.name))
+          const idle = (models.value ?? []).filter(
+            (m) =>
+              (m.external ? m.external.last_trained : m.versions) && !now.some((d) => d.model === m.name),
+          )
           return (
             <>
               {now.length === 0 && (

@@ -27,11 +27,17 @@ export function VersionScreen({ model, version }: { model: string; version: stri
               <State of={v.stage} />
             </span>
           </div>
-          <Verdict version={v} />
+          {v.external ? (
+            <p>
+              It is external: its files are at <code>{v.external.source}</code>.
+            </p>
+          ) : (
+            <Verdict version={v} />
+          )}
           {v.notes && <p class="note">{v.notes}</p>}
           {v.found && <Found of={v.found} version={v} />}
-          <LiveAnswers version={v} />
-          <Lineage version={v} />
+          {!v.external && <LiveAnswers version={v} />}
+          {!v.external && <Lineage version={v} />}
         </>
       )}
     </Loaded>

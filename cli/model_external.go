@@ -1,0 +1,62 @@
+package cli
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"cohort/coordinator/wire"
+)
+
+// versionsInStage lists a model's version from a pipeline in a stage, if there is one, and then its external ones.
+func versionsInStage(trained int, external []int) string {
+	var all []string
+	if trained > 0 {
+		all = append(all, strconv.Itoa(trained))
+	}
+	for _, n := range external {
+		all = append(all, strconv.Itoa(n))
+	}
+	return valueOrDash(strings.Join(all, " "))
+}
+
+// externalRows lists what is known of an external version.
+func externalRows(v wire.ModelVersion) [][]string {
+	e := v.External
+	rows := [][]string{
+		{"version", refOf(&v)},
+		{"stage", describeStage(&v)},
+		{"made", time.UnixMilli(v.Created).UTC().Format(time.RFC3339)},
+		{"source", oneLine(e.Source)},
+	}
+	for _, row := range [][]string{{"files", e.Location}, {"run", e.Run}, {"run link", e.RunLink}, {"logged model", e.LoggedModel}} {
+		if row[1] != "" {
+			rows = append(rows, []string{row[0], oneLine(row[1])})
+		}
+	}
+	if e.Original.Version > 0 {
+		rows = append(rows, []string{"copy of", e.Original.Model + "@" + strconv.Itoa(e.Original.Version)})
+	}
+	return append(rows, []string{"notes", valueOrDash(oneLine(v.Notes))})
+}
+
+func tagRows(tags map[string]string) (rows [][]string) {
+	for _, key := range slices.Sorted(maps.Keys(tags)) {
+		rows = append(rows, []string{"tag " + key, valueOrDash(oneLine(tags[key]))})
+	}
+	return rows
+}
+
+// printExternalProduction names the external versions that a history leaves in production.
+func (p *program) printExternalProduction(h wire.HistoryReply, when string) (printed bool) {
+	stages := wire.Replay(h.Changes).External
+	for _, n := range slices.Sorted(maps.Keys(stages)) {
+		if stages[n] == wire.Production {
+			p.printf("in production %s: %s@%d (external)\n", when, h.Model, n)
+			printed = true
+		}
+	}
+	return printed
+}

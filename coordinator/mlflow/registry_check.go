@@ -1,0 +1,126 @@
+package mlflow
+
+import (
+	"path"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"cohort/coordinator/mlflow/search"
+	"cohort/coordinator/service"
+	"cohort/coordinator/wire"
+)
+
+// What the registry takes. The limits count characters.
+const (
+	longestModelName   = 256
+	longestAlias       = 255
+	longestRegistryKey = 250
+	longestRegistryTag = 100_000
+	longestAddress     = 4096 // a source or a link; also bounds the ids of run and logged model
+
+	// ownTags begins the keys of the tags that cohort gives to versions.
+	ownTags = "cohort."
+)
+
+var (
+	aliasForm       = regexp.MustCompile(`^[\pL\pN_-]+$`)
+	reservedAlias   = regexp.MustCompile(`(?i)^(latest|v\d+)$`)
+	registryKeyForm = regexp.MustCompile(`^[\pL\pN_./ :-]+$`)
+)
+
+func missingField(field string) error {
+	return service.Invalid("Missing value for required parameter '%s'.", field)
+}
+
+func checkCharacters(field, value string, most int) error {
+	if utf8.RuneCountInString(value) > most {
+		return service.Invalid("'%s' exceeds the maximum length of %d characters", field, most)
+	}
+	return nil
+}
+
+// isPlainPath reports whether a name, if a client makes a file of it, stays in its folder and is no other name's file.
+func isPlainPath(name string) bool {
+	return path.Clean(name) == name && name != "." && !strings.HasPrefix(name, "..") && !strings.HasPrefix(name, "/")
+}
+
+// checkModelName takes the names that MLflow takes, but for those with control characters, which would reach people's terminals.
+func checkModelName(field, name string) error {
+	switch {
+	case strings.TrimSpace(name) == "":
+		return missingField(field)
+	case strings.ContainsAny(name, "/:") || strings.ContainsFunc(name, unicode.IsControl) || !isPlainPath(name):
+		return service.Invalid("Invalid model name %.300q: it has no '/', ':' or control character, is not '.', and does not begin with '..'", name)
+	}
+	return checkCharacters(field, name, longestModelName)
+}
+
+func checkAliasForm(alias string) error {
+	switch {
+	case alias == "":
+		return missingField("alias")
+	case !aliasForm.MatchString(alias):
+		return service.Invalid("Invalid alias name %.300q: want letters, digits, '_' and '-'", alias)
+	}
+	return checkCharacters("alias", alias, longestAlias)
+}
+
+func checkNewAlias(alias string) error {
+	if reservedAlias.MatchString(alias) {
+		return service.Invalid("alias %.300q is reserved", alias)
+	}
+	return checkAliasForm(alias)
+}
+
+func checkRegistryKey(key string) error {
+	switch {
+	case key == "":
+		return missingField("key")
+	case strings.HasPrefix(key, ownTags):
+		return service.Invalid("tag %.300q is read-only: cohort sets those that begin with %q", key, ownTags)
+	case !registryKeyForm.MatchString(key) || !isPlainPath(key):
+		return service.Invalid("Invalid value %.300q for parameter 'key' supplied: want letters, digits, spaces and _-.:/, as in a plain relative path", key)
+	}
+	return checkCharacters("key", key, longestRegistryKey)
+}
+
+func checkRegistryTag(key, value string) error {
+	if key == search.PromptTag && strings.EqualFold(value, "true") {
+		return &wire.Error{Code: wire.CodeMethod, Message: "cohort's registry keeps models, not prompts"}
+	}
+	if err := checkRegistryKey(key); err != nil {
+		return err
+	}
+	return checkCharacters("value", value, longestRegistryTag)
+}
+
+// parseRegistryTags checks tags. Of several with the same key the last one holds.
+func parseRegistryTags(list pairs) (map[string]string, error) {
+	tags := map[string]string{}
+	for _, tag := range list {
+		if err := checkRegistryTag(tag.Key, tag.Value); err != nil {
+			return nil, err
+		}
+		tags[tag.Key] = tag.Value
+	}
+	return tags, nil
+}
+
+// parseDescription returns the description of a request; one that is absent is empty.
+func parseDescription(q *request) (string, error) {
+	if q.Description == nil {
+		return "", nil
+	}
+	return *q.Description, checkCharacters("description", *q.Description, service.LongestNotes)
+}
+
+func parseStage(name string) (wire.ModelStage, error) {
+	for stage, known := range stageNames {
+		if strings.EqualFold(name, known) {
+			return stage, nil
+		}
+	}
+	return "", service.Invalid("Invalid Model Version stage %.100q; known: None, Staging, Production, Archived", name)
+}

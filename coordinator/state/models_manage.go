@@ -1,0 +1,143 @@
+package state
+
+import (
+	"maps"
+	"strings"
+
+	"cohort/coordinator/wire"
+)
+
+// Commands on a model as a whole, and tags.
+
+// mostTagBytes bounds the tags of one model or version, which every coordinator keeps in memory and copies at each change.
+const mostTagBytes = 1 << 20
+
+// createModel makes a model without versions.
+func (t *tx) createModel(c wire.CreateModel) (string, *wire.Error) {
+	if err := t.checkFreeName(c.Model); err != nil {
+		return "", err
+	}
+	if err := checkTags(c.Tags); err != nil {
+		return "", err
+	}
+	t.putModel(wire.Model{Name: c.Model, Description: c.Description, Tags: c.Tags}, func(*wire.Model) {})
+	t.appendChange(wire.ModelChange{Model: c.Model, What: wire.ChangeCreated})
+	return c.Model, nil
+}
+
+// checkFreeName refuses a name that a model has, or that can't be the key of an index.
+func (t *tx) checkFreeName(name string) *wire.Error {
+	switch {
+	case name == "" || strings.Contains(name, "\x00"):
+		return refuseWith(wire.CodeInvalid, "%q can't be the name of a model", name)
+	case t.model(name) != nil:
+		return refuseWith(wire.CodeConflict, "model %q already exists", name)
+	}
+	return nil
+}
+
+func (t *tx) describeModel(c wire.DescribeModel) (string, *wire.Error) {
+	m, err := t.checkModel(c.Model, 0)
+	if err != nil {
+		return "", err
+	}
+	t.putModel(*m, func(m *wire.Model) { m.Description = c.Description })
+	t.appendChange(wire.ModelChange{Model: m.Name, What: wire.ChangeDescribed})
+	return m.Name, nil
+}
+
+// renameModel moves a model, its versions and its history to another name.
+func (t *tx) renameModel(c wire.RenameModel) (string, *wire.Error) {
+	m, err := t.checkUntrained(c.Model, "renamed: their manifests are signed with its name")
+	if err != nil || c.To == c.Model {
+		return c.To, err
+	}
+	if err := t.checkFreeName(c.To); err != nil {
+		return "", err
+	}
+	versions, history := t.dropModel(m)
+	t.putModel(*m, func(m *wire.Model) { m.Name = c.To })
+	for _, v := range versions {
+		t.putVersion(*v, func(v *wire.ModelVersion) { v.Model = c.To })
+	}
+	for _, change := range dereferenceChanges(history) {
+		change.Model = c.To
+		t.put(tableHistory, &change)
+	}
+	t.appendChange(wire.ModelChange{Model: c.To, What: wire.ChangeRenamed, Reason: "from " + c.Model})
+	return c.To, nil
+}
+
+func (t *tx) deleteModel(c wire.DeleteModel) (string, *wire.Error) {
+	m, err := t.checkUntrained(c.Model, "deleted as a whole: its history stays, and its versions are deleted one by one")
+	if err != nil {
+		return "", err
+	}
+	t.dropModel(m)
+	return m.Name, nil
+}
+
+// checkUntrained returns a model into which no pipeline has ever registered. Jobs, deployments and copies name the versions of
+// any other by the model's name and their number, which must therefore never mean something else.
+func (t *tx) checkUntrained(name, wanted string) (*wire.Model, *wire.Error) {
+	m, err := t.checkModel(name, 0)
+	if err == nil && m.LastTrained() > 0 {
+		return nil, refuseWith(wire.CodeConflict, "pipelines have registered versions of model %s, so it is not %s", name, wanted)
+	}
+	return m, err
+}
+
+// dropModel deletes the records of a model, and returns those of its versions and its history.
+func (t *tx) dropModel(m *wire.Model) ([]*wire.ModelVersion, []*wire.ModelChange) {
+	versions := listRecords[wire.ModelVersion](nil, t.Txn, tableVersions, "id", m.Name)
+	history := listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", m.Name)
+	for _, v := range versions {
+		must(0, t.Delete(tableVersions, v))
+	}
+	for _, c := range history {
+		must(0, t.Delete(tableHistory, c))
+	}
+	must(0, t.Delete(tableModels, m))
+	return versions, history
+}
+
+// tagModel sets or deletes a tag. Tags are not in the history: programs may set them by the thousand.
+func (t *tx) tagModel(c wire.TagModel) (string, *wire.Error) {
+	m, err := t.checkModel(c.Model, 0)
+	if err != nil {
+		return "", err
+	}
+	if c.Version == 0 {
+		t.putModel(*m, func(m *wire.Model) { m.Tags, err = withTag(m.Tags, c.Key, c.Value) })
+		return m.Name, err
+	}
+	v := t.version(m.Name, c.Version)
+	if v == nil {
+		return "", refuseUnknownVersion(m.Name, c.Version)
+	}
+	t.putVersion(*v, func(v *wire.ModelVersion) { v.Tags, err = withTag(v.Tags, c.Key, c.Value) })
+	return m.Name, err
+}
+
+// withTag returns a copy of tags in which key has a value, or none if that is nil.
+func withTag(tags map[string]string, key string, value *string) (map[string]string, *wire.Error) {
+	changed := map[string]string{}
+	maps.Copy(changed, tags)
+	if value == nil {
+		delete(changed, key)
+	} else {
+		changed[key] = *value
+	}
+	return changed, checkTags(changed)
+}
+
+func checkTags(tags map[string]string) *wire.Error {
+	size := 0
+	for key, value := range tags {
+		size += len(key) + len(value)
+	}
+	if size > mostTagBytes {
+		return refuseWith(wire.CodeInvalid, "the tags of a model or version have at most %d bytes together, these would have %d", mostTagBytes, size)
+	}
+	return nil
+}
