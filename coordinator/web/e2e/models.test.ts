@@ -93,3 +93,30 @@ test.each([
   await page.getByText(/events of 60 students/).waitFor()
   await expectAccessible(page)
 })
+
+test("a client's model shows its external versions, and is not offered for serving", async () => {
+  const name = 'Größe 5%? v1.0'
+  for (const [call, fields] of [
+    ['registered-models/create', { description: 'who leaves' }],
+    ['model-versions/create', { source: 's3://bucket/churn' }],
+    ['model-versions/transition-stage', { version: '1', stage: 'Production' }],
+  ] as const) {
+    const reply = await fetch(`${cluster.url}/api/2.0/mlflow/${call}`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify({ name, ...fields }),
+    })
+    expect(reply.status).toBe(200)
+  }
+  await page.goto(`${cluster.url}/#/models`)
+  await page.getByRole('link', { name, exact: true }).click()
+  for (const text of ['who leaves', 'Only external versions are in production', 'created the model']) {
+    await page.getByText(text).waitFor()
+  }
+  await page.getByRole('link', { name: `${name} @1` }).click()
+  await page.getByText('its files are at s3://bucket/churn').waitFor()
+  await expectAccessible(page)
+  await page.goto(`${cluster.url}/#/serving`)
+  await page.getByRole('link', { name: 'dkt' }).waitFor()
+  expect(await page.getByRole('link', { name }).count()).toBe(0)
+})
