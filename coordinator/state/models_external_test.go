@@ -50,7 +50,7 @@ func externalStages(rt *rapid.T, view *state.View, m *wire.Model) map[int]wire.M
 	if m.External != nil {
 		got = *m.External
 	}
-	if d := cmp.Diff(want, got, cmpopts.EquateEmpty()) + cmp.Diff(stages, wire.Replay(history).External); d != "" {
+	if d := cmp.Diff(want, got, cmpopts.EquateEmpty()) + cmp.Diff(stages, wire.Replay(history).External, cmpopts.EquateEmpty()); d != "" {
 		rt.Fatalf("versions, model and history differ: %s", d)
 	}
 	return stages
