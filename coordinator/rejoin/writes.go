@@ -16,7 +16,7 @@ import (
 // Write is a record that a person or a job has written to a provisional cluster. Attempts and blobs
 // are not Writes, since the older cluster gets them. It does not get the Writes.
 type Write struct {
-	Kind string `json:"kind"` // job | schedule | backfill | model | deployment | silence | drain
+	Kind string `json:"kind"` // job | schedule | backfill | model | deployment | journal | silence | drain
 	Name string `json:"name"`
 	At   int64  `json:"at_ms,omitempty"` // Unix milliseconds; 0: unknown
 	Spec string `json:"spec,omitempty"`  // the file to submit it again with; empty: it has none
@@ -49,6 +49,9 @@ func writesOf(v *state.View) (all []Write) {
 		for _, n := range v.Versions(nil, m.Name) {
 			all = append(all, Write{Kind: "model", Name: fmt.Sprintf("%s@%d", n.Model, n.Version), At: n.Created})
 		}
+	}
+	for _, j := range v.Journals() {
+		all = append(all, Write{Kind: "journal", Name: j.Name})
 	}
 	for _, s := range v.Silences(nil) {
 		all = append(all, Write{Kind: "silence", Name: s.ID})

@@ -20,10 +20,10 @@ func (v *View) Backup() *wire.Backup {
 	return firstRecord[wire.Backup](v.txn, tableBackups, "id", "newest")
 }
 
-// Empty reports whether there is no job, schedule, model or attempt yet.
+// Empty reports whether there is no job, schedule, model, attempt or entry of a journal yet.
 func (v *View) Empty() bool {
 	return firstRecord[wire.Job](v.txn, tableJobs, "id") == nil && firstRecord[wire.Schedule](v.txn, tableSchedules, "id") == nil &&
-		firstRecord[wire.Model](v.txn, tableModels, "id") == nil && v.AttemptLog().Last == 0
+		firstRecord[wire.Model](v.txn, tableModels, "id") == nil && v.AttemptLog().Last == 0 && len(v.Journals()) == 0
 }
 
 // Contents counts the records that a person looks for in a snapshot.

@@ -65,6 +65,10 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdMoveReplica:     applyBody((*tx).moveReplica),
 	wire.CmdPutQuestions:    applyBody((*tx).putQuestions),
 
+	wire.CmdAppendJournal: applyBody((*tx).appendJournal),
+	wire.CmdEditJournal:   applyBody((*tx).appendJournal),
+	wire.CmdSealJournal:   applyBody((*tx).sealJournal),
+
 	wire.CmdPutAlertSettings: applyBody((*tx).putAlertSettings),
 	wire.CmdMarkJob:          applyBody((*tx).markJob),
 

@@ -14,7 +14,7 @@ type Reference struct {
 	What string // what the blob is, for a person
 }
 
-// References lists the blobs that attempts, models, checkpoints, data sets and stages of jobs
+// References lists the blobs that attempts, journals, models, checkpoints, data sets and stages of jobs
 // need, in that order.
 func (v *View) References() (all []Reference) {
 	add := func(hash, format string, args ...any) {
@@ -24,6 +24,18 @@ func (v *View) References() (all []Reference) {
 	}
 	for _, s := range v.AttemptSegments(0) {
 		add(s.Hash, "attempts %d to %d", s.First, s.Last)
+	}
+	for _, j := range v.Journals() {
+		for _, s := range j.Segments {
+			for _, hash := range []string{s.Records, s.Series, s.Named} {
+				add(hash, "entries %d to %d of journal %s", s.First, s.Last, j.Name)
+			}
+		}
+	}
+	for e := range eachRecord[tailEntry](v, tableTails, "id") {
+		for _, hash := range e.Blobs {
+			add(hash, "a file of entry %d of journal %s", e.Seq, e.Journal)
+		}
 	}
 	for m := range eachRecord[wire.ModelVersion](v, tableVersions, "id") {
 		if !m.HasWeights() {

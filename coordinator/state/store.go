@@ -47,7 +47,7 @@ func (s *Store) Read() *View {
 
 // Changed returns a channel that is closed by the next applied command or restore. Commands of
 // which there are many, and on which no decision of the leader depends, do not close it: appended
-// and sealed attempts, and metrics of epochs.
+// and sealed attempts and entries of journals, and metrics of epochs.
 func (s *Store) Changed() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,7 +68,7 @@ func (s *Store) notifyChanged() {
 // that of the others.
 func (s *Store) Apply(index uint64, env wire.Envelope) wire.Outcome {
 	switch env.Number {
-	case wire.CmdAppendAttempts, wire.CmdSealAttempts, wire.CmdPutEpochs:
+	case wire.CmdAppendAttempts, wire.CmdSealAttempts, wire.CmdPutEpochs, wire.CmdAppendJournal, wire.CmdEditJournal, wire.CmdSealJournal:
 	default:
 		defer s.notifyChanged()
 	}

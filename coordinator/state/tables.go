@@ -49,6 +49,8 @@ const (
 	tableErasures    = "student_erasures"
 	tableQuestions   = "question_sums"
 	tableAlerting    = "alert_settings" // one record
+	tableJournals    = "journals"
+	tableTails       = "journal_tails"
 
 	tableWaits = "waits" // derived from the stages, so not in snapshots
 )
@@ -139,6 +141,8 @@ func tables() []table {
 		newTable[wire.QuestionSums](tableQuestions,
 			newIndex("id", true, func(q *wire.QuestionSums) []byte { return append(textKey(q.Model), numberKey(uint64(q.Version))...) })),
 		newTable[wire.AlertSettings](tableAlerting, newIndex("id", true, func(*wire.AlertSettings) []byte { return textKey("settings") })),
+		newTable[wire.Journal](tableJournals, newIndex("id", true, func(j *wire.Journal) []byte { return textKey(j.Name) })),
+		newTable[tailEntry](tableTails, newIndex("id", true, tailKey)),
 	}
 }
 

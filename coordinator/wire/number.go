@@ -60,6 +60,10 @@ const (
 	CmdPutAudit     Number = 95
 	CmdPutEpochs    Number = 96
 
+	CmdAppendJournal Number = 150
+	CmdEditJournal   Number = 151 // the same, and the audit trail records it
+	CmdSealJournal   Number = 152
+
 	CmdDeleteJobs     Number = 100
 	CmdForgetStudents Number = 101
 	CmdErase          Number = 102
@@ -146,6 +150,10 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 	CmdPutErasures:     {8, "put_erasures", ""},
 	CmdMoveReplica:     {8, "move_replica", ""},
 	CmdPutQuestions:    {11, "put_questions", ""},
+
+	CmdAppendJournal: {14, "append_journal", ""},
+	CmdEditJournal:   {14, "edit_journal", "$journal: $what"},
+	CmdSealJournal:   {14, "seal_journal", ""},
 
 	CmdPutAlertSettings: {12, "put_alert_settings", "alerts"},
 	CmdMarkJob:          {13, "mark_job", "$job"},

@@ -1,0 +1,87 @@
+package state
+
+import (
+	"slices"
+	"strconv"
+
+	"cohort/coordinator/wire"
+
+	"github.com/hashicorp/go-memdb"
+)
+
+// tailEntry is an entry of a journal's tail.
+type tailEntry struct {
+	Journal string `json:"journal"`
+	Seq     uint64 `json:"seq"`
+	wire.JournalEntry
+}
+
+func tailKey(e *tailEntry) []byte { return append(textKey(e.Journal), numberKey(e.Seq)...) }
+
+func journalOf(txn *memdb.Txn, name string) wire.Journal {
+	if j := firstRecord[wire.Journal](txn, tableJournals, "id", name); j != nil {
+		return *j
+	}
+	return wire.Journal{Name: name}
+}
+
+// appendJournal appends entries to a journal's tail.
+func (t *tx) appendJournal(c wire.AppendJournal) (string, *wire.Error) {
+	if c.Journal == "" || len(c.Entries) == 0 {
+		return "", refuseWith(wire.CodeInvalid, "a journal and an entry are needed")
+	}
+	j := journalOf(t.Txn, c.Journal)
+	for _, e := range c.Entries {
+		j.Last++
+		j.TailBytes += int64(len(e.Data))
+		t.put(tableTails, &tailEntry{j.Name, j.Last, e})
+	}
+	t.put(tableJournals, &j)
+	return strconv.FormatUint(j.Last, 10), nil
+}
+
+// sealJournal puts a segment in the place of entries of the tail, or of other segments.
+func (t *tx) sealJournal(c wire.SealJournal) (string, *wire.Error) {
+	j, s := journalOf(t.Txn, c.Journal), c.Segment
+	first := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.First == s.First })
+	last := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.Last == s.Last })
+	switch {
+	case c.Revision != j.Revision:
+		return "", refuseWith(wire.CodeConflict, "journal %s has revision %d, not %d", j.Name, j.Revision, c.Revision)
+	case s.Records == "" || s.Last < s.First || s.Last > j.Last:
+		return "", refuseWith(wire.CodeInvalid, "a segment %q from %d to %d; journal %s ends at %d", s.Records, s.First, s.Last, j.Name, j.Last)
+	case s.First == j.Sealed+1:
+		for ; j.Sealed < s.Last; j.Sealed++ {
+			e := firstRecord[tailEntry](t.Txn, tableTails, "id", j.Name, j.Sealed+1)
+			j.TailBytes -= int64(len(e.Data))
+			must(0, t.Delete(tableTails, e))
+		}
+		j.Segments = append(slices.Clip(j.Segments), s)
+	case first >= 0 && last >= 0:
+		j.Segments = slices.Replace(slices.Clone(j.Segments), first, last+1, s)
+	default:
+		return "", refuseWith(wire.CodeInvalid, "journal %s has no segments from %d to %d", j.Name, s.First, s.Last)
+	}
+	j.Revision++
+	t.put(tableJournals, &j)
+	return j.Name, nil
+}
+
+// Journal returns a journal, which is empty if nothing was appended to it.
+func (v *View) Journal(name string) wire.Journal { return journalOf(v.txn, name) }
+
+// Journals returns those that have entries.
+func (v *View) Journals() []*wire.Journal {
+	return allRecords[wire.Journal](v, nil, tableJournals, "id")
+}
+
+// JournalEntry returns an entry of a journal's tail; false: it is sealed, or not there yet.
+func (v *View) JournalEntry(name string, seq uint64) (wire.JournalEntry, bool) {
+	if e := firstRecord[tailEntry](v.txn, tableTails, "id", name, seq); e != nil {
+		return e.JournalEntry, true
+	}
+	return wire.JournalEntry{}, false
+}
+
+// Replaced returns a channel that is closed once a snapshot has taken the place of the state that the view is of.
+func (v *View) Replaced() <-chan struct{} { return v.dropped }
