@@ -3,7 +3,9 @@ package cli_test
 import (
 	"crypto/rand"
 	"fmt"
+	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -47,6 +49,38 @@ func (f *forgetting) checkGone(student string) {
 	}
 }
 
+func (f *forgetting) callMLflow(line, body string) string {
+	f.t.Helper()
+	c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	return callMLflow(f.t, c, f.url, line, body)
+}
+
+// logRun logs a run of MLflow's client that has a text in a tag and in an artifact, and may name the cluster's data set.
+func (f *forgetting) logRun(text string, withData bool) (id string) {
+	f.t.Helper()
+	id = regexp.MustCompile(`[0-9a-f]{32}`).FindString(f.callMLflow("POST runs/create", `{"tags": [{"key": "worst", "value": "`+text+`"}]}`))
+	digest := "1a2b3c4d"
+	if withData {
+		digest = regexp.MustCompile(`"digest":"(\w+)"`).FindStringSubmatch(f.callMLflow("POST experiments/search-datasets", `{"experiment_ids": ["0"]}`))[1]
+	}
+	got := f.callMLflow("PUT /api/2.0/mlflow-artifacts/artifacts/0/"+id+"/artifacts/worst.csv", text) +
+		f.callMLflow("POST runs/log-inputs", fmt.Sprintf(`{"run_id": %q, "datasets": [{"dataset": {"name": "events", "digest": %q}}]}`, id, digest))
+	if got != "200 {}\n200 {}\n" {
+		f.t.Fatal(got)
+	}
+	return id
+}
+
+func (f *forgetting) checkRuns(gone, kept string) {
+	f.t.Helper()
+	if got := f.callMLflow("GET runs/get?run_id="+gone, ""); !strings.HasPrefix(got, "404") {
+		f.t.Errorf("the run with her data: %s", got)
+	}
+	if got := f.callMLflow("GET /get-artifact?path=worst.csv&run_id="+kept, ""); got != "200 nobody" {
+		f.t.Errorf("the artifact of another run: %s", got)
+	}
+}
+
 // After a student is forgotten no file has her, and after the restore of a backup from before neither. The model in
 // production is then that of a fresh cluster without her.
 func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
@@ -86,6 +120,7 @@ func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	hers, other := f.logRun(student, true), f.logRun("nobody", false)
 	backups := t.TempDir() + "/"
 	before := strings.TrimSpace(f.run("operator", "snapshot", "save", backups, "-q").out)
 	if got := f.search.In(t, f.dir); len(got) < 3 {
@@ -101,10 +136,15 @@ func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
 	until(t, "a certificate", func() bool { return cohort(t, "", nil, "student", "certificate", student, "--addr", f.url).code == 0 })
 	after := productionOf(t, f.url, "dkt")
 	f.checkGone(student)
+	f.checkRuns(hers, other)
+	if got := f.run("student", "certificate", student).out; !strings.Contains(got, "mlflow-artifacts:/0/"+other) || strings.Contains(got, hers) {
+		t.Errorf("the certificate does not list the artifacts that remain: %s", got)
+	}
 
 	f.start()
 	f.run("operator", "snapshot", "restore", backups, "--snapshot", before)
 	f.checkGone(student)
+	f.checkRuns(hers, other)
 
 	f.start()
 	f.run("job", "run", job("others.csv", others.String()), "-q")

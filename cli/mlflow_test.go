@@ -58,15 +58,19 @@ func TestMLflowsCallsAreAnsweredFromJobsAndModels(t *testing.T) {
 		{"POST runs/search", search(`"filter": "dataset.context = 'training' AND tags.cohort.name = 'weekly'", "order_by": ["end_time"]`), `200 "source_type":"cohort"`},
 		{"POST runs/search", search(`"filter": "metrics.test_auc > 1"`), `200 {"runs":[]}`},
 		{"POST runs/search", search(`"run_view_type": "DELETED_ONLY"`), `200 {"runs":[]}`},
-		{"POST runs/search", search(`"max_results": 0`), `400 max_results 0 is not between`},
+		{"POST runs/search", search(`"max_results": 0`), `400 Invalid value 0 for parameter 'max_results'`},
 		{"POST runs/search", search(`"page_token": "-1"`), `400 page_token`},
 		{"POST runs/search", search(`"order_by": ["auc"]`), `400 INVALID_PARAMETER_VALUE`},
 		{"POST runs/search", search(`"order_by": [` + strings.Repeat(`"tags.a", `, 20) + `"tags.a"]`), `400 at most 20 clauses`},
-		{"POST logged-models/search", "{}", "200 {}"},
+		{"POST logged-models/search", "{}", `200 {"models":[]}`},
 		{"GET runs/get?run_id=" + v.Job, "", fmt.Sprintf(`200 {"key":"test_auc","value":%v,`, v.AUC)},
 		{"GET metrics/get-history?metric_key=loss&max_results=1&run_id=" + v.Job, "", `200 "step":1}],"next_page_token":"1"`},
 		{"GET metrics/get-history?metric_key=loss&page_token=1&run_id=" + v.Job, "", `200 "step":2}]}`},
-		{"POST runs/create", "{}", `404 stores no runs`},
+		{"POST runs/set-tag", `{"key": "a", "run_id": "` + v.Job + `"}`, `400 which clients only read`},
+		{"PUT /api/2.0/mlflow-artifacts/artifacts/0/" + v.Job + "/artifacts/plot.png", "x", `400 which clients only read`},
+		{"PUT /api/2.0/mlflow-artifacts/artifacts/models/dkt/1/MLmodel", "x", `400 which cohort makes itself`},
+		{"GET /model-versions/get-artifact?name=dkt&version=1&path=MLmodel", "", "200 loader_module"},
+		{"POST experiments/search-datasets", `{"experiment_ids": ["0"]}`, `200 "context":"training"`},
 		{"POST /api/3.0/mlflow/traces", "{}", `404 ENDPOINT_NOT_FOUND`},
 
 		{"GET registered-models/search?order_by=timestamp+DESC&order_by=name", "", `200 "current_stage":"Production"`},
@@ -115,7 +119,8 @@ func TestMLflowsClientHasTheRoleOfItsToken(t *testing.T) {
 	// Who may do something is told that there is no such model.
 	calls := []string{
 		"GET registered-models/get?name=m", "POST registered-models/alias", "DELETE registered-models/alias", "POST model-versions/transition-stage",
-		"PATCH model-versions/update", "DELETE model-versions/delete", "GET /api/2.0/mlflow-artifacts/artifacts/models/m/1/model.onnx",
+		"PATCH model-versions/update", "DELETE model-versions/delete", "POST runs/log-batch", "POST runs/delete", "POST experiments/delete",
+		"POST /ajax-api/2.0/mlflow/runs/update", "DELETE logged-models/m-1",
 	}
 	const missing, denied, unknown = `404 {"error_code":"RESOURCE_DOES_NOT_EXIST"`, `403 {"error_code":"PERMISSION_DENIED"`, `401 {"error_code":"UNAUTHENTICATED"`
 	for role, want := range map[string][2]string{"operator": {missing, missing}, "viewer": {missing, denied}, "app": {denied, denied}, "": {unknown, unknown}} {
@@ -124,8 +129,18 @@ func TestMLflowsClientHasTheRoleOfItsToken(t *testing.T) {
 			token = strings.TrimSpace(c.run("token", "create", role, "--role", role).out)
 		}
 		for k, line := range calls {
-			got := callMLflow(t, client, "https://"+c.http[0], line, `{"name": "m", "alias": "a", "stage": "Staging"}`, "Authorization", "Bearer "+token)
+			got := callMLflow(t, client, "https://"+c.http[0], line, `{"name": "m", "alias": "a", "stage": "Staging", "run_id": "r", "experiment_id": "9"}`, "Authorization", "Bearer "+token)
 			if !strings.HasPrefix(got, want[min(k, 1)]) {
+				t.Errorf("%s as %q: %s", line, role, got)
+			}
+		}
+		const files = " /api/2.0/mlflow-artifacts/"
+		for _, line := range []string{"GET" + files + "artifacts/none", "PUT" + files + "artifacts/a", "DELETE" + files + "artifacts/a", "PUT" + files + "parts", "POST" + files + "mpu/create/a"} {
+			status := want[0]
+			if !strings.HasPrefix(line, "GET") {
+				status = strings.Replace(want[1], missing, "200", 1)
+			}
+			if got := callMLflow(t, client, "https://"+c.http[0], line, `{"path": "b", "num_parts": 1}`, "Authorization", "Bearer "+token); !strings.HasPrefix(got, status) {
 				t.Errorf("%s as %q: %s", line, role, got)
 			}
 		}

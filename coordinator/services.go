@@ -33,6 +33,7 @@ func (n *Node) openServices() {
 		Core: core, Rules: n.cfg.Retention, Files: n.replica, IsCurrent: n.consensus.IsCurrent,
 		DeleteLogs: forgetLogs, IsSettled: n.members.Plan.IsFinished,
 	})
+	tracked := mlflow.New(mlflow.Config{Core: core, VerifyLeader: n.consensus.VerifyLeader, Score: n.gateway.Score()})
 	n.services = []service.Service{
 		{Routes: n.checkupParts()},
 		n.gateway.Declare(),
@@ -48,11 +49,11 @@ func (n *Node) openServices() {
 		}),
 		kept.Declare(),
 		reports.New(core),
-		mlflow.New(mlflow.Config{Core: core, VerifyLeader: n.consensus.VerifyLeader, Score: n.gateway.Score()}),
+		tracked.Declare(),
 		erasure.New(erasure.Config{
 			Core: core, MaskKey: n.cfg.MaskKey, Coordinators: n.memberIDs, Attempts: n.countAttempts,
 			NoteStudent: func(ctx context.Context, student string) { audit.Name(ctx, student) },
-			Disk:        n.diskOfStudents(kept),
+			Disk:        n.diskOfStudents(kept), EraseRuns: tracked.EraseRuns, ListUnsearched: tracked.ListUnsearched,
 		}),
 		backup.New(backup.Config{
 			Core: core, Consensus: n.consensus, Version: n.cfg.Version, DataDir: n.cfg.DataDir, Files: n.replica,

@@ -64,23 +64,32 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 	}
 	var c wire.PutErasures
 	current := map[string]*wire.CurrentVersion{} // by model
-	for _, f := range schedule.DueErasures(v, certificateBatch) {
-		signed, err := s.certify(ctx, v, f, current)
+	due := schedule.DueErasures(v, certificateBatch)
+	if len(due) == 0 {
+		return nil
+	}
+	unsearched, err := s.ListUnsearched(ctx)
+	if err != nil {
+		return err
+	}
+	for _, f := range due {
+		signed, err := s.certify(ctx, v, f, current, unsearched)
 		if err != nil {
 			return err
 		}
 		c.Erasures = append(c.Erasures, wire.StudentErasure{Student: f.ID, Erased: f.Erased, SignedErasure: signed})
 	}
-	if len(c.Erasures) > 0 {
-		s.Try(ctx, wire.CmdPutErasures, c)
-	}
+	s.Try(ctx, wire.CmdPutErasures, c)
 	return nil
 }
 
 // certify signs the certificate of a student. It adds what it reads of versions to current.
-func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenStudent, current map[string]*wire.CurrentVersion) (signed wire.SignedErasure, err error) {
+func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenStudent, current map[string]*wire.CurrentVersion,
+	unsearched []wire.UnsearchedFiles,
+) (signed wire.SignedErasure, err error) {
 	c := wire.ErasureCertificate{
 		FormatVersion: wire.ErasureFormat, Salt: f.Salt, ID: f.ID, Masked: f.Masked, Requested: f.Requested, Erased: f.Erased, Models: []wire.CleanedModel{},
+		Unsearched: unsearched,
 	}
 	models, _ := schedule.LearnedModels(v, f)
 	for _, m := range models {

@@ -3,6 +3,7 @@ package erasure
 import (
 	"context"
 	"crypto/rand"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -28,6 +29,10 @@ type Config struct {
 	// NoteStudent has a student named in the record of the request of ctx.
 	NoteStudent func(ctx context.Context, student string)
 	Disk        Disk
+	// EraseRuns removes what clients have logged of their work on data sets, by the ids of these.
+	EraseRuns func(ctx context.Context, datasets []string) error
+	// ListUnsearched returns the files of clients in which students are not looked for.
+	ListUnsearched func(ctx context.Context) ([]wire.UnsearchedFiles, error)
 }
 
 // Service forgets students: in the state, in models, and on this coordinator's disk.
@@ -87,13 +92,22 @@ func (s *Service) eraseFiles(ctx context.Context) {
 
 // eraseFound erases what can be erased now. again reports whether the rest can be looked for at once.
 func (s *Service) eraseFound(ctx context.Context) (again bool, err error) {
-	found, err := Find(ctx, s.State.Read(), s.Blobs, s.Now())
+	v := s.State.Read()
+	found, err := Find(ctx, v, s.Blobs, s.Now())
 	if err != nil {
 		return false, err
 	}
 	s.waiting.Store(&found.Waiting)
 	if found.Nothing() {
 		return false, nil
+	}
+	datasets := slices.DeleteFunc(slices.Sorted(maps.Keys(found.Replaced)), func(hash string) bool {
+		_, isDataset := v.Dataset(nil, hash)
+		return !isDataset
+	})
+	// Runs go first: afterwards nobody knows these ids, and Raft's log is cleaned up to the command below.
+	if err := s.EraseRuns(ctx, datasets); err != nil {
+		return false, err
 	}
 	if _, err := s.Commit(ctx, wire.CmdErase, found.Erase); err != nil {
 		return false, err

@@ -53,8 +53,18 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	// likewise
 	"GET /assets/{file}": {anyone, 0, "", nil, nil, nil},
 	// its service lets only operators write
-	"/api/": {readers, 0, "Below this path are the calls of MLflow's client, in its own protocol: \"cohort docs mlflow\"", nil, nil, anyJSON},
-	"GET /api/2.0/mlflow-artifacts/artifacts/{folder}/{path...}": {operators, readsStudents, "A file of a model, for that client", nil, nil, octets},
+	"/api/":             {readers, 0, "Below this path are the calls of MLflow's client, in its own protocol: \"cohort docs mlflow\"", nil, nil, anyJSON},
+	"/ajax-api/":        {readers, 0, "The same calls, as MLflow's own page makes them", nil, nil, anyJSON},
+	"GET /get-artifact": {readers, 0, "Redirect to an artifact of a run", []parameter{{"run_id", "", "of the run"}, {"path", "", "of the file"}}, nil, octets},
+	"GET /model-versions/get-artifact": {readers, 0, "Redirect to a file of a version", []parameter{
+		{"name", "", "of the model"}, {"version", 0, "its number"}, {"path", "", "of the file"},
+	}, nil, octets},
+	"GET /api/2.0/mlflow-artifacts/artifacts": {readers, 0, "List a folder of artifacts, for that client", []parameter{{"path", "", "of the folder"}}, nil, anyJSON},
+	// its service gives the files of cohort's own models only to operators
+	"GET /api/2.0/mlflow-artifacts/artifacts/{path...}":   {operators | viewer, readsStudents, "Read an artifact, for that client", nil, nil, octets},
+	"PUT /api/2.0/mlflow-artifacts/artifacts/{path...}":   {operators, large, "Store an artifact, for that client", nil, octets, anyJSON},
+	"POST /api/2.0/mlflow-artifacts/mpu/create/{path...}": {operators, 0, "Begin an upload in parts, for that client", nil, anyJSON, anyJSON},
+	"PUT /api/2.0/mlflow-artifacts/parts":                 {operators, large, "Store a part of such an upload", nil, octets, anyJSON},
 
 	"POST /endpoints/{model}/invocations": {operators | app, large | readsStudents, "The same as /invocations, for that client", nil, anyJSON, anyJSON},
 	// for load balancers

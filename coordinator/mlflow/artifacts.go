@@ -1,131 +1,215 @@
 package mlflow
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	_ "embed"
-	"fmt"
+	"errors"
 	"io"
+	"maps"
+	"mime"
 	"net/http"
+	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"cohort/coordinator/mlflow/artifact"
+	"cohort/coordinator/mlflow/tracking"
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dkt/checkpoint"
-	"cohort/dkt/onnx"
 )
-
-const (
-	// artifactScheme begins the addresses of files that the client gets through its tracking server.
-	artifactScheme = "mlflow-artifacts:/"
-	// modelsFolder has a folder NAME/VERSION for each version.
-	modelsFolder = "models"
-)
-
-//go:embed cohort_model.py
-var loader []byte
-
-// modelFiles are those of a version's folder, which is a model of the flavour python_function.
-var modelFiles = []string{"MLmodel", "code/cohort_model.py", "model.onnx", "python_env.yaml", "requirements.txt"} //nolint:gochecknoglobals // only read
-
-// findModelFolder returns the version in whose folder a path is, and the rest of the path. A run has that of the version that
-// it has registered as "model". It returns nil where the path is in no such folder.
-func findModelFolder(v *state.View, path string) (version *wire.ModelVersion, rest string) {
-	parts := strings.Split(strings.Trim(path, "/"), "/")
-	if len(parts) >= 3 && parts[0] == modelsFolder {
-		n, _ := strconv.Atoi(parts[2]) // no version has the number 0
-		if version, _ = v.Version(nil, parts[1], n); version != nil && version.External != nil {
-			return nil, ""
-		}
-		return version, strings.Join(parts[3:], "/")
-	}
-	if len(parts) < 4 || strings.Join(parts[:4], "/") != runArtifacts(parts[1])+"/model" {
-		return nil, ""
-	}
-	if j, ok := v.Job(nil, parts[1]); ok {
-		result := decodeResult(state.JobView(v, nil, j, 0).Result)
-		version, _ = v.Version(nil, result.Model, result.Version)
-	}
-	return version, strings.Join(parts[4:], "/")
-}
 
 type fileInfo struct {
 	Path  string `json:"path"`
 	IsDir bool   `json:"is_dir"`
+	Size  *int64 `json:"file_size,omitempty"` // nil: of a folder, or of a file that is made when it is asked for
 }
 
-// listArtifacts lists a folder. Like MLflow's server it answers an empty list for a file, and for what is not there.
-func listArtifacts(q *request) (any, error) {
-	var found []fileInfo
-	version, rest := findModelFolder(q.view, q.Path)
-	if version == nil {
-		if version, rest = findModelFolder(q.view, q.Path+"/model"); version != nil && rest == "" {
-			found = append(found, fileInfo{"model", true})
+// listFolder lists a folder by the names in it. Like MLflow's server it returns nothing for a file, and for what is not there.
+func (s *server) listFolder(ctx context.Context, v *state.View, folder string) ([]fileInfo, error) {
+	found := listModelFolder(v, folder)
+	entries, err := readStore(ctx, s, func(store *tracking.Store) (map[string]*tracking.File, error) { return store.Folder(folder), nil })
+	for _, name := range slices.Sorted(maps.Keys(entries)) {
+		info := fileInfo{Path: name, IsDir: entries[name] == nil}
+		if !info.IsDir {
+			info.Size = new(artifact.Size(entries[name].Parts))
 		}
-		return listReply("files", found, ""), nil
+		found = append(found, info)
 	}
-	for _, file := range modelFiles {
-		if below, ok := strings.CutPrefix(file, strings.TrimPrefix(rest+"/", "/")); ok {
-			name, _, isDir := strings.Cut(below, "/")
-			found = append(found, fileInfo{name, isDir})
+	return found, err
+}
+
+func (s *server) listArtifacts(q *request) (any, error) {
+	folder, err := cleanPath(q.Path)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.listFolder(q.http.Context(), q.view, folder)
+	return listReply("files", found, ""), err
+}
+
+// listBelow returns the call that lists a folder below the location of a run or a logged model, by paths from there. field is that of
+// the folder in the query.
+func (s *server) listBelow(field string, locate func(*request) (string, error)) handler {
+	return s.call(func(q *request) (any, error) {
+		folder, err := cleanPath(q.http.URL.Query().Get(field))
+		if err != nil {
+			return nil, err
 		}
-	}
-	return listReply("files", found, ""), nil
+		location, err := locate(q)
+		if err != nil {
+			return nil, err
+		}
+		root, err := pathOnServer(location)
+		if err != nil {
+			return nil, err
+		}
+		found, err := s.listFolder(q.http.Context(), q.view, path.Join(root, folder))
+		for k := range found {
+			found[k].Path = path.Join(folder, found[k].Path)
+		}
+		reply := listReply("files", found, "")
+		reply["root_uri"] = location
+		return reply, err
+	})
 }
 
 func (s *server) downloadArtifact(w http.ResponseWriter, r *http.Request) error {
-	path := r.PathValue("folder") + "/" + r.PathValue("path")
-	version, file := findModelFolder(s.State.Read(), path)
-	if version == nil || !slices.Contains(modelFiles, file) {
-		return notFound("no artifact is at %.200q", path)
-	}
-	var content bytes.Buffer
-	switch file {
-	case "MLmodel":
-		fmt.Fprintf(&content, "run_id: %q\nflavors:\n  python_function:\n    loader_module: cohort_model\n    code: code\n"+
-			"    data: model.onnx\n    env: {virtualenv: python_env.yaml}\n", version.Job)
-	case "python_env.yaml":
-		content.WriteString("build_dependencies: [pip]\ndependencies: [-r requirements.txt]\n")
-	case "requirements.txt":
-		content.WriteString("numpy\nonnxruntime\npandas\n")
-	case "model.onnx":
-		if err := s.export(r.Context(), &content, version); err != nil {
-			return err
-		}
-	default:
-		content.Write(loader)
-	}
-	w.Header().Set("Content-Type", "application/octet-stream")
-	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content.Bytes()))
-	return nil
-}
-
-// export writes a version as ONNX.
-func (s *server) export(ctx context.Context, w io.Writer, v *wire.ModelVersion) error {
-	if !v.HasWeights() {
-		return service.Conflict("version %d of model %s has no weights any more: it had learned from students who are forgotten", v.Version, v.Model)
-	}
-	select {
-	case s.exporting <- struct{}{}:
-		defer func() { <-s.exporting }()
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-	manifest, err := service.ReadManifest(ctx, s.Blobs, v)
+	at, err := cleanPath(r.PathValue("path"))
 	if err != nil {
 		return err
 	}
-	p, m, err := checkpoint.LoadWeights(ctx, s.Blobs, v.Weights)
-	if err != nil {
-		return fmt.Errorf("weights of model %s@%d: %w", v.Model, v.Version, err)
+	if version, file := findModelFolder(s.State.Read(), at); version != nil && slices.Contains(modelFiles, file) {
+		return s.downloadModelFile(w, r, version, file)
 	}
-	about := map[string]string{"model": v.Model, "version": strconv.Itoa(v.Version), "weights_sha256": v.WeightsHash, "window": strconv.Itoa(manifest.Window)}
-	if err := onnx.WriteModel(w, p, m, manifest.Window, about); err != nil {
-		return service.Invalid("version %d of model %s can't be exported: %v", v.Version, v.Model, err)
+	f, err := readStore(r.Context(), s, func(store *tracking.Store) (*tracking.File, error) { return store.File(at), nil })
+	if err != nil {
+		return err
+	}
+	if f == nil {
+		return notFound("no artifact is at %.200q", at)
+	}
+	content := &checkedContent{SectionReader: io.NewSectionReader(artifact.NewReader(r.Context(), s.Blobs, f.Parts), 0, artifact.Size(f.Parts))}
+	if serveFile(w, r, at, content); content.failure != nil {
+		if r.Context().Err() == nil {
+			s.Log.Warn("an artifact was not read to its end", "error", content.failure)
+		}
+		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
 	}
 	return nil
+}
+
+// checkedContent remembers the error of a read, which http.ServeContent does not return.
+type checkedContent struct {
+	*io.SectionReader
+	failure error
+}
+
+func (c *checkedContent) Read(p []byte) (int, error) {
+	n, err := c.SectionReader.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		c.failure = err
+	}
+	return n, err
+}
+
+// serveFile answers with a file, or a range of it. A browser saves it and shows nothing: a client's HTML must not run as the
+// coordinator's page.
+func serveFile(w http.ResponseWriter, r *http.Request, at string, content io.ReadSeeker) {
+	name := path.Base(at)
+	kind, _, _ := strings.Cut(cmp.Or(mime.TypeByExtension(path.Ext(name)), "application/octet-stream"), ";")
+	if slices.Contains([]string{"mlmodel", "mlproject", ".txt", ".yaml", ".py"}, strings.ToLower(cmp.Or(path.Ext(name), name))) {
+		kind = "text/plain"
+	}
+	w.Header().Set("Content-Type", kind)
+	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Content-Security-Policy", "sandbox")
+	if strings.Contains(r.Header.Get("Range"), ",") { // several ranges are read by a goroutine that outlives the call, and may be ignored
+		r = r.Clone(r.Context())
+		r.Header.Del("Range")
+	}
+	http.ServeContent(w, r, "", time.Time{}, content)
+}
+
+// checkWritable returns the path of an artifact that a client may write or delete.
+func (s *server) checkWritable(at string) (string, error) {
+	at, err := cleanPath(at)
+	v, parts := s.State.Read(), strings.Split(at, "/")
+	version, _ := findModelFolder(v, at)
+	switch {
+	case err != nil:
+		return "", err
+	case at == "":
+		return "", missingField("path")
+	case version != nil || isModelFolder(v, parts):
+		return "", service.Invalid("%q is among the files of a version from a pipeline, which cohort makes itself", at)
+	case len(parts) > 1 && parts[0] == tracking.DefaultExperiment && findTraining(v, parts[1]) != nil:
+		return "", refuseTraining(parts[1])
+	}
+	return at, service.CheckLevel(v, wire.CmdAppendJournal)
+}
+
+// requestBody is a body whose errors are the client's.
+type requestBody struct{ io.Reader }
+
+func (b requestBody) Read(p []byte) (int, error) {
+	n, err := b.Reader.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return n, service.Invalid("read request: %v", err)
+	}
+	return n, err //nolint:wrapcheck // io.EOF
+}
+
+func (s *server) uploadArtifact(w http.ResponseWriter, r *http.Request) error {
+	at, err := s.checkWritable(r.PathValue("path"))
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	parts, err := artifact.Write(r.Context(), s.Blobs, requestBody{r.Body})
+	if err == nil && time.Since(began) > wire.LeastGrace/2 { // what nothing names is removed after a time of grace
+		err = s.checkParts(r.Context(), parts)
+	}
+	if err == nil {
+		_, err = commitChange[any](r.Context(), s, tracking.Change{PutFile: &tracking.File{Path: at, Parts: parts}}, "")
+	}
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, struct{}{})
+}
+
+// checkParts makes sure that a majority has each part, which also counts as its use.
+func (s *server) checkParts(ctx context.Context, parts []artifact.Part) error {
+	for k, p := range parts {
+		if has, err := s.Blobs.Has(ctx, p.Hash); err != nil || !has {
+			return cmp.Or(err, service.Invalid("part %d of the file is not stored, or no longer: upload it again", k+1))
+		}
+	}
+	return nil
+}
+
+func (s *server) deleteArtifacts(w http.ResponseWriter, r *http.Request) error {
+	at, err := s.checkWritable(r.PathValue("path"))
+	if err == nil {
+		_, err = commitChange[any](r.Context(), s, tracking.Change{DeleteFiles: &at}, "delete artifacts in "+ownerOf(at))
+	}
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, struct{}{})
+}
+
+// ownerOf returns the folder of the run or logged model that a path leads into, or else its first part. That names no student, as
+// the name of a file may.
+func ownerOf(at string) string {
+	if folder, _, ok := strings.Cut(at+"/", "/artifacts/"); ok {
+		return folder + "/artifacts"
+	}
+	if first, _, ok := strings.Cut(at, "/"); ok {
+		return first
+	}
+	return ""
 }

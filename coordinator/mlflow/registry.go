@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"cohort/coordinator/mlflow/search"
+	"cohort/coordinator/mlflow/tracking"
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
@@ -26,7 +27,7 @@ type registeredModel struct {
 	Updated     int64           `json:"last_updated_timestamp"`
 	Description string          `json:"description"`
 	Latest      []*modelVersion `json:"latest_versions,omitempty"` // set by addLatest
-	Tags        pairs           `json:"tags,omitempty"`
+	Tags        tracking.Pairs  `json:"tags,omitempty"`
 	Aliases     []alias         `json:"aliases,omitempty"`
 
 	view    *state.View
@@ -40,19 +41,19 @@ type alias struct {
 }
 
 type modelVersion struct {
-	Name        string   `json:"name"`
-	Version     int      `json:"version,string"`
-	Created     int64    `json:"creation_timestamp"`
-	Updated     int64    `json:"last_updated_timestamp"`
-	Stage       string   `json:"current_stage"`
-	Description string   `json:"description"`
-	Source      string   `json:"source"`
-	RunID       string   `json:"run_id"`
-	RunLink     string   `json:"run_link"`
-	ModelID     string   `json:"model_id,omitempty"`
-	Status      string   `json:"status"`
-	Tags        pairs    `json:"tags,omitempty"`
-	Aliases     []string `json:"aliases,omitempty"`
+	Name        string         `json:"name"`
+	Version     int            `json:"version,string"`
+	Created     int64          `json:"creation_timestamp"`
+	Updated     int64          `json:"last_updated_timestamp"`
+	Stage       string         `json:"current_stage"`
+	Description string         `json:"description"`
+	Source      string         `json:"source"`
+	RunID       string         `json:"run_id"`
+	RunLink     string         `json:"run_link"`
+	ModelID     string         `json:"model_id,omitempty"`
+	Status      string         `json:"status"`
+	Tags        tracking.Pairs `json:"tags,omitempty"`
+	Aliases     []string       `json:"aliases,omitempty"`
 
 	location string // of its files
 	record   *wire.ModelVersion
@@ -110,7 +111,7 @@ func (m *registeredModel) describeVersion(record *wire.ModelVersion) *modelVersi
 }
 
 // versionTags returns the tags that clients have set, and those that tell of a pipeline's version or of the one that a copy is of.
-func versionTags(v *state.View, record *wire.ModelVersion) pairs {
+func versionTags(v *state.View, record *wire.ModelVersion) tracking.Pairs {
 	tags := map[string]string{}
 	maps.Copy(tags, record.Tags)
 	if record.External != nil {
@@ -132,9 +133,9 @@ func versionTags(v *state.View, record *wire.ModelVersion) pairs {
 }
 
 // sortedTags returns all tags of a map, also those with empty values.
-func sortedTags(tags map[string]string) (all pairs) {
+func sortedTags(tags map[string]string) (all tracking.Pairs) {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
-		all = append(all, pair{key, tags[key]})
+		all = append(all, tracking.Pair{Key: key, Value: tags[key]})
 	}
 	return all
 }
@@ -143,33 +144,33 @@ func sortedTags(tags map[string]string) (all pairs) {
 func (m *registeredModel) Lookup(f search.Field) (search.Value, bool) {
 	switch {
 	case f.Kind == search.Tag:
-		return m.Tags.lookup(f.Key)
+		return m.Tags.Lookup(f.Key)
 	case f.Key == "creation_timestamp":
-		return number(m.Created)
+		return search.Number(m.Created)
 	case f.Key == "last_updated_timestamp":
-		return number(m.Updated)
+		return search.Number(m.Updated)
 	}
-	return text(m.Name)
+	return search.Text(m.Name)
 }
 
 // Lookup implements search.Record.
 func (m *modelVersion) Lookup(f search.Field) (search.Value, bool) {
 	if f.Kind == search.Tag {
-		return m.Tags.lookup(f.Key)
+		return m.Tags.Lookup(f.Key)
 	}
 	switch f.Key {
 	case "version_number":
-		return number(m.Version)
+		return search.Number(m.Version)
 	case "creation_timestamp":
-		return number(m.Created)
+		return search.Number(m.Created)
 	case "last_updated_timestamp":
-		return number(m.Updated)
+		return search.Number(m.Updated)
 	case "run_id":
-		return text(m.RunID)
+		return search.Text(m.RunID)
 	case "source_path":
-		return text(m.Source)
+		return search.Text(m.Source)
 	}
-	return text(m.Name)
+	return search.Text(m.Name)
 }
 
 // findModelRecord returns the model of a name. Programs match on the words of its error, and of findVersion's.

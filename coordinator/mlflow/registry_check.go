@@ -1,13 +1,12 @@
 package mlflow
 
 import (
-	"path"
 	"regexp"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"cohort/coordinator/mlflow/search"
+	"cohort/coordinator/mlflow/tracking"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 )
@@ -16,35 +15,16 @@ import (
 const (
 	longestModelName   = 256
 	longestAlias       = 255
-	longestRegistryKey = 250
 	longestRegistryTag = 100_000
-	longestAddress     = 4096 // a source or a link; also bounds the ids of run and logged model
 
 	// ownTags begins the keys of the tags that cohort gives to versions.
 	ownTags = "cohort."
 )
 
 var (
-	aliasForm       = regexp.MustCompile(`^[\pL\pN_-]+$`)
-	reservedAlias   = regexp.MustCompile(`(?i)^(latest|v\d+)$`)
-	registryKeyForm = regexp.MustCompile(`^[\pL\pN_./ :-]+$`)
+	aliasForm     = regexp.MustCompile(`^[\pL\pN_-]+$`)
+	reservedAlias = regexp.MustCompile(`(?i)^(latest|v\d+)$`)
 )
-
-func missingField(field string) error {
-	return service.Invalid("Missing value for required parameter '%s'.", field)
-}
-
-func checkCharacters(field, value string, most int) error {
-	if utf8.RuneCountInString(value) > most {
-		return service.Invalid("'%s' exceeds the maximum length of %d characters", field, most)
-	}
-	return nil
-}
-
-// isPlainPath reports whether a name, if a client makes a file of it, stays in its folder and is no other name's file.
-func isPlainPath(name string) bool {
-	return path.Clean(name) == name && name != "." && !strings.HasPrefix(name, "..") && !strings.HasPrefix(name, "/")
-}
 
 // checkModelName takes the names that MLflow takes, but for those with control characters, which would reach people's terminals.
 func checkModelName(field, name string) error {
@@ -75,15 +55,10 @@ func checkNewAlias(alias string) error {
 }
 
 func checkRegistryKey(key string) error {
-	switch {
-	case key == "":
-		return missingField("key")
-	case strings.HasPrefix(key, ownTags):
+	if strings.HasPrefix(key, ownTags) {
 		return service.Invalid("tag %.300q is read-only: cohort sets those that begin with %q", key, ownTags)
-	case !registryKeyForm.MatchString(key) || !isPlainPath(key):
-		return service.Invalid("Invalid value %.300q for parameter 'key' supplied: want letters, digits, spaces and _-.:/, as in a plain relative path", key)
 	}
-	return checkCharacters("key", key, longestRegistryKey)
+	return checkKey("key", key)
 }
 
 func checkRegistryTag(key, value string) error {
@@ -97,7 +72,7 @@ func checkRegistryTag(key, value string) error {
 }
 
 // parseRegistryTags checks tags. Of several with the same key the last one holds.
-func parseRegistryTags(list pairs) (map[string]string, error) {
+func parseRegistryTags(list tracking.Pairs) (map[string]string, error) {
 	tags := map[string]string{}
 	for _, tag := range list {
 		if err := checkRegistryTag(tag.Key, tag.Value); err != nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/access"
+	"cohort/coordinator/mlflow/tracking"
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
@@ -26,7 +27,7 @@ func (s *server) createVersion(q *request) (any, error) {
 		return nil, err
 	}
 	if external.Original.Version > 0 { // the client sends the original's tags along; a copy shows them as they are at the time
-		q.Tags = slices.DeleteFunc(q.Tags, func(tag pair) bool { return strings.HasPrefix(tag.Key, ownTags) })
+		q.Tags = slices.DeleteFunc(q.Tags, func(tag tracking.Pair) bool { return strings.HasPrefix(tag.Key, ownTags) })
 	}
 	notes, badDescription := parseDescription(q)
 	tags, badTags := parseRegistryTags(q.Tags)
@@ -37,6 +38,9 @@ func (s *server) createVersion(q *request) (any, error) {
 	out, err := s.CommitAs(ctx, access.Of(ctx).Name, wire.CmdAddVersion, wire.AddVersion{Model: q.Name, External: external, Notes: notes, Tags: tags})
 	if err != nil {
 		return nil, err
+	}
+	if external.LoggedModel != "" {
+		s.noteVersion(ctx, external.LoggedModel, q.Name, out.ID)
 	}
 	q.view, q.Version = s.State.Read(), out.ID
 	return getVersion(q)
@@ -63,19 +67,25 @@ func (s *server) resolveSource(q *request) (e wire.External, err error) {
 	}
 	var folder string // of the logged model
 	if e.LoggedModel != "" && e.Location == "" {
-		var run string
-		if folder, run, err = s.findLoggedModel(q.http.Context(), e.LoggedModel); err != nil {
+		logged, err := s.findLoggedModel(q.http.Context(), e.LoggedModel, false)
+		if err != nil {
 			return e, err
 		}
-		if e.Run = cmp.Or(e.Run, run); source.scheme == "models" {
+		if folder, e.Run = logged.Location, cmp.Or(e.Run, logged.Run); source.scheme == "models" {
 			e.Location = folder
 		}
 	}
-	if source.isLocal() && !source.isWithin(parseAddress(folder)) {
+	if source.isLocal() && !source.isWithin(parseAddress(folder)) && !s.isInRun(q, source) {
 		return e, invalidSource(e.Source, "To use a local path as a model version source, name the run or the logged model among whose files it is")
 	}
 	e.Original, err = findOriginal(q.view, cmp.Or(e.Location, e.Source))
 	return e, err
+}
+
+// isInRun reports whether a local address is among the files of the request's run.
+func (s *server) isInRun(q *request, source address) bool {
+	r, err := s.findRun(q.http.Context(), q.view, q.RunID)
+	return err == nil && source.isWithin(parseAddress(r.Location))
 }
 
 // invalidSource refuses a source. Programs match on the first words of the error, and on those of some reasons.

@@ -1,4 +1,5 @@
-// Package mlflow answers MLflow's clients: cohort's trainings are its runs, and cohort's models its registry. See DESIGN.md.
+// Package mlflow is a server for MLflow's clients: it keeps what they log, shows cohort's trainings as runs, and cohort's models as
+// its registry. See DESIGN.md.
 package mlflow
 
 import (
@@ -7,8 +8,10 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strings"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/journal"
+	"cohort/coordinator/mlflow/tracking"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lru"
@@ -23,106 +26,67 @@ type Config struct {
 	Score func(w http.ResponseWriter, r *http.Request) error
 }
 
+// journalName is that of what clients have logged. It is stored.
+const journalName = "mlflow"
+
+// Service is the server.
+type Service struct{ *server }
+
 type server struct {
 	Config
-	ended     *lru.Cache[runKey, *runData] // of jobs that have ended
-	exporting chan struct{}                // full while a model is exported, which takes several times its size in memory
+	journal   *journal.Journal[*tracking.Store]
+	ended     *lru.Cache[runKey, *tracking.Run] // jobs that have ended
+	exporting chan struct{}                     // full while a model is exported, which takes several times its size in memory
 }
 
 // New returns the service.
-func New(c Config) service.Service {
-	s := &server{Config: c, exporting: make(chan struct{}, 1), ended: lru.New(cacheBytes, func(_ runKey, d *runData) int64 { return d.size() })}
-	mux := http.NewServeMux()
-	calls := s.calls()
-	maps.Copy(calls, s.registryCalls())
-	for pattern, serve := range calls {
-		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			if err := serve(w, r); err != nil {
-				writeError(w, s.faultOf(r, err))
-			}
-		})
-	}
-	return service.Service{Routes: []service.Route{
-		{Pattern: "/api/", Leader: true, WriteError: writeError, Serve: func(w http.ResponseWriter, r *http.Request) error {
-			if r.Method != http.MethodGet { // the API does that for a GET, but this protocol also reads by POST
-				if err := s.VerifyLeader(r.Context()); err != nil {
-					return err
-				}
-			}
-			mux.ServeHTTP(w, r)
-			return nil
-		}},
-		{Pattern: "GET /api/2.0/mlflow-artifacts/artifacts/{folder}/{path...}", Leader: true, WriteError: writeError, Serve: s.downloadArtifact},
-		{Pattern: "POST /endpoints/{model}/invocations", WriteError: writeError, Serve: func(w http.ResponseWriter, r *http.Request) error {
-			scored := r.Clone(r.Context())
-			scored.URL = &url.URL{Path: "/invocations", RawQuery: url.Values{"model": {r.PathValue("model")}}.Encode()}
-			return s.Score(w, scored)
-		}},
+func New(c Config) *Service {
+	return &Service{&server{
+		Config: c, journal: journal.New(c.Core, journalName, tracking.New), exporting: make(chan struct{}, 1), ended: lru.New(cacheBytes, sizeOfTraining),
 	}}
 }
 
-type handler func(w http.ResponseWriter, r *http.Request) error
-
-// calls returns the calls of the API by their patterns.
-func (s *server) calls() map[string]handler {
-	const api = " /api/2.0/mlflow/"
-	return map[string]handler{
-		"GET" + api + "experiments/get":         s.call(getExperiment),
-		"GET" + api + "experiments/get-by-name": s.call(getExperimentByName),
-		"GET" + api + "experiments/search":      s.call(searchExperiments),
-		"POST" + api + "experiments/search":     s.call(searchExperiments),
-		"GET" + api + "runs/get":                s.call(s.getRun),
-		"POST" + api + "runs/search":            s.call(s.searchRuns),
-		"GET" + api + "metrics/get-history":     s.call(s.getMetricHistory),
-		// There are none. The client looks among them when it lists the files of a run.
-		"POST" + api + "logged-models/search": s.call(func(*request) (any, error) { return struct{}{}, nil }),
-
-		"GET /api/2.0/mlflow-artifacts/artifacts": s.call(listArtifacts),
-
-		"GET /api/2.0/endpoints/{$}":     s.call(listEndpoints),
-		"GET /api/2.0/endpoints/{model}": s.call(getEndpoint),
-
-		"/": refuseCall,
-	}
-}
-
-// call returns a handler that decodes a request for f, and answers what that returns.
-func (s *server) call(f func(*request) (any, error)) handler {
-	return func(w http.ResponseWriter, r *http.Request) error {
-		q, err := readRequest(r, s.State.Read())
-		if err != nil {
-			return err
+// Declare returns what a coordinator runs.
+func (s *Service) Declare() service.Service {
+	mux, calls := http.NewServeMux(), s.trackingCalls()
+	maps.Copy(calls, s.registryCalls())
+	for pattern, serve := range calls {
+		answer := func(w http.ResponseWriter, r *http.Request) {
+			if err := serve(w, r); err != nil {
+				writeError(w, s.faultOf(r, err))
+			}
 		}
-		reply, err := f(q)
-		if err != nil {
-			return err
+		mux.HandleFunc(pattern, answer)
+		if same := strings.Replace(pattern, " /api/", " /ajax-api/", 1); same != pattern { // as MLflow's own page calls it
+			mux.HandleFunc(same, answer)
 		}
-		return service.WriteJSON(w, reply)
 	}
+	serveCall := func(w http.ResponseWriter, r *http.Request) error {
+		mux.ServeHTTP(w, r)
+		return nil
+	}
+	routes := []service.Route{
+		{Pattern: "/api/", Leader: true, Serve: serveCall},
+		{Pattern: "/ajax-api/", Leader: true, Serve: serveCall},
+		{Pattern: "GET /get-artifact", Leader: true, Serve: s.handleLink("path", s.locateRun)},
+		{Pattern: "GET /model-versions/get-artifact", Leader: true, Serve: s.handleLink("path", s.locateVersion)},
+		{Pattern: "GET /api/2.0/mlflow-artifacts/artifacts", Leader: true, Serve: s.call(s.listArtifacts)},
+		{Pattern: "GET " + artifactsRoute + "{path...}", Leader: true, Serve: s.downloadArtifact},
+		{Pattern: "PUT " + artifactsRoute + "{path...}", Leader: true, Serve: s.uploadArtifact},
+		{Pattern: "POST /api/2.0/mlflow-artifacts/mpu/create/{path...}", Serve: handleChange(s.createUpload)},
+		{Pattern: "PUT " + partsRoute, Serve: s.uploadPart},
+		{Pattern: "POST /endpoints/{model}/invocations", Serve: s.invokeEndpoint},
+	}
+	for k := range routes {
+		routes[k].WriteError = writeError
+	}
+	return service.Service{Routes: routes, Lead: []func(context.Context){s.journal.Lead, s.purgeRegularly}}
 }
 
-// commit commits a command for the sender of a request, whose view is then that after it.
-func (s *server) commit(q *request, n wire.Number, body any) error {
-	_, err := s.CommitAs(q.http.Context(), access.Of(q.http.Context()).Name, n, body)
-	q.view = s.State.Read()
-	return err
-}
-
-func forOperators(h handler) handler {
-	return func(w http.ResponseWriter, r *http.Request) error {
-		if id := access.Of(r.Context()); id.Role != wire.AccessOperator && id.Role != wire.AccessAdmin {
-			return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " may not do this: it takes the role admin or operator"}
-		}
-		return h(w, r)
-	}
-}
-
-func refuseCall(http.ResponseWriter, *http.Request) error {
-	return &wire.Error{
-		Code: wire.CodeMethod,
-		Message: "cohort lets MLflow's client read its trainings, and read, move, load and ask its models, but stores no runs, " +
-			`models, traces, prompts, scorers or gateways of clients: see "cohort docs mlflow"`,
-	}
+func (s *server) invokeEndpoint(w http.ResponseWriter, r *http.Request) error {
+	scored := r.Clone(r.Context())
+	scored.URL = &url.URL{Path: "/invocations", RawQuery: url.Values{"model": {r.PathValue("model")}}.Encode()}
+	return s.Score(w, scored)
 }
 
 // faultOf returns the answer to an error, and logs one that is not the request's fault.
@@ -146,7 +110,7 @@ func writeError(w http.ResponseWriter, e *wire.Error) {
 		code, status = "ENDPOINT_NOT_FOUND", http.StatusNotFound
 	case wire.CodeGate, wire.CodeConflict:
 		code, status = "INVALID_STATE", http.StatusBadRequest
-	case codeExists:
+	case tracking.CodeExists:
 		code, status = "RESOURCE_ALREADY_EXISTS", http.StatusBadRequest
 	case wire.CodeDenied:
 		code = "PERMISSION_DENIED"

@@ -27,6 +27,17 @@ type ErasureCertificate struct {
 	Erased        int64    `json:"erased_ms"`
 	// Models are those of which a version has learned, or may have learned, from her.
 	Models []CleanedModel `json:"models"`
+	// Unsearched are files that clients have stored, of which nobody knows whether they have anything of her.
+	Unsearched []UnsearchedFiles `json:"unsearched,omitempty"`
+}
+
+// UnsearchedFiles are those in a folder.
+type UnsearchedFiles struct {
+	Location string `json:"location"`
+	Files    int    `json:"files"`
+	Bytes    int64  `json:"bytes"`
+	// Learned says that they come from a run that had read data of a forgotten student. They stay while a registered version has them.
+	Learned bool `json:"learned,omitempty"`
 }
 
 // CleanedModel is a model whose versions had learned from a forgotten student.
@@ -128,7 +139,11 @@ func (c *ErasureCertificate) Describe() string {
 	day := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
 	var b strings.Builder
 	fmt.Fprintf(&b, "The student with this id asked on %s to be forgotten. Since %s no data that the cluster uses have anything of the student.", day(c.Requested), day(c.Erased))
-	if len(c.Models) == 0 {
+	switch {
+	case len(c.Models) > 0:
+	case len(c.Unsearched) > 0:
+		b.WriteString(" No model that the cluster has trained had learned from the student.")
+	default:
 		b.WriteString(" No model had learned from the student.")
 	}
 	for _, m := range c.Models {
@@ -151,5 +166,22 @@ func (c *ErasureCertificate) Describe() string {
 			fmt.Fprintf(&b, " %s@%d is in production, which was trained without the student.", m.Model, m.Current.Version)
 		}
 	}
+	b.WriteString(describeUnsearched(c.Unsearched))
 	return b.String()
+}
+
+func describeUnsearched(all []UnsearchedFiles) (text string) {
+	files, learned := 0, []string{}
+	for _, u := range all {
+		if files += u.Files; u.Learned {
+			learned = append(learned, u.Location)
+		}
+	}
+	if files > 0 {
+		text = fmt.Sprintf(" Files that clients have stored could not be searched, and are listed as unsearched: %d.", files)
+	}
+	if len(learned) > 0 {
+		text += fmt.Sprintf(" Those in %s come from runs that had read data of a forgotten student, and stay until their registered versions are deleted.", strings.Join(learned, ", "))
+	}
+	return text
 }

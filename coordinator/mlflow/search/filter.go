@@ -23,10 +23,10 @@ const PromptTag = "mlflow.prompt.is_prompt"
 
 // ParseFilter reads comparisons that are joined by AND.
 func (s Schema) ParseFilter(text string) (f Filter, err error) {
-	t, err := tokenize(text)
+	t, err := splitTokens(text)
 	for err == nil && len(t) > 0 {
 		if len(f) > 0 && !t.skip("AND") {
-			err = fmt.Errorf("want AND, got %s", describe(t.next()))
+			err = fmt.Errorf("want AND, got %s", describeToken(t.next()))
 			break
 		}
 		var c condition
@@ -69,9 +69,9 @@ func parseNumberTest(t *tokens) (func(Value) bool, error) {
 	}[operator]
 	switch {
 	case test == nil:
-		return nil, fmt.Errorf("numbers are compared by =, !=, <, <=, > or >=, not by %s", describe(operator))
+		return nil, fmt.Errorf("numbers are compared by =, !=, <, <=, > or >=, not by %s", describeToken(operator))
 	case err != nil:
-		return nil, fmt.Errorf("want a number, got %s", describe(token))
+		return nil, fmt.Errorf("want a number, got %s", describeToken(token))
 	}
 	return test, nil
 }
@@ -83,7 +83,7 @@ func parseTextTest(t *tokens) (func(Value) bool, error) {
 	}
 	operator := strings.ToUpper(t.next())
 	if !slices.Contains([]string{"=", "!=", "LIKE", "ILIKE"}, operator) {
-		return nil, fmt.Errorf("texts are compared by =, !=, LIKE, ILIKE, IN or NOT IN, not by %s", describe(operator))
+		return nil, fmt.Errorf("texts are compared by =, !=, LIKE, ILIKE, IN or NOT IN, not by %s", describeToken(operator))
 	}
 	text, err := t.text()
 	if err != nil {
@@ -106,7 +106,14 @@ func parseTextTest(t *tokens) (func(Value) bool, error) {
 // Matches reports whether all conditions hold for a record.
 func (f Filter) Matches(r Record) bool {
 	for _, c := range f {
-		if v, ok := r.Lookup(c.field); ok && !c.holds(v) || !ok && !c.absent {
+		v, ok := r.Lookup(c.field)
+		for ok && !c.holds(v) {
+			if v.Next == nil {
+				return false
+			}
+			v = *v.Next
+		}
+		if !ok && !c.absent {
 			return false
 		}
 	}

@@ -37,6 +37,8 @@ type Field struct {
 type Value struct {
 	Text   string
 	Number float64
+	// Next is another value of the field, as for a run with several data sets. A filter needs to hold for one of them.
+	Next *Value
 }
 
 // Record is what is searched for.
@@ -51,18 +53,19 @@ type Schema struct {
 	Texts   []string          // attributes
 	Numbers []string          // likewise
 	Aliases map[string]string // other names of attributes
+	Ties    []string          // clauses that order the records which a search's own leave equal
 }
 
 // field returns the field that a name means, such as "tags.team" or "status", and whether it has numbers.
 func (s Schema) field(name string) (f Field, numeric bool, err error) {
 	f = Field{Kind: Attribute, Key: name}
 	if prefix, key, ok := strings.Cut(name, "."); ok {
-		f = Field{Kind: kindNames[unquote(prefix)], Key: key}
+		f = Field{Kind: kindNames[trimQuotes(prefix)], Key: key}
 		if f.Kind != Attribute && !slices.Contains(s.Kinds, f.Kind) {
 			return f, false, fmt.Errorf("%s is no kind of field; known: %v", prefix, append([]Kind{Attribute}, s.Kinds...))
 		}
 	}
-	f.Key = unquote(f.Key)
+	f.Key = trimQuotes(f.Key)
 	switch f.Kind {
 	case Attribute:
 		if own, ok := s.Aliases[f.Key]; ok {
@@ -81,10 +84,16 @@ func (s Schema) field(name string) (f Field, numeric bool, err error) {
 	return f, numeric || f.Kind == Metric, nil
 }
 
-// unquote returns a text without the quotes or backticks around it. Nothing in it is escaped: MLflow compares it as it stands.
-func unquote(text string) string {
+// trimQuotes returns a text without the quotes or backticks around it. Nothing in it is escaped: MLflow compares it as it stands.
+func trimQuotes(text string) string {
 	if n := len(text); n >= 2 && text[0] == text[n-1] && strings.Contains("'\"`", text[:1]) {
 		return text[1 : n-1]
 	}
 	return text
 }
+
+// Text returns what Lookup returns for a field that has a text.
+func Text(s string) (Value, bool) { return Value{Text: s}, true }
+
+// Number returns what Lookup returns for a field that has a number.
+func Number[N ~int | ~int64 | ~float64](n N) (Value, bool) { return Value{Number: float64(n)}, true }

@@ -1,9 +1,13 @@
 package search_test
 
 import (
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"cohort/coordinator/mlflow/search"
 )
@@ -37,7 +41,7 @@ func find(filter string, order ...string) (names string, err error) {
 		return "", err
 	}
 	o, err := schema.ParseOrder(order...)
-	for _, r := range search.Select(records, f, o) {
+	for _, r := range search.Select(records, f, o, len(records)) {
 		names += r["attributes.run_name"]
 	}
 	return names, err
@@ -119,6 +123,27 @@ func FuzzParseFilter(f *testing.F) {
 		}
 		if both, err := find("created > 1 AND " + text); err != nil || both != strings.TrimPrefix(alone, "a") {
 			t.Errorf("%q finds %q, and without a %q: %v", text, alone, both, err)
+		}
+	})
+}
+
+func TestTheFirstOfASearchAreThoseOfTheWholeOrder(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var all []record
+		for k, auc := range rapid.SliceOfN(rapid.SampledFrom([]string{"", "NaN", "-1", "2", "3", "Inf"}), 0, 60).Draw(t, "aucs") {
+			if all = append(all, record{"attributes.run_name": strconv.Itoa(k)}); auc != "" {
+				all[k]["metrics.auc"] = auc
+			}
+		}
+		want := slices.Clone(all)
+		slices.SortStableFunc(want, func(a, b record) int {
+			order := []string{"Inf", "3", "2", "-1", "NaN", ""}
+			return slices.Index(order, a["metrics.auc"]) - slices.Index(order, b["metrics.auc"])
+		})
+		o, err := schema.ParseOrder("metrics.auc DESC")
+		most := rapid.IntRange(1, 20).Draw(t, "most")
+		if got := search.Select(all, nil, o, most); err != nil || fmt.Sprint(got) != fmt.Sprint(want[:min(most, len(want))]) {
+			t.Fatalf("got %v, want the first of %v: %v", got, want, err)
 		}
 	})
 }

@@ -13,7 +13,7 @@ var tokenPattern = regexp.MustCompile(`^\s*(!=|<>|[<>]=?|=|[(),]|(?:'(?:''|[^'])
 // tokens are those of a text that have not been read yet.
 type tokens []string
 
-func tokenize(text string) (all tokens, err error) {
+func splitTokens(text string) (all tokens, err error) {
 	for text = strings.TrimSpace(text); text != ""; {
 		m := tokenPattern.FindStringSubmatch(text)
 		if m == nil {
@@ -49,16 +49,16 @@ func (t *tokens) skip(phrase string) bool {
 // text takes a text in quotes.
 func (t *tokens) text() (string, error) {
 	token := t.next()
-	if token == "" || token[0] == '`' || unquote(token) == token {
-		return "", fmt.Errorf("want a text in quotes, got %s", describe(token))
+	if token == "" || token[0] == '`' || trimQuotes(token) == token {
+		return "", fmt.Errorf("want a text in quotes, got %s", describeToken(token))
 	}
-	return unquote(token), nil
+	return trimQuotes(token), nil
 }
 
 // list takes texts in brackets, such as ('a', 'b'). A comma may follow the last, as Python writes a tuple of one.
 func (t *tokens) list() (all []string, err error) {
 	if !t.skip("(") {
-		return nil, fmt.Errorf("want a list such as ('a', 'b'), got %s", describe(t.next()))
+		return nil, fmt.Errorf("want a list such as ('a', 'b'), got %s", describeToken(t.next()))
 	}
 	for {
 		text, err := t.text()
@@ -71,12 +71,12 @@ func (t *tokens) list() (all []string, err error) {
 			return all, nil
 		}
 		if !more {
-			return nil, fmt.Errorf("want a comma or the end of the list, got %s", describe(t.next()))
+			return nil, fmt.Errorf("want a comma or the end of the list, got %s", describeToken(t.next()))
 		}
 	}
 }
 
-func describe(token string) string {
+func describeToken(token string) string {
 	if token == "" {
 		return "the end"
 	}

@@ -1,56 +1,15 @@
 package mlflow_test
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/mlflow"
-	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
-	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 )
-
-// cluster is a state with a worker, and the service.
-type cluster struct {
-	t       testing.TB
-	state   *state.Store
-	serve   func(http.ResponseWriter, *http.Request) error
-	index   uint64
-	deposed error // nil: it leads
-}
-
-func newCluster(t testing.TB) *cluster {
-	t.Helper()
-	c := &cluster{t: t, state: state.New()}
-	c.restart()
-	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w", Session: "s", Resources: wire.Resources{Cores: 9}}})
-	return c
-}
-
-// restart gives the cluster a service that has kept nothing.
-func (c *cluster) restart() {
-	c.serve = mlflow.New(mlflow.Config{Core: service.Core{State: c.state}, VerifyLeader: func(context.Context) error { return c.deposed }}).Routes[0].Serve
-}
-
-func (c *cluster) apply(n wire.Number, body any) {
-	c.t.Helper()
-	env, err := state.Envelope(n, body, "test", "")
-	if c.index++; err == nil {
-		env.Time = int64(c.index)
-		err = c.state.Apply(c.index, env).Err()
-	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
 
 // start submits a job with a seed, has it run, and returns the token of its task.
 func (c *cluster) start(id, kind string, seed int) uint64 {
@@ -60,7 +19,7 @@ func (c *cluster) start(id, kind string, seed int) uint64 {
 		Job: wire.Job{ID: id, Name: "rates", Kind: kind, Spec: spec}, Stages: []wire.Stage{{Name: "train", Kind: stagekind.Train, Run: jobfile.Batch, Tasks: 1}},
 	})
 	c.apply(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: id + "/train/0", Node: "w", Session: "s"}}})
-	return c.index
+	return c.core.State.Read().Index()
 }
 
 func (c *cluster) report(id string, token uint64, epoch int, auc float64) {
@@ -71,13 +30,11 @@ func (c *cluster) report(id string, token uint64, epoch int, auc float64) {
 // search returns the ids and statuses of the runs that a search finds.
 func (c *cluster) search(fields string) (found []string) {
 	c.t.Helper()
-	w, body := httptest.NewRecorder(), strings.NewReader(`{"experiment_ids": ["0"], `+fields+"}")
 	var reply struct {
 		Runs []struct{ Info map[string]any }
 	}
-	err := c.serve(w, httptest.NewRequestWithContext(c.t.Context(), http.MethodPost, "/api/2.0/mlflow/runs/search", body))
-	if err != nil || w.Code != http.StatusOK || json.Unmarshal(w.Body.Bytes(), &reply) != nil {
-		c.t.Fatalf("%v: %s", err, w.Body)
+	if err := json.Unmarshal([]byte(c.expect("POST runs/search", `{"experiment_ids": ["0"], `+fields+"}", "200")), &reply); err != nil {
+		c.t.Fatal(err)
 	}
 	for _, r := range reply.Runs {
 		found = append(found, fmt.Sprint(r.Info["run_id"], " ", r.Info["status"]))
@@ -111,10 +68,9 @@ func TestASearchSeesEachEpochOfARunThatGoesOn(t *testing.T) {
 func TestALeaderThatIsDeposedDoesNotAnswerFromItsState(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.deposed = errors.New("another leads")
-	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/api/2.0/mlflow/registered-models/get-latest-versions", nil)
-	if err := c.serve(httptest.NewRecorder(), r); !errors.Is(err, c.deposed) {
-		t.Error(err)
+	c.deposed = &wire.Error{Code: wire.CodeNoLeader, Message: "another leads"}
+	for _, line := range []string{"POST registered-models/get-latest-versions", "POST runs/search", "POST logged-models/search"} {
+		c.expect(line, "{}", "503 another leads")
 	}
 }
 

@@ -1,0 +1,187 @@
+package journal
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/klauspost/compress/zstd"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// recordsHeader begins the content of a segment's blob of records. DESIGN.md has the format.
+const recordsHeader = "cohort journal 1\n"
+
+// Both fail only for wrong options.
+var (
+	compressor   = sync.OnceValue(func() *zstd.Encoder { e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest)); return e }) //nolint:gochecknoglobals // it has no state but buffers
+	decompressor = sync.OnceValue(func() *zstd.Decoder { d, _ := zstd.NewReader(nil); return d })                                           //nolint:gochecknoglobals // likewise
+)
+
+var errCutOff = errors.New("it is cut off")
+
+// rowKind says what a segment has of a key.
+type rowKind byte
+
+const (
+	hasRecord  rowKind = 'r'
+	hasSeries  rowKind = 's' // and no record: a later segment has that
+	isDeletion rowKind = 'd'
+)
+
+// row is what a segment has of a key.
+type row struct {
+	key    string
+	kind   rowKind
+	record []byte
+	blobs  []string
+	length int    // of the series
+	series []byte // Zstandard frames; nil until they are read
+}
+
+// segment is what stays in memory of a stored one.
+type segment struct {
+	wire.JournalSegment
+	places map[string]place
+}
+
+type place struct {
+	offset, length int // of the series, in its blob
+	kind           rowKind
+	namesBlobs     bool
+}
+
+func (p place) cut(blob []byte) ([]byte, error) {
+	if p.length > len(blob)-p.offset {
+		return nil, errCutOff
+	}
+	return blob[p.offset : p.offset+p.length : p.offset+p.length], nil
+}
+
+func newSegment(stored wire.JournalSegment, rows []row) *segment {
+	s, offset := &segment{stored, make(map[string]place, len(rows))}, 0
+	for _, r := range rows {
+		s.places[r.key] = place{offset, r.length, r.kind, len(r.blobs) > 0}
+		offset += r.length
+	}
+	return s
+}
+
+// writeSegment stores the blobs of a segment.
+func writeSegment(ctx context.Context, blobs lake.Blobs, first, last uint64, rows []row) (*segment, error) {
+	var series, list []byte
+	var named []map[string]string
+	for k := range rows {
+		rows[k].length, series = len(rows[k].series), append(series, rows[k].series...)
+		for _, hash := range rows[k].blobs {
+			named = append(named, map[string]string{"hash": hash})
+		}
+	}
+	if len(named) > 0 { // in the form of other manifests, which retention and recovery read
+		list, _ = json.Marshal(map[string]any{"parts": named}) //nolint:errchkjson // texts
+	}
+	records := encodeRows(rows)
+	s := wire.JournalSegment{First: first, Last: last, Bytes: int64(len(records) + len(series))}
+	for hash, content := range map[*string][]byte{&s.Records: compressor().EncodeAll(records, nil), &s.Series: series, &s.Named: list} {
+		if len(content) == 0 {
+			continue
+		}
+		var err error
+		if *hash, _, err = blobs.Put(ctx, bytes.NewReader(content)); err != nil {
+			return nil, fmt.Errorf("store the segment from %d to %d: %w", first, last, err)
+		}
+	}
+	return newSegment(s, rows), nil
+}
+
+func encodeRows(rows []row) []byte {
+	b := []byte(recordsHeader)
+	for _, r := range rows {
+		b = binary.AppendUvarint(append(b, byte(r.kind)), uint64(r.length))
+		for _, field := range [][]byte{[]byte(r.key), r.record, []byte(strings.Join(r.blobs, " "))} {
+			b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
+		}
+	}
+	return b
+}
+
+func decodeRows(data []byte) (rows []row, err error) {
+	rest, ok := bytes.CutPrefix(data, []byte(recordsHeader))
+	if !ok {
+		return nil, fmt.Errorf("it does not begin with %q", recordsHeader)
+	}
+	takeLength := func() int {
+		n, size := binary.Uvarint(rest)
+		if ok = ok && size > 0 && n < 1<<31; !ok {
+			return 0
+		}
+		rest = rest[size:]
+		return int(n)
+	}
+	takeField := func() (field []byte) {
+		if n := takeLength(); n <= len(rest) {
+			field, rest = rest[:n:n], rest[n:]
+		} else {
+			ok = false
+		}
+		return field
+	}
+	for len(rest) > 0 && ok {
+		r := row{kind: rowKind(rest[0])}
+		if rest = rest[1:]; r.kind != hasRecord && r.kind != hasSeries && r.kind != isDeletion {
+			return nil, fmt.Errorf("row %d is of the unknown kind %q", len(rows)+1, r.kind)
+		}
+		r.length, r.key, r.record, r.blobs = takeLength(), string(takeField()), takeField(), strings.Fields(string(takeField()))
+		rows = append(rows, r)
+	}
+	if !ok {
+		return nil, errCutOff
+	}
+	return rows, nil
+}
+
+// readRows returns the rows of a segment without their series.
+func readRows(ctx context.Context, blobs lake.Blobs, s wire.JournalSegment) (rows []row, err error) {
+	data, err := lake.Read(ctx, blobs, s.Records)
+	if err == nil {
+		data, err = decompressor().DecodeAll(data, nil)
+	}
+	if err == nil {
+		rows, err = decodeRows(data)
+	}
+	if err != nil {
+		return nil, unreadable(s, err)
+	}
+	return rows, nil
+}
+
+// readWhole returns the rows of a segment with their series.
+func (s *segment) readWhole(ctx context.Context, blobs lake.Blobs) ([]row, error) {
+	rows, err := readRows(ctx, blobs, s.JournalSegment)
+	if err != nil || s.Series == "" {
+		return rows, err
+	}
+	blob, err := lake.Read(ctx, blobs, s.Series)
+	for k := 0; k < len(rows) && err == nil; k++ {
+		rows[k].series, err = s.places[rows[k].key].cut(blob)
+	}
+	if err != nil {
+		return nil, unreadable(s.JournalSegment, err)
+	}
+	return rows, nil
+}
+
+// unreadable returns the error of a segment. A blob that is missing is the cluster's fault, and not a request's.
+func unreadable(s wire.JournalSegment, err error) error {
+	if errors.Is(err, lake.ErrNotFound) {
+		err = &wire.Error{Code: wire.CodeInternal, Message: err.Error()}
+	}
+	return fmt.Errorf("segment from %d to %d: %w", s.First, s.Last, err)
+}

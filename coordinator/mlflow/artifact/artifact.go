@@ -1,0 +1,142 @@
+// Package artifact stores files of any size as blobs of at most 16 MiB, and reads any range of them.
+package artifact
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"cohort/dataplane/lake"
+)
+
+// PartSize is how many bytes of a file a part has at most.
+const PartSize = 16 << 20
+
+// header begins the blob of each part. So none is taken for a manifest that names other blobs, or has the hash of one of cohort's own
+// files, which may be erased.
+const header = "cohort part 1\n"
+
+// partsAtOnce is how many parts of a file are being stored: while one is read, those before it are copied to other coordinators.
+const partsAtOnce = 4
+
+// Part is a part of a file.
+type Part struct {
+	Hash string `json:"hash"`
+	Size int64  `json:"size"` // without the header
+}
+
+// Size returns the size of the file that has some parts.
+func Size(parts []Part) (size int64) {
+	for _, p := range parts {
+		size += p.Size
+	}
+	return size
+}
+
+// Write stores all that r has. It keeps no part in memory.
+func Write(ctx context.Context, blobs lake.Blobs, r io.Reader) (parts []Part, err error) {
+	writers, ctx := errgroup.WithContext(ctx)
+	writers.SetLimit(partsAtOnce)
+	var started []*Part
+	for buffered := bufio.NewReaderSize(r, 256<<10); err == nil; {
+		if _, err = buffered.Peek(1); err != nil {
+			break
+		}
+		part := &Part{}
+		started = append(started, part)
+		from, to := io.Pipe()
+		writers.Go(func() (err error) {
+			part.Hash, _, err = blobs.Put(ctx, io.MultiReader(strings.NewReader(header), from))
+			_ = from.CloseWithError(err) // never fails
+			return err
+		})
+		part.Size, err = copyPart(to, buffered)
+		_ = to.CloseWithError(err) // likewise
+	}
+	if failed := writers.Wait(); failed != nil {
+		return nil, failed //nolint:wrapcheck // it says that a blob was being stored
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil, fmt.Errorf("read the file: %w", err)
+	}
+	for _, p := range started {
+		parts = append(parts, *p)
+	}
+	return parts, nil
+}
+
+// copyPart copies up to PartSize bytes straight from a reader's buffer.
+func copyPart(w io.Writer, r *bufio.Reader) (size int64, err error) {
+	for size < PartSize && err == nil {
+		var chunk []byte
+		chunk, err = r.Peek(int(min(int64(r.Size()), PartSize-size)))
+		if len(chunk) > 0 {
+			if _, err := w.Write(chunk); err != nil {
+				return size, err
+			}
+		}
+		n, _ := r.Discard(len(chunk)) // they are in the buffer
+		size += int64(n)
+	}
+	if errors.Is(err, io.EOF) {
+		return size, nil
+	}
+	return size, err
+}
+
+// Reader reads a file. It holds one part in memory, since no byte is given out before the hash of its part is checked. It is for
+// one goroutine.
+type Reader struct {
+	read   func(hash string) ([]byte, error)
+	parts  []Part
+	loaded string // hash of data
+	data   []byte
+}
+
+// NewReader returns the reader of a file, which reads for as long as ctx lasts.
+func NewReader(ctx context.Context, blobs lake.Blobs, parts []Part) *Reader {
+	return &Reader{parts: parts, read: func(hash string) ([]byte, error) { return lake.Read(ctx, blobs, hash) }}
+}
+
+// ReadAt implements io.ReaderAt, but not for several goroutines.
+func (r *Reader) ReadAt(into []byte, offset int64) (n int, err error) {
+	for k, p := range r.parts {
+		if n == len(into) {
+			break
+		}
+		if offset >= p.Size {
+			offset -= p.Size
+			continue
+		}
+		if err := r.load(p); err != nil {
+			return n, fmt.Errorf("part %d of %d: %w", k+1, len(r.parts), err)
+		}
+		n, offset = n+copy(into[n:], r.data[offset:]), 0
+	}
+	if n < len(into) {
+		return n, io.EOF
+	}
+	return n, nil
+}
+
+func (r *Reader) load(p Part) error {
+	if r.loaded == p.Hash && int64(len(r.data)) == p.Size {
+		return nil
+	}
+	blob, err := r.read(p.Hash)
+	if err != nil {
+		return err
+	}
+	data, ok := bytes.CutPrefix(blob, []byte(header))
+	if !ok || int64(len(data)) != p.Size {
+		return fmt.Errorf("blob %s is no part of %d bytes", p.Hash, p.Size)
+	}
+	r.loaded, r.data = p.Hash, data
+	return nil
+}

@@ -1,0 +1,170 @@
+package tracking
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Float is a number that JSON has as protobuf writes it: NaN and the infinities are texts, and others may be.
+type Float float64
+
+// MarshalJSON implements json.Marshaler.
+func (f Float) MarshalJSON() ([]byte, error) {
+	switch x := float64(f); {
+	case math.IsNaN(x):
+		return []byte(`"NaN"`), nil
+	case math.IsInf(x, 1):
+		return []byte(`"Infinity"`), nil
+	case math.IsInf(x, -1):
+		return []byte(`"-Infinity"`), nil
+	default:
+		return strconv.AppendFloat(nil, x, 'g', -1, 64), nil
+	}
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (f *Float) UnmarshalJSON(text []byte) error {
+	x, err := strconv.ParseFloat(strings.Trim(string(text), `"`), 64)
+	if err != nil {
+		return &json.UnmarshalTypeError{Value: string(text), Type: reflect.TypeFor[float64]()}
+	}
+	*f = Float(x)
+	return nil
+}
+
+// Point is a value of a metric.
+type Point struct {
+	Key   string `json:"key"`
+	Value Float  `json:"value"`
+	Time  int64  `json:"timestamp"`
+	Step  int64  `json:"step"`
+	// Of is set for a point of a logged model, and nil where that point is one of its run.
+	*Of
+}
+
+// Of says what a point of a logged model has measured.
+type Of struct {
+	Model   string `json:"model_id"`
+	Run     string `json:"run_id"`
+	Dataset string `json:"dataset_name,omitempty"`
+	Digest  string `json:"dataset_digest,omitempty"`
+}
+
+// appendTo appends a point as it is stored: its key, the bits of its value, its time and step as varints, and 0, or 1 and the texts
+// of Of. A text follows its length.
+func (p Point) appendTo(b []byte) []byte {
+	b = binary.LittleEndian.AppendUint64(appendText(b, p.Key), math.Float64bits(float64(p.Value)))
+	b = binary.AppendVarint(binary.AppendVarint(b, p.Time), p.Step)
+	if p.Of == nil {
+		return binary.AppendVarint(b, 0)
+	}
+	b = binary.AppendVarint(b, 1)
+	for _, text := range []string{p.Model, p.Run, p.Dataset, p.Digest} {
+		b = appendText(b, text)
+	}
+	return b
+}
+
+func appendText(b []byte, text string) []byte {
+	return append(binary.AppendVarint(b, int64(len(text))), text...)
+}
+
+// pointReader reads what appendTo has written. After a fault it returns zeros.
+type pointReader struct {
+	rest   []byte
+	broken bool
+}
+
+func (r *pointReader) number() int64 {
+	n, size := binary.Varint(r.rest)
+	r.take(int64(cmp.Or(size, -1)))
+	return n
+}
+
+func (r *pointReader) take(n int64) (taken []byte) {
+	if r.broken = r.broken || n < 0 || n > int64(len(r.rest)); r.broken {
+		return make([]byte, 8)
+	}
+	taken, r.rest = r.rest[:n], r.rest[n:]
+	return taken
+}
+
+func (r *pointReader) text() string { return string(r.take(r.number())) }
+
+// DecodePoints returns the points of a series that have a key; "" means all.
+func DecodePoints(series []byte, key string) (points []Point, err error) {
+	keys := map[string]string{} // so that equal ones share their memory
+	for r := (pointReader{rest: series}); len(r.rest) > 0; {
+		name := r.take(r.number())
+		p := Point{Value: Float(math.Float64frombits(binary.LittleEndian.Uint64(r.take(8))))}
+		if p.Time, p.Step = r.number(), r.number(); r.number() != 0 {
+			p.Of = &Of{Model: r.text(), Run: r.text(), Dataset: r.text(), Digest: r.text()}
+		}
+		if r.broken {
+			return nil, errors.New("a point is cut off")
+		}
+		if key != "" && key != string(name) {
+			continue
+		}
+		if p.Key = keys[string(name)]; p.Key == "" {
+			p.Key = string(name)
+			keys[p.Key] = p.Key
+		}
+		points = append(points, p)
+	}
+	return points, nil
+}
+
+// History returns the points of a series that have a key, or all for "", in the order of key, time, step and value. A point that was
+// logged again, as by a client whose answer was lost, is there once.
+func History(series []byte, key string) ([]Point, error) {
+	points, err := DecodePoints(series, key)
+	order := func(a, b Point) int {
+		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Step, b.Step), cmp.Compare(a.Value, b.Value), compareOf(a.Of, b.Of))
+	}
+	slices.SortFunc(points, order)
+	return slices.CompactFunc(points, func(a, b Point) bool { return order(a, b) == 0 }), err
+}
+
+// compareOf orders the points of one run, which have no Of, or those of one model.
+func compareOf(a, b *Of) int {
+	if a == nil || b == nil {
+		return 0
+	}
+	return cmp.Or(cmp.Compare(a.Dataset, b.Dataset), cmp.Compare(a.Digest, b.Digest), cmp.Compare(a.Run, b.Run))
+}
+
+// isLater reports whether a point counts in the place of another: by step, time and value, of which NaN counts as 0.
+func (p Point) isLater(than Point) bool {
+	zeroForNaN := func(f Float) Float {
+		if math.IsNaN(float64(f)) {
+			return 0
+		}
+		return f
+	}
+	return cmp.Or(cmp.Compare(p.Step, than.Step), cmp.Compare(p.Time, than.Time), cmp.Compare(zeroForNaN(p.Value), zeroForNaN(than.Value))) > 0
+}
+
+// withLatest returns the latest point of each metric, in the order of their keys, after more were logged. A model has one for each
+// data set and run. It does not change latest.
+func withLatest(latest, more []Point) []Point {
+	if len(more) > 0 {
+		latest = slices.Clone(latest)
+	}
+	for _, p := range more {
+		k, ok := slices.BinarySearchFunc(latest, p, func(a, b Point) int { return cmp.Or(cmp.Compare(a.Key, b.Key), compareOf(a.Of, b.Of)) })
+		if !ok {
+			latest = slices.Insert(latest, k, p)
+		} else if p.isLater(latest[k]) {
+			latest[k] = p
+		}
+	}
+	return latest
+}
