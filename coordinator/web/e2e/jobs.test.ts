@@ -112,6 +112,7 @@ test.each([
       jobs: 'Jobs',
       [`jobs/${job}`]: job,
       'compare?name=curve': 'Compare',
+      runs: 'Runs',
       schedules: 'Schedules',
       models: 'Models',
       serving: 'Serving',

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { expectAccessible, launch } from './browser'
+import { post } from './client'
 import { Cluster } from './cluster'
 
 // pipeline registers a version that needs an AUC. The second one runs only what the seed changes.
@@ -101,12 +102,7 @@ test("a client's model shows its external versions, and is not offered for servi
     ['model-versions/create', { source: 's3://bucket/churn' }],
     ['model-versions/transition-stage', { version: '1', stage: 'Production' }],
   ] as const) {
-    const reply = await fetch(`${cluster.url}/api/2.0/mlflow/${call}`, {
-      method: 'POST',
-      headers: { 'Content-Type': 'application/json' },
-      body: JSON.stringify({ name, ...fields }),
-    })
-    expect(reply.status).toBe(200)
+    await post(cluster, call, { name, ...fields })
   }
   await page.goto(`${cluster.url}/#/models`)
   await page.getByRole('link', { name, exact: true }).click()

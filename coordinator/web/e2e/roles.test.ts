@@ -43,10 +43,30 @@ test('a viewer is offered nothing that the role may not do', async () => {
   await operator.getByRole('button', { name: `Stop ${job}` }).waitFor()
 })
 
+test('only an operator is offered to mark a silent run as killed', async () => {
+  const token = cluster.run('token', 'create', 'cem', '--role', 'operator', '-q')
+  const operator = await logIn(token)
+  const viewer = await logIn(cluster.run('token', 'create', 'dan', '--role', 'viewer', '-q'))
+  await operator.request.post(`${cluster.url}/api/2.0/mlflow/runs/create`, {
+    headers: { Authorization: `Bearer ${token}` },
+    data: { experiment_id: '0', run_name: 'lost' },
+  })
+  for (const page of [viewer, operator]) {
+    await page.clock.setFixedTime(Date.now() + 3_600_000)
+    await page.getByRole('link', { name: 'Runs', exact: true }).click()
+    await page.getByRole('link', { name: 'lost' }).click()
+    await awaitScreen(page, 'lost')
+    await page.getByText('silent since').waitFor()
+    expect(await page.getByRole('button', { name: 'Mark as killed' }).count()).toBe(page === viewer ? 0 : 1)
+    await page.context().close()
+  }
+})
+
 const headings: Record<string, string> = {
   overview: 'Overview',
   jobs: 'Jobs',
   compare: 'Compare',
+  runs: 'Runs',
   schedules: 'Schedules',
   models: 'Models',
   serving: 'Serving',
@@ -58,6 +78,7 @@ const screens = [
   'jobs',
   'jobs/waits',
   'compare',
+  'runs',
   'schedules',
   'models',
   'serving',

@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, test } from 'vitest'
 import { awaitScreen, expectAccessible, launch } from '../e2e/browser'
+import { logChurn } from '../e2e/client'
 import { Cluster } from '../e2e/cluster'
 import { classHash, sendClass } from '../e2e/school'
 import { fillCluster, keepAnswering, model } from '../e2e/showcase'
@@ -14,12 +15,14 @@ const folder = resolve(import.meta.dirname, '../../../bin/screens')
 let cluster: Cluster
 let browser: Browser
 let training: string
+let run: string
 let pupils: string[]
 let endAnswers: () => Promise<void>
 
 beforeAll(async () => {
   ;[cluster, browser] = await Promise.all([Cluster.dev(6), launch()])
   training = await fillCluster(cluster)
+  run = (await logChurn(cluster)).run
   pupils = await sendClass(cluster)
   endAnswers = keepAnswering(cluster)
   rmSync(folder, { recursive: true, force: true })
@@ -51,6 +54,8 @@ for (const width of [390, 1440]) {
         'job-pipeline': 'jobs/weekly',
         'job-train': 'jobs/rates',
         compare: 'compare?name=rates',
+        runs: 'runs',
+        run: `runs/${run}`,
         data: 'data',
         dataset: `data/${cluster.run('data', 'list', '-q').split('\n')[0]}`,
         schedules: 'schedules',

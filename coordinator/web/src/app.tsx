@@ -14,6 +14,8 @@ import { Jobs } from './screens/jobs'
 import { LogIn } from './screens/login'
 import { Models } from './screens/models'
 import { OverviewScreen } from './screens/overview'
+import { RunScreen } from './screens/run'
+import { Runs } from './screens/runs'
 import { Schedules } from './screens/schedules'
 import { Serving } from './screens/serving'
 import { StudentScreen } from './screens/student'
@@ -34,6 +36,12 @@ const screens: Screen[] = [
     show: ({ route }) => (route.parts[1] ? <JobScreen route={route} /> : <Jobs route={route} />),
   },
   { name: 'compare', title: 'Compare', needs: 'viewer', show: Compare },
+  {
+    name: 'runs',
+    title: 'Runs',
+    needs: 'viewer',
+    show: ({ route }) => (route.parts[1] ? <RunScreen route={route} /> : <Runs route={route} />),
+  },
   { name: 'data', title: 'Data', needs: 'viewer', show: Data },
   { name: 'schedules', title: 'Schedules', needs: 'viewer', show: Schedules },
   { name: 'models', title: 'Models', needs: 'viewer', show: Models },

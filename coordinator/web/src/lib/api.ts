@@ -41,20 +41,28 @@ async function call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
 }
 
 function errorOf(status: number, text: string): ApiError {
-  let reply: { code?: string; error?: string } = {}
+  let reply: { code?: string; error?: string; error_code?: string; message?: string } = {}
   try {
     reply = JSON.parse(text)
   } catch {
     // A proxy between answers in its own words.
   }
+  if (reply.error_code === 'UNAUTHENTICATED') reply.code = 'unauthenticated' // MLflow's calls have other fields
   const code = reply.code || (status >= 502 ? 'unavailable' : 'internal')
-  const message = reply.error || `The answer has status ${status}.`
+  const message = reply.error || reply.message || `The answer has status ${status}.`
   if (code === 'unauthenticated') forgetToken(message)
   return new ApiError(code, message)
 }
 
+// withBody returns the path of what is read by a POST. The body is its fragment, so that one text names what is read.
+export function withBody(path: string, body: unknown): string {
+  return `${path}#${JSON.stringify(body)}`
+}
+
 export function read<T>(path: string, signal?: AbortSignal): Promise<Answer<T>> {
-  return call<T>(path, signal ? { signal } : {})
+  const [url = '', body] = path.split(/#(.*)/s)
+  const post = body && { method: 'POST', body, headers: { 'Content-Type': 'application/json' } }
+  return call<T>(url, { ...post, ...(signal && { signal }) })
 }
 
 // download reads a file.

@@ -1,5 +1,16 @@
 import { expect, test } from 'vitest'
-import { calendarTime, dayAfter, duration, fromNow, moment, parseDuration, percent, plural } from './format'
+import {
+  calendarTime,
+  dayAfter,
+  duration,
+  fileSize,
+  fromNow,
+  moment,
+  parseDuration,
+  percent,
+  plural,
+  significant,
+} from './format'
 
 const second = 1_000
 const hour = 3_600 * second
@@ -31,6 +42,18 @@ test('figures without a value are a dash', () => {
   expect(percent(Number.NaN)).toBe('–')
   expect(percent(0.256, 1)).toBe('25.6 %')
   expect(plural(1, 'run') + plural(2_000, 'run')).toBe('1 run2,000 runs')
+})
+
+test('numbers and files of any size are short', () => {
+  const numbers = [0, -0.207_14, 3e-5, 123_456.7, 2_500_000, 'NaN']
+  expect(numbers.map(significant)).toEqual(['0', '-0.2071', '3e-5', '123457', '2.5e+6', 'NaN'])
+  expect([0, 1_023, 1_024, 5 * 2 ** 30, undefined].map(fileSize)).toEqual([
+    '0 B',
+    '1023 B',
+    '1.0 KiB',
+    '5.0 GiB',
+    '–',
+  ])
 })
 
 test('a calendar has the time of its zone', () => {

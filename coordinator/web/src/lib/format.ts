@@ -86,6 +86,22 @@ export function memory(mb: number): string {
   return mb < 1_024 ? `${mb} MiB` : `${(mb / 1_024).toFixed(1)} GiB`
 }
 
+export function fileSize(bytes: number | undefined): string {
+  if (bytes === undefined) return '–'
+  const k = Math.min(Math.floor(Math.log2(bytes || 1) / 10), 4)
+  return k ? `${(bytes / 1_024 ** k).toFixed(1)} ${'KMGT'[k - 1]}iB` : `${bytes} B`
+}
+
+// significant returns a number of any size with four digits, or all of its whole part below a million: "0.2071", "3e-7".
+// A text, such as "NaN", stays as it is.
+export function significant(n: number | string): string {
+  if (typeof n === 'string') return n
+  const size = Math.abs(n)
+  const rounded = Number(n.toPrecision(4))
+  if (size >= 1e6 || (size > 0 && size < 1e-3)) return rounded.toExponential()
+  return String(size >= 1e4 ? Math.round(n) : rounded)
+}
+
 // signed returns a difference with its sign: "+0.012", "−0.003".
 export function signed(n: number | undefined, digits = 3): string {
   return n === undefined ? '–' : `${n < 0 ? '−' : '+'}${decimal(Math.abs(n), digits)}`

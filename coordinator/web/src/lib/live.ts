@@ -20,6 +20,9 @@ const longestPause = 5_000
 // The wait of a path that is read once.
 const once = ''
 
+// The wait of a path that has no blocking queries.
+const polled = 'polled'
+
 // latest has the last values by path, so that a screen that is opened again shows something at once.
 const latest = new Map<string, unknown>()
 const mostLatest = 40
@@ -56,6 +59,7 @@ function visible(signal: AbortSignal): Promise<void> {
 
 // follow reads a path again and again until the signal ends it.
 async function follow<T>(path: string, wait: string, signal: AbortSignal, show: (l: Live<T>) => void) {
+  const blocks = wait !== once && wait !== polled
   let index = 0
   let pause = leastGap
   let value = latest.get(path) as T | undefined
@@ -65,10 +69,10 @@ async function follow<T>(path: string, wait: string, signal: AbortSignal, show: 
     const seen = hiding.signal
     try {
       const query = `${path.includes('?') ? '&' : '?'}index=${index}&wait=${wait}`
-      const answer = await read<T>(wait === once ? path : path + query, AbortSignal.any([signal, seen]))
+      const answer = await read<T>(blocks ? path + query : path, AbortSignal.any([signal, seen]))
       index = answer.index
       value = answer.value
-      pause = index > 0 ? leastGap : plainGap
+      pause = blocks && index > 0 ? leastGap : plainGap
       keep(path, value)
       show({ value })
       if (wait === once) return
@@ -136,6 +140,11 @@ export function useLive<T>(path: string | undefined, wait = '30s', turn: unknown
 // useOnce reads a path of the API once, which it tries until somebody answers, and again whenever turn changes.
 export function useOnce<T>(path: string | undefined, turn?: unknown): Live<T> {
   return useLive<T>(path, once, turn)
+}
+
+// usePolled reads a path that has no blocking queries every few seconds.
+export function usePolled<T>(path: string): Live<T> {
+  return useLive<T>(path, polled)
 }
 
 // useNow returns the time, anew after each so many milliseconds.

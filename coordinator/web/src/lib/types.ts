@@ -186,7 +186,7 @@ export interface Version {
   job: string
   notes?: string
   created_ms: number
-  external?: { source: string } // a client has added it: cohort has no weights of it
+  external?: { source: string; run?: string } // a client has added it: cohort has no weights of it
 }
 
 export interface ModelView extends Model {

@@ -119,7 +119,19 @@ function ModelScreen({ name }: { name: string }) {
               {
                 head: 'By job',
                 wide: true,
-                cell: (v) => (v.external ? 'external' : <a href={link(['jobs', v.job])}>{v.job}</a>),
+                cell: (v) =>
+                  v.external ? (
+                    <>
+                      external
+                      {v.external.run && (
+                        <>
+                          , <a href={link(['runs', v.external.run])}>its run</a>
+                        </>
+                      )}
+                    </>
+                  ) : (
+                    <a href={link(['jobs', v.job])}>{v.job}</a>
+                  ),
               },
               ...(operator
                 ? [

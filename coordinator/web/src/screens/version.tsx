@@ -30,6 +30,12 @@ export function VersionScreen({ model, version }: { model: string; version: stri
           {v.external ? (
             <p>
               It is external: its files are at <code>{v.external.source}</code>.
+              {v.external.run && (
+                <>
+                  {' '}
+                  The run <a href={link(['runs', v.external.run])}>{v.external.run}</a> made them.
+                </>
+              )}
             </p>
           ) : (
             <Verdict version={v} />

@@ -22,6 +22,7 @@ interface Props {
   days?: boolean // x counts days since 1970
   steps?: boolean // a value holds until the next one
   shares?: boolean // the values are between 0 and 1, and are shown in per cent
+  text?: (value: number) => string // writes values for which four decimals do not do
   lit?: number | undefined // the line that is to be seen among the others
   pointed?: (line: number | undefined) => void // the line that the mouse is near
 }
@@ -49,7 +50,7 @@ function strokeOf(line: Line, k: number, props: { current: Props }): () => strin
 }
 
 // wholeSteps are the distances that marks on the x axis may have.
-const wholeSteps = [1, 10, 100, 1_000, 10_000].flatMap((n) => [n, 2 * n, 5 * n])
+const wholeSteps = Array.from({ length: 14 }, (_, k) => 10 ** k).flatMap((n) => [n, 2 * n, 5 * n])
 
 const dayNames = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', timeZone: 'UTC' })
 
@@ -86,7 +87,7 @@ function options(props: { current: Props }, width: number): uPlot.Options {
   const xLabel = p.xLabel ?? (p.days ? 'Day' : 'Epoch')
   const dayOf = (x: number) => dayNames.format(x * 86_400_000)
   const place = (x: number) => (p.days ? dayOf(x) : `${xLabel.toLowerCase()} ${x}`)
-  const text = (v: number, digits: number) => (p.shares ? percent(v) : v.toFixed(digits))
+  const text = (v: number, digits: number) => p.text?.(v) ?? (p.shares ? percent(v) : v.toFixed(digits))
   const axis = {
     stroke: styleOf('--dim'),
     grid: { stroke: styleOf('--rule'), width: 1 },
@@ -109,6 +110,7 @@ function options(props: { current: Props }, width: number): uPlot.Options {
         size: 26,
         grid: { show: false },
         incrs: wholeSteps,
+        space: (_u, _axis, _min, max) => Math.max(50, 10 * max.toFixed().length + 15), // long numbers need room
         ...(p.days
           ? { space: 70, values: (_: uPlot, ticks: number[]) => ticks.map(dayOf) }
           : { label: xLabel }),

@@ -2,6 +2,7 @@
 
 const looks: Record<string, [tone: string, sign: string]> = {
   pending: ['wait', '○'],
+  scheduled: ['wait', '○'],
   waiting: ['wait', '○'],
   starting: ['wait', '○'],
   warned: ['wait', '!'],
@@ -11,6 +12,7 @@ const looks: Record<string, [tone: string, sign: string]> = {
   staging: ['busy', '◐'],
   acknowledged: ['busy', '◐'],
   done: ['good', '✓'],
+  finished: ['good', '✓'],
   live: ['good', '✓'],
   ready: ['good', '✓'],
   production: ['good', '✓'],

@@ -1,0 +1,134 @@
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { awaitScreen, expectAccessible, launch } from './browser'
+import { createExperiment, createRun, logChurn, post } from './client'
+import { Cluster } from './cluster'
+
+let cluster: Cluster
+let browser: Browser
+let page: Page
+let churn: { experiment: string; run: string }
+
+beforeAll(async () => {
+  ;[cluster, browser] = await Promise.all([Cluster.alone(), launch()])
+  churn = await logChurn(cluster)
+  page = await browser.newPage({ bypassCSP: true, timezoneId: 'UTC' })
+}, 60_000)
+
+afterAll(async () => {
+  await browser?.close()
+  await cluster?.close()
+})
+
+const names = () => page.locator('tbody th a').allTextContents()
+const expectNames = (...wanted: string[]) => expect.poll(names, { timeout: 20_000 }).toEqual(wanted)
+
+async function readTimes(): Promise<{ last_logged_time: number; end_time?: number }> {
+  return (await (await fetch(`${cluster.url}/api/2.0/mlflow/runs/get?run_id=${churn.run}`)).json()).run.info
+}
+
+test("the newest experiment's runs are listed, and filtered", async () => {
+  await page.goto(`${cluster.url}/#/runs`)
+  await expectNames('deeper', 'wider', 'baseline')
+  expect(page.url()).toContain(`experiment=${churn.experiment}`)
+  await page
+    .getByRole('row', { name: /^deeper loss 0.2071 · rate 3e-7 · valid_auc \S+ running last logged/ })
+    .waitFor()
+
+  const filter = page.getByLabel('Filter')
+  await filter.fill('colour.red > 1')
+  await filter.press('Enter')
+  await page.getByRole('alert').filter({ hasText: 'colour' }).waitFor()
+  await filter.fill('metrics.loss < 0.4')
+  await filter.press('Enter')
+  await expectNames('deeper', 'wider')
+  await page.getByLabel('Only running').check()
+  await expectNames('deeper')
+  await filter.fill('metrics.loss > 0.4')
+  await filter.press('Enter')
+  await page.getByText('No run matches').waitFor()
+})
+
+test('an empty experiment says how to log, and new runs come by themselves, in pages', async () => {
+  const experiment = await createExperiment(cluster, 'sweep')
+  await page.goto(`${cluster.url}/#/runs?experiment=${churn.experiment}`)
+  await page.getByLabel('Experiment').selectOption({ label: 'sweep' })
+  await page.getByText(`export MLFLOW_TRACKING_URI=${cluster.url}`).waitFor()
+  const trials = Array.from({ length: 52 }, (_, k) => `trial-${k}`)
+  await Promise.all(trials.map((name, k) => createRun(cluster, experiment, name, k)))
+  await expectNames(...trials.slice(0, 50))
+  await page.getByRole('link', { name: 'Older runs' }).click()
+  await expectNames(...trials.slice(50))
+  await page.getByRole('link', { name: 'Newest runs' }).click()
+  await expectNames(...trials.slice(0, 50))
+})
+
+test('a training of cohort links to its job', async () => {
+  cluster.run('data', 'simulate', '--students', '20', 'events.csv')
+  const columns = 'student: user_id, skill: skill_id, correct: correct, time: order_id'
+  const job = cluster.submit(`name: own\ndata: {events: events.csv, columns: {${columns}}}\n`)
+  await page.getByLabel('Experiment').selectOption('0')
+  await expect.poll(async () => (await names()).length, { timeout: 20_000 }).toBe(1)
+  await page.locator('tbody th a').click()
+  await awaitScreen(page, job)
+})
+
+test('an external version links to its run, which shows what it has logged', async () => {
+  await post(cluster, 'registered-models/create', { name: 'churn' })
+  await post(cluster, 'model-versions/create', {
+    name: 'churn',
+    source: 's3://models/churn',
+    run_id: churn.run,
+  })
+  await page.goto(`${cluster.url}/#/models/churn`)
+  expect(await page.getByRole('link', { name: 'its run' }).getAttribute('href')).toBe(`#/runs/${churn.run}`)
+  await page.getByRole('link', { name: 'churn @1' }).click()
+  await page.getByRole('link', { name: churn.run }).click()
+  await awaitScreen(page, 'deeper')
+  for (const text of ['adamw', 'churn/train.py', 'training · 5f2c91aa', 'notes.txt', '12 B']) {
+    await page.getByText(text).waitFor()
+  }
+  expect(await page.getByRole('button', { name: 'Mark as killed' }).count()).toBe(0)
+  await page.getByRole('img', { name: 'loss: 99 values from 1.200 to 0.207' }).waitFor()
+  await page.getByLabel('Metric').selectOption('valid_auc')
+  await page.getByRole('img', { name: 'valid_auc: 2 values' }).waitFor()
+  await post(cluster, 'runs/log-metric', {
+    run_id: churn.run,
+    key: 'valid_auc',
+    value: 0.8,
+    timestamp: Date.now(),
+  })
+  await page.getByRole('img', { name: 'valid_auc: 3 values' }).waitFor()
+  await page.getByRole('link', { name: 'model/' }).click()
+  await page.getByText('1.5 KiB').waitFor()
+  await page.getByRole('link', { name: 'One folder up' }).click()
+  await page.getByText('notes.txt').waitFor()
+})
+
+test.each([
+  [390, 'light'],
+  [1280, 'dark'],
+] as const)('a silent run says since when, at %i px, %s', async (width, colorScheme) => {
+  const logged = (await readTimes()).last_logged_time
+  await page.clock.setFixedTime(logged + 3 * 3_600_000)
+  await page.setViewportSize({ width, height: 900 })
+  await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
+  await page.goto(`${cluster.url}/#/runs?experiment=${churn.experiment}`)
+  const time = new Date(logged).toISOString().slice(11, 16)
+  const silence = page.getByText(new RegExp(`silent since (\\d+ \\w+, )?${time}, 3 h ago`))
+  await silence.waitFor()
+  await expectAccessible(page)
+  await page.getByRole('link', { name: 'deeper' }).click()
+  await awaitScreen(page, 'deeper')
+  await silence.waitFor()
+  await expectAccessible(page)
+})
+
+test('a silent run that is marked as killed ends when it last logged', async () => {
+  const logged = (await readTimes()).last_logged_time
+  await page.getByRole('button', { name: 'Mark as killed' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Mark as killed' }).click()
+  await page.getByText('■ killed').waitFor()
+  expect(await page.getByText('silent since').count()).toBe(0)
+  expect((await readTimes()).end_time).toBe(logged)
+})

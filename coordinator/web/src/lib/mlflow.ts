@@ -1,0 +1,83 @@
+// What MLflow's clients have logged, read by the calls of their protocol.
+
+import { withBody } from './api'
+
+export interface Experiment {
+  experiment_id: string
+  name: string
+}
+
+export interface Pair {
+  key: string
+  value: string
+}
+
+export interface Metric {
+  key: string
+  value: number | string // "NaN", "Infinity" and "-Infinity" are texts
+  step: number
+}
+
+export interface RunInfo {
+  run_id: string
+  run_name: string
+  experiment_id: string
+  user_id?: string
+  status: 'RUNNING' | 'SCHEDULED' | 'FINISHED' | 'FAILED' | 'KILLED'
+  start_time: number
+  end_time?: number
+  lifecycle_stage: 'active' | 'deleted'
+  last_logged_time?: number // absent: the run is a training of cohort, and its id is that of the job
+}
+
+export interface LoggedRun {
+  info: RunInfo
+  data: { metrics?: Metric[]; params?: Pair[]; tags?: Pair[] }
+  inputs: {
+    dataset_inputs?: { tags?: Pair[]; dataset: { name: string; digest: string; source: string } }[]
+  }
+}
+
+export interface Artifact {
+  path: string
+  is_dir: boolean
+  file_size?: number
+}
+
+// callPath returns the path of a call, with the fields of one that is a GET.
+export function callPath(call: string, fields?: Record<string, string>): string {
+  return `/api/2.0/mlflow/${call}${fields ? `?${new URLSearchParams(fields)}` : ''}`
+}
+
+// experimentsPath reads the newest 1,000 experiments.
+export const experimentsPath = withBody(callPath('experiments/search'), {})
+
+// runsPath reads the page of runs that an address asks for, newest first.
+export function runsPath(query: URLSearchParams): string {
+  const clauses = [query.get('filter')?.trim(), query.get('running') && "attributes.status = 'RUNNING'"]
+  return withBody(callPath('runs/search'), {
+    experiment_ids: [query.get('experiment')],
+    filter: clauses.filter(Boolean).join(' AND '), // the language has no OR
+    max_results: 50,
+    page_token: query.get('page') ?? '',
+  })
+}
+
+const longSilence = 600_000
+
+// isSilent reports whether a client's run is running, and has logged nothing for more than ten minutes.
+export function isSilent(r: RunInfo, now: number): boolean {
+  return r.status === 'RUNNING' && now - (r.last_logged_time ?? now) > longSilence
+}
+
+// runTime returns the milliseconds that a run took, or has taken so far. Those of a long silence do not count.
+export function runTime(r: RunInfo, now: number): number | undefined {
+  const end = r.status === 'RUNNING' ? (isSilent(r, now) ? r.last_logged_time : now) : r.end_time
+  return end && r.start_time ? end - r.start_time : undefined
+}
+
+// metricsOf returns the latest value of each metric, those of the client's machine last.
+export function metricsOf(run: LoggedRun): Metric[] {
+  const rank = (m: Metric) => Number(m.key.startsWith('system/'))
+  return (run.data.metrics ?? []).toSorted((a, b) => rank(a) - rank(b))
+}
