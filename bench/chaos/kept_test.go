@@ -57,6 +57,7 @@ func keepSnapshot(t *testing.T, path string) {
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 1, Workers: 2})
 	s.simulateFew(5, 30)
 	s.fill()
+	s.track()
 	s.await(func(d wire.DeploymentView) bool { return live(1)(d) && d.Versions[0].Ready == 2 })
 	text, err := json.MarshalIndent(s.contents(), "", "  ")
 	if err == nil {

@@ -28,6 +28,7 @@ func TestAClusterComesBackFromASnapshot(t *testing.T) {
 	}
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 3, Workers: 3})
 	s.fill()
+	s.track()
 	s.await(func(d wire.DeploymentView) bool { return live(1)(d) && d.Versions[0].Ready == 2 })
 	had := s.contents()
 	acks := &acknowledged{all: map[string][]wire.AttemptsReply{}}

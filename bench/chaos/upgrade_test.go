@@ -63,6 +63,7 @@ func TestTheReleaseBeforeCanReturnUntilTheUpgradeIsFinished(t *testing.T) {
 	s.do("operator", "upgrade", "finish")
 	s.atLevel(wire.FeatureLevel, false)
 	s.add("finished", 4)
+	s.track()
 	had = s.contents()
 
 	s.endAll()
@@ -135,6 +136,7 @@ func (s *site) contents() map[string]string {
 	for _, a := range s.log(s.API) {
 		found["attempts"] += a.ID + " "
 	}
+	s.addTracked(found)
 	return found
 }
 
