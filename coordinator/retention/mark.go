@@ -67,8 +67,14 @@ type visit struct {
 // name, but for erased ones: manifests go on to name them. It returns an error if one of them can't be read:
 // then nobody can tell what it names.
 func Needed(ctx context.Context, v *state.View, blobs lake.Blobs, known func(hash string) bool) (map[string]bool, error) {
-	held := known
-	known = func(hash string) bool { return held(hash) && !v.IsErased(hash) }
+	// A journal writes new manifests for old blobs without using these. One may be newer than the caller's list.
+	held, listing := known, map[string]bool{}
+	for _, j := range v.Journals() {
+		for _, s := range j.Segments {
+			listing[s.Named] = true
+		}
+	}
+	known = func(hash string) bool { return (held(hash) || hash != "" && listing[hash]) && !v.IsErased(hash) }
 	m := &marker{blobs: blobs, known: known, seen: map[string]reach{}}
 	records := &hashFinder{known: known}
 	if err := v.WriteNaming(records); err != nil {
@@ -108,8 +114,8 @@ type extraction struct {
 // follow adds the blobs that a blob names.
 func (m *marker) follow(ctx context.Context, v visit) error {
 	text, err := readText(ctx, m.blobs, v.hash)
-	if errors.Is(err, lake.ErrNotFound) || len(text) == 0 {
-		return nil //nolint:nilerr // a blob that a majority has lost names nothing, nor does one that is no JSON
+	if errors.Is(err, lake.ErrNotFound) || err == nil && len(text) == 0 {
+		return nil // a blob that a majority has lost names nothing, nor does one that is no JSON
 	}
 	if err != nil {
 		return err
