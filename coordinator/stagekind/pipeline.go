@@ -52,6 +52,10 @@ const Clocks = 11
 // Predictions is the feature level from which on tests and evaluations store their predictions of single answers.
 const Predictions = 11
 
+// GraphSteps is the feature level from which on no result is reused that the graph engine may have computed with nodes of equal
+// hashes, whose gradients are wrong. It raised the versions of the stages that train. All versions run the same, right code.
+const GraphSteps = 14
+
 // ReKTOnGPUs is the feature level from which on job files may ask for a GPU for a model of kind rekt: coordinators of the
 // release before refuse such a file. It raised no version, since a worker that can't use its GPU computes the same bits on
 // the processor.
@@ -99,7 +103,7 @@ var (
 		Memory:  Memory{First: 160, Event: 40, Skill: 1200},
 	})
 	_ = define(Train, Definition{
-		Levels: []int{1, ModelKinds, Clocks}, Reusable: true,
+		Levels: []int{1, ModelKinds, Clocks, GraphSteps}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral},
 		Outputs: contents{"weights": ContentLearned},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
@@ -113,7 +117,7 @@ var (
 
 	_ = define(Tune, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
 	_ = define(Trial, Definition{
-		Levels: []int{1, ModelKinds, Clocks}, Reusable: true,
+		Levels: []int{1, ModelKinds, Clocks, GraphSteps}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "state": ContentLearned},
 		Outputs: contents{"state": ContentLearned, "trial": ContentGeneral},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
