@@ -119,8 +119,7 @@ func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
 			{"model|verify|" + name + "@3", needsWeights},
 			{"model|export|" + name + "@3|--file|-", needsWeights},
 			{"model|reproduce|" + name + "@3", needsWeights},
-			{"model|rollback|" + name + "@3", needsWeights},
-			{"model|live|" + name + "@3", needsWeights},
+			{"model|rollback|dkt@1@2", "2 names no model"},
 			{"deploy|start|" + name + "@3", needsWeights},
 			{"model|promote|" + name + "@1", "0 @1 is in production"},
 			{"model|alias|" + name + "@1|Champion", "0 @Champion is " + name + "@1"},
@@ -150,6 +149,7 @@ func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
 				[3]string{move, of("churn", fmt.Sprintf(`"version": "%d", "stage": "Production"`, k+1)), "400 is a copy, and version 2 of model dkt does not pass its gates"})
 		}
 		checkRegistry(t, c.URL(), append(calls, [][3]string{
+			{"GET model-versions/get-download-uri?name=churn&version=3", "", "200 mlflow-artifacts:/models/dkt/2"},
 			{"DELETE model-versions/delete", of("dkt", `"version": "2"`), "400 its copy churn@1"},
 			{add, of("dkt", `"source": "models:/dkt/Production", "tags": [{"key": "cohort.gates", "value": "x"}]`), `200 {"key":"cohort.gates","value":"passed"}`},
 			{move, of("dkt", `"version": "3", "stage": "Production", "archive_existing_versions": true`), `200 "run_id":"` + trained.Job},
@@ -159,6 +159,8 @@ func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
 		checkCommands(t, c.URL(), [][2]string{
 			{"model|list|dkt", "0 AUC ENGINE JOB SOURCE MADE ALIASES NOTES dkt@3 staging, external - - - models:/dkt/1"},
 			{"model|promote|churn@1", "3 is a copy"},
+			{"model|rollback|churn@1", "5 is external"},
+			{"model|live|churn@1", "5 is external"},
 			{"deploy|start|dkt|-d", "0 dkt@1 starts"},
 		})
 	})

@@ -82,6 +82,8 @@ func TestMLflowsCallsAreAnsweredFromJobsAndModels(t *testing.T) {
 		{"DELETE registered-models/alias", first + `"alias": "champion"}`, "200 {}"},
 		{"DELETE registered-models/alias", first + `"alias": "champion"}`, "200 {}"},
 		{"GET registered-models/alias?name=dkt&alias=champion", "", "400 alias champion not found"},
+		{"POST registered-models/alias", first + `"alias": "Production"}`, "400 through its gates"},
+		{"GET registered-models/alias?name=dkt&alias=Production", "", `200 "version":"1"`},
 		{"PATCH model-versions/update", first + `"description": "good"}`, `200 "description":"good"`},
 		{"POST model-versions/transition-stage", first + `"stage": "archived"}`, "400 is in production: promote another"},
 		{"POST model-versions/transition-stage", first + `"stage": "live"}`, "400 known: None"},

@@ -28,8 +28,16 @@ const refHelp = `MODEL is NAME@VERSION, where VERSION is a number, an alias, pro
 or latest; NAME alone is its version in production or, before there is one, the
 latest. Where pipelines have registered, these three words mean their versions alone.`
 
-// splitRef takes NAME@VERSION apart; VERSION may be missing. A NAME that has an "@" itself is written with a VERSION.
+// splitRef takes NAME@VERSION apart; VERSION may be missing.
 func splitRef(ref string) (name, version string, err error) {
+	if strings.Count(ref, "@") > 1 {
+		return "", "", usagef("%q names no model: want NAME or NAME@VERSION", ref)
+	}
+	return splitAnyRef(ref)
+}
+
+// splitAnyRef does the same for a client's model, too, whose NAME may have an "@" itself. That is written with a VERSION.
+func splitAnyRef(ref string) (name, version string, err error) {
 	name, at := ref, strings.LastIndex(ref, "@")
 	if at >= 0 {
 		name, version = ref[:at], ref[at+1:]
@@ -43,7 +51,7 @@ func splitRef(ref string) (name, version string, err error) {
 // lookUp finds the version that a reference means; where it names none, one of
 // otherwise, the first that there is.
 func lookUp(ctx context.Context, api *client.Client, ref string, otherwise ...string) (v wire.VersionView, err error) {
-	name, version, err := splitRef(ref)
+	name, version, err := splitAnyRef(ref)
 	if err != nil {
 		return v, err
 	}

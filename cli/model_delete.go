@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -71,14 +72,18 @@ func (p *program) retain(ctx context.Context, api *client.Client, name string, k
 }
 
 // deletableVersions lists the versions that nothing needs, oldest first, without the newest
-// of them.
-func deletableVersions(m wire.ModelView, keep int) []wire.ModelVersion {
-	var free []wire.ModelVersion
-	for _, v := range m.List {
+// of them. External versions count apart, so that they push out no weights.
+func deletableVersions(m wire.ModelView, keep int) (free []wire.ModelVersion) {
+	newer := map[bool]int{}
+	for _, v := range slices.Backward(m.List) {
 		idle := v.Stage == wire.Development || v.Stage == wire.Archived
-		if idle && v.Version != m.Previous && aliasesOf(m.Model, v.Version) == "" {
+		if !idle || v.Version == m.Previous || aliasesOf(m.Model, v.Version) != "" {
+			continue
+		}
+		if newer[v.External != nil]++; newer[v.External != nil] > keep {
 			free = append(free, v)
 		}
 	}
-	return free[:max(0, len(free)-keep)]
+	slices.Reverse(free)
+	return free
 }

@@ -11,7 +11,7 @@ import (
 
 // findExactVersion finds the version that a reference names, which it must.
 func findExactVersion(ctx context.Context, api *client.Client, ref string) (v wire.VersionView, err error) {
-	_, version, err := splitRef(ref)
+	_, version, err := splitAnyRef(ref)
 	if err != nil {
 		return v, err
 	}

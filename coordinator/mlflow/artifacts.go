@@ -148,7 +148,7 @@ func (s *server) checkWritable(at string) (string, error) {
 	case len(parts) > 1 && parts[0] == tracking.DefaultExperiment && findTraining(v, parts[1]) != nil:
 		return "", refuseTraining(parts[1])
 	}
-	return at, service.CheckLevel(v, wire.CmdAppendJournal)
+	return at, s.checkLevel(wire.CmdAppendJournal)
 }
 
 // requestBody is a body whose errors are the client's.

@@ -68,3 +68,12 @@ func TestAnUploadInPartsOutlivesItsLeader(t *testing.T) {
 		t.Errorf("the file ends with %.20q", got)
 	}
 }
+
+func TestAnUploadIsASignOfItsRunsLife(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	run := c.create("runs/create", "{}")
+	c.clock.Store(7_000_000)
+	c.expect("PUT"+files+"/0/"+run+"/artifacts/a", "x", "200")
+	c.expect("GET runs/get?run_id="+run, "", `200 "last_logged_time":70000`)
+}

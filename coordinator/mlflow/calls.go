@@ -1,6 +1,7 @@
 package mlflow
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -136,11 +137,30 @@ func readStore[T any](ctx context.Context, s *server, f func(*tracking.Store) (T
 	return picked, err
 }
 
+// checkLevel refuses a command until an upgrade is finished. A new cluster gets its level in a moment, and until then the commit
+// tells clients to try again.
+func (s *server) checkLevel(n wire.Number) error {
+	v := s.State.Read()
+	if err := service.CheckLevel(v, n); err != nil && v.Level() > 1 {
+		return &wire.Error{Code: codeUpgrading, Message: service.Fault(err).Message}
+	}
+	return nil
+}
+
+// codeUpgrading is that of checkLevel. Callers take wire.CodeConflict for a name that is taken.
+const codeUpgrading wire.Code = "upgrading"
+
+// largestEntry bounds a change in bytes, since Raft keeps thousands of them whatever their size.
+const largestEntry = 4 << 20
+
 // commitChange commits a change of the logged records, and returns its result. The audit trail records what, unless that is empty.
 func commitChange[T any](ctx context.Context, s *server, c tracking.Change, what string) (record T, err error) {
 	c.Time = s.Now().UnixMilli()
 	entry, err := c.Entry()
-	if err != nil {
+	if len(entry.Data) > largestEntry {
+		err = service.Invalid("the request is too large: split it")
+	}
+	if err := cmp.Or(err, s.checkLevel(wire.CmdAppendJournal)); err != nil {
 		return record, err
 	}
 	result, err := s.journal.Append(ctx, entry, what)
@@ -156,6 +176,9 @@ func commitChange[T any](ctx context.Context, s *server, c tracking.Change, what
 
 // commit commits a command for the sender of a request, whose view is then that after it.
 func (s *server) commit(q *request, n wire.Number, body any) error {
+	if err := s.checkLevel(n); err != nil {
+		return err
+	}
 	_, err := s.CommitAs(q.http.Context(), access.Of(q.http.Context()).Name, n, body)
 	q.view = s.State.Read()
 	return err

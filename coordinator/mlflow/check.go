@@ -19,7 +19,8 @@ const (
 	longestParam         = 6000
 	longestTag           = 8000
 	longestExperimentTag = 20_000
-	longestAddress       = 4096 // a source or a link; also bounds ids
+	longestSource        = 65_535 // of a data set
+	longestAddress       = 4096   // a source or a link; also bounds ids
 )
 
 var keyForm = regexp.MustCompile(`^[\pL\pN_./ :-]+$`)

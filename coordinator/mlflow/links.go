@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"strings"
 
 	"cohort/coordinator/mlflow/tracking"
 	"cohort/coordinator/service"
@@ -57,20 +56,10 @@ func (s *server) locateLoggedModel(q *request) (string, error) {
 	return m.Location, nil
 }
 
-func (s *server) locateVersion(q *request) (string, error) {
+func locateVersion(q *request) (string, error) {
 	v, err := findVersion(q.view, q.Name, q.Version)
 	if err != nil {
 		return "", err
 	}
-	return readStore(q.http.Context(), s, func(store *tracking.Store) (string, error) { return resolveRuns(store, v.location), nil })
-}
-
-// resolveRuns returns what an address runs:/ID/PATH stands for. Any other stays as it is, as does one whose run is gone.
-func resolveRuns(store *tracking.Store, location string) string {
-	inRun, ok := strings.CutPrefix(location, "runs:/")
-	id, below, _ := strings.Cut(strings.TrimLeft(inRun, "/"), "/")
-	if r, err := store.Run(id); ok && err == nil {
-		return r.Location + "/" + below
-	}
-	return location
+	return v.location, nil
 }

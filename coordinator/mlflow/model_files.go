@@ -30,6 +30,11 @@ var loader []byte
 // modelFiles are those of a version's folder, which is a model of the flavour python_function.
 var modelFiles = []string{"MLmodel", "code/cohort_model.py", "model.onnx", "python_env.yaml", "requirements.txt"} //nolint:gochecknoglobals // only read
 
+// versionLocation returns where the files of a pipeline's version are.
+func versionLocation(model string, version int) string {
+	return fmt.Sprintf("%s%s/%s/%d", artifactScheme, modelsFolder, model, version)
+}
+
 // findModelFolder returns the version in whose folder a path is, and the rest of the path. A run has that of the version that
 // it has registered as "model". It returns nil where the path is in no such folder.
 func findModelFolder(v *state.View, path string) (version *wire.ModelVersion, rest string) {

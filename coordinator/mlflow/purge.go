@@ -36,9 +36,10 @@ func (s *Service) PurgeDeleted(ctx context.Context) error {
 	return s.purge(ctx, &tracking.Purge{DeletedBefore: s.Now().Add(-restorableFor).UnixMilli()})
 }
 
-// EraseRuns removes the runs that have logged one of some data sets, by their ids. No run can log these afterwards.
+// EraseRuns removes the runs that have logged one of some data sets, by their ids. No run can log these afterwards. What
+// clients have deleted of their artifacts goes, too.
 func (s *Service) EraseRuns(ctx context.Context, datasets []string) error {
-	if len(datasets) == 0 || s.State.Read().Level() < wire.LevelExternal {
+	if s.State.Read().Level() < wire.LevelExternal {
 		return nil
 	}
 	return s.purge(ctx, &tracking.Purge{Datasets: datasets})
@@ -46,10 +47,8 @@ func (s *Service) EraseRuns(ctx context.Context, datasets []string) error {
 
 // purge commits a purge if it finds anything, and has the journal forget what is gone.
 func (s *server) purge(ctx context.Context, c *tracking.Purge) error {
-	found, err := readStore(ctx, s, func(store *tracking.Store) (bool, error) {
-		c.Needed = listNeeded(s.State.Read(), store)
-		return store.Finds(c), nil
-	})
+	c.Needed = listNeeded(s.State.Read())
+	found, err := readStore(ctx, s, func(store *tracking.Store) (bool, error) { return store.Finds(c), nil })
 	if err == nil && found {
 		_, err = commitChange[any](ctx, s, tracking.Change{Purge: c}, "")
 	}
@@ -60,9 +59,9 @@ func (s *server) purge(ctx context.Context, c *tracking.Purge) error {
 }
 
 // listNeeded returns the folders of this server in which registered versions have their files.
-func listNeeded(v *state.View, store *tracking.Store) (folders []string) {
+func listNeeded(v *state.View) (folders []string) {
 	for _, version := range v.ExternalVersions() {
-		if folder, ours := tracking.PathOf(resolveRuns(store, cmp.Or(version.External.Location, version.External.Source))); ours {
+		if folder, ours := tracking.PathOf(cmp.Or(version.External.Location, version.External.Source)); ours {
 			folders = append(folders, folder)
 		}
 	}
@@ -77,16 +76,16 @@ const mostListed = 100
 // client reads, and an id such as 17 would be found in any text.
 func (s *Service) ListUnsearched(ctx context.Context) ([]wire.UnsearchedFiles, error) {
 	var files []*tracking.File
-	var held []*tracking.Held
+	var held []string
 	if err := s.journal.Read(ctx, func(store *tracking.Store) error {
-		files, held = store.FilesIn(""), store.HeldFolders()
+		files, held = store.FilesIn(""), store.LearnedFolders()
 		return nil
 	}); err != nil {
 		return nil, err
 	}
 	learned := map[string]bool{}
-	for _, h := range held {
-		learned[ownerOf(h.Path)] = learned[ownerOf(h.Path)] || h.Erased
+	for _, folder := range held {
+		learned[ownerOf(folder)] = true
 	}
 	byFolder := map[string]wire.UnsearchedFiles{}
 	for _, f := range files {

@@ -2,8 +2,12 @@ package mlflow_test
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -100,17 +104,25 @@ func TestRunsGoWithTheDataSetsThatTheyHaveLogged(t *testing.T) {
 	digest := fmt.Sprintf(`{"name": "n", "digest": %q}`, id[:12])
 	c.work("0", "digest", digest)
 	registered := c.work("0", "source", fmt.Sprintf(`{"name": "n", "digest": "1a2b3c4d", "source": "{\"uri\": \"/data/%s.parquet\"}"}`, id))
+	orphan := c.work("0", "orphan", digest)
+	c.expectAll([][3]string{{"POST runs/delete", `{"run_id": "RUN"}`, "200"}}, orphan...)
+	c.purgeAfter(31 * 24 * time.Hour)
 	other := c.work("0", "other", fmt.Sprintf(`{"name": "n", "digest": %q}`, id[:12]+"0000"))
 	c.expectAll([][3]string{{"POST registered-models/create", `{"name": "m"}`, "200"}, {"POST model-versions/create", `{"name": "m", "source": "models:/MODEL"}`, "200"}}, registered...)
 	if err := c.service.EraseRuns(t.Context(), []string{id}); err != nil {
 		t.Fatal(err)
 	}
-	for text, stays := range map[string]bool{"digest-": false, "source-p": false, "source-name": false, "source-file": false, "source-weights": true, "other-file": true} {
+	for text, stays := range map[string]bool{"digest-": false, "orphan-": false, "source-p": false, "source-name": false, "source-file": false, "source-weights": true, "other-file": true} {
 		if c.keeps(text) != stays {
 			t.Errorf("%s is kept: %t", text, !stays)
 		}
 	}
 	c.expectForEver([][3]string{{"POST runs/log-inputs", `{"run_id": "RUN", "datasets": [{"dataset": ` + digest + `}]}`, "400 who is forgotten since"}}, other...)
+
+	c.expectForEver([][3]string{
+		{"PUT" + files + "/0/RUN/artifacts/late", "x", "404 who is forgotten"},
+		{"POST logged-models", `{"experiment_id": "0", "source_run_id": "RUN"}`, "404 who is forgotten"},
+	}, registered...)
 
 	learned := "{mlflow-artifacts:/0/models/" + registered[3] + "/artifacts 1 14 true}"
 	list, err := c.service.ListUnsearched(t.Context())
@@ -122,5 +134,61 @@ func TestRunsGoWithTheDataSetsThatTheyHaveLogged(t *testing.T) {
 	}
 	if list, err = c.service.ListUnsearched(t.Context()); err != nil || fmt.Sprint(list) != "[{mlflow-artifacts:/0 202 223 false} "+learned+"]" {
 		t.Errorf("%v, %v", list, err)
+	}
+}
+
+func TestAnErasureTakesWhatClientsHaveDeleted(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.expectAll([][3]string{{"DELETE" + files + "/0/RUN", "", "200"}}, c.work("0", "hers", anyData)...)
+	if err := c.service.EraseRuns(t.Context(), nil); err != nil || c.keeps("hers-file") {
+		t.Errorf("a file that no certificate lists is kept: %v", err)
+	}
+}
+
+func TestAVersionKeepsItsFilesHoweverItNamesThem(t *testing.T) {
+	t.Parallel()
+	for source, kept := range map[string]string{
+		"runs:/RUN/x-name": "x-file", "mlflow-artifacts:/0/RUN": "x-file", "runs:/RUN/tree": "x-tree",
+		"http://host/api/2.0/mlflow-artifacts/artifacts/0/models/MODEL": "x-weights",
+	} {
+		c := newCluster(t)
+		names := c.work("0", "x", anyData)
+		names = append(names, "TREE", c.create("logged-models", `{"experiment_id": "0", "name": "tree"}`))
+		c.expectAll([][3]string{
+			{"POST runs/outputs", `{"run_id": "RUN", "models": [{"model_id": "TREE"}]}`, "200"},
+			{"PUT" + files + "/0/models/TREE/artifacts/w", "x-tree", "200"},
+			{"POST registered-models/create", `{"name": "m"}`, "200"},
+			{"POST model-versions/create", `{"name": "m", "source": "` + source + `"}`, "200"},
+			{"POST runs/delete", `{"run_id": "RUN"}`, "200"},
+			{"DELETE logged-models/MODEL", "", "200"},
+			{"DELETE logged-models/TREE", "", "200"},
+		}, names...)
+		c.purgeAfter(31 * 24 * time.Hour)
+		c.purgeAfter(time.Hour)
+		for _, text := range []string{"x-file", "x-tree", "x-weights"} {
+			if c.keeps(text) != (text == kept) {
+				t.Errorf("with the source %s, %s is kept: %t", source, text, text != kept)
+			}
+		}
+		c.expect("GET model-versions/get-download-uri?name=m&version=1", "", "200 mlflow-artifacts")
+	}
+}
+
+type unreadable struct{ lake.Blobs }
+
+func (unreadable) Get(context.Context, string) (io.ReadCloser, error) { return nil, syscall.EMFILE }
+
+func TestASweepKeepsArtifactsWhoseSegmentIsNewerThanItsListOrUnreadable(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.work("0", "x", anyData)
+	part := lake.Hash([]byte("cohort part 1\nx-file"))
+	isListed := func(hash string) bool { return hash == part }
+	if needed, err := retention.Needed(t.Context(), c.core.State.Read(), c.core.Blobs, isListed); err != nil || !needed[part] {
+		t.Errorf("%v are needed, %v", needed, err)
+	}
+	if needed, err := retention.Needed(t.Context(), c.core.State.Read(), unreadable{}, isListed); !errors.Is(err, syscall.EMFILE) {
+		t.Errorf("without reading a manifest, %v are needed, %v", needed, err)
 	}
 }

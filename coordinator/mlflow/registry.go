@@ -85,12 +85,13 @@ func describeModel(v *state.View, m *wire.Model) *registeredModel {
 func (m *registeredModel) addLatest() {
 	for _, record := range slices.Backward(m.view.Versions(nil, m.Name)) {
 		if !slices.ContainsFunc(m.Latest, func(newer *modelVersion) bool { return newer.record.Stage == record.Stage }) {
-			m.Latest = append(m.Latest, m.describeVersion(record))
+			m.Latest = append(m.Latest, m.describeListed(record))
 		}
 	}
 }
 
-func (m *registeredModel) describeVersion(record *wire.ModelVersion) *modelVersion {
+// describeListed returns a version as lists have it. Like those of MLflow's server they have no aliases.
+func (m *registeredModel) describeListed(record *wire.ModelVersion) *modelVersion {
 	version := &modelVersion{
 		Name: m.Name, Version: record.Version, Created: record.Created, Updated: max(record.Created, m.changed[record.Version], m.renamed),
 		Stage: stageNames[record.Stage], Description: record.Notes, Status: "READY", Tags: versionTags(m.view, record), record: record,
@@ -99,9 +100,14 @@ func (m *registeredModel) describeVersion(record *wire.ModelVersion) *modelVersi
 		version.Source, version.location = e.Source, cmp.Or(e.Location, e.Source)
 		version.RunID, version.RunLink, version.ModelID = e.Run, e.RunLink, e.LoggedModel
 	} else {
-		version.Source = fmt.Sprintf("%s%s/%s/%d", artifactScheme, modelsFolder, m.Name, record.Version)
+		version.Source = versionLocation(m.Name, record.Version)
 		version.RunID, version.location = record.Job, version.Source
 	}
+	return version
+}
+
+func (m *registeredModel) describeVersion(record *wire.ModelVersion) *modelVersion {
+	version := m.describeListed(record)
 	for _, a := range m.Aliases {
 		if a.Version == record.Version {
 			version.Aliases = append(version.Aliases, a.Alias)

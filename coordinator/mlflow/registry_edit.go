@@ -136,6 +136,9 @@ func (s *server) setAlias(q *request, v *modelVersion) (any, error) {
 	if err := checkNewAlias(q.Alias); err != nil {
 		return nil, err
 	}
+	if m, ok := q.view.Model(nil, q.Name); ok && isGatedAlias(m, q.Alias) {
+		return nil, service.Invalid("in model %s the alias %s follows the pipeline's version in that stage: move one there, through its gates", q.Name, q.Alias)
+	}
 	c := wire.SetModel{Model: q.Name, Version: v.Version, Alias: q.Alias, AnyAlias: wire.CheckAlias(q.Alias) != nil}
 	return struct{}{}, s.commit(q, wire.CmdSetModel, c)
 }

@@ -32,6 +32,12 @@ func getVersionByAlias(q *request) (any, error) {
 	return map[string]any{"model_version": version}, err
 }
 
+// isGatedAlias reports whether an alias is the name of a stage in a model into which pipelines have registered. It means their version
+// in that stage, or it would lead around the gates.
+func isGatedAlias(m *wire.Model, alias string) bool {
+	return m.LastTrained() > 0 && (strings.EqualFold(alias, string(wire.Production)) || strings.EqualFold(alias, string(wire.Staging)))
+}
+
 // findByAlias returns the version that has an alias. Where none has, the names that cohort has for pipelines' versions count,
 // such as "production".
 func findByAlias(v *state.View, name, alias string) (*modelVersion, error) {
@@ -39,13 +45,13 @@ func findByAlias(v *state.View, name, alias string) (*modelVersion, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n := m.Aliases[alias]; n > 0 {
+	if n := m.Aliases[alias]; n > 0 && !isGatedAlias(m, alias) {
 		return findVersion(v, name, strconv.Itoa(n))
 	}
 	if strings.EqualFold(alias, wire.Latest) {
 		return findNewest(v, name, nil)
 	}
-	if record, ok := v.VersionNamed(nil, name, alias); ok && record.External == nil {
+	if record, ok := v.VersionNamed(nil, name, strings.ToLower(alias)); ok && record.External == nil && (isGatedAlias(m, alias) || alias == strings.ToLower(alias)) {
 		return describeModel(v, m).describeVersion(record), nil
 	}
 	// MLflow answers with this code, and programs catch it.
@@ -133,7 +139,7 @@ func searchVersions(q *request) (any, error) {
 	for _, m := range q.view.Models(nil) {
 		model := describeModel(q.view, m)
 		for _, record := range slices.Backward(q.view.Versions(nil, m.Name)) {
-			all = append(all, model.describeVersion(record))
+			all = append(all, model.describeListed(record))
 		}
 	}
 	if len(q.OrderBy) == 0 {

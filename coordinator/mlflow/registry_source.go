@@ -34,13 +34,16 @@ func (s *server) createVersion(q *request) (any, error) {
 	if err := cmp.Or(badDescription, badTags); err != nil {
 		return nil, err
 	}
+	if err := s.checkLevel(wire.CmdAddVersion); err != nil {
+		return nil, err
+	}
 	ctx := q.http.Context()
 	out, err := s.CommitAs(ctx, access.Of(ctx).Name, wire.CmdAddVersion, wire.AddVersion{Model: q.Name, External: external, Notes: notes, Tags: tags})
 	if err != nil {
 		return nil, err
 	}
-	if external.LoggedModel != "" {
-		s.noteVersion(ctx, external.LoggedModel, q.Name, out.ID)
+	if q.ModelID != "" {
+		s.noteVersion(ctx, q.ModelID, q.Name, out.ID)
 	}
 	q.view, q.Version = s.State.Read(), out.ID
 	return getVersion(q)
@@ -78,8 +81,35 @@ func (s *server) resolveSource(q *request) (e wire.External, err error) {
 	if source.isLocal() && !source.isWithin(parseAddress(folder)) && !s.isInRun(q, source) {
 		return e, invalidSource(e.Source, "To use a local path as a model version source, name the run or the logged model among whose files it is")
 	}
-	e.Original, err = findOriginal(q.view, cmp.Or(e.Location, e.Source))
+	if e.Original, err = findOriginal(q.view, cmp.Or(e.Location, e.Source)); err != nil {
+		return e, err
+	}
+	if e.Original.Version > 0 { // a job that has come to the version again may be deleted
+		e.Location = versionLocation(e.Original.Model, e.Original.Version)
+	} else if source.scheme == "runs" {
+		e.Location, err = readStore(q.http.Context(), s, func(store *tracking.Store) (string, error) { return resolveRunsPath(store, source.path), nil })
+	}
 	return e, err
+}
+
+// resolveRunsPath returns where the files of an address runs:/ID/PATH are, so that they outlive the run; "": there is no such run. As
+// for a 3.x client, PATH is the name of a logged model if the run has no such files.
+func resolveRunsPath(store *tracking.Store, at string) string {
+	id, below, _ := strings.Cut(strings.TrimPrefix(at, "/"), "/")
+	r, err := store.Run(id)
+	if err != nil {
+		return ""
+	}
+	location := tracking.LocationIn(r.Location, below)
+	if folder, ours := tracking.PathOf(location); ours && len(store.FilesIn(folder)) > 0 {
+		return location
+	}
+	for _, use := range r.Outputs {
+		if m, err := store.Model(use.Model, false); err == nil && m.Name == below {
+			location = m.Location
+		}
+	}
+	return location
 }
 
 // isInRun reports whether a local address is among the files of the request's run.

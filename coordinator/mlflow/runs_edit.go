@@ -216,7 +216,8 @@ func (s *server) logInputs(ctx context.Context, q *logUses) (any, error) {
 	for k, in := range q.Datasets {
 		field := fmt.Sprintf("datasets[%d].", k)
 		fault = cmp.Or(fault, checkGiven(field+"dataset.name", in.Dataset.Name), checkCharacters(field+"dataset.name", in.Dataset.Name, longestName),
-			checkID(field+"dataset.digest", in.Dataset.Digest), checkPairs(field+"tags", in.Tags, longestName))
+			checkID(field+"dataset.digest", in.Dataset.Digest), checkPairs(field+"tags", in.Tags, longestName),
+			checkCharacters(field+"dataset.source", in.Dataset.Source, longestSource))
 	}
 	return s.logToRun(ctx, tracking.EditRun{ID: q.id(), Datasets: q.Datasets, Inputs: models}, fault)
 }

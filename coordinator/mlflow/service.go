@@ -69,7 +69,7 @@ func (s *Service) Declare() service.Service {
 		{Pattern: "/api/", Leader: true, Serve: serveCall},
 		{Pattern: "/ajax-api/", Leader: true, Serve: serveCall},
 		{Pattern: "GET /get-artifact", Leader: true, Serve: s.handleLink("path", s.locateRun)},
-		{Pattern: "GET /model-versions/get-artifact", Leader: true, Serve: s.handleLink("path", s.locateVersion)},
+		{Pattern: "GET /model-versions/get-artifact", Leader: true, Serve: s.handleLink("path", locateVersion)},
 		{Pattern: "GET /api/2.0/mlflow-artifacts/artifacts", Leader: true, Serve: s.call(s.listArtifacts)},
 		{Pattern: "GET " + artifactsRoute + "{path...}", Leader: true, Serve: s.downloadArtifact},
 		{Pattern: "PUT " + artifactsRoute + "{path...}", Leader: true, Serve: s.uploadArtifact},
@@ -108,7 +108,7 @@ func writeError(w http.ResponseWriter, e *wire.Error) {
 		code = "RESOURCE_DOES_NOT_EXIST"
 	case wire.CodeMethod:
 		code, status = "ENDPOINT_NOT_FOUND", http.StatusNotFound
-	case wire.CodeGate, wire.CodeConflict:
+	case wire.CodeGate, wire.CodeConflict, codeUpgrading:
 		code, status = "INVALID_STATE", http.StatusBadRequest
 	case tracking.CodeExists:
 		code, status = "RESOURCE_ALREADY_EXISTS", http.StatusBadRequest

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"cohort/coordinator/state"
+	"cohort/coordinator/wire"
 )
 
 func TestExperimentsHaveNamesOfTheirOwn(t *testing.T) {
@@ -131,7 +134,7 @@ func TestLoggedModelsAreFoundByTheirMetricsOnADataSet(t *testing.T) {
 		{"DELETE logged-models/TWO/tags/a/b", "", "404 No tag with key 'a/b'"},
 		{"DELETE logged-models/GONE", "", "200"},
 		{"POST registered-models/create", `{"name": "m"}`, "200"},
-		{"POST model-versions/create", `{"name": "m", "source": "models:/ONE"}`, `200 "run_id":"RUN"`},
+		{"POST model-versions/create", `{"name": "m", "source": "models:/ONE", "model_id": "ONE"}`, `200 "run_id":"RUN"`},
 		{"POST model-versions/create", `{"name": "m", "source": "models:/GONE"}`, "404 not found"},
 	}, names...)
 	finds := func(fields, first string) [3]string {
@@ -154,4 +157,19 @@ func TestLoggedModelsAreFoundByTheirMetricsOnADataSet(t *testing.T) {
 		finds(`"filter": "model_type = 'tree' AND tags.c = '2'"`, "TWO"),
 		{"POST logged-models/search", `{"datasets": [{}]}`, "400 datasets[0].dataset_name"},
 	}, names...)
+}
+
+func TestLoggingWaitsForTheEndOfAnUpgradeAndSaysSo(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.resign()
+	c.core.State = state.New()
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelExternal - 1})
+	c.restart()
+	for _, line := range []string{"POST runs/create", "POST registered-models/create", "PUT" + files + "/a"} {
+		c.expect(line, `{"name": "m"}`, "400 upgrade finish")
+	}
+	if err := c.service.EraseRuns(t.Context(), []string{"a"}); err != nil || len(c.core.State.Read().Journals()) > 0 {
+		t.Errorf("the release before could not take this state back: %v", err)
+	}
 }

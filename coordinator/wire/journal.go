@@ -34,7 +34,7 @@ type JournalSegment struct {
 type AppendJournal struct {
 	Journal string         `json:"journal"`
 	Entries []JournalEntry `json:"entries"`
-	What    string         `json:"what,omitempty"` // what they do, for the audit trail; with CmdEditJournal alone
+	What    string         `json:"what,omitempty"` // what they are to do, for the audit trail; with CmdEditJournal alone
 }
 
 // SealJournal stores a segment. It either follows the others, and takes the place of the tail's oldest entries, or it takes that

@@ -152,7 +152,7 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 	CmdPutQuestions:    {11, "put_questions", ""},
 
 	CmdAppendJournal: {14, "append_journal", ""},
-	CmdEditJournal:   {14, "edit_journal", "$journal: $what"},
+	CmdEditJournal:   {14, "edit_journal", "$journal, asked to $what"},
 	CmdSealJournal:   {14, "seal_journal", ""},
 
 	CmdPutAlertSettings: {12, "put_alert_settings", "alerts"},

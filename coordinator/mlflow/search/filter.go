@@ -92,8 +92,16 @@ func parseTextTest(t *tokens) (func(Value) bool, error) {
 	if operator == "=" || operator == "!=" {
 		return func(v Value) bool { return (v.Text == text) == (operator == "=") }, nil
 	}
+	return parsePattern(text, operator == "ILIKE")
+}
+
+// parsePattern returns the test of a pattern, in which % stands for any text and _ for any character.
+func parsePattern(text string, anyCase bool) (func(Value) bool, error) {
+	if pieces := strings.Split(text, "%"); !anyCase && len(pieces) > 1 && !strings.Contains(text, "_") { // the usual ones, ten times as fast
+		return func(v Value) bool { return hasPieces(v.Text, pieces) }, nil
+	}
 	flags := "(?s)"
-	if operator == "ILIKE" {
+	if anyCase {
 		flags = "(?si)"
 	}
 	pattern, err := regexp.Compile(flags + "^" + strings.NewReplacer("%", ".*", "_", ".").Replace(regexp.QuoteMeta(text)) + "$")
@@ -101,6 +109,15 @@ func parseTextTest(t *tokens) (func(Value) bool, error) {
 		return nil, fmt.Errorf("pattern %.40q: %w", text, err)
 	}
 	return func(v Value) bool { return pattern.MatchString(v.Text) }, nil
+}
+
+// hasPieces reports whether a text begins with the first of some pieces, ends with the last, and has the others in between.
+func hasPieces(text string, pieces []string) bool {
+	text, ok := strings.CutPrefix(text, pieces[0])
+	for k := 1; ok && k < len(pieces)-1; k++ {
+		_, text, ok = strings.Cut(text, pieces[k])
+	}
+	return ok && strings.HasSuffix(text, pieces[len(pieces)-1])
 }
 
 // Matches reports whether all conditions hold for a record.

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"cohort/coordinator/wire"
 )
 
 // DigestLength is how much of the id of one of cohort's data sets names it. Commands take that as the id.
@@ -11,6 +13,14 @@ const DigestLength = 12
 
 // hexRun finds what may be such an id, or its beginning.
 var hexRun = regexp.MustCompile(`[0-9a-f]{12,}`)
+
+// findIDs returns what may be ids of cohort's data sets in the digests, names and sources of logged ones.
+func findIDs(inputs ...DatasetInput) (ids []string) {
+	for _, in := range inputs {
+		ids = append(ids, hexRun.FindAllString(in.Dataset.Digest+" "+in.Dataset.Name+" "+in.Dataset.Source, -1)...)
+	}
+	return ids
+}
 
 // erasedDataset is one of cohort's data sets that has had a student who is forgotten. A run that logged it would outlive her.
 type erasedDataset struct {
@@ -28,9 +38,28 @@ type erasedSet map[string]string
 
 func (s erasedSet) add(id string) { s[id[:min(len(id), DigestLength)]] = id }
 
-// has reports whether the digest, name or source of a logged data set has one of the ids, whole or in part.
-func (s erasedSet) has(in DatasetInput) bool {
-	return len(s) > 0 && slices.ContainsFunc(hexRun.FindAllString(in.Dataset.Digest+" "+in.Dataset.Name+" "+in.Dataset.Source, -1), func(begin string) bool {
-		return strings.HasPrefix(s[begin[:DigestLength]], begin)
+// hasAny reports whether the set has one of the ids that findIDs has returned.
+func (s erasedSet) hasAny(ids []string) bool {
+	return slices.ContainsFunc(ids, func(begin string) bool {
+		return len(begin) >= DigestLength && strings.HasPrefix(s[begin[:DigestLength]], begin)
 	})
+}
+
+// erasedOwner is a run or a logged model that has gone with a student. Its client may still be at work.
+type erasedOwner struct {
+	ID string `json:"id"`
+}
+
+func (o *erasedOwner) key() string    { return "gone/" + o.ID }
+func (o *erasedOwner) addTo(s *Store) { s.gone[o.ID] = true }
+
+// Encode implements journal.Record.
+func (o *erasedOwner) Encode() ([]byte, []string, error) { return encodeRecord(o) }
+
+// checkNotGone refuses what belongs to an erased run or model, such as a file that has its id in its path.
+func (s *Store) checkNotGone(ids ...string) error {
+	if k := slices.IndexFunc(ids, func(id string) bool { return s.gone[id] }); k >= 0 {
+		return refuseWith(wire.CodeNotFound, "%s is gone: it had data of a student who is forgotten", ids[k])
+	}
+	return nil
 }

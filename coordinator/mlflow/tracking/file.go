@@ -59,8 +59,15 @@ func splitPath(at string) (folder, name string) {
 	return strings.TrimSuffix(folder, "/"), name
 }
 
-// isIn reports whether a path is a folder's, or leads into it.
-func isIn(at, folder string) bool { return folder == "" || strings.HasPrefix(at+"/", folder+"/") }
+// isIn reports whether a path is a folder's, or leads into it. The root counts as no folder.
+func isIn(at, folder string) bool {
+	rest, ok := strings.CutPrefix(at, folder)
+	return ok && (rest == "" || rest[0] == '/')
+}
+
+func isInAny(at string, folders []string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool { return isIn(at, folder) })
+}
 
 // File returns the file of a path, or nil.
 func (s *Store) File(at string) *File {
@@ -83,6 +90,9 @@ func (s *Store) FilesIn(at string) (all []*File) {
 }
 
 func (t *tx) putFile(f *File) error {
+	if err := t.checkNotGone(strings.Split(f.Path, "/")...); err != nil {
+		return err
+	}
 	if f.Path == "" || len(t.folders[f.Path]) > 0 {
 		return refuseInvalid("%q is a folder, and can't be a file", f.Path)
 	}
@@ -92,13 +102,20 @@ func (t *tx) putFile(f *File) error {
 		}
 	}
 	t.put(f)
+	for name := range strings.SplitSeq(f.Path, "/") {
+		if r := t.runs[name]; r != nil { // its client is alive
+			heard := *r
+			heard.Logged = t.now
+			t.put(&heard)
+		}
+	}
 	return nil
 }
 
 // deleteFiles deletes the file of a path or all below it, but for those in some folders. A folder goes with its last file.
 func (t *tx) deleteFiles(at string, keep []string) {
 	for _, f := range t.FilesIn(at) {
-		if slices.ContainsFunc(keep, func(folder string) bool { return isIn(f.Path, folder) }) {
+		if isInAny(f.Path, keep) {
 			continue
 		}
 		t.changes.Delete(f.key())

@@ -25,9 +25,10 @@ type Model struct {
 	Updated    int64  `json:"updated"`
 	Deleted    int64  `json:"deleted,omitempty"`
 
-	Metrics []Point `json:"metrics,omitempty"` // each has Of
-	Params  Pairs   `json:"params,omitempty"`
-	Tags    Pairs   `json:"tags,omitempty"`
+	Metrics []Point  `json:"metrics,omitempty"` // each has Of
+	Params  Pairs    `json:"params,omitempty"`
+	Tags    Pairs    `json:"tags,omitempty"`
+	Read    []string `json:"read,omitempty"` // what findIDs has found in the data sets of its run, once that is gone
 }
 
 // ModelKey returns the journal's key of a logged model.
@@ -98,13 +99,13 @@ func (s *Store) Models() []*Model { return slices.Collect(maps.Values(s.models))
 
 func (t *tx) createModel(m *Model) (*Model, error) {
 	e, err := t.activeExperiment(m.Experiment)
-	if err != nil {
+	if err := cmp.Or(err, t.checkNotGone(m.Run)); err != nil {
 		return nil, err
 	}
 	if m.Params, err = (Pairs{}).withParams(m.Params, "the model"); err != nil {
 		return nil, err
 	}
-	m.Experiment, m.Location, m.Status = e.ID, locationIn(e.Location, "models/"+m.ID+"/artifacts"), "PENDING"
+	m.Experiment, m.Location, m.Status = e.ID, LocationIn(e.Location, "models/"+m.ID+"/artifacts"), "PENDING"
 	m.Created, m.Updated, m.Tags = t.now, t.now, Pairs{}.With(m.Tags...)
 	t.put(m)
 	return m, nil

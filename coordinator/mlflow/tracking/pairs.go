@@ -3,6 +3,7 @@ package tracking
 import (
 	"cmp"
 	"slices"
+	"unique"
 
 	"cohort/coordinator/mlflow/search"
 )
@@ -70,4 +71,27 @@ func (p Pairs) withParams(more Pairs, owner string) (Pairs, error) {
 		}
 	}
 	return all, nil
+}
+
+// shortValue is the length up to which values are likely to come again.
+const shortValue = 64
+
+// shareTexts has the keys and short values of points and pairs that nobody else sees yet use the memory of equal ones. Most runs have
+// the same, and a search then finds them in the processor's cache.
+func shareTexts(points []Point, lists ...Pairs) {
+	for k := range points {
+		points[k].Key = shareText(points[k].Key)
+	}
+	for _, pairs := range lists {
+		for k, p := range pairs {
+			pairs[k] = Pair{shareText(p.Key), shareText(p.Value)}
+		}
+	}
+}
+
+func shareText(text string) string {
+	if len(text) > shortValue {
+		return text
+	}
+	return unique.Make(text).Value()
 }

@@ -3,22 +3,23 @@ package tracking
 import (
 	"maps"
 	"slices"
+	"strings"
 )
 
-// Purge removes records for good, with their points and files.
+// Purge removes records for good, with their points and files. Held folders that are not needed go in any case.
 type Purge struct {
-	// DeletedBefore removes the experiments, runs and models that were deleted before a time, and the held folders that are not needed.
+	// DeletedBefore removes the experiments, runs and models that were deleted before a time.
 	DeletedBefore int64 `json:"deleted_before,omitempty"`
 	// Datasets are the ids of cohort's data sets that have had forgotten students. Runs that have logged one go, with their models.
 	Datasets []string `json:"datasets,omitempty"`
-	// Needed are the paths of registered versions. Their files stay, as held folders.
+	// Needed are the paths of registered versions. Their files stay, in held folders.
 	Needed []string `json:"needed,omitempty"`
 }
 
-// Held is a folder of a run or model that is gone. It stays while a registered version has its files there.
+// Held is the folder of a run or model that is gone. It has the files that registered versions need.
 type Held struct {
-	Path   string `json:"path"`
-	Erased bool   `json:"erased,omitempty"` // its run had read data of forgotten students
+	Path string   `json:"path"`
+	Read []string `json:"read,omitempty"` // what findIDs has found in the data sets of its run
 }
 
 func (h *Held) key() string    { return "held/" + h.Path }
@@ -27,82 +28,86 @@ func (h *Held) addTo(s *Store) { s.held[h.Path] = h }
 // Encode implements journal.Record.
 func (h *Held) Encode() ([]byte, []string, error) { return encodeRecord(h) }
 
-// HeldFolders returns all, in no order.
-func (s *Store) HeldFolders() []*Held { return slices.Collect(maps.Values(s.held)) }
+// LearnedFolders returns the held folders whose runs had read data of forgotten students, in no order.
+func (s *Store) LearnedFolders() (paths []string) {
+	for _, h := range s.held {
+		if s.erased.hasAny(h.Read) {
+			paths = append(paths, h.Path)
+		}
+	}
+	return paths
+}
 
 // doomed is what a purge removes.
 type doomed struct {
-	runs        map[*Run]bool // whether it is erased
-	models      map[*Model]bool
-	experiments []*Experiment
-	held        []*Held
+	runs        []*Run
+	models      []*Model
+	experiments map[string]*Experiment
 }
 
 // Finds reports whether a purge would change anything.
 func (s *Store) Finds(c *Purge) bool {
 	d := s.findDoomed(c)
-	return len(c.Datasets)+len(d.runs)+len(d.models)+len(d.experiments)+len(d.held) > 0
+	for _, h := range s.held {
+		if slices.ContainsFunc(s.FilesIn(h.Path), func(f *File) bool { return !isInAny(f.Path, c.Needed) }) {
+			return true
+		}
+	}
+	return len(c.Datasets)+len(d.runs)+len(d.models)+len(d.experiments) > 0
+}
+
+// readBy returns what findIDs finds in the data sets of a model's run.
+func (s *Store) readBy(m *Model) []string {
+	if r := s.runs[m.Run]; r != nil {
+		return findIDs(r.Datasets...)
+	}
+	return m.Read
 }
 
 func (s *Store) findDoomed(c *Purge) doomed {
-	d := doomed{runs: map[*Run]bool{}, models: map[*Model]bool{}}
+	d := doomed{experiments: map[string]*Experiment{}}
 	isDue := func(deleted int64) bool { return deleted != 0 && deleted < c.DeletedBefore }
-	erased, gone := map[string]bool{}, map[string]bool{}
-	datasets := erasedSet{}
-	for _, id := range c.Datasets {
-		datasets.add(id)
-	}
+	erasing := len(c.Datasets) > 0
 	for _, e := range s.experiments {
-		if gone[e.ID] = isDue(e.Deleted); gone[e.ID] {
-			d.experiments = append(d.experiments, e)
+		if isDue(e.Deleted) {
+			d.experiments[e.ID] = e
 		}
 	}
 	for _, r := range s.runs {
-		if erased[r.ID] = slices.ContainsFunc(r.Datasets, datasets.has); erased[r.ID] || isDue(r.Deleted) {
-			d.runs[r] = erased[r.ID]
-		} else if gone[r.Experiment] { // it was restored by itself, and keeps its experiment
-			gone[r.Experiment] = false
-			d.experiments = slices.DeleteFunc(d.experiments, func(e *Experiment) bool { return e.ID == r.Experiment })
+		if isDue(r.Deleted) || erasing && s.erased.hasAny(findIDs(r.Datasets...)) {
+			d.runs = append(d.runs, r)
+		} else {
+			delete(d.experiments, r.Experiment) // a run that was restored by itself keeps its experiment
 		}
 	}
 	for _, m := range s.models {
-		if erased[m.Run] || isDue(m.Deleted) || gone[m.Experiment] {
-			d.models[m] = erased[m.Run]
-		}
-	}
-	for _, h := range s.held {
-		if !slices.Contains(c.Needed, h.Path) {
-			d.held = append(d.held, h)
+		if isDue(m.Deleted) || d.experiments[m.Experiment] != nil || erasing && s.erased.hasAny(s.readBy(m)) {
+			d.models = append(d.models, m)
 		}
 	}
 	return d
 }
 
 func (t *tx) purge(c *Purge) {
-	d := t.findDoomed(c)
 	for _, id := range c.Datasets {
 		t.put(&erasedDataset{id})
 	}
-	for _, h := range d.held {
-		delete(t.held, h.Path)
-		t.changes.Delete(h.key())
+	d := t.findDoomed(c)
+	for _, m := range d.models {
+		t.release(m, m.ID, m.Location, t.readBy(m))
+		delete(t.models, m.ID)
 	}
-	for _, h := range d.held {
-		t.purgeFolder(h.Path, h.Erased, c.Needed)
-	}
-	for r, erased := range d.runs {
+	read := map[string][]string{}
+	for _, r := range d.runs {
+		read[r.ID] = findIDs(r.Datasets...)
+		t.release(r, r.ID, r.Location, read[r.ID])
 		delete(t.runs, r.ID)
 		delete(t.runsOf[r.Experiment], r.ID)
-		t.changes.Delete(r.key())
-		if folder, ours := PathOf(r.Location); ours {
-			t.purgeFolder(folder, erased, c.Needed)
-		}
 	}
-	for m, erased := range d.models {
-		delete(t.models, m.ID)
-		t.changes.Delete(m.key())
-		if folder, ours := PathOf(m.Location); ours {
-			t.purgeFolder(folder, erased, c.Needed)
+	for _, m := range t.Models() { // those that outlive their runs can still go with a student
+		if heir := *m; len(read[m.Run]) > 0 {
+			heir.Read = read[m.Run]
+			t.put(&heir)
 		}
 	}
 	for _, e := range d.experiments {
@@ -110,19 +115,21 @@ func (t *tx) purge(c *Purge) {
 		delete(t.runsOf, e.ID)
 		t.changes.Delete(e.key())
 	}
-}
-
-// purgeFolder deletes the files of a folder, but for those in needed folders below it, which are held from then on.
-func (t *tx) purgeFolder(folder string, erased bool, needed []string) {
-	if folder == "" { // of an address that a query or dots have bent: the root is nobody's own
-		return
-	}
-	var keep []string
-	for _, at := range needed {
-		if isIn(at, folder) {
-			keep = append(keep, at)
-			t.put(&Held{at, erased || t.held[at] != nil && t.held[at].Erased})
+	for _, h := range slices.Collect(maps.Values(t.held)) {
+		if t.deleteFiles(h.Path, c.Needed); len(t.FilesIn(h.Path)) == 0 {
+			delete(t.held, h.Path)
+			t.changes.Delete(h.key())
 		}
 	}
-	t.deleteFiles(folder, keep)
+}
+
+// release reports that a run or a model is gone, and makes its folder a held one.
+func (t *tx) release(r record, id, location string, read []string) {
+	t.changes.Delete(r.key())
+	if t.erased.hasAny(read) {
+		t.put(&erasedOwner{id})
+	}
+	if folder, ours := PathOf(location); ours && strings.HasSuffix(folder, id+"/artifacts") && len(t.FilesIn(folder)) > 0 {
+		t.put(&Held{folder, read})
+	}
 }

@@ -148,8 +148,8 @@ func (s *Store) AppendRuns(to []*Run, experiment string) []*Run {
 	return slices.AppendSeq(slices.Grow(to, len(s.runsOf[experiment])), maps.Values(s.runsOf[experiment]))
 }
 
-// locationIn returns an address below another, which may have a query.
-func locationIn(location, path string) string {
+// LocationIn returns an address below another, which may have a query.
+func LocationIn(location, path string) string {
 	folder, query, hasQuery := strings.Cut(location, "?")
 	if folder = strings.TrimSuffix(folder, "/") + "/" + path; hasQuery {
 		return folder + "?" + query
@@ -162,8 +162,9 @@ func (t *tx) createRun(r *Run) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Experiment, r.Location, r.Status, r.Logged = e.ID, locationIn(e.Location, r.ID+"/artifacts"), "RUNNING", t.now
+	r.Experiment, r.Location, r.Status, r.Logged = e.ID, LocationIn(e.Location, r.ID+"/artifacts"), "RUNNING", t.now
 	r.Tags = Pairs{}.With(append(r.Tags, Pair{NameTag, r.Name})...)
+	shareTexts(nil, r.Tags)
 	t.put(r)
 	return r, nil
 }
@@ -189,6 +190,7 @@ func (t *tx) editRun(c *EditRun, points []Point) (*Run, error) {
 		return nil, err
 	}
 	r := *old
+	shareTexts(points, c.Params, c.Tags)
 	if c.Deleted != nil {
 		r.Deleted = t.timeOfDeletion(*c.Deleted)
 		t.put(&r)
@@ -197,7 +199,7 @@ func (t *tx) editRun(c *EditRun, points []Point) (*Run, error) {
 	if r.Deleted != 0 {
 		return nil, refuseInvalid("The run %s must be in the 'active' state, but is deleted: restore it first", r.ID)
 	}
-	if k := slices.IndexFunc(c.Datasets, t.erased.has); k >= 0 {
+	if k := slices.IndexFunc(c.Datasets, func(in DatasetInput) bool { return t.erased.hasAny(findIDs(in)) }); k >= 0 {
 		return nil, refuseWith(wire.CodeConflict, "data set %.100q has had a student who is forgotten since: delete this run, and take the data set as it is now",
 			c.Datasets[k].Dataset.Name)
 	}
@@ -232,15 +234,12 @@ func (r *Run) edit(c *EditRun) (err error) {
 		r.Tags = r.Tags.With(Pair{modelsTag, appendToList(before, c.Model)})
 	}
 	r.Name, r.Status, r.End = cmp.Or(r.Tags.Get(NameTag), r.Name), cmp.Or(c.Status, r.Status), cmp.Or(c.End, r.End)
-	for _, in := range c.Datasets {
-		isSame := func(old DatasetInput) bool {
-			return old.Dataset.Name == in.Dataset.Name && old.Dataset.Digest == in.Dataset.Digest
-		}
-		if !slices.ContainsFunc(r.Datasets, isSame) {
-			r.Datasets = append(slices.Clip(r.Datasets), DatasetInput{Pairs{}.With(in.Tags...), in.Dataset})
-		}
+	for k, in := range c.Datasets {
+		c.Datasets[k].Tags = Pairs{}.With(in.Tags...)
 	}
-	r.Inputs, r.Outputs = appendNew(r.Inputs, c.Inputs), appendNew(r.Outputs, c.Outputs)
+	r.Datasets = appendNew(r.Datasets, c.Datasets, func(in DatasetInput) [2]string { return [2]string{in.Dataset.Name, in.Dataset.Digest} })
+	itself := func(use ModelUse) ModelUse { return use }
+	r.Inputs, r.Outputs = appendNew(r.Inputs, c.Inputs, itself), appendNew(r.Outputs, c.Outputs, itself)
 	return nil
 }
 
@@ -252,11 +251,15 @@ func appendToList(list, element string) string {
 	return "[" + element + "]"
 }
 
-func appendNew(old, more []ModelUse) []ModelUse {
-	for _, use := range more {
-		if !slices.Contains(old, use) {
-			old = append(slices.Clip(old), use)
-		}
+// appendNew returns a list with those of more elements whose keys it does not have yet. It does not change old.
+func appendNew[T any, K comparable](old, more []T, keyOf func(T) K) (all []T) {
+	if len(more) == 0 {
+		return old
 	}
-	return old
+	seen := map[K]bool{}
+	return slices.DeleteFunc(slices.Concat(old, more), func(each T) bool {
+		again := seen[keyOf(each)]
+		seen[keyOf(each)] = true
+		return again
+	})
 }

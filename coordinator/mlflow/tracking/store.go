@@ -22,13 +22,14 @@ type Store struct {
 	folders     map[string]map[string]*File // by the folder's path and the name in it; nil: a folder
 	held        map[string]*Held
 	erased      erasedSet
+	gone        map[string]bool // ids of erased runs and models
 }
 
 // New returns a store with nothing but the default experiment.
 func New() *Store {
 	s := &Store{
 		experiments: map[string]*Experiment{}, runs: map[string]*Run{}, runsOf: map[string]map[string]*Run{},
-		models: map[string]*Model{}, folders: map[string]map[string]*File{}, held: map[string]*Held{}, erased: erasedSet{},
+		models: map[string]*Model{}, folders: map[string]map[string]*File{}, held: map[string]*Held{}, erased: erasedSet{}, gone: map[string]bool{},
 	}
 	s.Load(&Experiment{ID: DefaultExperiment, Name: "Default", Location: Scheme + DefaultExperiment})
 	return s
@@ -61,6 +62,8 @@ func (*Store) Decode(key string, data []byte) (journal.Record, error) {
 		r = &File{}
 	case "held":
 		r = &Held{}
+	case "gone":
+		r = &erasedOwner{}
 	case "erased":
 		r = &erasedDataset{}
 	default:
@@ -68,6 +71,9 @@ func (*Store) Decode(key string, data []byte) (journal.Record, error) {
 	}
 	if err := json.Unmarshal(data, r); err != nil {
 		return nil, fmt.Errorf("a record of kind %s: %w", kind, err)
+	}
+	if run, ok := r.(*Run); ok {
+		shareTexts(run.Metrics, run.Params, run.Tags)
 	}
 	return r, nil
 }
@@ -97,11 +103,13 @@ type Change struct {
 
 // Entry returns the change as a line of JSON, followed by its points.
 func (c Change) Entry() (wire.JournalEntry, error) {
-	line, err := json.Marshal(c)
-	if err != nil {
+	var line bytes.Buffer
+	encoder := json.NewEncoder(&line)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(c); err != nil {
 		return wire.JournalEntry{}, fmt.Errorf("encode a change: %w", err)
 	}
-	e := wire.JournalEntry{Data: append(line, '\n')}
+	e := wire.JournalEntry{Data: line.Bytes()}
 	for _, p := range c.Points {
 		e.Data = p.appendTo(e.Data)
 	}
