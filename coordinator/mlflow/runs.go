@@ -109,7 +109,7 @@ func (s *server) listRuns(q *request) ([]search.Record, error) {
 		return logged, nil
 	})
 	all := make([]search.Record, 0, len(logged))
-	for _, r := range logged {
+	for _, r := range slices.Backward(logged) { // the newest are most often among the first
 		if isAsked(r.Deleted) {
 			all = append(all, r)
 		}

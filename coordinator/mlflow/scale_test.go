@@ -44,15 +44,17 @@ func BenchmarkManyRuns(b *testing.B) {
 	search := func(fields string) func() {
 		return func() { c.expect("POST runs/search", `{"experiment_ids": ["0"], `+fields+"}", "200 next_page_token") }
 	}
+	const best = `"filter": "metrics.m1 > 0.1 AND params.p3 != '0'", "order_by": ["metrics.m0 DESC"], "max_results": 1000`
 	calls := []struct {
 		name string
 		call func()
 	}{
 		{"newest", search(`"max_results": 1000`)},
-		{"best", search(`"filter": "metrics.m1 > 0.1 AND params.p3 != '0'", "order_by": ["metrics.m0 DESC"], "max_results": 1000`)},
+		{"best", search(best)},
 		{"like", search(`"filter": "tags.mlflow.source.name LIKE '%.py'", "order_by": ["params.p9", "metrics.m0"], "max_results": 1000`)},
 		{"history", func() { c.expect("GET metrics/get-history?metric_key=m0&run_id="+first, "", `200 "step":0`) }},
 		{"election", func() { c.restart(); c.expect("GET runs/get?run_id="+first, "", "200") }},
+		{"best after it", search(best)},
 	}
 	for _, k := range calls {
 		b.Run(k.name, func(b *testing.B) {

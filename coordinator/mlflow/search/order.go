@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
+	"sync"
 )
 
 // Order is fields to sort by, the first one first.
@@ -50,37 +52,47 @@ type candidate struct {
 	cells []cell
 }
 
+// leastShare is how many records are worth a goroutine.
+const leastShare = 4096
+
 // Select returns the first so many of the records that match a filter, in an order. NaN and then those without a field come last in
-// both directions, and equal ones stay as they were. It sorts only what may be among the first.
+// both directions, and equal ones stay as they were. Different records are looked into at the same time.
 func Select[R Record](all []R, f Filter, o Order, most int) []R {
-	var best []candidate
-	var worst *candidate // of the first so many, once they were found
-	keepBest := func() {
-		slices.SortFunc(best, o.compare)
-		if len(best) > most {
-			best = best[:most]
-			worst = new(best[most-1])
-		}
+	shares := make([][]candidate, min(runtime.GOMAXPROCS(0), 1+len(all)/leastShare))
+	var searching sync.WaitGroup
+	for k := range shares {
+		searching.Go(func() { shares[k] = selectAmong(all[:(k+1)*len(all)/len(shares)], k*len(all)/len(shares), f, o, most) })
 	}
-	next := candidate{cells: make([]cell, len(o))}
-	for k, r := range all {
-		if !f.Matches(r) {
-			continue
-		}
-		next.index = k
-		if o.lookUp(r, next.cells); worst != nil && o.compare(next, *worst) > 0 {
-			continue
-		}
-		if best = append(best, candidate{k, slices.Clone(next.cells)}); len(best) >= 2*most {
-			keepBest()
-		}
-	}
-	keepBest()
+	searching.Wait()
+	best := o.keepFirst(slices.Concat(shares...), most)
 	found := make([]R, len(best))
 	for k, c := range best {
 		found[k] = all[c.index]
 	}
 	return found
+}
+
+// selectAmong returns some of all[from:], among them the first so many. It sorts only what may be among these.
+func selectAmong[R Record](all []R, from int, f Filter, o Order, most int) (best []candidate) {
+	var worst *candidate // of the first so many, once they were found
+	for next := (candidate{from, make([]cell, len(o))}); next.index < len(all); next.index++ {
+		if !f.Matches(all[next.index]) {
+			continue
+		}
+		if o.lookUp(all[next.index], next.cells); worst != nil && o.compare(next, *worst) > 0 {
+			continue
+		}
+		if best = append(best, candidate{next.index, slices.Clone(next.cells)}); len(best) >= 2*most {
+			best = o.keepFirst(best, most)
+			worst = new(best[most-1])
+		}
+	}
+	return best
+}
+
+func (o Order) keepFirst(all []candidate, most int) []candidate {
+	slices.SortFunc(all, o.compare)
+	return all[:min(most, len(all))]
 }
 
 // lookUp fills a cell for each key.

@@ -150,3 +150,22 @@ func TestTheFirstOfASearchAreThoseOfTheWholeOrder(t *testing.T) {
 		}
 	})
 }
+
+func TestEachOfManyRecordsIsFoundOnce(t *testing.T) {
+	all := make([]record, 20_001)
+	for k := range all {
+		all[k] = record{"metrics.auc": strconv.Itoa(k * 7919 % len(all))}
+	}
+	o, err := schema.ParseOrder("metrics.auc")
+	for _, most := range []int{100, len(all)} {
+		found := search.Select(all, nil, o, most)
+		if len(found) != most || err != nil {
+			t.Fatalf("%d of %d are found, %v", len(found), most, err)
+		}
+		for k, r := range found {
+			if r["metrics.auc"] != strconv.Itoa(k) {
+				t.Fatalf("record %d is %v", k, r)
+			}
+		}
+	}
+}

@@ -101,8 +101,7 @@ func (t *tx) purge(c *Purge) {
 	for _, r := range d.runs {
 		read[r.ID] = findIDs(r.Datasets...)
 		t.release(r, r.ID, r.Location, read[r.ID])
-		delete(t.runs, r.ID)
-		delete(t.runsOf[r.Experiment], r.ID)
+		r.removeFrom(t.Store)
 	}
 	for _, m := range t.Models() { // those that outlive their runs can still go with a student
 		if heir := *m; len(read[m.Run]) > 0 {

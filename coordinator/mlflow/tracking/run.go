@@ -2,7 +2,6 @@ package tracking
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
@@ -66,10 +65,20 @@ func RunKey(id string) string { return "run/" + id }
 func (r *Run) key() string { return RunKey(r.ID) }
 
 func (r *Run) addTo(s *Store) {
-	if s.runsOf[r.Experiment] == nil {
-		s.runsOf[r.Experiment] = map[string]*Run{}
+	if s.runs[r.ID] == nil {
+		s.places[r.ID], s.runsOf[r.Experiment] = len(s.runsOf[r.Experiment]), append(s.runsOf[r.Experiment], nil)
 	}
-	s.runs[r.ID], s.runsOf[r.Experiment][r.ID] = r, r
+	s.runs[r.ID], s.runsOf[r.Experiment][s.places[r.ID]] = r, r
+}
+
+// removeFrom puts the last run of the experiment in this one's place.
+func (r *Run) removeFrom(s *Store) {
+	all, place := s.runsOf[r.Experiment], s.places[r.ID]
+	last := all[len(all)-1]
+	all[place], s.places[last.ID] = last, place
+	s.runsOf[r.Experiment] = slices.Delete(all, len(all)-1, len(all))
+	delete(s.runs, r.ID)
+	delete(s.places, r.ID)
 }
 
 // Encode implements journal.Record.
@@ -145,7 +154,7 @@ func (s *Store) Run(id string) (*Run, error) {
 
 // AppendRuns appends the runs of an experiment, deleted or not, in no order.
 func (s *Store) AppendRuns(to []*Run, experiment string) []*Run {
-	return slices.AppendSeq(slices.Grow(to, len(s.runsOf[experiment])), maps.Values(s.runsOf[experiment]))
+	return append(to, s.runsOf[experiment]...)
 }
 
 // LocationIn returns an address below another, which may have a query.

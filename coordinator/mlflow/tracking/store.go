@@ -17,18 +17,21 @@ type Store struct {
 	experiments map[string]*Experiment
 	lastID      counter
 	runs        map[string]*Run
-	runsOf      map[string]map[string]*Run // by experiment and id
-	models      map[string]*Model
-	folders     map[string]map[string]*File // by the folder's path and the name in it; nil: a folder
-	held        map[string]*Held
-	erased      erasedSet
-	gone        map[string]bool // ids of erased runs and models
+	// runsOf has the runs of each experiment in the order in which they came, which is about that of their memory. A search through
+	// them takes a third of the time that it takes in a map's order.
+	runsOf  map[string][]*Run
+	places  map[string]int // of each run in runsOf
+	models  map[string]*Model
+	folders map[string]map[string]*File // by the folder's path and the name in it; nil: a folder
+	held    map[string]*Held
+	erased  erasedSet
+	gone    map[string]bool // ids of erased runs and models
 }
 
 // New returns a store with nothing but the default experiment.
 func New() *Store {
 	s := &Store{
-		experiments: map[string]*Experiment{}, runs: map[string]*Run{}, runsOf: map[string]map[string]*Run{},
+		experiments: map[string]*Experiment{}, runs: map[string]*Run{}, runsOf: map[string][]*Run{}, places: map[string]int{},
 		models: map[string]*Model{}, folders: map[string]map[string]*File{}, held: map[string]*Held{}, erased: erasedSet{}, gone: map[string]bool{},
 	}
 	s.Load(&Experiment{ID: DefaultExperiment, Name: "Default", Location: Scheme + DefaultExperiment})
