@@ -2,7 +2,7 @@
 
 .PHONY: race race-training plain processes web web-test screens page-speed python interop interop-short coverage fuzz emulate
 .PHONY: installed helm founding failover restarts live sim-chaos quarter chaos chaos-coordinators chaos-cells chaos-matrix
-.PHONY: build-gpu kernels sbom scale memory idle snapshots new-questions deep benchcmp bench-peers lint tidy-check vuln
+.PHONY: build-gpu kernels sbom scale memory idle snapshots new-questions deep benchcmp bench-peers bench-mlflow lint tidy-check vuln
 
 PARTS   = race plain processes web-test python interop-short
 SHARE_1 = cover-coordinator
@@ -192,6 +192,11 @@ bench-peers: build # race PyTorch and oneDNN on the same batches; installs them 
 	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(TORCH) numpy
 	bin/cohort bench peers --python $(VENV)/bin/python --count $(COUNT) $(LOG)
+
+# Flags of bench/mlflow, such as "-runs 1000 -megabytes 100", "-follower" or "-tls".
+FLAGS ?=
+bench-mlflow: # search_runs, log_metric and uploads beside "mlflow server" on SQLite, which it installs; needs 13 GB of disk
+	$(GO) test -run '^$$' -bench SideBySide -benchtime 1x -timeout 60m ./bench/mlflow $(FLAGS)
 
 lint: # golangci-lint, pinned in .ci/tools.mod
 	$(TOOL) golangci-lint run

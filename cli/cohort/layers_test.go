@@ -30,7 +30,7 @@ var layers = []string{
 	"cli/startup",
 	"bench",
 	"bench/chaos cli",
-	"bench/idle bench/scale cli/cohort",
+	"bench/idle bench/mlflow bench/scale cli/cohort",
 }
 
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its

@@ -1,0 +1,211 @@
+package mlflow
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"cohort/bench/chaos"
+	"cohort/coordinator/client"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/sleep"
+)
+
+const (
+	coordinators = 3
+	patience     = 3 * time.Minute // for whatever is awaited; a loaded machine starts Python slowly
+)
+
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
+
+// await polls until done reports true.
+func await(tb testing.TB, what string, done func() bool) {
+	tb.Helper()
+	ctx, cancel := context.WithTimeout(tb.Context(), patience)
+	defer cancel()
+	for !done() {
+		if !sleep.For(ctx, 50*time.Millisecond) {
+			tb.Fatalf("waited in vain for %s", what)
+		}
+	}
+}
+
+// installPython returns the interpreter of the interop tests, which has MLflow.
+func installPython(tb testing.TB) string {
+	tb.Helper()
+	install := exec.CommandContext(tb.Context(), "../../.ci/interop/python/install")
+	install.Stderr = os.Stderr
+	path, err := install.Output()
+	must(tb, err)
+	return strings.TrimSpace(string(path))
+}
+
+// pythonEnv returns the environment of MLflow's programs: without the caller's settings of MLflow, and without telemetry.
+func pythonEnv(more ...string) []string {
+	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "MLFLOW_") })
+	return slices.Concat(env, []string{"MLFLOW_DISABLE_TELEMETRY=true", "DO_NOT_TRACK=1"}, more)
+}
+
+// reference is a running "mlflow server" on SQLite.
+type reference struct {
+	python   string
+	url      string
+	database string // path of SQLite's file
+	log      string // path of its output
+	workers  int
+	ended    chan struct{}
+}
+
+// startReference starts MLflow's server without its background jobs, and does not wait for it. It ends with the test.
+func startReference(tb testing.TB, python string, workers int) *reference {
+	tb.Helper()
+	ports, err := chaos.FreePorts(1)
+	must(tb, err)
+	host, port, err := net.SplitHostPort(ports[0])
+	must(tb, err)
+	dir := tb.TempDir()
+	r := &reference{
+		python: python, url: "http://" + ports[0], database: filepath.Join(dir, "mlflow.db"), log: filepath.Join(dir, "log"),
+		workers: workers, ended: make(chan struct{}),
+	}
+	log, err := os.Create(r.log)
+	must(tb, err)
+	defer log.Close() //nolint:errcheck // the server has its own copy
+	cmd := exec.Command(python, "-m", "mlflow", "server", "--host", host, "--port", port, "--workers", fmt.Sprint(workers),
+		"--backend-store-uri", "sqlite:///"+r.database)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
+	cmd.Env = pythonEnv("MLFLOW_SERVER_ENABLE_JOB_EXECUTION=false")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // its workers are killed with it
+	must(tb, cmd.Start())
+	go func() {
+		defer close(r.ended)
+		_ = cmd.Wait() // its log says why
+	}()
+	tb.Cleanup(func() {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // it may have ended
+		<-r.ended
+	})
+	return r
+}
+
+// awaitWorkers waits until all the server's workers have started.
+func (r *reference) awaitWorkers(tb testing.TB) {
+	tb.Helper()
+	await(tb, "mlflow server", func() bool {
+		log, err := os.ReadFile(r.log)
+		must(tb, err)
+		select {
+		case <-r.ended:
+			tb.Fatalf("mlflow server has ended:\n%s", log)
+		default:
+		}
+		if strings.Count(string(log), "Application startup complete") < r.workers {
+			return false
+		}
+		reply, err := http.Get(r.url + "/health")
+		return err == nil && reply.Body.Close() == nil
+	})
+}
+
+// cluster is three coordinators, a process each.
+type cluster struct {
+	*chaos.Cluster
+	token     string // of an operator; empty without TLS
+	authority string // path of the authority's certificate; empty without TLS
+}
+
+// startCluster builds the binary and starts the coordinators, if secure with TLS and tokens. They end with the test.
+func startCluster(tb testing.TB, secure bool) *cluster {
+	tb.Helper()
+	binary, err := chaos.Build(tb.Context(), tb.TempDir())
+	must(tb, err)
+	nodes, err := chaos.Layout{Coordinators: coordinators}.Configure(binary, tb.TempDir())
+	must(tb, err)
+	c := &cluster{Cluster: nodes}
+	tb.Cleanup(func() {
+		c.Close()
+		c.API.Close()
+		if tb.Failed() {
+			c.Logs(tb.Output())
+		}
+	})
+	if secure {
+		c.foundWithTLS(tb)
+	} else {
+		must(tb, c.Start("c1"))
+	}
+	must(tb, c.Start("c2", "c3"))
+	c.awaitVoters(tb)
+	return c
+}
+
+// foundWithTLS starts c1 with TLS, and makes the tokens of the other coordinators and of an operator.
+func (c *cluster) foundWithTLS(tb testing.TB) {
+	tb.Helper()
+	c.addSetting(tb, "c1", "tls: {mode: on}")
+	must(tb, c.Start("c1"))
+	file := filepath.Join(c.Dir, "c1", "admin.token")
+	var admin []byte
+	await(tb, "the first admin's token", func() bool {
+		admin, _ = os.ReadFile(file) // it is not there yet
+		return len(admin) > 0
+	})
+	c.API.Close()
+	c.API = client.New(c.Addrs, client.Options{Token: strings.TrimSpace(string(admin))})
+	asAdmin := func(args ...string) string {
+		out, err := c.Command(tb.Context(), append(args, "--token-file", file)...)
+		must(tb, err)
+		return out
+	}
+	c.token = strings.TrimSpace(asAdmin("token", "create", "notebook", "--role", "operator"))
+	c.authority = filepath.Join(c.Dir, "ca.pem")
+	must(tb, os.WriteFile(c.authority, []byte(asAdmin("operator", "ca", "show")), 0o600))
+	for _, id := range []string{"c2", "c3"} {
+		join := filepath.Join(c.Dir, id+".token")
+		must(tb, os.WriteFile(join, []byte(asAdmin("operator", "join-token", "--role", "coordinator")), 0o600))
+		c.addSetting(tb, id, "join_token: file:"+join)
+	}
+}
+
+func (c *cluster) addSetting(tb testing.TB, id, line string) {
+	tb.Helper()
+	path := filepath.Join(c.Dir, id+".yaml")
+	text, err := os.ReadFile(path)
+	must(tb, err)
+	must(tb, os.WriteFile(path, append(text, line+"\n"...), 0o600))
+}
+
+// awaitVoters waits until all coordinators are alive and vote, and returns the leader and one of the others.
+func (c *cluster) awaitVoters(tb testing.TB) (leader, follower wire.Coordinator) {
+	tb.Helper()
+	await(tb, "three voters and a leader", func() bool {
+		all, _ := c.API.Coordinators(tb.Context()) // an error means that there is no leader
+		leader, follower = wire.Coordinator{}, wire.Coordinator{}
+		for _, m := range all {
+			switch {
+			case !m.Voter || !m.Alive:
+				return false
+			case m.Leader:
+				leader = m
+			default:
+				follower = m
+			}
+		}
+		return len(all) == coordinators && leader.Leader
+	})
+	return leader, follower
+}
