@@ -49,30 +49,35 @@ func (s *server) listArtifacts(q *request) (any, error) {
 	return listReply("files", found, ""), err
 }
 
-// listBelow returns the call that lists a folder below the location of a run or a logged model, by paths from there. field is that of
-// the folder in the query.
-func (s *server) listBelow(field string, locate func(*request) (string, error)) handler {
-	return s.call(func(q *request) (any, error) {
-		folder, err := cleanPath(q.http.URL.Query().Get(field))
-		if err != nil {
-			return nil, err
-		}
-		location, err := locate(q)
-		if err != nil {
-			return nil, err
-		}
-		root, err := pathOnServer(location)
-		if err != nil {
-			return nil, err
-		}
-		found, err := s.listFolder(q.http.Context(), q.view, path.Join(root, folder))
-		for k := range found {
-			found[k].Path = path.Join(folder, found[k].Path)
-		}
-		reply := listReply("files", found, "")
-		reply["root_uri"] = location
-		return reply, err
-	})
+func (s *server) listRunArtifacts(q *request) (any, error) {
+	return s.listBelow(q, q.Path, s.locateRun)
+}
+
+func (s *server) listLoggedModelArtifacts(q *request) (any, error) {
+	return s.listBelow(q, q.http.URL.Query().Get("artifact_directory_path"), s.locateLoggedModel)
+}
+
+// listBelow lists a folder below the location of a run or a logged model, by paths from there.
+func (s *server) listBelow(q *request, folder string, locate func(*request) (string, error)) (any, error) {
+	folder, err := cleanPath(folder)
+	if err != nil {
+		return nil, err
+	}
+	location, err := locate(q)
+	if err != nil {
+		return nil, err
+	}
+	root, err := pathOnServer(location)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.listFolder(q.http.Context(), q.view, path.Join(root, folder))
+	for k := range found {
+		found[k].Path = path.Join(folder, found[k].Path)
+	}
+	reply := listReply("files", found, "")
+	reply["root_uri"] = location
+	return reply, err
 }
 
 func (s *server) downloadArtifact(w http.ResponseWriter, r *http.Request) error {

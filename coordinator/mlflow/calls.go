@@ -55,8 +55,8 @@ func (s *server) trackingCalls() map[string]handler {
 		"PATCH" + models + "/{model}/tags":           handleChange(s.logToLoggedModel),
 		"DELETE" + models + "/{model}/tags/{tag...}": handleChange(s.logToLoggedModel),
 
-		"GET" + api + "artifacts/list":                    s.listBelow("path", s.locateRun),
-		"GET" + models + "/{model}/artifacts/directories": s.listBelow("artifact_directory_path", s.locateLoggedModel),
+		"GET" + api + "artifacts/list":                    s.call(s.listRunArtifacts),
+		"GET" + models + "/{model}/artifacts/directories": s.call(s.listLoggedModelArtifacts),
 		"GET" + models + "/{model}/artifacts/files":       s.handleLink("artifact_file_path", s.locateLoggedModel),
 		"DELETE" + files + "artifacts/{path...}":          forOperators(s.deleteArtifacts),
 		"POST" + files + "mpu/complete/{path...}":         handleChange(s.completeUpload),

@@ -173,3 +173,24 @@ func TestLoggingWaitsForTheEndOfAnUpgradeAndSaysSo(t *testing.T) {
 		t.Errorf("the release before could not take this state back: %v", err)
 	}
 }
+
+// No body is an internal error, and the next leader has made the same of it.
+func FuzzBodies(f *testing.F) {
+	lines := []string{
+		"POST runs/log-batch", "POST runs/log-metric", "POST runs/log-inputs", "POST runs/log-model", "POST runs/update", "POST runs/create",
+		"POST runs/search", "POST experiments/create", "POST logged-models", "POST logged-models/search", "POST /api/2.0/mlflow-artifacts/mpu/complete/a",
+	}
+	for k := range lines {
+		f.Add(uint8(k), `{"run_id": "RUN", "experiment_id": "0", "experiment_ids": ["0"], "name": "a", "key": "k", "value": "NaN", "timestamp": "1", "path": "b",
+			"metrics": [{"key": "m", "value": 1e308, "timestamp": 1}], "tags": [{"key": "t", "value": "\u0000<"}], "parts": [{"part_number": 1, "etag": "a-1"}],
+			"datasets": [{"dataset_name": "n", "dataset": {"name": "n", "digest": "0123456789abc"}}], "model_json": "{}", "page_token": "9223372036854775807"}`)
+	}
+	f.Fuzz(func(t *testing.T, k uint8, body string) {
+		c, line := newCluster(t), lines[int(k)%len(lines)]
+		if w := c.send(line, strings.ReplaceAll(body, "RUN", c.create("runs/create", "{}"))); w.Code >= 500 {
+			t.Errorf("%s: %s", line, w.Body)
+		}
+		const all = `{"experiment_ids": ["0"]}`
+		c.expectForEver([][3]string{{"POST runs/search", all, "200 " + c.expect("POST runs/search", all, "200")}})
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/mlflow/search"
 	"cohort/coordinator/mlflow/tracking"
 	"cohort/coordinator/runs"
@@ -134,7 +135,7 @@ func readTraining(v *state.View, j *wire.Job) *tracking.Run {
 	compared.Epochs = compared.Epochs[max(0, len(compared.Epochs)-1):]
 	r.Datasets, r.Metrics = datasetsOf(v, j), pointsOf(j, compared, members)
 	slices.SortFunc(r.Metrics, func(a, b tracking.Point) int { return cmp.Compare(a.Key, b.Key) })
-	params := map[string]string{}
+	params := map[string]string{"model.kind": jobfile.DKT} // which a file need not name
 	for key, value := range runs.Settings(j, members) {
 		if s, ok := value.(string); ok {
 			params[key] = s

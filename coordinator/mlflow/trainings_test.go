@@ -56,7 +56,7 @@ func TestASearchSeesEachEpochOfARunThatGoesOn(t *testing.T) {
 	finds("", "a RUNNING")
 	finds("metrics.valid_auc > 0", "")
 	c.report("a", token, 1, 0.75)
-	finds("metrics.valid_auc = 0.75 AND params.train.seed = '1'", "a RUNNING")
+	finds("metrics.valid_auc = 0.75 AND params.train.seed = '1' AND params.model.kind = 'dkt'", "a RUNNING")
 	c.report("a", token, 2, 0.5)
 	c.apply(wire.CmdStopJob, wire.StopJob{Job: "a"})
 	finds("metrics.valid_auc = 0.5 AND metrics.best_valid_auc = 0.75 AND end_time > 0", "a KILLED")
