@@ -89,7 +89,8 @@ func startReference(tb testing.TB, python string, workers int) *reference {
 		"--backend-store-uri", "sqlite:///"+r.database)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
 	cmd.Env = pythonEnv("MLFLOW_SERVER_ENABLE_JOB_EXECUTION=false")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // its workers are killed with it
+	// Its workers are killed with it. If the test is interrupted, it gets SIGTERM and passes that on to them.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	must(tb, cmd.Start())
 	go func() {
 		defer close(r.ended)
