@@ -34,7 +34,7 @@ type Copies interface {
 	Has(ctx context.Context, hash string) (bool, error)
 	Get(ctx context.Context, hash string) (io.ReadCloser, error)
 	// Send stores a blob durably in the other coordinator's store. It calls open for each attempt
-	// to read the blob's content from its beginning.
+	// to read the blob's content from its beginning, and fails if that has another hash.
 	Send(ctx context.Context, hash string, open func() (io.ReadCloser, error)) error
 	// List returns a page of the hashes that sort after the one given, in ascending order. An empty
 	// page means that there are no more.
@@ -147,7 +147,7 @@ func (s *Store) sendTo(ctx context.Context, c Copies, hash string) error {
 		if err != nil {
 			return nil, err
 		}
-		return guard.wrap(r), nil
+		return guard.wrap(lake.Unverified(r)), nil // Send has the receiver check the hash, which takes most of a copy's time
 	})
 }
 

@@ -100,6 +100,15 @@ func Verify(rc io.ReadCloser, hash string) io.ReadCloser {
 	return &verified{rc, sha256.New(), hash}
 }
 
+// Unverified returns a reader that Verify has returned without its check, for bytes whose receiver checks them. Nothing may have been
+// read from it.
+func Unverified(rc io.ReadCloser) io.ReadCloser {
+	if v, ok := rc.(*verified); ok {
+		return v.ReadCloser
+	}
+	return rc
+}
+
 // isVerified reports whether a reader checks all of its bytes against a hash. They are then not hashed a second time, which
 // takes as long as parsing them.
 func isVerified(r io.Reader, hash string) bool {
