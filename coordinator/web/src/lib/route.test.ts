@@ -17,6 +17,12 @@ test('a link leads to what it was made of', () => {
   expect(parseRoute('#/jobs/%zz').parts).toEqual(['jobs', '%zz'])
 })
 
+test("the links that MLflow's client prints lead to its runs", () => {
+  expect(parseRoute('#/experiments/1/runs/abc').parts).toEqual(['runs', 'abc'])
+  const { parts, query } = parseRoute('#/experiments/7')
+  expect(link(parts, [...query])).toBe('#/runs?experiment=7')
+})
+
 test('roles include those that may do less', () => {
   expect(may('admin', 'operator') && may('operator', 'viewer') && may('viewer', 'viewer')).toBe(true)
   expect(may('viewer', 'operator') || may('app', 'viewer') || may('node', 'viewer')).toBe(false)

@@ -9,7 +9,14 @@ export interface Route {
 
 export function parseRoute(hash: string): Route {
   const [path = '', query = ''] = hash.replace(/^#\/?/, '').split(/\?(.*)/s)
-  return { parts: path.split('/').filter(Boolean).map(decode), query: new URLSearchParams(query) }
+  const parts = path.split('/').filter(Boolean).map(decode)
+  return parts[0] === 'experiments' ? routeOfClientLink(parts) : { parts, query: new URLSearchParams(query) }
+}
+
+// routeOfClientLink returns the view of a link that MLflow's client prints: "#/experiments/1" or "#/experiments/1/runs/ID".
+function routeOfClientLink([, experiment = '', below, run]: string[]): Route {
+  if (below === 'runs' && run) return { parts: ['runs', run], query: new URLSearchParams() }
+  return { parts: ['runs'], query: new URLSearchParams({ experiment }) }
 }
 
 function decode(part: string): string {
