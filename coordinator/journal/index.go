@@ -188,7 +188,7 @@ func (x *index) readSeries(ctx context.Context, key string) (series []byte, err 
 		blob := x.cache.Get(s.Series)
 		if blob == nil {
 			if blob, err = lake.Read(ctx, x.Blobs, s.Series); err != nil {
-				return nil, unreadable(s.JournalSegment, err)
+				return nil, wrapSegmentError(s.JournalSegment, err)
 			}
 			x.cache.Put(s.Series, blob)
 		}
@@ -197,7 +197,7 @@ func (x *index) readSeries(ctx context.Context, key string) (series []byte, err 
 			series, err = decompressor().DecodeAll(frames, series)
 		}
 		if err != nil {
-			return nil, unreadable(s.JournalSegment, err)
+			return nil, wrapSegmentError(s.JournalSegment, err)
 		}
 	}
 	return append(series, unsealed...), nil

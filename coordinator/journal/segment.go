@@ -157,7 +157,7 @@ func readRows(ctx context.Context, blobs lake.Blobs, s wire.JournalSegment) (row
 		rows, err = decodeRows(data)
 	}
 	if err != nil {
-		return nil, unreadable(s, err)
+		return nil, wrapSegmentError(s, err)
 	}
 	return rows, nil
 }
@@ -173,13 +173,13 @@ func (s *segment) readWhole(ctx context.Context, blobs lake.Blobs) ([]row, error
 		rows[k].series, err = s.places[rows[k].key].cut(blob)
 	}
 	if err != nil {
-		return nil, unreadable(s.JournalSegment, err)
+		return nil, wrapSegmentError(s.JournalSegment, err)
 	}
 	return rows, nil
 }
 
-// unreadable returns the error of a segment. A blob that is missing is the cluster's fault, and not a request's.
-func unreadable(s wire.JournalSegment, err error) error {
+// wrapSegmentError returns the error of a segment. A blob that is missing is the cluster's fault, and not a request's.
+func wrapSegmentError(s wire.JournalSegment, err error) error {
 	if errors.Is(err, lake.ErrNotFound) {
 		err = &wire.Error{Code: wire.CodeInternal, Message: err.Error()}
 	}

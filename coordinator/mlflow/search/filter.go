@@ -97,7 +97,7 @@ func parseTextTest(t *tokens) (func(Value) bool, error) {
 
 // parsePattern returns the test of a pattern, in which % stands for any text and _ for any character.
 func parsePattern(text string, anyCase bool) (func(Value) bool, error) {
-	if pieces := strings.Split(text, "%"); !anyCase && len(pieces) > 1 && !strings.Contains(text, "_") { // the usual ones, ten times as fast
+	if pieces := strings.Split(text, "%"); !anyCase && len(pieces) > 1 && !strings.Contains(text, "_") { // the usual ones need no regular expression
 		return func(v Value) bool { return hasPieces(v.Text, pieces) }, nil
 	}
 	flags := "(?s)"

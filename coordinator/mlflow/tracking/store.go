@@ -17,8 +17,8 @@ type Store struct {
 	experiments map[string]*Experiment
 	lastID      counter
 	runs        map[string]*Run
-	// runsOf has the runs of each experiment in the order in which they came, which is about that of their memory. A search through
-	// them takes a third of the time that it takes in a map's order.
+	// runsOf has the runs of each experiment in the order in which they came, which is about that of their memory. In a map's
+	// order a search would spend most of its time waiting for memory.
 	runsOf  map[string][]*Run
 	places  map[string]int // of each run in runsOf
 	models  map[string]*Model
