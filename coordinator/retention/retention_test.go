@@ -263,6 +263,7 @@ func TestAnErasedFileIsNotNeededThoughAManifestNamesIt(t *testing.T) {
 	if err != nil || slices.Contains(left, rows) || !slices.Contains(left, others) || !slices.Contains(left, data) {
 		t.Errorf("after the erasure there are %v, %v", left, err)
 	}
+	c.checkList()
 	fresh := c.write("just uploaded")
 	f, err := Find(t.Context(), c.files, c.files, time.Now().Add(-time.Hour), c.state.Read)
 	if err != nil || f.Fresh.Files != 1 || !f.FirstUse.Equal(c.files.held[fresh].Last) {
