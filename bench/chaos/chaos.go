@@ -25,6 +25,7 @@ type Cluster struct {
 	HTTP   string   // the first coordinator's address
 	Addrs  []string // every coordinator's
 	API    *client.Client
+	Env    []string // environment of the nodes; nil: that of this process
 	mu     sync.Mutex
 	nodes  map[string]*process
 }

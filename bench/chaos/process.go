@@ -64,7 +64,7 @@ func (c *Cluster) Start(ids ...string) error {
 			return fmt.Errorf("start %s: %w", id, err)
 		}
 		cmd := exec.Command(c.Binary, p.args...) //nolint:noctx // outlives any one call; Signal and Close end it
-		cmd.Dir, cmd.Stdout, cmd.Stderr = c.Dir, out, out
+		cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = c.Dir, c.Env, out, out
 		if err := cmd.Start(); err != nil {
 			return errors.Join(fmt.Errorf("start %s: %w", id, err), out.Close())
 		}

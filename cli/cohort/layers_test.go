@@ -13,8 +13,8 @@ import (
 // lower lines, never its own.
 var layers = []string{
 	"dataplane",
-	"coordinator/cron coordinator/mlflow/search coordinator/stagekind coordinator/web bench/proxy bench/history dataplane/settings dataplane/value dataplane/delimited dataplane/durable dataplane/excel dataplane/intern dataplane/lru dataplane/sleep cli/docs cli/fields cli/package/machine cli/package/systemd",
-	"dataplane/bucket dataplane/parquet dataplane/secret kernels dataplane/durable/durabletest coordinator/metrics/machine coordinator/simnet",
+	"coordinator/cron coordinator/mlflow/search coordinator/stagekind coordinator/web bench/proxy bench/history dataplane/settings dataplane/value dataplane/delimited dataplane/durable dataplane/envtest dataplane/excel dataplane/intern dataplane/lru dataplane/sleep cli/docs cli/fields cli/package/machine cli/package/systemd",
+	"dataplane/bucket dataplane/panics dataplane/parquet dataplane/secret kernels dataplane/durable/durabletest coordinator/metrics/machine coordinator/simnet",
 	"dataplane/atrest dataplane/mask dataplane/bucket/buckettest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/logtest",
 	"coordinator/wire kernels/vector",

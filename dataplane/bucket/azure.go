@@ -105,7 +105,7 @@ func (b *azureBucket) read(ctx context.Context, name, version string, header htt
 	for key := range header {
 		q.header.Set(key, header.Get(key))
 	}
-	q.header.Set("Accept-Encoding", "identity")
+	q.acceptEncoding = "identity"
 	if version != "" {
 		q.header.Set("If-Match", `"`+version+`"`)
 	}

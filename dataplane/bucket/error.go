@@ -59,6 +59,9 @@ var kinds = map[string]Kind{ //nolint:gochecknoglobals // constant
 	"SignatureDoesNotMatch":              Denied,
 	"ExpiredToken":                       Denied,
 	"InvalidToken":                       Denied,
+	"InvalidPart":                        Refused, // these three can arrive with status 200
+	"InvalidPartOrder":                   Refused,
+	"EntityTooSmall":                     Refused,
 	"PermanentRedirect":                  OtherRegion,
 	"AuthorizationHeaderMalformed":       OtherRegion,
 	"IllegalLocationConstraintException": OtherRegion,

@@ -43,7 +43,8 @@ func openGoogle(ctx context.Context, u *url.URL) (service, error) {
 		return b, nil
 	}
 	// The tokens are requested long after ctx may have ended.
-	found, err := google.FindDefaultCredentials(context.WithoutCancel(ctx), googleScope)
+	ctx = context.WithValue(context.WithoutCancel(ctx), oauth2.HTTPClient, &http.Client{Timeout: idleTimeout})
+	found, err := google.FindDefaultCredentials(ctx, googleScope)
 	if err != nil {
 		return nil, &Error{Kind: NoLogin, Text: "this worker's environment holds no Google credentials"}
 	}
@@ -72,11 +73,7 @@ func (b *googleBucket) list(ctx context.Context, prefix, page string) ([]Object,
 	if page != "" {
 		query.Set("pageToken", page)
 	}
-	answer, err := b.send(ctx, request{method: http.MethodGet, url: b.server + "/storage/v1/b/" + escapePath(b.name) + "/o?" + query.Encode()})
-	if err != nil {
-		return nil, "", err
-	}
-	defer answer.Body.Close() //nolint:errcheck // read only
+	q := request{method: http.MethodGet, url: b.server + "/storage/v1/b/" + escapePath(b.name) + "/o?" + query.Encode()}
 	var found struct {
 		Items []struct {
 			Name, Generation, Updated string
@@ -84,8 +81,8 @@ func (b *googleBucket) list(ctx context.Context, prefix, page string) ([]Object,
 		}
 		NextPageToken string
 	}
-	if err := json.NewDecoder(answer.Body).Decode(&found); err != nil {
-		return nil, "", badAnswer(ctx, err)
+	if err := b.fetch(ctx, q, func(body []byte) error { return unreadableResponse(json.Unmarshal(body, &found)) }); err != nil {
+		return nil, "", err
 	}
 	all := make([]Object, len(found.Items))
 	for k, o := range found.Items {
@@ -102,8 +99,7 @@ func (b *googleBucket) read(ctx context.Context, name, version string, header ht
 	if version != "" {
 		address += "?generation=" + url.QueryEscape(version)
 	}
-	header.Set("Accept-Encoding", "gzip")
-	answer, err := b.send(ctx, request{method: http.MethodGet, url: address, header: header})
+	answer, err := b.send(ctx, request{method: http.MethodGet, url: address, header: header, acceptEncoding: "gzip"})
 	if err != nil {
 		return nil, "", err
 	}

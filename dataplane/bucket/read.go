@@ -31,7 +31,7 @@ type reader struct {
 	at, end int64  // the offset of the next byte, and that behind the last one; a negative end is not known
 	body    io.ReadCloser
 	broken  error // why the connection has broken; nil: it has not
-	attempt int   // number of connections so far
+	attempt int   // number of connections since the last byte arrived
 }
 
 // open requests the bytes that are still missing.
@@ -72,6 +72,9 @@ func (r *reader) Read(p []byte) (int, error) {
 	}
 	n, err := r.body.Read(p)
 	r.at += int64(n)
+	if n > 0 {
+		r.attempt = 1
+	}
 	if _, ok := errors.AsType[*Error](err); err != nil && err != io.EOF && !ok { //nolint:errorlint // any other is no regular end
 		r.broken = err // the next call continues
 		return n, nil

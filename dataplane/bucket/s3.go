@@ -87,7 +87,7 @@ func (b *s3Bucket) read(ctx context.Context, name, version string, header http.H
 	for key := range header {
 		q.header.Set(key, header.Get(key))
 	}
-	q.header.Set("Accept-Encoding", "identity")
+	q.acceptEncoding = "identity"
 	if version != "" {
 		q.header.Set("If-Match", `"`+version+`"`)
 	}
@@ -193,17 +193,16 @@ func (u *s3Upload) complete(ctx context.Context) error {
 	}
 	q := u.bucket.request(http.MethodPost, u.name, url.Values{"uploadId": {u.id}})
 	q.body = text
-	var completed struct {
-		XMLName       xml.Name
-		Code, Message string
-	}
-	if err := u.bucket.decodeXML(ctx, q, &completed); err != nil {
-		return err
-	}
-	if completed.XMLName.Local == "Error" {
+	return u.bucket.fetch(ctx, q, func(body []byte) error {
+		var completed struct {
+			XMLName       xml.Name
+			Code, Message string
+		}
+		if err := unmarshalXML(body, &completed); err != nil || completed.XMLName.Local != "Error" {
+			return err
+		}
 		return &Error{Kind: kindOf(http.StatusInternalServerError, completed.Code), Text: value.OneLine(completed.Code + ": " + completed.Message)}
-	}
-	return nil
+	})
 }
 
 // abort implements upload. If it fails, a lifecycle rule of the bucket may remove the parts.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	awsconfig "github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
@@ -91,7 +92,9 @@ func openS3(ctx context.Context, u *url.URL) (service, error) {
 	if err != nil {
 		return nil, &Error{Kind: Refused, Text: err.Error()}
 	}
-	config, err := awsconfig.LoadDefaultConfig(ctx, awsconfig.WithRegion(o.region), awsconfig.WithSharedConfigProfile(o.profile))
+	// Without a client of ours, the SDK sets config.HTTPClient only when it has to add a CA bundle.
+	config, err := awsconfig.LoadDefaultConfig(ctx, awsconfig.WithRegion(o.region), awsconfig.WithSharedConfigProfile(o.profile),
+		awsconfig.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(idleTimeout)))
 	if err != nil {
 		return nil, &Error{Kind: Refused, Text: "the AWS settings of this worker cannot be read: " + value.OneLine(err.Error())}
 	}
@@ -100,6 +103,9 @@ func openS3(ctx context.Context, u *url.URL) (service, error) {
 	}
 	b := &s3Bucket{header: http.Header{}, encrypt: http.Header{}}
 	b.client = client{http: config.HTTPClient, attempts: defaultAttempts}
+	if withBundle, ok := config.HTTPClient.(*awshttp.BuildableClient); ok {
+		b.http = withBundle.WithTimeout(0) // only requests for credentials have a total timeout; objects have a watchdog
+	}
 	if config.RetryMaxAttempts > 0 {
 		b.attempts = config.RetryMaxAttempts
 	}

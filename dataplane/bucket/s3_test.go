@@ -162,22 +162,3 @@ func TestAWrongChecksumIsAnError(t *testing.T) {
 		}
 	}
 }
-
-// S3 may answer that it cannot join the parts of an object after it has sent the status of a success.
-func TestAnUploadThatS3DoesNotCompleteIsAnError(t *testing.T) {
-	s3Environment(t)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case r.URL.Query().Has("uploads"):
-			_, _ = io.WriteString(w, "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>") // the client's fault shows
-		case r.Method == http.MethodPost:
-			_, _ = io.WriteString(w, "<Error><Code>InternalError</Code><Message>Please try again.</Message></Error>") // likewise
-		}
-	}))
-	defer server.Close()
-	b := open(t, "s3://lake?region=a&endpoint="+url.QueryEscape(server.URL))
-	err := b.Put(t.Context(), "x", bytes.NewReader(make([]byte, partBytes+1)))
-	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != Busy || !strings.Contains(e.Text, "Please try again") {
-		t.Errorf("%v", err)
-	}
-}

@@ -15,6 +15,7 @@ import (
 	"cohort/bench/chaos"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/envtest"
 	"cohort/dataplane/source/servers"
 )
 
@@ -28,6 +29,7 @@ type product struct {
 var programs chaos.Programs
 
 func TestMain(m *testing.M) {
+	envtest.Clear()
 	code := m.Run()
 	if err := programs.Close(); err != nil {
 		fmt.Fprintln(os.Stderr, err)

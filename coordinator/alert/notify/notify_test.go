@@ -24,9 +24,13 @@ import (
 	"cohort/coordinator/alert/notify"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/envtest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	envtest.Clear()
+	goleak.VerifyTestMain(m)
+}
 
 func notice(kind alert.Kind) alert.Notice {
 	return alert.Notice{Kind: kind, At: 5, Alert: wire.Alert{

@@ -1,0 +1,33 @@
+// Package envtest isolates tests from the environment of the machine that runs them. Clients of cloud services read many
+// variables and files, and one that happens to be set can hide a bug.
+package envtest
+
+import (
+	"os"
+	"strings"
+)
+
+// Clear removes all environment variables except those that the tests themselves need, and disables the lookup of
+// credentials at cloud metadata services. Without HOME, no client finds its configuration files. Call Clear from TestMain.
+func Clear() {
+	inherited := os.Environ()
+	os.Clearenv()
+	for _, entry := range inherited {
+		if name, value, _ := strings.Cut(entry, "="); name == "PATH" || name == "TMPDIR" || strings.HasPrefix(name, "COHORT_") {
+			setVariable(name, value)
+		}
+	}
+	// The AWS SDK falls back to the home directory of the user database.
+	setVariable("AWS_CONFIG_FILE", os.DevNull)
+	setVariable("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
+	setVariable("AWS_EC2_METADATA_DISABLED", "true")
+	setVariable("AZURE_TOKEN_CREDENTIALS", "EnvironmentCredential")
+	// Google's client asks the metadata service only if this variable is empty.
+	setVariable("GOOGLE_APPLICATION_CREDENTIALS", os.DevNull)
+}
+
+func setVariable(name, value string) {
+	if err := os.Setenv(name, value); err != nil {
+		panic(err)
+	}
+}

@@ -1,0 +1,12 @@
+package secret_test
+
+import (
+	"testing"
+
+	"cohort/dataplane/envtest"
+)
+
+func TestMain(m *testing.M) {
+	envtest.Clear()
+	m.Run()
+}

@@ -1,0 +1,14 @@
+//go:build !interop
+
+package source_test
+
+import (
+	"testing"
+
+	"cohort/dataplane/envtest"
+)
+
+func TestMain(m *testing.M) {
+	envtest.Clear()
+	m.Run()
+}
