@@ -135,7 +135,6 @@ func TestWrongAlertsAreNamed(t *testing.T) {
 		"for":            {hook + "\n  rules: [{name: r, when: drift, for: -2m}]", `alerts.rules[0].for "-2m" is no duration above zero`},
 		"group":          {hook + "\n  rules: [{name: r, when: drift, group: [jobs]}]", `alerts.rules[0].group[0] "jobs" is unknown`},
 		"to":             {hook + "\n  rules: [{name: r, when: drift, to: [i]}]", `alerts.rules[0].to[0] "i" is no receiver`},
-		"nobody_told":    {"rules: [{name: r, when: drift}]", "nobody would be told"},
 		"unknown_key":    {"receivers: [{name: h, kind: webhook, uri: 'http://x'}]", `unknown key "uri" in alerts.receivers[0]; did you mean "url"?`},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -33,7 +33,7 @@ func (n *Node) checkupParts() []httpapi.Part {
 func (n *Node) checkUp() wire.Checkup {
 	c := wire.Checkup{
 		Node: n.cfg.ID, Time: time.Now().UnixMilli(), Stream: n.cfg.Stream == nil || n.cfg.Stream.Ready(),
-		Founds: n.cfg.Founds != nil && n.cfg.Founds(), Unreachable: []string{},
+		Founds: n.cfg.Founds != nil && n.cfg.Founds(), Unreachable: []string{}, Panics: n.panics.list(),
 	}
 	c.Disk, c.DiskFree = machine.DiskOf(n.cfg.DataDir)
 	if n.cfg.CertificateEnds != nil {

@@ -30,6 +30,22 @@ type troubled struct {
 	api         *client.Client
 	live        *fakeGateways
 	certificate atomic.Int64 // when that of c1 ends, Unix seconds
+
+	broken, panicked atomic.Bool // see brokenGateways
+}
+
+// brokenGateways panics while the cluster's flag broken is set.
+type brokenGateways struct {
+	*fakeGateways
+	cluster *troubled
+}
+
+func (g brokenGateways) Live(model string) map[int]wire.LiveStats {
+	if g.cluster.broken.Load() {
+		g.cluster.panicked.Store(true)
+		panic("a bug")
+	}
+	return g.fakeGateways.Live(model)
 }
 
 // conditions has for each condition of an alert what brings it about. That returns what ends it.
@@ -70,10 +86,7 @@ var conditions = map[string]func(s *troubled) (end func()){
 		return func() { s.submit(graphJob("weekly")) }
 	},
 	jobfile.WhenRolledBack: func(s *troubled) func() {
-		w, _ := s.deploy()
-		registerVersion(s.t, s.coordinators[s.leader()], w, "second")
-		w.deployVersion(2, deployment)
-		w.awaitDeployment("version 2", func(d wire.DeploymentView) bool { return d.Status == wire.Live && d.Routes[0].Version == 2 })
+		s.deployTwoVersions()
 		s.live.see(2, wire.LiveStats{Version: 2, Requests: 100, Errors: 50})
 		return func() {
 			s.live.see(2, wire.LiveStats{Version: 2, Requests: 100})
@@ -112,6 +125,20 @@ var conditions = map[string]func(s *troubled) (end func()){
 		free.Store(1 << 29)
 		s.startFakeWorker("small", func() *wire.MachineUse { return &wire.MachineUse{Disk: 10 << 30, DiskFree: free.Load()} })
 		return func() { free.Store(5 << 30) }
+	},
+	jobfile.WhenServicePanic: func(s *troubled) func() {
+		s.deployTwoVersions()
+		s.broken.Store(true)
+		s.await("a panic", time.Minute, func() bool { return s.panicked.Load() })
+		// The leader keeps accepting and running jobs while one of its steps panics.
+		s.must(s.api.Undrain(s.t.Context(), "w1"))
+		s.must(s.api.Drain(s.t.Context(), "host"))
+		id := s.submit(graphJob("meanwhile"))
+		s.await("a job", time.Minute, func() bool { return s.status(s.api, id).Status == wire.Done })
+		return func() {
+			s.broken.Store(false)
+			sleep(alert.PanicWindow)
+		}
 	},
 	jobfile.WhenCertificateEnds: func(s *troubled) func() {
 		s.certificate.Store(time.Now().Add(wire.CertificateNotice / 2).Unix())
@@ -162,7 +189,7 @@ func newTroubled(t *testing.T, seed uint64, when string, to notify.Receiver) *tr
 		t: t, ids: coordinatorIDs, kernels: "portable",
 		rules: []jobfile.AlertRule{{Name: when, When: when, For: "1m"}}, receivers: []notify.Named{{Receiver: to, Name: "box"}},
 		configure: func(c *coordinator.Config) {
-			c.Live = s.live
+			c.Live = brokenGateways{s.live, s}
 			if c.ID == "c1" {
 				c.CertificateEnds = func() time.Time { return time.Unix(s.certificate.Load(), 0) }
 			}
@@ -179,6 +206,14 @@ func newTroubled(t *testing.T, seed uint64, when string, to notify.Receiver) *tr
 	s.startWorker("w1")
 	s.api = s.client("person")
 	return s
+}
+
+// deployTwoVersions deploys a second version, whose live statistics the leader then watches.
+func (s *troubled) deployTwoVersions() {
+	w, _ := s.deploy()
+	registerVersion(s.t, s.coordinators[s.leader()], w, "second")
+	w.deployVersion(2, deployment)
+	w.awaitDeployment("version 2", func(d wire.DeploymentView) bool { return d.Status == wire.Live && d.Routes[0].Version == 2 })
 }
 
 // place returns where backups go.

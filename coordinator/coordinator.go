@@ -127,6 +127,7 @@ type Node struct {
 	reloadable *reloadable
 	services   []service.Service
 	server     *server
+	panics     panicTimes
 	loops      sync.WaitGroup // the node's goroutines
 	close      func() error
 }
@@ -155,12 +156,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 	}
 	n.serveAPI()
 	for _, s := range n.services {
-		for _, run := range s.Run {
-			n.loops.Go(func() { run(ctx) })
-		}
-		for _, lead := range s.Lead {
-			n.loops.Go(func() { n.leader.Run(ctx, lead) })
-		}
+		n.startService(ctx, s)
 	}
 	return n, nil
 }

@@ -3,7 +3,6 @@ package coordinator
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 	"cohort/coordinator/security"
 	"cohort/coordinator/streams"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/panics"
 )
 
 // server is a coordinator's HTTP server, whose handler changes when the coordinator has started.
@@ -33,7 +33,7 @@ func (n *Node) serve(ctx context.Context) {
 	s := &server{Server: http.Server{
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 64 << 10,
-		ErrorLog: slog.NewLogLogger(n.core.Log.Handler(), slog.LevelDebug),
+		ErrorLog: panics.ServerLog(n.core.Log),
 	}}
 	s.api.Store(&starting)
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { (*s.api.Load()).ServeHTTP(w, r) })

@@ -36,35 +36,35 @@ func (n *Node) openServices() {
 	tracked := mlflow.New(mlflow.Config{Core: core, VerifyLeader: n.consensus.VerifyLeader, Score: n.gateway.Score()})
 	n.services = []service.Service{
 		{Routes: n.checkupParts()},
-		n.gateway.Declare(),
-		n.members.Declare(),
+		n.gateway.Declare().Named("gateway"),
+		n.members.Declare().Named("membership"),
 		security.New(security.Config{
 			Core: core, DataDir: n.cfg.DataDir, Credentials: n.cfg.Credentials, CaughtUp: n.consensus.CaughtUp,
 			Tokens: n.members.ClientFor(n.cfg.HTTPAddr).Tokens,
-		}),
+		}).Named("security"),
 		n.leader.Declare(leader.Config{
 			Core: core, Level: n.cfg.Level, Coordinators: n.members.List, Events: n.members.Events(),
 			Moved: func() { n.members.RefreshPeers() }, Live: n.live().Live,
 			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(),
-		}),
-		kept.Declare(),
+		}).Named("leader"),
+		kept.Declare().Named("retention"),
 		reports.New(core),
-		tracked.Declare(),
+		tracked.Declare().Named("mlflow"),
 		erasure.New(erasure.Config{
 			Core: core, MaskKey: n.cfg.MaskKey, Coordinators: n.memberIDs, Attempts: n.countAttempts,
 			NoteStudent: func(ctx context.Context, student string) { audit.Name(ctx, student) },
 			Disk:        n.diskOfStudents(kept), EraseRuns: tracked.EraseRuns, ListUnsearched: tracked.ListUnsearched,
-		}),
+		}).Named("erasure"),
 		backup.New(backup.Config{
 			Core: core, Consensus: n.consensus, Version: n.cfg.Version, DataDir: n.cfg.DataDir, Files: n.replica,
 			Hold: kept.Hold, Coordinators: n.members.List, Own: n.members.ClientFor(n.cfg.HTTPAddr),
 			Settings: func(ctx context.Context, f func(context.Context, backup.Schedule)) {
 				n.reloadable.run(ctx, func(ctx context.Context, now Reloadable) { f(ctx, now.Backups) })
 			},
-		}),
+		}).Named("backup"),
 		questions.New(questions.Config{
 			Core: core, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
-		}).Declare(),
+		}).Declare().Named("questions"),
 		watch.New(watch.Config{
 			Core: core, Term: n.consensus.Term, Leads: n.leader.Leads, Coordinators: n.members.List, Machine: n.leader.Machine,
 			CheckUp: func(ctx context.Context, addr string) (wire.Checkup, error) {
@@ -73,22 +73,22 @@ func (n *Node) openServices() {
 			Settings: func(ctx context.Context, f func(context.Context, watch.Settings)) {
 				n.reloadable.run(ctx, func(ctx context.Context, now Reloadable) { f(ctx, now.alerts()) })
 			},
-		}),
+		}).Named("alerts"),
 	}
 	if n.streams != nil {
-		n.services = append(n.services, n.streams.Declare())
+		n.services = append(n.services, n.streams.Declare().Named("streams"))
 	}
 	if n.replica != nil {
-		n.services = append(n.services, service.Service{Run: []func(context.Context){n.replica.Run}})
+		n.services = append(n.services, service.Service{Name: "blobs", Run: []func(context.Context){n.replica.Run}})
 	}
 	if n.cfg.Keys != nil {
-		n.services = append(n.services, service.Service{Run: []func(context.Context){n.cfg.Keys.Run, n.encryptOldBlobs}})
+		n.services = append(n.services, service.Service{Name: "encryption", Run: []func(context.Context){n.cfg.Keys.Run, n.encryptOldBlobs}})
 	}
 	if n.audit != nil {
 		n.services = append(n.services, audit.NewService(audit.ServiceConfig{
 			Core: core, Trail: n.audit, Consensus: n.consensus, PutHead: n.members.ClientFor(n.cfg.HTTPAddr).PutAuditHead,
 			Rules: n.cfg.Audit,
-		}))
+		}).Named("audit"))
 	}
 }
 

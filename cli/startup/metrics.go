@@ -2,13 +2,13 @@ package startup
 
 import (
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
 	"time"
 
 	"cohort/coordinator/metrics/machine"
 	"cohort/coordinator/pki"
+	"cohort/dataplane/panics"
 	"cohort/worker"
 )
 
@@ -21,7 +21,7 @@ func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 		handler = (&scrapeGuard{coordinators: c.Coordinators, credentials: p.credentials}).wrap(handler)
 	}
 	mux.Handle("GET /metrics", handler)
-	s := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
+	s := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ErrorLog: panics.ServerLog(log)}
 	go func() { // ends with Close
 		if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			log.Error("metrics are not served any more", "error", err)

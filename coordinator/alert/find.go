@@ -36,6 +36,7 @@ func findProblems(in Input) map[string][]problem {
 	findLostCoordinators(in, add)
 	findFullDisks(in, add)
 	findEndingCertificates(in, add)
+	findPanics(in, add)
 	if in.Facts.LeaderChanges >= maxLeaderChanges {
 		add(jobfile.WhenLeaderFlaps, problem{
 			key: "leader", text: fmt.Sprintf("the coordinators' leader changed %d times or more in %v", maxLeaderChanges, FlapWindow),

@@ -67,3 +67,22 @@ func findEndingCertificates(in Input, add func(string, problem)) {
 		})
 	}
 }
+
+// PanicWindow is how long the alert stays open after a service's last panic.
+const PanicWindow = 15 * time.Minute
+
+// findPanics adds the background services that have panicked recently.
+func findPanics(in Input, add func(string, problem)) {
+	for id, c := range in.Facts.Checkups {
+		for name, at := range c.Panics {
+			if in.Now-at > PanicWindow.Milliseconds() {
+				continue
+			}
+			add(jobfile.WhenServicePanic, problem{
+				key: id + "/" + name, labels: map[string]string{"coordinator": id},
+				text: fmt.Sprintf("the %s service of coordinator %s panicked and is being retried", name, id),
+				todo: "This is a bug in cohort. Report it with the stack trace from the coordinator's log",
+			})
+		}
+	}
+}

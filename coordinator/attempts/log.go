@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/panics"
 )
 
 // Config has what a Log needs. Each coordinator has one Log.
@@ -61,8 +62,8 @@ func (l *Log) Close() error { return l.index.close() }
 // Run commits the attempts that Record is given, and seals the log regularly, until ctx ends.
 func (l *Log) Run(ctx context.Context) {
 	var loops sync.WaitGroup
-	loops.Go(func() { l.commitRequests(ctx) })
-	loops.Go(func() { l.sealRegularly(ctx) })
+	loops.Go(func() { panics.Restart(ctx, l.commitRequests) })
+	loops.Go(func() { panics.Restart(ctx, l.sealRegularly) })
 	loops.Wait()
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/consensus"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/panics"
 	"cohort/dataplane/sleep"
 )
 
@@ -44,30 +45,32 @@ type Commands struct {
 // where it was: what the log no longer has by then is named as a gap.
 func (l *Log) Run(ctx context.Context, c Commands) {
 	var loops sync.WaitGroup
-	loops.Go(func() { l.syncRegularly(ctx) })
-	loops.Go(func() {
-		f := follower{Log: l, Commands: c}
-		f.restart()
-		for wait := time.Duration(0); sleep.For(ctx, wait); {
-			changed := c.Changed() // before the log is read, so that no change is missed
-			more, err := f.recordBatch()
-			switch {
-			case err != nil:
-				f.restart()
-				wait = retryInterval
-			case more:
-				wait = 0
-			default:
-				wait = followInterval
-				select {
-				case <-changed:
-				case <-time.After(idleInterval):
-				case <-ctx.Done():
-				}
+	loops.Go(func() { panics.Restart(ctx, l.syncRegularly) })
+	loops.Go(func() { panics.Restart(ctx, func(ctx context.Context) { l.followCommands(ctx, c) }) })
+	loops.Wait()
+}
+
+func (l *Log) followCommands(ctx context.Context, c Commands) {
+	f := follower{Log: l, Commands: c}
+	f.restart()
+	for wait := time.Duration(0); sleep.For(ctx, wait); {
+		changed := c.Changed() // before the log is read, so that no change is missed
+		more, err := f.recordBatch()
+		switch {
+		case err != nil:
+			f.restart()
+			wait = retryInterval
+		case more:
+			wait = 0
+		default:
+			wait = followInterval
+			select {
+			case <-changed:
+			case <-time.After(idleInterval):
+			case <-ctx.Done():
 			}
 		}
-	})
-	loops.Wait()
+	}
 }
 
 type follower struct {

@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/trainingdata"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/panics"
 	"cohort/dataplane/sleep"
 )
 
@@ -119,11 +120,15 @@ func (g *Gateway) Close() {
 // checks for a leader, reports live statistics to it and closes idle connections.
 func (g *Gateway) Run(ctx context.Context) {
 	var loops sync.WaitGroup
-	loops.Go(func() { g.followState(ctx) })
-	loops.Go(func() { g.repeat(ctx, contactInterval, g.checkContact) })
-	loops.Go(func() { g.repeat(ctx, reportInterval, func() { g.sendReport(ctx) }) })
-	loops.Go(func() { g.repeat(ctx, idleTime/2, func() { g.steps.CloseIdle(idleTime) }) })
-	loops.Go(func() { g.followSuspects(ctx) })
+	for _, loop := range []func(context.Context){
+		g.followState,
+		func(ctx context.Context) { g.repeat(ctx, contactInterval, g.checkContact) },
+		func(ctx context.Context) { g.repeat(ctx, reportInterval, func() { g.sendReport(ctx) }) },
+		func(ctx context.Context) { g.repeat(ctx, idleTime/2, func() { g.steps.CloseIdle(idleTime) }) },
+		g.followSuspects,
+	} {
+		loops.Go(func() { panics.Restart(ctx, loop) })
+	}
 	loops.Wait()
 }
 

@@ -35,13 +35,14 @@ const (
 	WhenCoordinatorLost = "coordinator-lost"
 	WhenDiskFull        = "disk-full"
 	WhenCertificateEnds = "certificate-ends"
+	WhenServicePanic    = "service-panic"
 )
 
 // AlertConditions lists all conditions.
 func AlertConditions() []string {
 	return []string{
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
-		WhenLeaderFlaps, WhenBackupLate, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds,
+		WhenLeaderFlaps, WhenBackupLate, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
 	}
 }
 
@@ -51,8 +52,8 @@ func AlertLabels() []string {
 	return []string{"job", "run", "stage", "schedule", "worker", "model", "coordinator"}
 }
 
-// DefaultAlertRules returns the rules of a cluster whose file has only receivers: all conditions
-// that need a person. There are reminders only for those that mean that something does not work.
+// DefaultAlertRules returns the rules that are active when none are configured: one for each
+// condition. Only conditions that mean an outage have reminders.
 func DefaultAlertRules() []AlertRule {
 	return []AlertRule{
 		{Name: WhenJobFailed, When: WhenJobFailed},
@@ -69,12 +70,13 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenCoordinatorLost, When: WhenCoordinatorLost, For: "1m", Again: "4h"},
 		{Name: WhenDiskFull, When: WhenDiskFull, For: "1m", Again: "4h"},
 		{Name: WhenCertificateEnds, When: WhenCertificateEnds, Again: "24h"},
+		{Name: WhenServicePanic, When: WhenServicePanic, Again: "24h"},
 	}
 }
 
-// Filled returns the section with the default rules if it has receivers but no rules.
+// Filled returns the section with the default rules if it has no rules.
 func (s AlertsSpec) Filled() AlertsSpec {
-	if len(s.Rules) == 0 && len(s.Receivers) > 0 {
+	if len(s.Rules) == 0 {
 		s.Rules = DefaultAlertRules()
 	}
 	return s
@@ -104,8 +106,8 @@ func ParseAlerts(file string, text []byte) (AlertsSpec, error) {
 	}
 	err := ParseChecked(file, text, &f, func(note Noter) {
 		f.Alerts.Check("alerts", note)
-		if len(f.Alerts.Receivers) == 0 {
-			note("alerts", "has no receivers")
+		if len(f.Alerts.Rules) == 0 && len(f.Alerts.Receivers) == 0 {
+			note("alerts", "has no receivers and no rules")
 		}
 	})
 	return f.Alerts, err
@@ -113,9 +115,6 @@ func ParseAlerts(file string, text []byte) (AlertsSpec, error) {
 
 // Check adds all faults of the section, whose key is path.
 func (s AlertsSpec) Check(path string, note Noter) {
-	if len(s.Rules) > 0 && len(s.Receivers) == 0 {
-		note(path+".rules", "are given, but no receivers: nobody would be told")
-	}
 	names := map[string]bool{}
 	for k, r := range s.Receivers {
 		at := fmt.Sprintf("%s.receivers[%d]", path, k)

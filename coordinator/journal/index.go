@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/state"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/lru"
+	"cohort/dataplane/panics"
 )
 
 // Changes are what the entries of a part of the tail have changed.
@@ -91,7 +92,7 @@ func loadIndex(ctx context.Context, core service.Core, name string, m Machine) (
 			seen[r.key] = true
 			return superseded || r.kind != hasRecord
 		})
-		decoders.Go(func() error { return x.loadRecords(rows) })
+		decoders.Go(func() error { return panics.Catch(ctx, func() error { return x.loadRecords(rows) }) })
 	}
 	if err := decoders.Wait(); err != nil {
 		return nil, err
@@ -133,8 +134,14 @@ func (x *index) isValid() bool {
 func (x *index) run(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var workers sync.WaitGroup
-	workers.Go(func() { x.commitQueued(ctx) })
-	workers.Go(func() { x.sealRegularly(ctx) })
+	for _, work := range []func(context.Context){x.commitQueued, x.sealRegularly} {
+		workers.Go(func() {
+			// A panic may leave the index half updated, so it is discarded and loaded again.
+			if panics.Catch(ctx, func() error { work(ctx); return nil }) != nil {
+				x.end()
+			}
+		})
+	}
 	select {
 	case <-x.ended:
 	case <-x.replaced:

@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/panics"
 )
 
 // Config is what the leader uses of its coordinator.
@@ -43,15 +44,16 @@ func New(c *consensus.Node, s *state.Store, lease time.Duration) *Leader {
 
 // Declare returns what a coordinator runs.
 func (l *Leader) Declare(c Config) service.Service {
-	return service.Service{Run: []func(context.Context){(&loop{Config: c, leader: l}).run}}
+	return service.Service{Run: []func(context.Context){(&loop{Config: c, leader: l, paused: map[int]pausedStep{}}).run}}
 }
 
 // loop makes the leader's decisions.
 type loop struct {
 	Config
 	leader *Leader
-	health schedule.Health // see schedule.Rollout
-	moves  schedule.Moves  // see schedule.MoveReplicas
+	health schedule.Health    // see schedule.Rollout
+	moves  schedule.Moves     // see schedule.MoveReplicas
+	paused map[int]pausedStep // see runStep
 }
 
 // tick is how often the leader looks for expired leases.
@@ -71,13 +73,7 @@ func (l *loop) run(ctx context.Context) {
 	for {
 		changed, ticks := l.State.Changed(), ticker.C // before the state is read, so that no change is missed
 		if l.updateLeadership(ctx) {
-			l.expireLeases(ctx)
-			l.raiseFeatureLevel(ctx)
-			l.extendStudies(ctx, studies)
-			wait := shorterWait(l.fireSchedules(ctx), l.rollOutDeployments(ctx))
-			wait = shorterWait(wait, shorterWait(l.formRounds(ctx, rounds), l.moveReplicas(ctx)))
-			wait = shorterWait(wait, l.placeTasks(ctx))
-			if wait > 0 {
+			if wait := l.decide(ctx, studies, rounds); wait > 0 {
 				due.Reset(wait)
 			}
 		} else {
@@ -104,6 +100,46 @@ func (l *loop) run(ctx context.Context) {
 		case <-ticks:
 		}
 	}
+}
+
+// decide proposes the commands that are due, and returns how long to wait at most before the next call; 0: no limit.
+func (l *loop) decide(ctx context.Context, studies map[string]schedule.Looked, rounds schedule.Rounds) (wait time.Duration) {
+	noWait := func(step func()) func(context.Context) time.Duration {
+		return func(context.Context) time.Duration { step(); return 0 }
+	}
+	for k, step := range []func(context.Context) time.Duration{
+		noWait(func() { l.expireLeases(ctx) }),
+		noWait(func() { l.raiseFeatureLevel(ctx) }),
+		noWait(func() { l.extendStudies(ctx, studies) }),
+		l.fireSchedules,
+		l.rollOutDeployments,
+		func(ctx context.Context) time.Duration { return l.formRounds(ctx, rounds) },
+		l.moveReplicas,
+		l.placeTasks,
+	} {
+		wait = shorterWait(wait, l.runStep(ctx, k, step))
+	}
+	return wait
+}
+
+// pausedStep is a step of decide that has panicked.
+type pausedStep struct {
+	backoff panics.Backoff
+	until   time.Time
+}
+
+// runStep runs the k-th step of decide. A step that panics is paused while the others continue. The node keeps leading,
+// so that the alert is raised and an operator can stop the job that triggers the panic.
+func (l *loop) runStep(ctx context.Context, k int, step func(context.Context) time.Duration) (wait time.Duration) {
+	paused := l.paused[k]
+	if time.Now().Before(paused.until) {
+		return 0
+	}
+	if panics.Catch(ctx, func() error { wait = step(ctx); return nil }) != nil {
+		paused.until = time.Now().Add(paused.backoff.Next())
+		l.paused[k] = paused
+	}
+	return wait
 }
 
 // updateLeadership reports whether this node leads. When it has just become the leader, it

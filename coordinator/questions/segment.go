@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/attempts"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/panics"
 	"cohort/dkt/checkpoint"
 )
 
@@ -89,7 +90,9 @@ func (s *Service) predictAll(ctx context.Context, of *wire.QuestionSums, groups 
 	requests, ctx := errgroup.WithContext(ctx)
 	requests.SetLimit(studentRequests)
 	for g, entries := range groups {
-		requests.Go(func() error { return s.predictGroup(ctx, of, g, entries) })
+		requests.Go(func() error {
+			return panics.Catch(ctx, func() error { return s.predictGroup(ctx, of, g, entries) })
+		})
 	}
 	return requests.Wait() //nolint:wrapcheck // each says what was asked for
 }

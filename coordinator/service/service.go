@@ -19,12 +19,20 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// Service is what a feature brings. Each function has a goroutine of its own.
+// Service is what a feature brings. Each function has a goroutine of its own, and is called again after a panic.
+// Further goroutines that it starts need panics.Restart or panics.Catch.
 type Service struct {
+	Name    string // for logs and alerts
 	Routes  []Route
 	Run     []func(ctx context.Context) // on every coordinator, until ctx ends
 	Lead    []func(ctx context.Context) // whenever the coordinator begins to lead; ctx ends with that
 	Metrics []prometheus.Collector
+}
+
+// Named returns the service with a name.
+func (s Service) Named(name string) Service {
+	s.Name = name
+	return s
 }
 
 // Route is an endpoint of the API. Errors that Serve returns are answered like the API's own.

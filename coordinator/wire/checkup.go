@@ -19,4 +19,6 @@ type Checkup struct {
 	Founds bool `json:"founds"`
 	// CertificateEnds is when the certificate ends that people see, Unix milliseconds; 0: there is none.
 	CertificateEnds int64 `json:"certificate_ends_ms,omitempty"`
+	// Panics maps each background service that has panicked to the time of its last panic, in Unix milliseconds.
+	Panics map[string]int64 `json:"panics,omitempty"`
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"cohort/dataplane/panics"
 )
 
 // pathPrefix is what the paths of all replicas begin with.
@@ -45,7 +47,7 @@ func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: headerTimeout, ReadTimeout: defaultTimeout, IdleTimeout: idleTimeout,
 		MaxHeaderBytes: maxHeader, ConnState: s.unusedConns.connState,
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+		ErrorLog: panics.ServerLog(log),
 	}
 	go func() {
 		s.err = s.http.Serve(l)

@@ -11,6 +11,7 @@ import (
 
 	"cohort/coordinator/alert"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/panics"
 )
 
 // Pauses after a failed attempt: firstPause, then doubled each time up to lastPause.
@@ -32,7 +33,7 @@ func Start(ctx context.Context, receivers []Named, log *slog.Logger) *Notifier {
 	for _, r := range receivers {
 		b := &queue{to: r, log: log.With("receiver", r.Name), wake: make(chan struct{}, 1), delivered: map[string]int64{}}
 		c.queues = append(c.queues, b)
-		c.wg.Go(func() { b.run(ctx) })
+		c.wg.Go(func() { panics.Restart(ctx, b.run) })
 	}
 	return c
 }

@@ -1,0 +1,31 @@
+package jobfile_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
+)
+
+func TestAlertsSpec_DefaultRulesNeedNoReceiver(t *testing.T) {
+	watched := map[string]bool{}
+	for _, r := range (jobfile.AlertsSpec{}).Filled().Rules {
+		watched[r.When] = true
+	}
+	for _, when := range jobfile.AlertConditions() {
+		if !watched[when] {
+			t.Errorf("an empty section has no rule for %s", when)
+		}
+	}
+}
+
+func TestParseAlerts_OwnRulesNeedNoReceiver(t *testing.T) {
+	got, err := jobfile.ParseAlerts("alerts.yaml", []byte("alerts: {rules: [{name: r, when: drift}]}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d := cmp.Diff([]jobfile.AlertRule{{Name: "r", When: jobfile.WhenDrift}}, got.Filled().Rules); d != "" {
+		t.Errorf("rules (-want +got):\n%s", d)
+	}
+}
