@@ -17,7 +17,7 @@ const KeepKnown = 100_000
 // blockSize is the most attempts that a block grows to.
 const blockSize = 8192
 
-// block identifies Count sealed attempts without a gap from position First on. Entries has for
+// block identifies Count sealed attempts from position First on. Entries has for
 // each a digest of its student and ID and its offset from First, sorted by digest. One record
 // for thousands of attempts makes sealing cheap.
 type block struct {
@@ -82,6 +82,24 @@ func (t *tx) rememberSealed(sealed []*attempt) int {
 		count -= b.Count
 	}
 	return count
+}
+
+// dropKnown deletes the digests of the attempts from first to last, which are lost, so that clients can send them again.
+// It returns how many digests it has deleted.
+func (t *tx) dropKnown(first, last uint64) (dropped int) {
+	for _, b := range listRecords[block](nil, t.Txn, tableKnown, "id") {
+		kept := &block{First: b.First}
+		for k := range b.Count {
+			if seq := b.First + uint64(binary.BigEndian.Uint32(b.entry(k)[digestSize:])); seq < first || seq > last {
+				kept.Count, kept.Entries = kept.Count+1, append(kept.Entries, b.entry(k)...)
+			}
+		}
+		if kept.Count < b.Count {
+			dropped += b.Count - kept.Count
+			t.put(tableKnown, kept)
+		}
+	}
+	return dropped
 }
 
 // findSealed returns the position in the log of a sealed attempt that is still known.

@@ -78,6 +78,9 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdDeleteModel:   applyBody((*tx).deleteModel),
 	wire.CmdTagModel:      applyBody((*tx).tagModel),
 	wire.CmdAddVersion:    applyBody((*tx).addVersion),
+
+	wire.CmdWriteOffBlob:  applyBody((*tx).writeOffBlob),
+	wire.CmdReinstateBlob: applyBody((*tx).reinstateBlob),
 }
 
 // Commands returns the numbers of all commands, ascending.

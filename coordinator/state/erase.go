@@ -15,6 +15,9 @@ import (
 // erase takes out of the state what leads to data of forgotten students. Jobs that have not ended keep
 // what they read: the leader erases that once they have.
 func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
+	if err := t.noteUnsearched(c); err != nil {
+		return "", err
+	}
 	if c.Tail {
 		t.emptyTail(listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id"))
 	}

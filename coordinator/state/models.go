@@ -27,13 +27,17 @@ func versionOf(txn *memdb.Txn, model string, n int) *wire.ModelVersion {
 	return firstRecord[wire.ModelVersion](txn, tableVersions, "id", model, uint64(n))
 }
 
-// weightsInProduction returns the hash of the weights of a model's version in production, or "".
+// weightsInProduction returns the hash of the weights of a model's version in production, or "". Weights that are
+// written off are left out, so that a new version can be evaluated without them.
 func weightsInProduction(txn *memdb.Txn, model string) string {
 	m := firstRecord[wire.Model](txn, tableModels, "id", model)
 	if m == nil || m.Production == 0 {
 		return ""
 	}
-	return versionOf(txn, model, m.Production).Weights
+	if weights := versionOf(txn, model, m.Production).Weights; !isWrittenOff(txn, weights) {
+		return weights
+	}
+	return ""
 }
 
 // putModel stores a changed copy of a model.

@@ -52,6 +52,9 @@ const (
 	tableJournals    = "journals"
 	tableTails       = "journal_tails"
 
+	tableWrittenOff   = "written_off_blobs"
+	tableDeferredRuns = "deferred_runs"
+
 	tableWaits = "waits" // derived from the stages, so not in snapshots
 )
 
@@ -143,6 +146,8 @@ func tables() []table {
 		newTable[wire.AlertSettings](tableAlerting, newIndex("id", true, func(*wire.AlertSettings) []byte { return textKey("settings") })),
 		newTable[wire.Journal](tableJournals, newIndex("id", true, func(j *wire.Journal) []byte { return textKey(j.Name) })),
 		newTable[tailEntry](tableTails, newIndex("id", true, tailKey)),
+		newTable[wire.WrittenOffBlob](tableWrittenOff, newIndex("id", true, func(w *wire.WrittenOffBlob) []byte { return textKey(w.Hash) })),
+		newTable[deferredRuns](tableDeferredRuns, newIndex("id", true, func(d *deferredRuns) []byte { return textKey(d.Dataset) })),
 	}
 }
 

@@ -27,6 +27,8 @@ type AttemptLog struct {
 	Known  int    `json:"known"`     // sealed attempts whose ids are still in the state
 	Oldest int64  `json:"oldest_ms"` // when the first one that is not sealed came in; 0: all are sealed
 	Time   int64  `json:"time_us"`   // the latest time given to an attempt without one
+	// Lost is how many places of the log are in segments that were written off.
+	Lost uint64 `json:"lost,omitempty"`
 }
 
 // AttemptPosition is where an attempt stands in the log.

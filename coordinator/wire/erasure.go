@@ -29,6 +29,10 @@ type ErasureCertificate struct {
 	Models []CleanedModel `json:"models"`
 	// Unsearched are files that clients have stored, of which nobody knows whether they have anything of her.
 	Unsearched []UnsearchedFiles `json:"unsearched,omitempty"`
+	// Lost are the files that were written off, and could not be searched.
+	Lost []LostFile `json:"lost,omitempty"`
+	// MLflowUnsearched reports that the records and artifacts of MLflow's clients could not be searched.
+	MLflowUnsearched bool `json:"mlflow_unsearched,omitempty"`
 }
 
 // UnsearchedFiles are those in a folder.
@@ -141,7 +145,7 @@ func (c *ErasureCertificate) Describe() string {
 	fmt.Fprintf(&b, "The student with this id asked on %s to be forgotten. Since %s no data that the cluster uses have anything of the student.", day(c.Requested), day(c.Erased))
 	switch {
 	case len(c.Models) > 0:
-	case len(c.Unsearched) > 0:
+	case len(c.Unsearched) > 0 || c.MLflowUnsearched:
 		b.WriteString(" No model that the cluster has trained had learned from the student.")
 	default:
 		b.WriteString(" No model had learned from the student.")
@@ -167,6 +171,13 @@ func (c *ErasureCertificate) Describe() string {
 		}
 	}
 	b.WriteString(describeUnsearched(c.Unsearched))
+	if len(c.Lost) > 0 {
+		fmt.Fprintf(&b, " Files that the cluster has lost could not be searched, and are listed as lost: %d.", len(c.Lost))
+	}
+	if c.MLflowUnsearched {
+		b.WriteString(" The runs and artifacts of MLflow's clients could not be searched, and are still stored." +
+			" The cluster does not serve them until their journal is restored and the student is erased from it.")
+	}
 	return b.String()
 }
 

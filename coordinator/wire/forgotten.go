@@ -105,6 +105,12 @@ type Erase struct {
 	Segments []AttemptSegment `json:"segments,omitempty"` // of the attempt log, in place of those with the same attempts
 	Learned  []LearnedVersion `json:"learned,omitempty"`
 	Students []string         `json:"students,omitempty"` // ids of records of which nothing is left to erase
+	// Unsearched are the blobs that were written off during the search. The command is refused if one is stored again.
+	Unsearched []string `json:"unsearched,omitempty"`
+	// DeferredRuns are datasets whose MLflow runs can only be erased once the journal is restored. ErasedRuns are such
+	// datasets whose runs are erased now.
+	DeferredRuns []string `json:"deferred_runs,omitempty"`
+	ErasedRuns   []string `json:"erased_runs,omitempty"`
 }
 
 // ErasedFile stands in the place of a hash whose file held data of forgotten students.

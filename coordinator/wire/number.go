@@ -85,6 +85,9 @@ const (
 	CmdDeleteModel   Number = 143
 	CmdTagModel      Number = 144
 	CmdAddVersion    Number = 145
+
+	CmdWriteOffBlob  Number = 165
+	CmdReinstateBlob Number = 166
 )
 
 // command is what all know of a command beside its body.
@@ -164,6 +167,9 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 	CmdDeleteModel:   {14, "delete_model", "$model"},
 	CmdTagModel:      {14, "tag_model", "$model@$version $key"},
 	CmdAddVersion:    {14, "add_version", "$model"},
+
+	CmdWriteOffBlob:  {15, "write_off_blob", "$hash, because: $reason"},
+	CmdReinstateBlob: {15, "reinstate_blob", "$hash"},
 }
 
 // Level is the feature level that a command came with.

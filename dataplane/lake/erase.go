@@ -3,6 +3,7 @@ package lake
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,16 +15,24 @@ import (
 // Eraser stores what others have stored once more, without forgotten students. What it returns is what would
 // be there if the students had never been in the source. It is for one goroutine.
 type Eraser struct {
+	// DropLost makes a dataset count as holding forgotten students if one of its parts is written off (ErrWrittenOff).
+	// Otherwise such a part is only skipped. A successor never has it.
+	DropLost bool
+
 	blobs     Blobs
 	forgotten dataplane.Forgotten
 	holds     map[string][]string // by the hash of a file without a manifest: ids of the records of forgotten students in it
 	rewritten map[string]string   // data set, with a mark if its numbers are joined → the one without them
+	lost      map[string]bool     // files that are written off, and manifests that name one
 }
 
 // NewEraser returns an Eraser of files in b.
 func NewEraser(b Blobs, forgotten dataplane.Forgotten) *Eraser {
-	return &Eraser{b, forgotten, map[string][]string{}, map[string]string{}}
+	return &Eraser{blobs: b, forgotten: forgotten, holds: map[string][]string{}, rewritten: map[string]string{}, lost: map[string]bool{}}
 }
+
+// IsIncomplete reports whether a file of a dataset, shard set or feature set was skipped because it is written off.
+func (e *Eraser) IsIncomplete(id string) bool { return e.lost[id] }
 
 // Holding returns the files, found so far, that hold something of a forgotten student.
 func (e *Eraser) Holding() (hashes []string) {
@@ -54,6 +63,9 @@ func (e *Eraser) look(hash, mask string, students func(visit func(student string
 			found = append(found, id)
 		}
 	})
+	if errors.Is(err, ErrWrittenOff) {
+		e.lost[hash], err = true, nil
+	}
 	if err != nil {
 		return false, err
 	}
@@ -98,7 +110,10 @@ func (e *Eraser) dataset(ctx context.Context, id string, join bool) (successor s
 		if err != nil {
 			return "", fmt.Errorf("dataset %s: %w", id, err)
 		}
-		any = any || holding[k]
+		if e.lost[p.Hash] {
+			e.lost[id], m.Parts[k] = true, Part{}
+		}
+		any = any || holding[k] || e.lost[id] && e.DropLost
 	}
 	successor = id
 	if any {
@@ -249,7 +264,7 @@ func (e *Eraser) HasShards(ctx context.Context, id string) (holds bool, err erro
 		if err != nil {
 			return false, fmt.Errorf("shard set %s, shard %d: %w", id, k, err)
 		}
-		holds = holds || found
+		holds, e.lost[id] = holds || found, e.lost[id] || e.lost[shard.Hash]
 	}
 	return holds, nil
 }
@@ -298,7 +313,7 @@ func (e *Eraser) HasFeatures(ctx context.Context, id string) (holds bool, err er
 			if err != nil {
 				return false, fmt.Errorf("feature set %s: %w", id, err)
 			}
-			holds = holds || found
+			holds, e.lost[id] = holds || found, e.lost[id] || e.lost[p.Hash]
 		}
 	}
 	return holds, nil

@@ -20,6 +20,8 @@ var (
 	ErrNotFound = errors.New("blob not found")
 	// ErrCorrupt means that a blob's bytes do not have its hash, or that their content is invalid.
 	ErrCorrupt = errors.New("blob corrupt")
+	// ErrWrittenOff means that a blob is lost, and that the reader is to continue without it if it can.
+	ErrWrittenOff = errors.New("blob written off")
 )
 
 // Blobs is a content-addressed store. Blobs never change. A hash is the SHA-256 of the bytes, in

@@ -1,0 +1,170 @@
+package state
+
+import (
+	"maps"
+	"slices"
+
+	"cohort/coordinator/wire"
+
+	"github.com/hashicorp/go-memdb"
+)
+
+// deferredRuns is a dataset of erased students whose MLflow runs are not erased yet, because the journal could not be read.
+type deferredRuns struct {
+	Dataset string `json:"dataset"`
+}
+
+// writeOffBlob records that a blob is lost, and drops or replaces the records that would otherwise keep failing.
+func (t *tx) writeOffBlob(c wire.WriteOffBlob) (string, *wire.Error) {
+	if c.Hash == "" || c.Reason == "" {
+		return "", refuseWith(wire.CodeInvalid, "a write-off needs the hash of a blob and a reason")
+	}
+	if isWrittenOff(t.Txn, c.Hash) {
+		return c.Hash, nil
+	}
+	if c.Placeholder != nil {
+		if err := t.replaceLostSegment(c.Hash, *c.Placeholder); err != nil {
+			return "", err
+		}
+	}
+	t.dropLostResults(c.Outputs)
+	t.dropLostSums(c.Hash)
+	t.put(tableWrittenOff, &wire.WrittenOffBlob{
+		Hash: c.Hash, What: c.What, Reason: c.Reason, By: t.actor, Time: t.now, Meta: wire.Meta{CreateIndex: t.index, ModifyIndex: t.index},
+	})
+	return c.Hash, nil
+}
+
+// replaceLostSegment replaces a segment of the attempt log with its placeholder. The lost blob is never accepted again: old
+// extraction plans still name it, and later erasures do not search it.
+func (t *tx) replaceLostSegment(hash string, placeholder wire.AttemptSegment) *wire.Error {
+	old := firstRecord[wire.AttemptSegment](t.Txn, tableSegments, "id", placeholder.First)
+	if old == nil || old.Hash != hash || old.Last != placeholder.Last || placeholder.Hash == "" || placeholder.Hash == hash {
+		return refuseWith(wire.CodeConflict, "blob %s is not the segment with attempts %d to %d", hash, placeholder.First, placeholder.Last)
+	}
+	placeholder.CreateIndex, placeholder.ModifyIndex = old.CreateIndex, t.index
+	t.put(tableSegments, &placeholder)
+	t.put(tableErased, &erasedFile{hash, t.index})
+	t.restartQuestions(old.Last)
+	l := attemptLog(t.Txn)
+	l.Known -= t.dropKnown(old.First, old.Last)
+	l.Lost += old.Last - old.First + 1
+	t.put(tableLog, &l)
+	return nil
+}
+
+// dropLostResults deletes the cached and latest results that have one of the outputs, so that their stages run again.
+func (t *tx) dropLostResults(outputs []string) {
+	isAffected := func(named map[string]string) bool {
+		for _, hash := range named {
+			if slices.Contains(outputs, hash) {
+				return true
+			}
+		}
+		return false
+	}
+	for _, r := range listRecords[wire.CachedResult](nil, t.Txn, tableKept, "id") {
+		if isAffected(r.Outputs) {
+			must(0, t.Delete(tableKept, r))
+		}
+	}
+	for _, r := range listRecords[wire.LatestResult](nil, t.Txn, tableHeads, "id") {
+		if isAffected(r.Outputs) || slices.Contains(outputs, r.Plan) {
+			must(0, t.Delete(tableHeads, r))
+		} else if isAffected(r.Inputs) { // a run without new data would be given these inputs again
+			kept := *r
+			kept.Inputs = maps.Clone(r.Inputs)
+			maps.DeleteFunc(kept.Inputs, func(_, hash string) bool { return slices.Contains(outputs, hash) })
+			t.put(tableHeads, &kept)
+		}
+	}
+}
+
+// dropLostSums has item sums and live counts that were in a lost blob computed again from the attempt log.
+func (t *tx) dropLostSums(hash string) {
+	for _, q := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
+		if q.Blob != hash && q.Counts != hash {
+			continue
+		}
+		next := *q
+		next.Position, next.Blob, next.ModifyIndex = q.Began, "", t.index
+		if q.Counts == hash {
+			next.Counts, next.Counted = "", 0
+		}
+		t.put(tableQuestions, &next)
+	}
+}
+
+// reinstateBlob ends a write-off. Erasures that ended since the write-off have not searched the blob, so they are reopened.
+func (t *tx) reinstateBlob(c wire.ReinstateBlob) (string, *wire.Error) {
+	w := firstRecord[wire.WrittenOffBlob](t.Txn, tableWrittenOff, "id", c.Hash)
+	if w == nil {
+		return "", refuseWith(wire.CodeNotFound, "blob %s is not written off", c.Hash)
+	}
+	must(0, t.Delete(tableWrittenOff, w))
+	for _, f := range listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id") {
+		if f.Erased != 0 && f.ModifyIndex > w.CreateIndex {
+			reopened := *f
+			reopened.Erased, reopened.ModifyIndex = 0, t.index
+			t.put(tableForgotten, &reopened)
+		}
+	}
+	return c.Hash, nil
+}
+
+// noteUnsearched applies the parts of an erasure that concern written-off blobs. It refuses an erasure that has skipped a blob
+// which was reinstated since.
+func (t *tx) noteUnsearched(c wire.Erase) *wire.Error {
+	for _, hash := range c.Unsearched {
+		if !isWrittenOff(t.Txn, hash) {
+			return refuseWith(wire.CodeConflict, "blob %s is stored again and must be searched", hash)
+		}
+	}
+	for _, dataset := range c.DeferredRuns {
+		t.put(tableDeferredRuns, &deferredRuns{dataset})
+	}
+	for _, dataset := range c.ErasedRuns {
+		if d := firstRecord[deferredRuns](t.Txn, tableDeferredRuns, "id", dataset); d != nil {
+			must(0, t.Delete(tableDeferredRuns, d))
+		}
+	}
+	return nil
+}
+
+func isWrittenOff(txn *memdb.Txn, hash string) bool {
+	return firstRecord[wire.WrittenOffBlob](txn, tableWrittenOff, "id", hash) != nil
+}
+
+// IsWrittenOff reports whether an admin has written off a blob.
+func (v *View) IsWrittenOff(hash string) bool { return isWrittenOff(v.txn, hash) }
+
+// WrittenOffBlobs lists the written-off blobs by hash.
+func (v *View) WrittenOffBlobs() []*wire.WrittenOffBlob {
+	return allRecords[wire.WrittenOffBlob](v, nil, tableWrittenOff, "id")
+}
+
+// HasJournalRecords reports whether a blob has the records of a journal's segment.
+func (v *View) HasJournalRecords(hash string) bool {
+	return slices.ContainsFunc(v.Journals(), func(j *wire.Journal) bool {
+		return slices.ContainsFunc(j.Segments, func(s wire.JournalSegment) bool { return s.Records == hash })
+	})
+}
+
+// AwaitedSegment returns the hash of a written-off blob that has records of a journal, or "". That journal cannot be read until
+// the blob is restored: without the blob, older segments would bring back deleted records.
+func (v *View) AwaitedSegment() string {
+	for w := range eachRecord[wire.WrittenOffBlob](v, tableWrittenOff, "id") {
+		if v.HasJournalRecords(w.Hash) {
+			return w.Hash
+		}
+	}
+	return ""
+}
+
+// DeferredRuns lists the datasets of erased students whose MLflow runs are not erased yet.
+func (v *View) DeferredRuns() (datasets []string) {
+	for d := range eachRecord[deferredRuns](v, tableDeferredRuns, "id") {
+		datasets = append(datasets, d.Dataset)
+	}
+	return datasets
+}
