@@ -27,7 +27,7 @@ type Blob struct {
 type Open func(ctx context.Context, hash string) (io.ReadCloser, error)
 
 // List returns each blob that the records of a state refer to, directly or through manifests, whether it exists or not.
-// Erased blobs are not needed, although manifests still refer to them. Only manifests are read.
+// Erased and written-off blobs are not needed, although manifests still refer to them. Only manifests are read.
 func List(ctx context.Context, v *state.View, open Open) ([]Blob, error) {
 	return new(Lister).List(ctx, v, open)
 }
@@ -62,7 +62,7 @@ type walk struct {
 
 // visit adds a blob and the blobs that it refers to. owner describes the record at which the walk began.
 func (w *walk) visit(ctx context.Context, l link, what, owner string) error {
-	if !lake.ValidHash(l.hash) || w.view.IsErased(l.hash) {
+	if !lake.ValidHash(l.hash) || w.view.IsErased(l.hash) || w.view.IsWrittenOff(l.hash) {
 		return nil
 	}
 	if _, listed := w.position[l.hash]; !listed {
