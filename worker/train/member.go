@@ -194,7 +194,7 @@ func (m *member) trainInRound(ctx context.Context, g *collective.Group, seat dkt
 	if err == nil {
 		err = agreeOnHash(ctx, g, seat, m.st.BestHash)
 	}
-	return err
+	return explainDivergence(err, m.j.config, m.st.Epoch)
 }
 
 // steppedGroup is a group that tells the monitor which step is being reduced.

@@ -77,7 +77,8 @@ func Runs(k stagekind.Kind) bool { return functions[k] != nil }
 
 // Run carries out a task of a kind for which Runs returns true.
 func Run(ctx context.Context, env Env, a wire.Assignment) (wire.TaskResult, error) {
-	return functions[a.Stage.Kind](ctx, env, a)
+	r, err := functions[a.Stage.Kind](ctx, env, a)
+	return r, explainOverflow(err)
 }
 
 var _ = Handle(stagekind.Train, Train)

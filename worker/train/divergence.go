@@ -1,0 +1,44 @@
+package train
+
+import (
+	"errors"
+	"fmt"
+
+	"cohort/dkt"
+	"cohort/kernels"
+)
+
+// divergedError replaces the message of a *kernels.NonFiniteError. That message names the sequence in which the overflow
+// first appeared, which suggests bad data. Inputs are bounded, so the cause is always that the weights grew too large.
+type divergedError struct {
+	text  string
+	cause error
+}
+
+func (e *divergedError) Error() string { return e.text }
+func (e *divergedError) Unwrap() error { return e.cause }
+
+// explainDivergence returns err, or a *divergedError if err is an overflow in an epoch (from 0) of a training run.
+func explainDivergence(err error, c dkt.Config, epoch int) error {
+	overflow, ok := errors.AsType[*kernels.NonFiniteError](err)
+	if !ok {
+		return err
+	}
+	text := fmt.Sprintf("training diverged in epoch %d (%s is not finite or out of range): lower the learning rate train.lr, which is %g",
+		epoch+1, overflow.Tensor, c.Rate.Base)
+	if c.Decay > 0 {
+		text += fmt.Sprintf(", or train.weight_decay, which is %g", c.Decay)
+	}
+	return &divergedError{text, err}
+}
+
+// explainOverflow is explainDivergence for weights that overflow only after training, for example on the test students.
+func explainOverflow(err error) error {
+	overflow, ok := errors.AsType[*kernels.NonFiniteError](err)
+	if _, explained := errors.AsType[*divergedError](err); !ok || explained {
+		return err
+	}
+	return &divergedError{
+		fmt.Sprintf("the model's training diverged (%s is not finite or out of range): train it with a lower learning rate train.lr", overflow.Tensor), err,
+	}
+}
