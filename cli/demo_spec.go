@@ -3,11 +3,13 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
 	"cohort/dataplane/settings"
 	"cohort/kernels/cuda"
 )
@@ -186,10 +188,16 @@ func canTrain(t jobfile.TrainSpec) error {
 		return nil
 	}
 	gpus, err := cuda.GPUs()
-	if len(gpus) > 0 {
+	need := wire.MinCapability
+	if t.Precision == string(cuda.BF16) {
+		need = wire.MinCapabilityBF16
+	}
+	if slices.ContainsFunc(gpus, func(g cuda.GPU) bool { return g.Capability >= need }) {
 		return nil
 	}
-	if err == nil {
+	if len(gpus) > 0 {
+		err = fmt.Errorf("none has compute capability %.1f or later", need)
+	} else if err == nil {
 		_, err = cuda.Open(0, 0)
 	}
 	return fmt.Errorf("train.gpu: %q and train.precision: %q want a GPU here: %w", t.GPU, t.Precision, err)

@@ -51,6 +51,9 @@ func gpuUsage(n wire.NodeView) (all []string) {
 		if n.Resources.GPUs[k] == 0 {
 			use = "lost by a fault: start the worker again"
 		}
+		if g.Capability > 0 {
+			use = fmt.Sprintf("compute capability %.1f, %s", g.Capability, use)
+		}
 		all = append(all, fmt.Sprintf("%s (%s, driver %s, %s)", g.Name, formatBytes(g.MemoryMB<<20), valueOrDash(g.Driver), use))
 	}
 	return all

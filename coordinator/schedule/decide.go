@@ -174,8 +174,8 @@ func fitsNode(s *wire.Stage, n *wire.Node, free wire.Resources) bool {
 }
 
 // grantResources returns the resources that a task of the stage gets on a node with these free
-// ones. Of the GPUs with room it takes the one with the least left. ok is false if the task
-// can't run there.
+// ones. Of the GPUs that can run the task and have room, it takes the one with the least left.
+// ok is false if the task can't run there.
 func grantResources(s *wire.Stage, n *wire.Node, free wire.Resources) (granted wire.Resources, ok bool) {
 	granted = s.Resources
 	if n.Resources.MemoryMB == 0 && s.Kind != stagekind.Exec {
@@ -189,7 +189,7 @@ func grantResources(s *wire.Stage, n *wire.Node, free wire.Resources) (granted w
 	}
 	best := -1
 	for k, left := range free.GPUs {
-		if left >= s.GPU && (best < 0 || left < free.GPUs[best]) {
+		if left >= s.GPU && (best < 0 || left < free.GPUs[best]) && n.GPURuns(k, s) {
 			best = k
 		}
 	}

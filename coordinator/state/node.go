@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"cohort/coordinator/wire"
 )
 
@@ -19,6 +21,12 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	n.CreateIndex, n.ModifyIndex = t.index, t.index
 	if old != nil {
 		n.CreateIndex = old.CreateIndex
+	}
+	if t.level() < wire.LevelSafeguards { // the previous release would not store capabilities
+		n.GPUs = slices.Clone(n.GPUs)
+		for k := range n.GPUs {
+			n.GPUs[k].Capability = 0
+		}
 	}
 	if t.level() < wire.LevelVersions {
 		n.Stages = nil // replicas of the release before would not store them

@@ -30,6 +30,9 @@ func (v *View) withWaitReason(w *Watch, s *wire.Stage) *wire.Stage {
 		explained.Reason = fmt.Sprintf("waits for a worker that runs version %d of %s stages: upgrade the workers", s.CodeVersion(), s.Kind)
 		return &explained
 	}
+	if explained.Reason = v.lacksCapableGPU(w, s); explained.Reason != "" {
+		return &explained
+	}
 	if explained.Reason = v.tooLarge(w, s); explained.Reason != "" {
 		return &explained
 	}

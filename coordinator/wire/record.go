@@ -224,6 +224,8 @@ type GPU struct {
 	Name     string `json:"name"`
 	MemoryMB int64  `json:"memory_mb"`
 	Driver   string `json:"driver"` // version
+	// Capability is the CUDA compute capability, such as 8.6, from feature level LevelSafeguards on. 0 means unknown.
+	Capability float64 `json:"compute_capability,omitempty"`
 }
 
 // Dataset is an imported event log in the lake.

@@ -44,4 +44,6 @@ func Open(ordinal int, share float64) (Device, error) {
 type GPU struct {
 	Name   string
 	Memory int64 // bytes
+	// Capability is the compute capability, such as 8.6.
+	Capability float64
 }

@@ -87,7 +87,11 @@ func GPUs() ([]GPU, error) {
 		if err != nil {
 			return nil, fmt.Errorf("GPU %d: %w", k, err)
 		}
-		all[k] = GPU{name, memory}
+		major, minor, err := capabilityOf(d)
+		if err != nil {
+			return nil, fmt.Errorf("GPU %d: %w", k, err)
+		}
+		all[k] = GPU{Name: name, Memory: memory, Capability: float64(10*major+minor) / 10}
 	}
 	return all, nil
 }
@@ -110,12 +114,17 @@ func openGPU(o Options) (Device, error) {
 	return g, nil
 }
 
-func (g *gpu) open(d cu.Device, o Options) error {
-	major, err := d.Attribute(cu.ComputeCapabilityMajor)
-	if err != nil {
-		return err
+// capabilityOf returns a GPU's compute capability.
+func capabilityOf(d cu.Device) (major, minor int, err error) {
+	if major, err = d.Attribute(cu.ComputeCapabilityMajor); err != nil {
+		return 0, 0, err
 	}
-	minor, err := d.Attribute(cu.ComputeCapabilityMinor)
+	minor, err = d.Attribute(cu.ComputeCapabilityMinor)
+	return major, minor, err
+}
+
+func (g *gpu) open(d cu.Device, o Options) error {
+	major, minor, err := capabilityOf(d)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,41 @@
+package state
+
+import (
+	"fmt"
+
+	"cohort/coordinator/wire"
+)
+
+// lacksCapableGPU returns why a stage waits if it requires a GPU and no ready worker offers one with a sufficient compute
+// capability. It returns "" if the capability is not the obstacle.
+func (v *View) lacksCapableGPU(w *Watch, s *wire.Stage) string {
+	if s.GPU == 0 || s.OrCPU {
+		return ""
+	}
+	var best wire.GPU
+	var owner string
+	for _, n := range v.Nodes(w) {
+		for k, offered := range n.Resources.GPUs {
+			switch {
+			case offered == 0 || n.Status != wire.NodeReady:
+			case n.GPURuns(k, s):
+				return ""
+			case n.GPUs[k].Capability > best.Capability:
+				best, owner = n.GPUs[k], n.ID
+			}
+		}
+	}
+	found := "no worker offers a GPU"
+	if owner != "" {
+		found = fmt.Sprintf("the best is %s on worker %s, with %.1f", best.Name, owner, best.Capability)
+	}
+	need := s.MinCapability()
+	switch {
+	case need == wire.MinCapabilityBF16:
+		return fmt.Sprintf("waits for a GPU with compute capability %.1f or later, which bf16 requires (%s): "+
+			"add a worker with such a GPU, or set train.precision to fp32 or train.gpu to none", need, found)
+	case owner != "":
+		return fmt.Sprintf("waits for a GPU with compute capability %.1f or later (%s): add a worker with such a GPU, or set train.gpu to none", need, found)
+	}
+	return ""
+}

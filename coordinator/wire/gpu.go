@@ -1,0 +1,34 @@
+package wire
+
+import "encoding/json"
+
+// Minimum compute capabilities of NVIDIA GPUs.
+const (
+	MinCapability     = 7.0 // for any kernel
+	MinCapabilityBF16 = 9.0 // for train.precision bf16, whose kernels need thread block clusters
+)
+
+// MinCapability returns the compute capability that the stage's tasks need of a GPU.
+func (s *Stage) MinCapability() float64 {
+	if s.OrCPU {
+		return MinCapability // bf16 on a GPU never falls back to the CPU
+	}
+	var set struct {
+		Train struct {
+			Precision string `json:"precision"`
+		} `json:"train"`
+	}
+	if json.Unmarshal(s.Settings, &set) == nil && set.Train.Precision == "bf16" {
+		return MinCapabilityBF16
+	}
+	return MinCapability
+}
+
+// GPURuns reports whether the node's GPU with index k can run the stage's tasks. A GPU of unknown capability is eligible.
+func (n *Node) GPURuns(k int, s *Stage) bool {
+	if k >= len(n.GPUs) {
+		return true
+	}
+	c := n.GPUs[k].Capability
+	return c == 0 || c >= MinCapabilityBF16 || c >= s.MinCapability()
+}
