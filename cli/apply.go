@@ -32,6 +32,7 @@ func (p *program) apply(c *cli.Context) error {
 		p.talk("nothing is changed:")
 		return err
 	}
+	p.talkWarnings(folder.Warnings)
 	api, err := p.client(c)
 	if err != nil {
 		return err

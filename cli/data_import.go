@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path/filepath"
 	"strings"
+	"time"
 	"unicode"
 
 	"cohort/coordinator/jobfile"
@@ -39,6 +40,7 @@ func (p *program) dataImport(c *cli.Context) error {
 	if spec, err = checkSpec(spec, c.StringSlice("set")...); err != nil {
 		return err
 	}
+	p.talkWarnings(spec.Warnings(time.Now()))
 	api, err := p.client(c)
 	if err != nil {
 		return err

@@ -62,6 +62,10 @@ func (p *program) deployStart(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	asFlags := strings.NewReplacer("deploy.error_rate", "--error-rate", "deploy.p99_ms", "--p99", "deploy.", "--")
+	for _, w := range spec.Warnings(c.IsSet) {
+		p.talk("warning: %s", asFlags.Replace(w))
+	}
 	if c.Bool("default") {
 		if err := checkDefaultModel(c.Context, api); err != nil {
 			return err

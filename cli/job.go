@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"cohort/coordinator/jobfile"
 
@@ -56,14 +57,23 @@ func (p *program) readJobText(c *cli.Context) (f jobText, err error) {
 }
 
 // readSpec reads the job file of a command's first argument; dir is where its
-// paths are looked for first.
+// paths are looked for first. It prints the file's warnings.
 func (p *program) readSpec(c *cli.Context) (spec jobfile.Spec, dir string, err error) {
 	f, err := p.readJobText(c)
 	if err != nil {
 		return spec, "", err
 	}
-	spec, err = jobfile.ParseSpec(f.name, f.text, f.set...)
+	spec, err = p.parseJob(f)
 	return spec, f.dir, err
+}
+
+// parseJob parses a job file and prints its warnings.
+func (p *program) parseJob(f jobText) (jobfile.Spec, error) {
+	spec, err := jobfile.ParseSpec(f.name, f.text, f.set...)
+	if err == nil {
+		p.talkWarnings(jobfile.Warnings(f.text, time.Now(), f.set...))
+	}
+	return spec, err
 }
 
 func readLimited(path string) ([]byte, error) {

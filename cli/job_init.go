@@ -76,7 +76,7 @@ gates:                                 # on the held-out students; 0: off. These
   accuracy: 0.70
   improvement: 0.0001                  # of AUC, over what is in production: any that is beyond chance
   # logistic: true                     # refuse what a logistic regression beats
-  fold_spread: 0.05                    # of AUC between folds
+  # fold_spread: 0.05                  # of AUC between folds; needs cross_validate
   quality: true                        # the data passed its checks
 deploy:                                # replicas behind POST /invocations of every coordinator
   replicas: 2

@@ -25,7 +25,7 @@ func (p *program) jobRun(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	spec, err := jobfile.ParseSpec(f.name, f.text, f.set...)
+	spec, err := p.parseJob(f)
 	if err != nil {
 		return err
 	}

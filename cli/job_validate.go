@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"os"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -26,7 +25,6 @@ func (p *program) jobValidate(c *cli.Context) error {
 	if err := checkFiles(c.Context, &spec, dir); err != nil {
 		return err
 	}
-	p.talkWarnings(spec.Warnings(time.Now()))
 	if p.format == "json" {
 		return p.printJSON(spec)
 	}

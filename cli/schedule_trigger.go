@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -76,7 +75,6 @@ func (p *program) submitOrSchedule(c *cli.Context, api *client.Client, f jobText
 
 // storeSchedule uploads the files of a job, and stores it with its schedule.
 func (p *program) storeSchedule(c *cli.Context, api *client.Client, spec jobfile.Spec, dir string) error {
-	warnings := spec.Warnings(time.Now())
 	if err := p.resolve(c.Context, api.Blobs(), &spec, dir); err != nil {
 		return err
 	}
@@ -91,7 +89,6 @@ func (p *program) storeSchedule(c *cli.Context, api *client.Client, spec jobfile
 	if err != nil {
 		return err
 	}
-	p.talkWarnings(warnings)
 	p.talk("schedule %s is stored; next: %s; and now:", s.Name, nextOf(s))
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -18,6 +19,8 @@ import (
 
 // Folder is what the files say.
 type Folder struct {
+	Warnings []string // each begins with the path of its file
+
 	schedules   []scheduleFile
 	deployments []deploymentFile
 	alerts      *alertsFile // nil: no file says it
@@ -99,17 +102,25 @@ func (f *Folder) add(path string) error {
 		return err
 	}
 	if _, ok := keys["deployment"]; ok {
-		return f.addDeployment(path, text)
+		return f.addDeployment(path, text, keys["deploy"])
 	}
 	spec, err := jobfile.ParseSpec(path, text)
 	if err == nil && spec.Schedule.Cron == "" {
 		err = errors.New("has no schedule: \"cohort job run\" runs a job once")
 	}
 	f.schedules = append(f.schedules, scheduleFile{path, spec})
+	f.addWarnings(path, jobfile.Warnings(text, time.Now()))
 	return err
 }
 
-func (f *Folder) addDeployment(path string, text []byte) error {
+func (f *Folder) addWarnings(path string, warnings []string) {
+	for _, w := range warnings {
+		f.Warnings = append(f.Warnings, path+": "+w)
+	}
+}
+
+// addDeployment reads a deployment file. section is its key "deploy".
+func (f *Folder) addDeployment(path string, text []byte, section yaml.Node) error {
 	d := deploymentFile{path: path, Deploy: jobfile.DefaultDeploy()}
 	d.Deployment.Version = "production"
 	err := jobfile.ParseChecked(path, text, &d, func(note jobfile.Noter) {
@@ -121,6 +132,9 @@ func (f *Folder) addDeployment(path string, text []byte) error {
 		err = d.Deploy.Check("deploy")
 	}
 	f.deployments = append(f.deployments, d)
+	var written map[string]any
+	_ = section.Decode(&written) // err already reports a malformed section
+	f.addWarnings(path, d.Deploy.Warnings(func(key string) bool { return written[key] != nil }))
 	return err
 }
 

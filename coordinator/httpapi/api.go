@@ -109,6 +109,7 @@ type api struct {
 	patterns []string // that handle was called with
 	refusals refusals
 	underWay underWay
+	warnings jobWarnings
 	counter  *datasets.Counter
 }
 

@@ -250,7 +250,9 @@ func (a *api) getJob(w http.ResponseWriter, r *http.Request) error {
 		if err != nil {
 			return nil, err
 		}
-		return a.jobView(v, on, j, stages), nil
+		view := a.jobView(v, on, j, stages)
+		view.Warning = a.warnings.of(j)
+		return view, nil
 	})
 }
 

@@ -34,22 +34,9 @@ func DefaultSpec() Spec {
 // *SpecError with all faults.
 func ParseSpec(file string, text []byte, set ...string) (Spec, error) {
 	d := newDecoder(file, set)
-	spec := DefaultSpec()
-	root := d.parseDocument(text)
-	if root != nil {
-		if fieldAt(root, "data", "columns") != nil {
-			spec.Data.Columns = Columns{}
-		}
-		d.applyOverrides(root)
-		setLayout(root, &spec)
-		d.setPreset(root, &spec)
-		numberFolds(root)
-		if fieldAt(root, "tune") != nil {
-			spec.Tune = DefaultTune()
-		}
-		setKindDefaults(root, &spec)
-		setModelDefaults(root, &spec)
-		d.decode(root, &spec)
+	var spec Spec
+	if root := d.parseDocument(text); root != nil {
+		spec = d.decodeSpec(root)
 		spec.Data.Preset = ""
 		d.checkSpec(&spec)
 	}
@@ -57,6 +44,26 @@ func ParseSpec(file string, text []byte, set ...string) (Spec, error) {
 		return Spec{}, &SpecError{Faults: d.sortedFaults()}
 	}
 	return spec, nil
+}
+
+// decodeSpec applies the overrides to a job file and decodes it over the defaults. It does not check the values.
+func (d *decoder) decodeSpec(root *yaml.Node) Spec {
+	spec := DefaultSpec()
+	if fieldAt(root, "data", "columns") != nil {
+		spec.Data.Columns = Columns{} // see fillColumns
+	}
+	d.applyOverrides(root)
+	setLayout(root, &spec)
+	d.setPreset(root, &spec)
+	numberFolds(root)
+	if fieldAt(root, "tune") != nil {
+		spec.Tune = DefaultTune()
+	}
+	setKindDefaults(root, &spec)
+	setModelDefaults(root, &spec)
+	d.decode(root, &spec)
+	fillColumns(root, &spec)
+	return spec
 }
 
 // ParseStrict decodes a YAML mapping into the struct that into points to. Unknown or repeated

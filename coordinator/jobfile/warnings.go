@@ -5,11 +5,47 @@ import (
 	"time"
 )
 
-// Warnings returns what a valid job file may not mean, each with its key. now is the time of the next runs.
+// Warnings returns the warnings of a valid job file with the overrides in set: keys that have no effect, and schedules
+// that may not read the intended events. Each warning begins with its key. now is the time of the next runs.
+//
+// Unlike Spec.Warnings, it also finds a key that the file sets to its default value.
+func Warnings(text []byte, now time.Time, set ...string) []string {
+	d := newDecoder("", set)
+	root := d.parseDocument(text)
+	if root == nil {
+		return nil
+	}
+	s := d.decodeSpec(root)
+	written := d.has
+	if d.isGenerated() {
+		written = nil
+	}
+	return append(s.ignoredKeys(written), s.scheduleWarnings(now)...)
+}
+
+// Warnings is like the function Warnings, but takes a key as set only if its value differs from the default.
 func (s Spec) Warnings(now time.Time) []string {
+	return append(s.ignoredKeys(nil), s.scheduleWarnings(now)...)
+}
+
+// isGenerated reports whether the file has every key that Spec.Text always writes. In such a file, the presence of a key
+// does not mean that a person set it.
+func (d *decoder) isGenerated() bool {
+	text, _ := Spec{}.Text() // the zero value can be encoded
+	generated := newDecoder("", nil)
+	generated.decode(generated.parseDocument([]byte(text)), &Spec{})
+	for path := range generated.lines {
+		if !d.has(path) {
+			return false
+		}
+	}
+	return true
+}
+
+func (s Spec) scheduleWarnings(now time.Time) []string {
 	line, err := s.Schedule.Line()
 	if err != nil {
-		return nil // all of them are about schedules
+		return nil // there is no schedule
 	}
 	var all []string
 	if s.Data.Events != "" && !Stored(s.Data.Events) {

@@ -40,9 +40,13 @@ class Progress:
     def __init__(self) -> None:
         self._display: Any = _notebook_display()
         self._last, self._at = "", 0.0
+        self._warning = ""
 
     def show(self, job: Job) -> None:
         """Show how far a job is."""
+        if (warning := job.get("warning", "")) and warning != self._warning:
+            self._warning = warning
+            self.say(f"warning: {warning}")
         share, words = describe(job)
         bar = f"{job['id']} [{'=' * round(_BAR * share):{_BAR}}] {words}"
         ended = job["status"] in ("done", "failed", "stopped")

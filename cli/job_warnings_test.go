@@ -1,0 +1,45 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"cohort/coordinator/jobfile"
+)
+
+func TestJobWarnings_AreShownOnceByEveryCommand(t *testing.T) {
+	t.Parallel()
+	const (
+		job     = "name: g\nkind: graph\nstages: [{name: a, kind: noop}]\ntrain: {epochs: 3}\n"
+		warning = "train has no effect"
+	)
+	env := []string{"COHORT_ADDR=" + startCluster(t, 1).URL()}
+	once := write(t, "once.yaml", job)
+	scheduled := write(t, "scheduled.yaml", job+"schedule: '@daily'\n")
+	for _, args := range [][]string{
+		{"job", "validate", once},
+		{"job", "plan", once},
+		{"job", "run", once},
+		{"job", "status", "g"},
+		{"apply", scheduled},
+		{"job", "run", scheduled},
+	} {
+		if o := cohort(t, "", env, args...); strings.Count(o.out+o.err, warning) != 1 {
+			t.Errorf("%v: got %+v, want %q once", args, o, warning)
+		}
+	}
+	deployment := write(t, "d.yaml", "deployment: {model: m}\ndeploy: {canary: [10, 50]}\n")
+	if o := cohort(t, "", env, "apply", "--dry-run", deployment); !strings.Contains(o.err, "d.yaml: deploy.canary has no effect") {
+		t.Errorf("got %+v, want a warning about deploy.canary", o)
+	}
+}
+
+func TestJobInit_PrintsFilesWithoutWarnings(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"job", "pipeline"} {
+		if got := jobfile.Warnings([]byte(cohort(t, "", nil, "job", "init", kind).out), time.Time{}); len(got) > 0 {
+			t.Errorf("%s: got %q, want no warnings", kind, got)
+		}
+	}
+}

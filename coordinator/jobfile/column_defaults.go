@@ -1,0 +1,51 @@
+package jobfile
+
+import (
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"cohort/dataplane/settings"
+)
+
+// fillColumns sets the default of each column that the file does not name.
+//
+// The item is optional, so a file that names all required columns and no item describes a log without items. It gets the
+// default item only if another setting cannot work without one.
+func fillColumns(root *yaml.Node, s *Spec) {
+	if fieldAt(root, "data", "preset") != nil {
+		return // a preset names every column that its dataset has
+	}
+	c, defaults := &s.Data.Columns, settings.DefaultColumns()
+	fill := func(column *string, name string, key ...string) bool {
+		node := fieldAt(root, append([]string{"data", "columns"}, key...)...)
+		if *column != "" || node != nil && node.Tag != "!!null" {
+			return false
+		}
+		*column = name
+		return true
+	}
+	correct := []string{"correct"}
+	if node := fieldAt(root, "data", "columns", "correct"); node != nil && node.Kind != yaml.ScalarNode {
+		correct = append(correct, "column")
+	}
+	filled := []bool{
+		fill(&c.Student, defaults.Student, "student"),
+		fill(&c.Skill, defaults.Skill, "skill"),
+		fill(&c.Correct.Column, defaults.Correct.Column, correct...),
+		fill(&c.Time, defaults.Time, "time"),
+	}
+	if slices.Contains(filled, true) || s.needsItem() {
+		fill(&c.Item, defaults.Item, "item")
+	}
+}
+
+// needsItem reports whether the file is invalid without data.columns.item.
+func (s *Spec) needsItem() bool {
+	c := s.Data.Columns
+	splitsSkills := c.SkillSeparator != "" && c.SkillSeparator != settings.OneSkill
+	if s.Data.Lookup.File != "" || splitsSkills && c.ID == "" {
+		return true
+	}
+	return s.Kind != "import" && !s.readsDataset() && (s.Model.ReadsItems() || slices.Contains(s.Model.Inputs, "difficulty"))
+}

@@ -1,0 +1,78 @@
+package jobfile
+
+import (
+	"reflect"
+	"strings"
+)
+
+// ignoredFinder collects a warning for each key that is set but has no effect. ignored_rules.go has the rules.
+type ignoredFinder struct {
+	spec, defaults Spec
+	written        func(path string) bool // whether the file has the key; nil: unknown
+	warnings       []string
+}
+
+// ignoredKeys returns the warnings about keys that have no effect. written may be nil.
+func (s Spec) ignoredKeys(written func(path string) bool) []string {
+	f := ignoredFinder{spec: s, defaults: s.defaults(), written: written}
+	f.checkJob()
+	return f.warnings
+}
+
+// Warnings returns a warning for each key of the section that has no effect. written reports whether the user set a key,
+// such as "canary".
+func (s DeploySpec) Warnings(written func(key string) bool) []string {
+	f := ignoredFinder{
+		spec: Spec{Deploy: s}, defaults: Spec{Deploy: DefaultDeploy()},
+		written: func(path string) bool { return written(strings.TrimPrefix(path, "deploy.")) },
+	}
+	f.checkDeploy()
+	return f.warnings
+}
+
+// defaults returns the values of the keys that the file of s leaves out.
+func (s Spec) defaults() Spec {
+	d := DefaultSpecOf(s.Model.Kind)
+	if s.Train.Schedule != Falling {
+		d.Train = d.Train.WithoutFalling()
+	}
+	d.Model.Kind = ""
+	d.Tune, d.Gates, d.Deploy = DefaultTune(), DefaultGates(), DefaultDeploy()
+	return d
+}
+
+// warnIf adds a warning for each of the keys that is set, if they are ignored. why completes "KEY has no effect".
+func (f *ignoredFinder) warnIf(ignored bool, why string, paths ...string) {
+	for _, path := range paths {
+		if ignored && f.isSet(path, valueAt(f.spec, path), valueAt(f.defaults, path)) {
+			f.warnings = append(f.warnings, path+" has no effect "+why)
+		}
+	}
+}
+
+// isSet reports whether the user set the key at path or, for a section, any of its keys. A key that is empty or 0 by
+// default and in the file asks for nothing, so it does not count.
+func (f *ignoredFinder) isSet(path string, value, byDefault reflect.Value) bool {
+	if value.Kind() == reflect.Struct && value.Type() != reflect.TypeFor[Workers]() && value.Type() != reflect.TypeFor[Correct]() {
+		for k, key := range keysOf(value.Type()) {
+			if f.isSet(path+"."+key, value.Field(k), byDefault.Field(k)) {
+				return true
+			}
+		}
+		return false
+	}
+	changed := !reflect.DeepEqual(value.Interface(), byDefault.Interface())
+	if f.written == nil {
+		return changed
+	}
+	return f.written(path) && (changed || !value.IsZero())
+}
+
+// valueAt returns the field of s at a path such as "train.lr".
+func valueAt(s Spec, path string) reflect.Value {
+	v := reflect.ValueOf(s)
+	for key := range strings.SplitSeq(path, ".") {
+		v, _ = fieldOf(v, key)
+	}
+	return v
+}
