@@ -135,6 +135,11 @@ func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
 	f.run("operator", "snapshot", "save", backups, "-q") // with the list of the forgotten beside it
 	until(t, "a certificate", func() bool { return cohort(t, "", nil, "student", "certificate", student, "--addr", f.url).code == 0 })
 	after := productionOf(t, f.url, "dkt")
+	// Manifests still refer to erased blobs. A backup does not need them, and a repair does not bring them back.
+	f.run("operator", "snapshot", "save", backups, "-q")
+	if got := f.run("operator", "verify", "--from", backups, "-o", "json").out; !strings.Contains(got, `"restored": []`) {
+		t.Errorf("verify after an erasure: got %s, want nothing restored", got)
+	}
 	f.checkGone(student)
 	f.checkRuns(hers, other)
 	if got := f.run("student", "certificate", student).out; !strings.Contains(got, "mlflow-artifacts:/0/"+other) || strings.Contains(got, hers) {

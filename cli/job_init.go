@@ -127,7 +127,7 @@ routes: 127.0.0.1:7074   # between the coordinators' stream servers; any free po
 #     - {name: stuck, when: stage-waiting, for: 30m, again: 4h}
 #   # when: job-failed, stage-waiting, worker-lost, no-workers, schedule-late,
 #   #   data-gate, drift, model-rolled-back, deployment-degraded, leader-changes,
-#   #   backup-late, coordinator-lost, disk-full, certificate-ends
+#   #   backup-late, blob-lost, coordinator-lost, disk-full, certificate-ends
 # backup:                # the leader saves a snapshot of the whole cluster: a folder, s3://, gs:// or azblob://
 #   to: /mnt/backup/cohort
 #   every: 24h

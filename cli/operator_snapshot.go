@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -36,7 +37,10 @@ func (p *program) snapshotSaveCommand() *cli.Command {
 The cluster goes on working. In a folder or a bucket only what is new is added, and the
 snapshots before stay; a file is written anew. Without --key-file whoever can read a
 snapshot can read students' answers. Coordinators save by themselves where their file says
-"backup: {to: WHERE, every: 24h, key: file:PATH}".`
+"backup: {to: WHERE, every: 24h, key: file:PATH}".
+
+If the cluster has lost a blob that it needs, the rest is saved as an incomplete snapshot and
+the exit code is 1. An existing FILE.zip is kept; the snapshot goes to FILE.incomplete.zip.`
 	return c
 }
 
@@ -52,28 +56,41 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 	}
 	began := time.Now()
 	s, err := p.saveUnlocked(c.Context, api, where, keys)
-	if err != nil {
+	note := api.NoteBackup
+	if errors.Is(err, backup.ErrIncomplete) {
+		note = api.NoteIncompleteBackup
+	} else if err != nil {
 		return err
 	}
-	if err := api.NoteBackup(c.Context, s.Backup(where)); err != nil {
-		p.talk("the snapshot is whole, but the cluster does not know of it: %v", err)
+	if s.Beside != "" {
+		p.talk("%s was kept; the snapshot is in %s", where, s.Beside)
+		where = s.Beside
+	}
+	if err := note(c.Context, s.Backup(where)); err != nil {
+		p.talk("the snapshot was saved, but the cluster does not know of it: %v", err)
 	}
 	forgotten, err := api.Forgotten(c.Context)
 	if err == nil {
 		err = backup.SaveForgotten(c.Context, where, keys, forgotten.Students)
 	}
 	if err != nil {
-		return fmt.Errorf("the snapshot is whole, but the list of forgotten students was not saved beside it: %w", err)
+		return errors.Join(s.Incomplete(), fmt.Errorf("the snapshot was saved, but the list of forgotten students was not saved beside it: %w", err))
 	}
 	p.warnOfDamage(s.Manifest)
-	if p.format == "json" {
-		return p.printJSON(snapshotOf(s.Manifest))
-	}
-	if p.quiet {
+	switch {
+	case p.format == "json":
+		if err := p.printJSON(snapshotOf(s.Manifest)); err != nil {
+			return err
+		}
+	case p.quiet:
 		p.printf("%s\n", s.Name)
-		return nil
+	default:
+		p.printf("%s: %s, %s added in %s\n", s.Name, formatBytes(s.Bytes), formatBytes(s.Added), formatDuration(time.Since(began)))
+		p.printBlobs("missing", s.Missing)
 	}
-	p.printf("%s: %s, %s added in %s\n", s.Name, formatBytes(s.Bytes), formatBytes(s.Added), formatDuration(time.Since(began)))
+	if err := s.Incomplete(); err != nil {
+		return fmt.Errorf("%w. No coordinator has a good copy: repair from an earlier backup with \"cohort operator verify --from WHERE\", then save again", err)
+	}
 	return nil
 }
 
@@ -110,6 +127,9 @@ func (p *program) progress(verb string) backup.Report {
 
 func (p *program) warnOfDamage(m *backup.Manifest) {
 	for _, hash := range m.Damaged {
+		if slices.ContainsFunc(m.Missing, func(b wire.LostBlob) bool { return b.Hash == hash }) {
+			continue
+		}
 		p.talk("blob %s is not in the snapshot: no coordinator has it as it was", hash)
 	}
 }
@@ -118,9 +138,10 @@ func (p *program) warnOfDamage(m *backup.Manifest) {
 type snapshot struct {
 	Name string `json:"name"`
 	wire.SnapshotPoint
-	Bytes   int64    `json:"bytes"`
-	Damaged []string `json:"damaged,omitempty"`
-	Whole   *bool    `json:"whole,omitempty"` // absent: it was not checked
+	Bytes   int64           `json:"bytes"`
+	Damaged []string        `json:"damaged,omitempty"`
+	Missing []wire.LostBlob `json:"missing,omitempty"` // needed blobs that it lacks
+	Whole   *bool           `json:"whole,omitempty"`   // absent: it was not checked
 
 	Tokens []heldToken `json:"tokens,omitempty"` // that the cluster had, where the snapshot was read
 }
@@ -143,7 +164,7 @@ func tokensOf(ctx context.Context, from backup.Reader, m *backup.Manifest) (held
 }
 
 func snapshotOf(m *backup.Manifest) snapshot {
-	return snapshot{Name: m.Name, SnapshotPoint: m.SnapshotPoint, Bytes: m.Bytes, Damaged: m.Damaged}
+	return snapshot{Name: m.Name, SnapshotPoint: m.SnapshotPoint, Bytes: m.Bytes, Damaged: m.Damaged, Missing: m.Missing}
 }
 
 func (p *program) snapshotListCommand() *cli.Command {
@@ -171,8 +192,8 @@ func (p *program) snapshotListCommand() *cli.Command {
 			}
 			all = append(all, snapshotOf(m))
 		}
-		err = printList(p, all, func(s snapshot) string { return s.Name }, "NAME | TAKEN | JOBS | VERSIONS | ATTEMPTS | SIZE", func(s snapshot) []string {
-			return []string{s.Name, toTheMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions), groupDigits(int64(s.Contents.Attempts)), formatBytes(s.Bytes)}
+		err = printList(p, all, func(s snapshot) string { return s.Name }, "NAME | TAKEN | JOBS | VERSIONS | ATTEMPTS | SIZE | MISSING", func(s snapshot) []string {
+			return []string{s.Name, toTheMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions), groupDigits(int64(s.Contents.Attempts)), formatBytes(s.Bytes), groupDigits(len(s.Missing))}
 		})
 		return errors.Join(append(damaged, err)...)
 	})
@@ -193,15 +214,17 @@ func (p *program) snapshotInspectCommand() *cli.Command {
 		defer from.Close() //nolint:errcheck // read only
 		damage := backup.Check(c.Context, from, m, p.progress("read"))
 		var tokens []heldToken
-		if damage == nil {
-			tokens, damage = tokensOf(c.Context, from, m)
+		if damage == nil || errors.Is(damage, backup.ErrIncomplete) {
+			if tokens, err = tokensOf(c.Context, from, m); err != nil {
+				damage = err
+			}
 		}
-		if err := p.showSnapshot(m, tokens, damage == nil); err != nil {
+		if err := p.showSnapshot(m, tokens, damage); err != nil {
 			return err
 		}
 		return damage
 	})
-	c.Description = placeHelp + "\n\nAll of it is read. Exit code: 0 it is whole, 1 it is damaged, 4 there is none."
+	c.Description = placeHelp + "\n\nAll of it is read. Exit code: 0 it is whole, 1 it is damaged or incomplete, 4 there is none."
 	return c
 }
 
@@ -224,7 +247,9 @@ func openSnapshot(c *cli.Context) (backup.Place, *backup.Manifest, error) {
 	return from, m, nil
 }
 
-func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, whole bool) error {
+// showSnapshot prints a snapshot with the result of backup.Check.
+func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, damage error) error {
+	whole := damage == nil
 	if p.format == "json" {
 		s := snapshotOf(m)
 		s.Whole, s.Tokens = &whole, tokens
@@ -235,13 +260,16 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, whole boo
 		return nil
 	}
 	state := "whole"
-	if !whole {
+	switch {
+	case errors.Is(damage, backup.ErrIncomplete):
+		state = "incomplete: lacks " + plural(len(m.Missing), "needed blob")
+	case !whole:
 		state = "damaged"
-	} else if n := len(m.Damaged); n > 0 {
-		state = "whole, without " + plural(n, "blob") + " that the cluster had lost"
+	case len(m.Damaged) > 0:
+		state = "whole, without " + plural(len(m.Damaged), "corrupt blob") + " that nothing needs"
 	}
 	n := m.Contents
-	return p.printTable("KEY | VALUE", [][]string{
+	err := p.printTable("KEY | VALUE", [][]string{
 		{"name", m.Name},
 		{"taken", toTheMinute(m.Taken)},
 		{"state", state},
@@ -257,17 +285,21 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, whole boo
 		{"blobs", groupDigits(m.Blobs)},
 		{"size", formatBytes(m.Bytes)},
 	})
+	p.printBlobs("missing", m.Missing)
+	return err
 }
 
 func (p *program) snapshotRestoreCommand() *cli.Command {
 	dry := &cli.BoolFlag{Name: "dry-run", Usage: "check the snapshot and the cluster, and change nothing"}
 	list := &cli.StringFlag{Name: "forgotten", Usage: "`FILE` from \"cohort student forgotten -o json\": who is forgotten again, beside those on the lists in WHERE"}
-	c := p.command("restore", "WHERE", "make an empty cluster what a snapshot is of", clientFlags(snapshotFlag(), snapshotKeyFlag(), list, dry), p.restoreSnapshot)
+	incomplete := &cli.BoolFlag{Name: "allow-incomplete", Usage: "accept a snapshot that lacks blobs which the cluster had lost"}
+	c := p.command("restore", "WHERE", "make an empty cluster what a snapshot is of", clientFlags(snapshotFlag(), snapshotKeyFlag(), list, incomplete, dry), p.restoreSnapshot)
 	c.Description = placeHelp + `
 
 The cluster has coordinators on new data folders, any number of them. Open jobs go on from
 their checkpoints once there are workers, deployments answer again, and schedules do with
-the firings that they missed what their "catchup" says. Damaged snapshots are refused.`
+the firings that they missed what their "catchup" says. Damaged snapshots are refused,
+and so are incomplete ones without --allow-incomplete.`
 	return c
 }
 
@@ -286,19 +318,27 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 		if err := to.CheckRestore(c.Context); err != nil {
 			return err
 		}
-		if err := backup.Check(c.Context, from, m, p.progress("read")); err != nil {
-			return err
+		damage := backup.Check(c.Context, from, m, p.progress("read"))
+		if damage != nil && (!c.Bool("allow-incomplete") || !errors.Is(damage, backup.ErrIncomplete)) {
+			return adviseOnIncomplete(damage)
 		}
 		p.talk("nothing was changed: the cluster is empty, and the snapshot can be restored")
-		return p.showSnapshot(m, nil, true)
+		return p.showSnapshot(m, nil, damage)
 	}
 	forgotten, err := readForgottenFile(c.String("forgotten"))
 	if err != nil {
 		return err
 	}
-	r, err := backup.Restore(c.Context, from, m, forgotten, to, p.progress("restored"))
+	restore := backup.Restore
+	if c.Bool("allow-incomplete") {
+		restore = backup.RestoreIncomplete
+	}
+	r, err := restore(c.Context, from, m, forgotten, to, p.progress("restored"))
 	if err != nil {
-		return err
+		return adviseOnIncomplete(err)
+	}
+	if err := m.Incomplete(); err != nil {
+		p.talk("%v. Repair from an earlier backup with \"cohort operator verify --from WHERE\"", err)
 	}
 	p.warnOfDamage(m)
 	if tokens, err := tokensOf(c.Context, from, m); err == nil && len(tokens) > 0 {
@@ -314,6 +354,14 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 			plural(n.Jobs, "job"), plural(n.Schedules, "schedule"), plural(n.Versions, "model version"), plural(int(n.Attempts), "attempt"))
 	}
 	return nil
+}
+
+// adviseOnIncomplete adds what to do to the refusal of an incomplete snapshot. It returns other errors unchanged.
+func adviseOnIncomplete(err error) error {
+	if errors.Is(err, backup.ErrIncomplete) {
+		return fmt.Errorf("%w. Choose another with --snapshot NAME, or accept it with --allow-incomplete", err)
+	}
+	return err
 }
 
 // readForgottenFile reads a list of forgotten students; an empty path stands for none.

@@ -13,7 +13,8 @@ func (p *program) snapshotPruneCommand() *cli.Command {
 		snapshotKeyFlag(),
 	}, p.pruneSnapshots)
 	c.Description = `The newest complete snapshot always stays, and so does the one that was the newest DURATION
-ago. Files that others need stay, too. Snapshots that are encrypted with a key that
+ago. Nothing is removed while the newest snapshot is incomplete.
+Files that others need stay, too. Snapshots that are encrypted with a key that
 --key-file does not have are not touched. Coordinators remove old snapshots by themselves
 where their file says "backup: {to: WHERE, every: 24h, keep: 720h}".`
 	return c
@@ -37,6 +38,10 @@ func (p *program) pruneSnapshots(c *cli.Context) error {
 	}
 	for _, name := range removed.Snapshots {
 		p.printf("%s\n", name)
+	}
+	if removed.Incomplete != "" {
+		p.talk("nothing is removed while the newest snapshot, %s, is incomplete: run \"cohort operator verify --from WHERE\", then save again", removed.Incomplete)
+		return nil
 	}
 	verb := "removed"
 	if c.Bool("dry-run") {

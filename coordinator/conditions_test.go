@@ -115,6 +115,14 @@ var conditions = map[string]func(s *troubled) (end func()){
 		s.submit(graphJob("to-be-saved"))
 		return func() { s.must(os.Remove(s.place())) }
 	},
+	jobfile.WhenBlobLost: func(s *troubled) func() {
+		hash := sealedSegment(s.t, s.api)
+		content := s.removeBlob(hash, s.ids...)
+		return func() {
+			_, err := lake.Write(s.t.Context(), s.api.Blobs(), content)
+			s.must(err)
+		}
+	},
 	jobfile.WhenCoordinatorLost: func(s *troubled) func() {
 		lost := s.leader()
 		s.stopCoordinator(lost, false)
@@ -193,7 +201,7 @@ func newTroubled(t *testing.T, seed uint64, when string, to notify.Receiver) *tr
 			if c.ID == "c1" {
 				c.CertificateEnds = func() time.Time { return time.Unix(s.certificate.Load(), 0) }
 			}
-			if when != jobfile.WhenBackupLate {
+			if when != jobfile.WhenBackupLate && when != jobfile.WhenBlobLost {
 				return
 			}
 			own, err := lake.OpenFolder(filepath.Join(c.DataDir, "blobs"))

@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/rejoin"
 	"cohort/coordinator/reports"
 	"cohort/coordinator/retention"
+	"cohort/coordinator/scrub"
 	"cohort/coordinator/security"
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
@@ -62,6 +63,12 @@ func (n *Node) openServices() {
 				n.reloadable.run(ctx, func(ctx context.Context, now Reloadable) { f(ctx, now.Backups) })
 			},
 		}).Named("backup"),
+		scrub.New(scrub.Config{
+			Core: core, Files: n.replica, Coordinators: n.members.List,
+			VerifyAt: func(ctx context.Context, addr string, q wire.VerifyCopiesRequest) (wire.VerifiedCopies, error) {
+				return n.members.ClientFor(addr).VerifyCopies(ctx, q)
+			},
+		}),
 		questions.New(questions.Config{
 			Core: core, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
 		}).Declare().Named("questions"),

@@ -224,4 +224,6 @@ type View interface {
 	Replicas(model string) map[int][]string
 	Evaluation(w *state.Watch, id string) (*wire.Evaluation, bool)
 	Backup() *wire.Backup
+	IncompleteBackup() *wire.Backup
+	LostBlobs() wire.LostBlobs
 }

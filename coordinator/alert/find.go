@@ -33,6 +33,7 @@ func findProblems(in Input) map[string][]problem {
 	findLostWorkers(in, add)
 	findDeploymentFaults(in, add)
 	findLateBackup(in, add)
+	findLostBlobs(in, add)
 	findLostCoordinators(in, add)
 	findFullDisks(in, add)
 	findEndingCertificates(in, add)
@@ -166,7 +167,7 @@ func findLostWorkers(in Input, add func(string, problem)) {
 
 // findLateBackup adds that there is no good backup although one was due.
 func findLateBackup(in Input, add func(string, problem)) {
-	if in.Facts.BackupEvery == 0 {
+	if findIncompleteBackup(in, add) || in.Facts.BackupEvery == 0 {
 		return
 	}
 	f := problem{

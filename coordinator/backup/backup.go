@@ -4,7 +4,7 @@
 //
 // Snapshots are stored in a folder, a bucket or a zip file, with these files:
 //
-//	snapshots/TIME-CHECKSUM.json  a Manifest; written last, so that its snapshot is complete
+//	snapshots/TIME-CHECKSUM.json  a Manifest; written last, so that all files that it lists exist
 //	blobs/AB/ABCD…                the cluster's blobs, named by their SHA-256
 //	parts/AB/ABCD…                parts of the states and of the lists of blobs, compressed by
 //	                              zstd and named by the SHA-256 of the compressed bytes
@@ -14,6 +14,9 @@
 //
 // Files are never changed. So a save that fails does not damage earlier snapshots, and each save adds
 // only the files that are not there yet.
+//
+// A save checks the snapshot against the blobs that its state needs (package needed). If the cluster has lost one, the
+// rest is saved, and the manifest lists what is missing. Such a snapshot is incomplete and never replaces a complete one.
 //
 // Only Prune removes files. No snapshot that stays, or is being saved, loses one, because
 //
@@ -61,6 +64,8 @@ type Manifest struct {
 	// Damaged has the hashes of blobs that could not be read undamaged from any coordinator. They
 	// are not in the snapshot.
 	Damaged []string `json:"damaged,omitempty"`
+	// Missing has the blobs that the state needs and the snapshot lacks. A snapshot with any is incomplete.
+	Missing []wire.LostBlob `json:"missing,omitempty"`
 
 	Name string `json:"-"` // the manifest's file name, without the folder and .json
 }

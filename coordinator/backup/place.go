@@ -2,7 +2,10 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"cohort/dataplane/archive"
@@ -33,14 +36,10 @@ func Open(ctx context.Context, location string, keys atrest.Keys) (Place, error)
 
 // SaveTo saves a snapshot to a folder or a bucket, to which it adds the files that are not there
 // yet, or to a zip file, which it replaces. The first of the keys encrypts it; without keys it is plain.
-// The error wraps ErrLocked while old snapshots are removed from the place.
+// The error wraps ErrLocked while old snapshots are removed from the place. See Save for ErrIncomplete.
 func SaveTo(ctx context.Context, from Cluster, location string, keys atrest.Keys, report Report) (s Saved, err error) {
 	if !archive.IsStore(location) {
-		err = archive.Create(location, func(w *archive.Writer) error {
-			s, err = Save(ctx, from, encryptFiles(w, keys), report)
-			return err
-		})
-		return s, err
+		return saveToZip(ctx, from, location, keys, report)
 	}
 	to, err := archive.OpenStore(ctx, location)
 	if err != nil {
@@ -48,6 +47,30 @@ func SaveTo(ctx context.Context, from Cluster, location string, keys atrest.Keys
 	}
 	defer to.Close() //nolint:errcheck // what was put is durable
 	return saveToStore(ctx, from, to, keys, report)
+}
+
+// saveToZip saves a snapshot to a zip file. An incomplete snapshot does not replace an existing file, which may be the last
+// good backup: it is saved beside it.
+func saveToZip(ctx context.Context, from Cluster, path string, keys atrest.Keys, report Report) (s Saved, err error) {
+	create := func(path string, acceptIncomplete bool) error {
+		return archive.Create(path, func(w *archive.Writer) (err error) {
+			s, err = Save(ctx, from, encryptFiles(w, keys), report)
+			if acceptIncomplete && errors.Is(err, ErrIncomplete) {
+				return nil
+			}
+			return err
+		})
+	}
+	_, statErr := os.Stat(path)
+	if err = create(path, errors.Is(statErr, os.ErrNotExist)); errors.Is(err, ErrIncomplete) {
+		beside := strings.TrimSuffix(path, filepath.Ext(path)) + ".incomplete" + filepath.Ext(path)
+		err = create(beside, true)
+		s.Beside = beside
+	}
+	if err != nil {
+		return Saved{}, err
+	}
+	return s, s.Incomplete()
 }
 
 func saveToStore(ctx context.Context, from Cluster, to archive.Store, keys atrest.Keys, report Report) (Saved, error) {

@@ -27,11 +27,14 @@ type Pruned struct {
 	Snapshots []string `json:"snapshots"` // names, oldest first
 	Files     int      `json:"files"`     // that no other snapshot needs
 	Bytes     int64    `json:"bytes"`     // their size
+	// Incomplete is the name of the newest snapshot if it is incomplete. Nothing is removed then.
+	Incomplete string `json:"incomplete,omitempty"`
 }
 
 // Prune removes old snapshots from a folder or a bucket, and the files that no other snapshot needs. A snapshot is old if
 // a newer one of the same cluster was saved more than keep ago, and is complete. So the newest ones stay, and that from
 // which the cluster can be restored as it was that long ago. Snapshots that are encrypted with other keys are ignored.
+// Nothing is removed while the newest snapshot is incomplete: any older one may have what the cluster has lost.
 // The error wraps ErrLocked if a save is under way. A dry run changes nothing.
 func Prune(ctx context.Context, location string, keys atrest.Keys, keep time.Duration, dryRun bool) (Pruned, error) {
 	if !archive.IsStore(location) {
@@ -64,7 +67,15 @@ func pruneStore(ctx context.Context, store archive.Store, keys atrest.Keys, keep
 		now = lock.taken
 	}
 	s := &survey{store: store, keys: keys, now: now, files: map[string]archive.File{}, needed: map[string]bool{}, blobs: map[string][]string{}}
-	old, err := s.findOld(ctx, keep)
+	all, err := s.readManifests(ctx)
+	if err != nil {
+		return p, fmt.Errorf("no snapshot was removed: %w", err)
+	}
+	if len(all) > 0 && len(all[len(all)-1].Missing) > 0 {
+		p.Incomplete = all[len(all)-1].Name
+		return p, nil
+	}
+	old, err := s.findOld(ctx, all, keep)
 	if err != nil {
 		return p, fmt.Errorf("no snapshot was removed: %w", err)
 	}
@@ -115,14 +126,7 @@ type storedManifest struct {
 }
 
 // findOld returns the snapshots that are too old, oldest first, and finds out what the others need.
-func (s *survey) findOld(ctx context.Context, keep time.Duration) (old []storedManifest, err error) {
-	if err := s.store.ListFiles(ctx, "", func(f archive.File) { s.files[f.Name] = f }); err != nil {
-		return nil, err
-	}
-	all, err := s.readManifests(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (s *survey) findOld(ctx context.Context, all []storedManifest, keep time.Duration) (old []storedManifest, err error) {
 	parts, err := newTextReader(ctx, &decryptingPlace{s.store, s.keys}, Text{})
 	if err != nil {
 		return nil, err
@@ -155,8 +159,11 @@ func (s *survey) folders() []string {
 	return all
 }
 
-// readManifests reads all manifests that are plain or encrypted with one of the keys, oldest first.
+// readManifests lists the files, and reads all manifests that are plain or encrypted with one of the keys, oldest first.
 func (s *survey) readManifests(ctx context.Context) (all []storedManifest, err error) {
+	if err := s.store.ListFiles(ctx, "", func(f archive.File) { s.files[f.Name] = f }); err != nil {
+		return nil, err
+	}
 	from := &decryptingPlace{s.store, s.keys}
 	for _, folder := range s.folders() {
 		for _, f := range s.files {
@@ -178,7 +185,7 @@ func (s *survey) readManifests(ctx context.Context) (all []storedManifest, err e
 
 // addNeeds adds the files that a snapshot needs, and reports whether all of them are there.
 func (s *survey) addNeeds(m storedManifest, parts *textReader) (complete bool, err error) {
-	complete = true
+	complete = len(m.Missing) == 0
 	add := func(name string) {
 		s.needed[name] = true
 		_, there := s.files[name]

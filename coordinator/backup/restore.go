@@ -55,9 +55,11 @@ func Tokens(ctx context.Context, from Reader, m *Manifest) ([]*wire.Token, error
 	return v.Tokens(nil), nil
 }
 
-// Check reads all files of a snapshot. If one is damaged, the error names it and wraps ErrDamaged.
+// Check reads all files of a snapshot. If one is damaged, the error names it and wraps ErrDamaged. If they are intact but
+// the state needs others, the error wraps ErrIncomplete. Check adds those to m.Missing, which previous releases left empty.
 func Check(ctx context.Context, from Reader, m *Manifest, report Report) error {
-	if _, err := loadState(ctx, from, m); err != nil {
+	v, err := loadState(ctx, from, m)
+	if err != nil {
 		return err
 	}
 	blobs, err := readBlobList(ctx, from, m)
@@ -65,11 +67,18 @@ func Check(ctx context.Context, from Reader, m *Manifest, report Report) error {
 		return err
 	}
 	counted := &counter{report: report}
-	return forEachBlob(ctx, blobs, func(ctx context.Context, b blob) error {
+	err = forEachBlob(ctx, blobs, func(ctx context.Context, b blob) error {
 		n, err := copyFile(ctx, from, blobFile(b.hash), b.hash, io.Discard)
 		counted.add(n)
 		return err
 	})
+	if err == nil && len(m.Missing) == 0 {
+		m.Missing, err = listMissing(ctx, from, v, blobs)
+	}
+	if err != nil {
+		return err
+	}
+	return m.Incomplete()
 }
 
 // loadState reads the state in the same way as a coordinator that restores it.
@@ -147,12 +156,23 @@ type Target interface {
 // Restore restores a snapshot to an empty cluster. It checks the whole snapshot before it changes
 // anything. Students who were forgotten since the snapshot was taken are forgotten again: those on the lists beside
 // it, and more. It sends the state last, so the cluster is still empty if a restore fails, and the
-// caller can start it again.
-func Restore(ctx context.Context, from Reader, m *Manifest, more []wire.ForgottenStudent, to Target, report Report) (r wire.RestoreReply, err error) {
+// caller can start it again. It refuses an incomplete snapshot with ErrIncomplete.
+func Restore(ctx context.Context, from Reader, m *Manifest, more []wire.ForgottenStudent, to Target, report Report) (wire.RestoreReply, error) {
+	return restore(ctx, from, m, more, to, report, false)
+}
+
+// RestoreIncomplete is like Restore, but also accepts an incomplete snapshot.
+func RestoreIncomplete(ctx context.Context, from Reader, m *Manifest, more []wire.ForgottenStudent, to Target, report Report) (wire.RestoreReply, error) {
+	return restore(ctx, from, m, more, to, report, true)
+}
+
+func restore(
+	ctx context.Context, from Reader, m *Manifest, more []wire.ForgottenStudent, to Target, report Report, acceptIncomplete bool,
+) (r wire.RestoreReply, err error) {
 	if err := to.CheckRestore(ctx); err != nil {
 		return r, err
 	}
-	if err := Check(ctx, from, m, nil); err != nil {
+	if err := Check(ctx, from, m, nil); err != nil && (!acceptIncomplete || !errors.Is(err, ErrIncomplete)) {
 		return r, err
 	}
 	forgotten, err := ReadForgotten(ctx, from)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"sync"
 
@@ -29,8 +30,8 @@ type Cluster interface {
 const (
 	// maxTransfers is how many blobs are copied at the same time.
 	maxTransfers = 8
-	// maxTries is how often Save starts a snapshot. It must start again if training removes a
-	// checkpoint that the state refers to before it is copied, or if the leader changes.
+	// maxTries is how often Save starts a snapshot. It must start again if the leader changes, or if the cluster
+	// removes a blob that the state refers to before it is copied, as training does with checkpoints.
 	maxTries = 5
 )
 
@@ -46,6 +47,8 @@ type Saved struct {
 	*Manifest
 	Files int   // number of files that were added
 	Added int64 // their size in bytes
+	// Beside is the zip file that has an incomplete snapshot, if SaveTo has kept an existing file at the location.
+	Beside string
 }
 
 // Backup returns the record by which the cluster remembers a snapshot that was saved to a location.
@@ -54,7 +57,7 @@ func (s Saved) Backup(location string) wire.Backup {
 }
 
 // Save takes a snapshot of the cluster and stores the files that are not there yet. After an error
-// the earlier snapshots are as before.
+// the earlier snapshots are as before. If the error wraps ErrIncomplete, the snapshot is saved and Saved describes it.
 func Save(ctx context.Context, from Cluster, to Writer, report Report) (Saved, error) {
 	s := &saver{from: from, to: to, report: report, stored: map[string]int64{}}
 	for _, prefix := range []string{"blobs/", "parts/"} {
@@ -62,14 +65,24 @@ func Save(ctx context.Context, from Cluster, to Writer, report Report) (Saved, e
 			return Saved{}, err
 		}
 	}
+	var before []wire.LostBlob
 	for try := 1; ; try++ {
-		m, err := s.save(ctx)
-		if err == nil {
-			return Saved{m, s.files, s.added}, nil
+		m, err := s.storeFiles(ctx)
+		if err != nil {
+			if !errors.Is(err, errChanged) || try == maxTries || ctx.Err() != nil {
+				return Saved{}, err
+			}
+			continue
 		}
-		if !errors.Is(err, errChanged) || try == maxTries || ctx.Err() != nil {
-			return Saved{}, err
+		// A blob is lost, and not just removed in the meantime, if a later state still needs it.
+		lost := slices.ContainsFunc(m.Missing, func(b wire.LostBlob) bool { return slices.Contains(before, b) })
+		switch {
+		case len(m.Missing) == 0 || lost:
+			return s.storeManifest(ctx, m)
+		case try == maxTries:
+			return Saved{}, fmt.Errorf("%w: %s is gone", errChanged, m.Missing[0].What)
 		}
+		before = m.Missing
 	}
 }
 
@@ -83,39 +96,66 @@ type saver struct {
 	stored  map[string]int64 // files that are there, by name
 	files   int
 	added   int64
-	damaged []string
+	damaged map[string]bool // blobs that were corrupt when they were last read
 }
 
-func (s *saver) save(ctx context.Context) (*Manifest, error) {
+// storeFiles takes a snapshot and stores all of its files but the manifest.
+func (s *saver) storeFiles(ctx context.Context) (*Manifest, error) {
 	snapshot, err := s.from.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer snapshot.Close() //nolint:errcheck // read only
 	m := &Manifest{Format: Format, SnapshotPoint: snapshot.SnapshotPoint}
-	s.damaged = nil
-	var packed int64
-	if m.State, packed, err = s.saveState(ctx, snapshot.State); err != nil {
-		return nil, err
-	}
-	m.Bytes = packed
-	// Checkpoints are copied first, since they are the only blobs that the cluster may remove
-	// meanwhile.
-	if err := s.copyBlobs(ctx, m.Checkpoints, true); err != nil {
-		return nil, err
-	}
-	if err := s.copyBlobs(ctx, snapshot.Hashes, false); err != nil {
-		return nil, err
-	}
-	if err := s.saveBlobList(ctx, m, snapshot.Hashes); err != nil {
-		return nil, err
-	}
-	m.Damaged = slices.Compact(slices.Sorted(slices.Values(s.damaged))) // a checkpoint is tried twice
-	text, err := m.encode()
+	s.damaged = map[string]bool{}
+	v, err := s.saveAndLoadState(ctx, m, snapshot.State)
 	if err != nil {
 		return nil, err
 	}
-	return m, s.to.Put(ctx, manifestFolder+m.Name+manifestSuffix, bytes.NewReader(text))
+	// Checkpoints are copied first, since training may remove them at any time.
+	hashes := slices.Concat(m.Checkpoints, snapshot.Hashes)
+	for _, some := range [][]string{m.Checkpoints, snapshot.Hashes} {
+		if err := s.copyBlobs(ctx, some); err != nil {
+			return nil, err
+		}
+	}
+	held := make(map[string]bool, len(hashes))
+	for _, hash := range hashes {
+		_, held[hash] = s.storedSize(blobFile(hash))
+	}
+	if m.Missing, err = s.findMissing(ctx, v, m, held); err != nil {
+		return nil, err
+	}
+	m.Damaged = slices.Sorted(maps.Keys(s.damaged))
+	return m, s.saveBlobList(ctx, m, held)
+}
+
+func (s *saver) storeManifest(ctx context.Context, m *Manifest) (Saved, error) {
+	text, err := m.encode()
+	if err == nil {
+		err = s.to.Put(ctx, manifestFolder+m.Name+manifestSuffix, bytes.NewReader(text))
+	}
+	if err != nil {
+		return Saved{}, err
+	}
+	return Saved{Manifest: m, Files: s.files, Added: s.added}, m.Incomplete()
+}
+
+// saveAndLoadState stores the state's text, adds it to the manifest, and returns the state.
+func (s *saver) saveAndLoadState(ctx context.Context, m *Manifest, text io.Reader) (v *state.View, err error) {
+	r, w := io.Pipe()
+	loaded := state.New()
+	var loader errgroup.Group
+	loader.Go(func() error {
+		defer io.Copy(io.Discard, r) //nolint:errcheck // it only keeps the writer from blocking
+		return loaded.Restore(r)
+	})
+	m.State, m.Bytes, err = s.saveState(ctx, io.TeeReader(text, w))
+	_ = w.Close() // always nil
+	if loadErr := loader.Wait(); err == nil && loadErr != nil {
+		err = fmt.Errorf("read the state to check the snapshot: %w", loadErr)
+	}
+	return loaded.Read(), err
 }
 
 // put stores a file and adds it to the sums of the Report.
@@ -179,9 +219,8 @@ func (s *saver) saveState(ctx context.Context, r io.Reader) (Text, int64, error)
 	return text, w.packed, nil
 }
 
-// copyBlobs stores the blobs that are not there yet. If a blob was removed from the cluster
-// meanwhile, it was an old checkpoint. That is an error only if needed is true.
-func (s *saver) copyBlobs(ctx context.Context, hashes []string, needed bool) error {
+// copyBlobs stores the blobs that are not there yet, and skips those of which the cluster has no good copy.
+func (s *saver) copyBlobs(ctx context.Context, hashes []string) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxTransfers)
 	for _, hash := range hashes {
@@ -189,32 +228,28 @@ func (s *saver) copyBlobs(ctx context.Context, hashes []string, needed bool) err
 			continue
 		}
 		group.Go(func() error {
-			err := s.copyBlob(ctx, hash)
-			if errors.Is(err, lake.ErrNotFound) {
-				if needed {
-					return fmt.Errorf("%w: checkpoint %s is gone", errChanged, hash)
-				}
-				return nil
+			if err := s.copyBlob(ctx, hash); !isLost(err) {
+				return err
 			}
-			return err
+			return nil
 		})
 	}
 	return group.Wait()
 }
 
-// copyBlob stores a blob, or adds it to the damaged ones. It tries twice, since a coordinator that
-// reads a damaged blob replaces it by another coordinator's copy.
+// copyBlob stores a blob, or only reads it if it is stored already. It tries twice, since a coordinator that
+// reads a corrupt blob replaces it with another coordinator's copy.
 func (s *saver) copyBlob(ctx context.Context, hash string) error {
-	for range 2 {
-		err := s.copyBlobOnce(ctx, hash)
-		if !errors.Is(err, lake.ErrCorrupt) {
-			return err
-		}
+	err := s.copyBlobOnce(ctx, hash)
+	if errors.Is(err, lake.ErrCorrupt) {
+		err = s.copyBlobOnce(ctx, hash)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.damaged = append(s.damaged, hash)
-	return nil
+	if delete(s.damaged, hash); errors.Is(err, lake.ErrCorrupt) {
+		s.damaged[hash] = true
+	}
+	return err
 }
 
 func (s *saver) copyBlobOnce(ctx context.Context, hash string) error {
@@ -223,24 +258,26 @@ func (s *saver) copyBlobOnce(ctx context.Context, hash string) error {
 		return err
 	}
 	defer r.Close() //nolint:errcheck // read only
+	if _, there := s.storedSize(blobFile(hash)); there {
+		_, err := io.Copy(io.Discard, r)
+		return err
+	}
 	return s.put(ctx, blobFile(hash), r)
 }
 
 // saveBlobList stores the list of the blobs that the snapshot has, and adds their number and size
 // to the manifest.
-func (s *saver) saveBlobList(ctx context.Context, m *Manifest, hashes []string) error {
+func (s *saver) saveBlobList(ctx context.Context, m *Manifest, held map[string]bool) error {
 	w, err := newTextWriter(ctx, s)
 	if err != nil {
 		return err
 	}
-	all := slices.Concat(hashes, m.Checkpoints)
-	slices.Sort(all)
 	m.Blobs = 0
-	for _, hash := range slices.Compact(all) {
-		size, there := s.storedSize(blobFile(hash))
-		if !there {
+	for _, hash := range slices.Sorted(maps.Keys(held)) {
+		if !held[hash] {
 			continue
 		}
+		size, _ := s.storedSize(blobFile(hash))
 		m.Blobs++
 		m.Bytes += size
 		if err := w.addLine(fmt.Appendf(nil, "%s %d\n", hash, size)); err != nil {

@@ -81,27 +81,29 @@ func (s *Service) ownBlobs() (all []string, err error) {
 	}
 }
 
-// serveSaved records that a backup was saved, so that metrics and alerts know its age.
-func (s *Service) serveSaved(w http.ResponseWriter, r *http.Request) error {
-	b, err := service.ReadJSON[wire.Backup](r)
-	if err != nil {
-		return err
+// serveSaved returns a handler that records a backup with a command, so that metrics and alerts know of it.
+func (s *Service) serveSaved(command wire.Number) func(http.ResponseWriter, *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		b, err := service.ReadJSON[wire.Backup](r)
+		if err != nil {
+			return err
+		}
+		s.Hold(0)
+		out, err := s.record(r.Context(), command, b)
+		if err != nil {
+			return err
+		}
+		return service.WriteJSON(w, wire.SubmitReply{Index: out.Index})
 	}
-	s.Hold(0)
-	out, err := s.record(r.Context(), b)
-	if err != nil {
-		return err
-	}
-	return service.WriteJSON(w, wire.SubmitReply{Index: out.Index})
 }
 
 // record stores in the state that a backup was saved. It does nothing while the cluster's
 // feature level is too low, since coordinators of the previous release could not read the command.
-func (s *Service) record(ctx context.Context, b wire.Backup) (wire.Outcome, error) {
-	if s.State.Read().Level() < wire.CmdPutBackup.Level() {
+func (s *Service) record(ctx context.Context, command wire.Number, b wire.Backup) (wire.Outcome, error) {
+	if s.State.Read().Level() < command.Level() {
 		return wire.Outcome{}, nil
 	}
-	return s.Commit(ctx, wire.CmdPutBackup, wire.PutBackup{Backup: b})
+	return s.Commit(ctx, command, wire.PutBackup{Backup: b})
 }
 
 // checkEmpty returns an error unless the state is empty: a snapshot must not replace anything that

@@ -69,7 +69,8 @@ func New(c Config) service.Service {
 	return service.Service{
 		Routes: []service.Route{
 			{Pattern: "GET /v1/snapshot", Leader: true, Serve: s.serveSnapshot},
-			{Pattern: "POST /v1/snapshot/saved", Leader: true, Serve: s.serveSaved},
+			{Pattern: "POST /v1/snapshot/saved", Leader: true, Serve: s.serveSaved(wire.CmdPutBackup)},
+			{Pattern: "POST /v1/snapshot/incomplete", Leader: true, Serve: s.serveSaved(wire.CmdPutIncompleteBackup)},
 			{Pattern: "POST /v1/snapshot/restore", Leader: true, Serve: s.serveRestore},
 		},
 		Lead: []func(context.Context){func(ctx context.Context) { s.Settings(ctx, s.save) }},
@@ -131,21 +132,40 @@ func (s *Service) saveIfDue(ctx context.Context, b Schedule) (due time.Time, err
 	if err != nil {
 		return due, err
 	}
-	if due = newest.Add(b.Every); time.Now().Before(due) {
+	if due = s.nextDue(newest, b); time.Now().Before(due) {
 		return due, nil
 	}
 	began := time.Now()
 	saved, err := SaveTo(ctx, API{Client: s.Own}, where, keys, nil)
 	s.Hold(0)
-	if err != nil {
+	command := wire.CmdPutBackup
+	switch {
+	case errors.Is(err, ErrIncomplete):
+		command = wire.CmdPutIncompleteBackup
+		s.Log.Error("a backup is incomplete; old backups are kept", "to", PlaceName(where), "error", err)
+	case err != nil:
+		return due, err
+	default:
+		s.Log.Info("backup saved", "snapshot", saved.Name, "to", PlaceName(where),
+			"bytes", saved.Bytes, "added", saved.Added, "took", time.Since(began))
+	}
+	if _, err := s.record(ctx, command, saved.Backup(where)); err != nil {
 		return due, err
 	}
-	s.Log.Info("backup saved", "snapshot", saved.Name, "to", PlaceName(where),
-		"bytes", saved.Bytes, "added", saved.Added, "took", time.Since(began))
-	if _, err := s.record(ctx, saved.Backup(where)); err != nil {
-		return due, err
+	return s.nextDue(saved.Manifest, b), nil
+}
+
+// nextDue returns when the snapshot after the newest one is due, which may be nil. An incomplete snapshot is followed
+// by another soon after the lost blobs are repaired.
+func (s *Service) nextDue(newest *Manifest, b Schedule) time.Time {
+	if newest == nil {
+		return time.Time{}
 	}
-	return began.Add(b.Every), nil
+	wait := b.Every
+	if len(newest.Missing) > 0 && s.State.Read().LostBlobs().Count == 0 {
+		wait = min(wait, retryInterval)
+	}
+	return time.UnixMilli(newest.Taken).Add(wait)
 }
 
 // prune removes old snapshots. After an error the next prune removes them.
@@ -163,21 +183,17 @@ func (s *Service) prune(ctx context.Context, b Schedule) {
 	}
 }
 
-// newestSnapshot returns when the newest snapshot in a place was taken. It returns the zero time if
-// there is none or the newest one is damaged.
-func newestSnapshot(ctx context.Context, where string, keys atrest.Keys) (time.Time, error) {
+// newestSnapshot returns the newest snapshot in a place, or nil if there is none or the newest one is damaged.
+func newestSnapshot(ctx context.Context, where string, keys atrest.Keys) (*Manifest, error) {
 	from, err := Open(ctx, where, keys)
 	if err != nil {
-		return time.Time{}, err
+		return nil, err
 	}
 	defer from.Close() //nolint:errcheck // read only
 	m, err := Read(ctx, from, "")
 	reply, ok := errors.AsType[*wire.Error](err)
 	if ok && reply.Code == wire.CodeNotFound || errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrDamaged) {
-		return time.Time{}, nil
+		return nil, nil
 	}
-	if err != nil {
-		return time.Time{}, err
-	}
-	return time.UnixMilli(m.Taken), nil
+	return m, err
 }

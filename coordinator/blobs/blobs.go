@@ -69,6 +69,7 @@ type Store struct {
 
 	mu        sync.Mutex           // guards below
 	removedAt map[string]time.Time // when Remove was called, by hash; see removalMemory
+	corrupt   map[string]bool      // see IsCorrupt
 	swept     time.Time            // when old entries of removedAt were last dropped
 }
 
@@ -81,7 +82,7 @@ func New(c Config) *Store {
 		c.IsErased = func(string) bool { return false }
 	}
 	c.Own = &refusing{c.Own, c.IsErased}
-	return &Store{Config: c, removedAt: map[string]time.Time{}}
+	return &Store{Config: c, removedAt: map[string]time.Time{}, corrupt: map[string]bool{}}
 }
 
 // Limits for requests to other coordinators.
@@ -186,8 +187,9 @@ func (s *Store) Has(ctx context.Context, hash string) (bool, error) {
 }
 
 // fetch copies a blob to this coordinator's own store from the first other one that has it. It
-// returns lake.ErrNotFound only if a majority of the voters does not have the blob: then Put cannot
-// have acknowledged it. If too few respond, the error is a wire.Error with CodeNoLeader.
+// returns lake.ErrNotFound only if a majority of the voters does not have the blob, so that Put cannot
+// have acknowledged it, or if all voters respond and none has a good copy. If too few respond, the error
+// is a wire.Error with CodeNoLeader. Either error may also wrap ErrLost.
 func (s *Store) fetch(ctx context.Context, hash string) error {
 	t := s.newVotes()
 	responses, stop := s.queryAll(ctx, t.others, func(ctx context.Context, c Copies) (bool, error) {
@@ -195,18 +197,26 @@ func (s *Store) fetch(ctx context.Context, hash string) error {
 	})
 	defer stop()
 	t.yes, t.no = 0, t.yes // this coordinator does not have it
+	corrupt := 0
 	for r := range responses {
 		if r.yes {
 			if r.err = s.copyFrom(ctx, r.Copies, hash); r.err == nil {
 				return nil
 			}
 		}
+		if r.Voter && errors.Is(r.err, lake.ErrCorrupt) {
+			corrupt++
+		}
 		t.count(r)
 	}
-	if t.no >= t.majority() {
-		return fmt.Errorf("%w: %s", lake.ErrNotFound, hash)
+	if t.no >= t.majority() || corrupt > 0 && t.no+corrupt == t.voters {
+		return fmt.Errorf("%w: %s: %w", lake.ErrNotFound, hash, ErrLost)
 	}
-	return t.unavailable("blob " + hash + " is not here, and too few others answer")
+	err := t.unavailable("blob " + hash + " is not here, and too few others answer")
+	if t.no+corrupt >= t.majority() {
+		return fmt.Errorf("%w: %w", ErrLost, err)
+	}
+	return err
 }
 
 // copyFrom copies a blob from another coordinator to this one's own store.
@@ -235,9 +245,7 @@ type repairingReader struct {
 func (r *repairingReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	if errors.Is(err, lake.ErrCorrupt) {
-		if failed := r.store.fetch(r.ctx, r.hash); failed == nil {
-			r.store.Logger.Warn("a blob was altered: another coordinator's has taken its place", "hash", r.hash)
-		}
+		_, _ = r.store.repair(r.ctx, r.hash, err) // it logs the outcome
 	}
 	return n, err
 }

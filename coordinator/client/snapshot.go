@@ -59,6 +59,12 @@ func (c *Client) NoteBackup(ctx context.Context, b wire.Backup) error {
 	return err
 }
 
+// NoteIncompleteBackup tells the cluster of a backup that lacks blobs.
+func (c *Client) NoteIncompleteBackup(ctx context.Context, b wire.Backup) error {
+	_, err := c.do(ctx, http.MethodPost, "/v1/snapshot/incomplete", b, nil)
+	return err
+}
+
 // CheckRestore asks whether a snapshot may be restored here: the cluster must be empty.
 func (c *Client) CheckRestore(ctx context.Context) error {
 	_, err := c.do(ctx, http.MethodPost, "/v1/snapshot/restore?check=true", nil, nil)

@@ -103,6 +103,9 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"HEAD /v1/copies/{hash}": {coordinator, 0, "Whether this coordinator holds a file itself", nil, nil, nil},
 	"PUT /v1/copies/{hash}":  {coordinator, large, "Store a file on this coordinator alone", nil, octets, anyJSON},
 
+	"POST /v1/verify":        {admin, 0, "Verify and repair blobs on all coordinators; repeat with the response's next until it is empty", nil, wire.VerifyRequest{}, wire.VerifyReply{}},
+	"POST /v1/copies/verify": {coordinator, 0, "Verify and repair some of this coordinator's own blobs", nil, wire.VerifyCopiesRequest{}, wire.VerifiedCopies{}},
+
 	"GET /v1/coordinators":              {readers, 0, "List the coordinators", nil, nil, []wire.Coordinator{}},
 	"POST /v1/coordinators/join":        {coordinator, 0, "A coordinator joins", nil, wire.JoinRequest{}, wire.JoinReply{}},
 	"POST /v1/coordinators/cleaned":     {coordinator, 0, "A coordinator has nothing left of erased students on its disk", nil, wire.CleanedDisk{}, wire.SubmitReply{}},
@@ -112,6 +115,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"POST /v1/upgrade/finish":           {admin, 0, "Use what all coordinators know since an upgrade", nil, nil, wire.Upgrade{}},
 	"GET /v1/snapshot":                  {admin | coordinator, readsStudents, "Everything that the cluster has acknowledged: a SnapshotPoint, the hashes of files, and the state, a line each", nil, nil, octets},
 	"POST /v1/snapshot/saved":           {admin | coordinator, 0, "Report a backup that is known to be good", nil, wire.Backup{}, wire.SubmitReply{}},
+	"POST /v1/snapshot/incomplete":      {admin | coordinator, 0, "Report a backup that lacks blobs", nil, wire.Backup{}, wire.SubmitReply{}},
 	"POST /v1/snapshot/restore": {admin, large, "Restore a snapshot into an empty cluster", []parameter{
 		{"check", false, "true: only whether the cluster is empty"}, {"index", 0, "that of the SnapshotPoint"}, {"sha256", "", "of the body"},
 	}, octets, wire.RestoreReply{}},

@@ -31,6 +31,7 @@ const (
 	WhenDegraded    = "deployment-degraded"
 	WhenLeaderFlaps = "leader-changes"
 	WhenBackupLate  = "backup-late"
+	WhenBlobLost    = "blob-lost"
 
 	WhenCoordinatorLost = "coordinator-lost"
 	WhenDiskFull        = "disk-full"
@@ -42,7 +43,7 @@ const (
 func AlertConditions() []string {
 	return []string{
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
-		WhenLeaderFlaps, WhenBackupLate, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
+		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
 	}
 }
 
@@ -67,6 +68,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenDegraded, When: WhenDegraded, For: "2m", Group: []string{"model"}, Again: "4h"},
 		{Name: WhenLeaderFlaps, When: WhenLeaderFlaps},
 		{Name: WhenBackupLate, When: WhenBackupLate, For: "2h", Again: "24h"},
+		{Name: WhenBlobLost, When: WhenBlobLost, Again: "4h"},
 		{Name: WhenCoordinatorLost, When: WhenCoordinatorLost, For: "1m", Again: "4h"},
 		{Name: WhenDiskFull, When: WhenDiskFull, For: "1m", Again: "4h"},
 		{Name: WhenCertificateEnds, When: WhenCertificateEnds, Again: "24h"},

@@ -69,6 +69,9 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdEditJournal:   applyBody((*tx).appendJournal),
 	wire.CmdSealJournal:   applyBody((*tx).sealJournal),
 
+	wire.CmdPutIncompleteBackup: applyBody((*tx).putIncompleteBackup),
+	wire.CmdPutLostBlobs:        applyBody((*tx).putLostBlobs),
+
 	wire.CmdPutAlertSettings: applyBody((*tx).putAlertSettings),
 	wire.CmdMarkJob:          applyBody((*tx).markJob),
 

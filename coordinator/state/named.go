@@ -12,7 +12,7 @@ import (
 // record keeps what it names.
 var namelessTables = []string{ //nolint:gochecknoglobals // only read
 	tableMeta, tableNodes, tableTasks, tableRequests, tableKeys, tableHistory, tableLog, tableKnown, tableAttempts, tableAlerts,
-	tableSilences, tableBackups, tableTokens, tableAuthorities, tableAuditKey, tableAudit, tableEpochs,
+	tableSilences, tableBackups, tableBlobHealth, tableTokens, tableAuthorities, tableAuditKey, tableAudit, tableEpochs,
 	tableForgotten, tableErased, tableCleaned, tableErasures, tableWrittenOff, tableDeferredRuns,
 }
 

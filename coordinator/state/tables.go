@@ -37,7 +37,8 @@ const (
 	tableAttempts    = "attempts"
 	tableAlerts      = "alerts"
 	tableSilences    = "silences"
-	tableBackups     = "backups" // one record: the newest good backup
+	tableBackups     = "backups"     // one record: the newest good backup
+	tableBlobHealth  = "blob_health" // one record
 	tableTokens      = "tokens"
 	tableAuthorities = "authorities" // left out of backups, see WriteBackup
 	tableAuditKey    = "audit_key"
@@ -127,6 +128,7 @@ func tables() []table {
 			newIndex("over", true, endedKey)),
 		newTable[wire.Silence](tableSilences, newIndex("id", true, func(s *wire.Silence) []byte { return textKey(s.ID) })),
 		newTable[wire.Backup](tableBackups, newIndex("id", true, func(*wire.Backup) []byte { return textKey("newest") })),
+		newTable[blobHealth](tableBlobHealth, newIndex("id", true, func(*blobHealth) []byte { return textKey("health") })),
 		newTable[wire.Token](tableTokens,
 			newIndex("id", true, func(t *wire.Token) []byte { return textKey(t.ID) }),
 			newIndex("hash", true, func(t *wire.Token) []byte { return textKey(t.Hash) })),

@@ -52,7 +52,9 @@ const (
 	CmdFormRound   Number = 70
 	CmdRecallTasks Number = 71
 
-	CmdPutBackup Number = 80
+	CmdPutBackup           Number = 80
+	CmdPutIncompleteBackup Number = 160
+	CmdPutLostBlobs        Number = 161
 
 	CmdPutToken     Number = 90
 	CmdDeleteToken  Number = 91
@@ -157,6 +159,9 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 	CmdAppendJournal: {14, "append_journal", ""},
 	CmdEditJournal:   {14, "edit_journal", "$journal, asked to $what"},
 	CmdSealJournal:   {14, "seal_journal", ""},
+
+	CmdPutIncompleteBackup: {LevelSafeguards, "put_incomplete_backup", "${backup.to}"},
+	CmdPutLostBlobs:        {LevelSafeguards, "put_lost_blobs", ""},
 
 	CmdPutAlertSettings: {12, "put_alert_settings", "alerts"},
 	CmdMarkJob:          {13, "mark_job", "$job"},

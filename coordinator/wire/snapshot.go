@@ -4,6 +4,7 @@ package wire
 //
 //	GET  /v1/snapshot                     SnapshotPoint, a line for each blob, the state's lines
 //	POST /v1/snapshot/saved  Backup       SubmitReply: a backup is known to be good
+//	POST /v1/snapshot/incomplete  Backup  SubmitReply: a backup lacks blobs
 //	POST /v1/snapshot/restore?check=true  RestoreReply: whether the cluster is empty
 //	POST /v1/snapshot/restore?index=N&sha256=HASH  the state's lines; RestoreReply
 
@@ -41,7 +42,7 @@ type RestoreReply struct {
 	Contents  SnapshotContents `json:"contents"`
 }
 
-// Backup is a snapshot that was saved whole.
+// Backup is a snapshot that was saved.
 type Backup struct {
 	Taken int64  `json:"taken_ms"`
 	Index uint64 `json:"index"`
@@ -49,7 +50,7 @@ type Backup struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// PutBackup notes the newest good backup. An older one changes nothing.
+// PutBackup notes the newest good backup or, with CmdPutIncompleteBackup, the newest incomplete one. An older one changes nothing.
 type PutBackup struct {
 	Backup Backup `json:"backup"`
 }

@@ -1,0 +1,35 @@
+package alert
+
+import (
+	"fmt"
+	"time"
+
+	"cohort/coordinator/jobfile"
+)
+
+// findLostBlobs adds that needed blobs have no good copy.
+func findLostBlobs(in Input, add func(string, problem)) {
+	if lost := in.View.LostBlobs(); lost.Count > 0 {
+		add(jobfile.WhenBlobLost, problem{
+			key: "blobs", text: "no coordinator has a good copy of " + lost.Describe(),
+			todo: "Repair from a backup with \"cohort operator verify --from WHERE\". If no backup has a blob, see \"cohort operator write-off --help\"",
+		})
+	}
+}
+
+// findIncompleteBackup adds that the newest backup lacks blobs, and reports whether it does. Waiting cannot solve that, so
+// the rule's For does not delay the incident.
+func findIncompleteBackup(in Input, add func(string, problem)) bool {
+	b := in.View.IncompleteBackup()
+	if b == nil {
+		return false
+	}
+	const longAgo = 1
+	add(jobfile.WhenBackupLate, problem{
+		key: "backup", since: longAgo,
+		text: fmt.Sprintf("the backup of %s is incomplete because needed blobs were missing or corrupt",
+			time.UnixMilli(b.Taken).UTC().Format("2006-01-02 15:04Z")),
+		todo: "Repair them with \"cohort operator verify --from WHERE\", then run \"cohort operator snapshot save WHERE\"",
+	})
+	return true
+}

@@ -1,0 +1,72 @@
+package blobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"cohort/dataplane/lake"
+)
+
+// ErrLost means that no coordinator that responded has a good copy of a blob, and that a majority responded.
+var ErrLost = errors.New("no coordinator has a good copy")
+
+// Verify reads this coordinator's copy of a blob into a writer. If the copy is missing or unreadable, Verify replaces it
+// with another coordinator's, and reports that. The error wraps ErrLost if there is no good copy.
+func (s *Store) Verify(ctx context.Context, hash string, to io.Writer) (repaired bool, err error) {
+	fault := s.readOwn(ctx, hash, to)
+	switch {
+	case fault == nil:
+		s.setCorrupt(hash, false)
+		return false, nil
+	case ctx.Err() != nil:
+		return false, ctx.Err()
+	case s.IsErased(hash):
+		return false, fmt.Errorf("%w: %w", ErrLost, fault)
+	}
+	return s.repair(ctx, hash, fault)
+}
+
+func (s *Store) readOwn(ctx context.Context, hash string, to io.Writer) error {
+	r, err := s.Own.Get(ctx, hash)
+	if err != nil {
+		return err
+	}
+	defer r.Close() //nolint:errcheck // read only
+	_, err = io.Copy(to, lake.ContextReader(ctx, r))
+	return err
+}
+
+// repair replaces this coordinator's copy of a blob, which has a fault, with another coordinator's.
+func (s *Store) repair(ctx context.Context, hash string, fault error) (repaired bool, err error) {
+	err = s.fetch(ctx, hash)
+	corrupt := err != nil && !errors.Is(fault, lake.ErrNotFound)
+	switch known := s.setCorrupt(hash, corrupt); {
+	case err == nil:
+		s.Logger.Warn("a blob was repaired from another coordinator", "hash", hash, "fault", fault)
+	case corrupt && !known:
+		s.Logger.Error("a blob is corrupt and could not be repaired", "hash", hash, "fault", fault, "error", err)
+	}
+	return err == nil, err
+}
+
+// setCorrupt records whether this coordinator's copy of a blob is corrupt, and returns the previous record.
+func (s *Store) setCorrupt(hash string, corrupt bool) (was bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	was = s.corrupt[hash]
+	if corrupt {
+		s.corrupt[hash] = true
+	} else {
+		delete(s.corrupt, hash)
+	}
+	return was
+}
+
+// IsCorrupt reports whether a reader has found this coordinator's copy of a blob corrupt, and could not repair it.
+func (s *Store) IsCorrupt(hash string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.corrupt[hash]
+}

@@ -1,0 +1,45 @@
+package state
+
+import "cohort/coordinator/wire"
+
+// blobHealth is what the leader and the last backup have found out about lost blobs.
+type blobHealth struct {
+	Lost             wire.LostBlobs `json:"lost"`
+	IncompleteBackup *wire.Backup   `json:"incomplete_backup,omitempty"` // the newest
+}
+
+func (v *View) blobHealth() blobHealth {
+	if h := firstRecord[blobHealth](v.txn, tableBlobHealth, "id"); h != nil {
+		return *h
+	}
+	return blobHealth{}
+}
+
+func (t *tx) putLostBlobs(c wire.LostBlobs) (string, *wire.Error) {
+	h := (&View{txn: t.Txn}).blobHealth()
+	h.Lost = c
+	t.put(tableBlobHealth, &h)
+	return "", nil
+}
+
+// putIncompleteBackup stores the newest incomplete backup; an older one changes nothing.
+func (t *tx) putIncompleteBackup(c wire.PutBackup) (string, *wire.Error) {
+	h := (&View{txn: t.Txn}).blobHealth()
+	if h.IncompleteBackup == nil || h.IncompleteBackup.Taken < c.Backup.Taken {
+		h.IncompleteBackup = &c.Backup
+		t.put(tableBlobHealth, &h)
+	}
+	return "", nil
+}
+
+// LostBlobs returns the needed blobs of which the leader has found no good copy.
+func (v *View) LostBlobs() wire.LostBlobs { return v.blobHealth().Lost }
+
+// IncompleteBackup returns the newest backup if it is incomplete, or nil.
+func (v *View) IncompleteBackup() *wire.Backup {
+	b, good := v.blobHealth().IncompleteBackup, v.Backup()
+	if b != nil && good != nil && good.Taken >= b.Taken {
+		return nil
+	}
+	return b
+}
