@@ -137,7 +137,7 @@ func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
 	after := productionOf(t, f.url, "dkt")
 	// Manifests still refer to erased blobs. A backup does not need them, and a repair does not bring them back.
 	f.run("operator", "snapshot", "save", backups, "-q")
-	if got := f.run("operator", "verify", "--from", backups, "-o", "json").out; !strings.Contains(got, `"restored": []`) {
+	if got := f.run("operator", "verify", "--from", backups, "-o", "json").out; !strings.Contains(got, `"restored":[]`) {
 		t.Errorf("verify after an erasure: got %s, want nothing restored", got)
 	}
 	f.checkGone(student)
