@@ -329,7 +329,7 @@ func freePort(t *testing.T) string {
 	return ports[0]
 }
 
-// A job is done once its model is to be deployed. What it prints says why the replicas do not start.
+// A job fails if the replicas of its model do not start, and says why.
 func TestAJobSaysWhyItsModelDoesNotServe(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -346,14 +346,9 @@ func TestAJobSaysWhyItsModelDoesNotServe(t *testing.T) {
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
 	job := pipelineOf(fmt.Sprintf("data: {events: %q, window: 6}", events), "register: {model: dkt, promote: true}", openGates, "deploy: {replicas: 1}")
 	o := cohort(t, job, nil, "job", "run", "-", "--addr", http)
-	o.expect(t, 0, "")
-	if !strings.Contains(o.out, "\ndeploy   ") {
-		t.Errorf("got %s", o.out)
-	}
-	until(t, "the reason", func() bool {
-		_, line, _ := strings.Cut(cohort(t, "", nil, "job", "status", "weekly", "--addr", http).out, "\ndeploy   ")
-		return strings.Contains(line, "serve "+taken.Addr().String()+": address already in use")
-	})
+	reason := "serve " + taken.Addr().String() + ": address already in use"
+	o.expect(t, 8, reason)
+	cohort(t, "", nil, "job", "wait", "weekly", "--addr", http).expect(t, 8, reason)
 }
 
 // A coordinator and two workers from three configuration files do what one

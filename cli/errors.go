@@ -95,7 +95,7 @@ func codeOf(c wire.Code) int {
 		return exitGate
 	case wire.CodeNotFound:
 		return exitNotFound
-	case wire.CodeConflict:
+	case wire.CodeConflict, wire.CodeRolledBack:
 		return exitConflict
 	case wire.CodeDenied, wire.CodeUnauthenticated:
 		return exitDenied

@@ -6,19 +6,21 @@ import (
 	"strings"
 	"time"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
 // plain prints a line for each change of a stage and each epoch.
 type plain struct {
-	w      io.Writer
-	stages map[string]string    // name → what was last said of it, from its start on
-	told   map[string]time.Time // likewise, when, of a stage with parts
-	wait   patience
-	epoch  int    // the last one said
-	drawn  bool   // the graph
-	counts string // what was last said of a large graph
-	said   time.Time
+	w         io.Writer
+	stages    map[string]string    // name → what was last said of it, from its start on
+	told      map[string]time.Time // likewise, when, of a stage with parts
+	wait      patience
+	epoch     int    // the last one said
+	drawn     bool   // the graph
+	deploying string // the last progress message of the deploy stage
+	counts    string // what was last said of a large graph
+	said      time.Time
 }
 
 func newPlain(w io.Writer) *plain {
@@ -45,6 +47,22 @@ func (p *plain) show(j wire.JobView) {
 		p.stage(s)
 	}
 	p.epochs(j)
+	p.deployment(j)
+}
+
+// deployment says what a running deploy stage waits for.
+func (p *plain) deployment(j wire.JobView) {
+	for _, s := range j.Stages {
+		if s.Kind != stagekind.Promote || s.Status != wire.Running {
+			continue
+		}
+		for _, r := range reportsOf(j, s.Name) {
+			if r.Message != "" && r.Message != p.deploying {
+				p.deploying = r.Message
+				p.report(s.Name + ": " + oneLine(r.Message))
+			}
+		}
+	}
 }
 
 // countEvery is how often the counts of a large graph are said.

@@ -12,7 +12,8 @@ import (
 func (p *program) jobWaitCommand() *cli.Command {
 	timeout := &cli.DurationFlag{Name: "timeout", Usage: "leave with 124 after `DURATION`; 0 waits on"}
 	c := p.command("wait", "JOB", "follow a job until it ends", clientFlags(timeout), p.jobWait)
-	c.Description = "Exit code: 0 done, 8 failed or stopped, 124 timed out."
+	c.Description = "A job that deploys its model ends when the new version serves traffic, and fails if it cannot.\n\n" +
+		"Exit code: 0 done, 8 failed or stopped, 124 timed out."
 	return c
 }
 

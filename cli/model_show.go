@@ -154,7 +154,14 @@ func networkLine(m wire.ModelManifest) string {
 
 // printEvaluation shows measures beside the baseline's, and what the gates say.
 func (p *program) printEvaluation(e wire.Evaluation) error {
-	rows := measureRows("all", e.Of, e.Against)
+	name := "all"
+	if e.Overlap != nil {
+		p.printf("AUC %.4f on all test students; %s\n\n", e.Of.AUC, e.Overlap)
+		if !e.Incomparable() {
+			name = "compared"
+		}
+	}
+	rows := measureRows(name, e.Paired(), e.Against)
 	for _, s := range e.Segments {
 		if s.Note != "" {
 			rows = append(rows, []string{s.Name, oneLine(s.Note), "", ""})
@@ -182,7 +189,7 @@ func (p *program) printEvaluation(e wire.Evaluation) error {
 
 // baselineHeader is the head of a column about what a version was compared with.
 func baselineHeader(e wire.Evaluation) string {
-	if e.Baseline == 0 {
+	if e.Baseline == 0 || e.Incomparable() {
 		return "PER-SKILL MEAN"
 	}
 	return fmt.Sprintf("VERSION %d", e.Baseline)

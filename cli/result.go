@@ -84,14 +84,17 @@ func (p *program) printResult(j wire.JobView) error {
 				rows = append(rows, measuredRow(b.name, m))
 			}
 		}
-		if e := r.Found; e != nil && e.BaselineWeights != "" {
+		if e := r.Found; e != nil && e.BaselineWeights != "" && e.Overlap == nil {
 			rows = append(rows, measuredRow("in production", e.Against))
 		}
-		if err := p.printTable("MODEL | AUC | ACCURACY | F1 | LOG LOSS | CALIBRATION ERROR", rows); err != nil {
+		if err := p.printTable(measuresHeader, rows); err != nil {
 			return err
 		}
 		if b, ok := r.Baselines["logistic"]; ok && r.Test.AUC <= b.AUC {
 			p.talk("the model is no better than a logistic regression: %s", betterHint(r.Kind))
+		}
+		if err := p.printOverlap(r); err != nil {
+			return err
 		}
 	}
 	if r.Weights != "" {
@@ -105,6 +108,22 @@ func (p *program) printResult(j wire.JobView) error {
 	}
 	p.printLife(r.modelOutcome)
 	return nil
+}
+
+// printOverlap shows the comparison with production if it does not cover all test students.
+func (p *program) printOverlap(r result) error {
+	e := r.Found
+	if e == nil || e.Overlap == nil {
+		return nil
+	}
+	if e.Incomparable() {
+		p.printf("\nnot compared with production: %s\n", e.Overlap)
+		return nil
+	}
+	p.printf("\n%s\n", e.Overlap)
+	return p.printTable(measuresHeader, [][]string{
+		measuredRow(cmp.Or(modelNames()[r.Kind], r.Kind), e.Paired()), measuredRow("in production", e.Against),
+	})
 }
 
 // printLife says which version the model is, and whether it goes into production.
@@ -131,7 +150,7 @@ func gainsOf(e *wire.Evaluation) string {
 	withInterval := func(against string) string {
 		return fmt.Sprintf("%+.2f %% against %s (95 %%: %+.2f to %+.2f %%)", 100*e.Gain, against, 100*e.GainLow, 100*e.GainHigh)
 	}
-	if e.BaselineWeights != "" {
+	if e.BaselineWeights != "" && !e.Incomparable() {
 		gains = append(gains, withInterval("the one in production"))
 	}
 	if e.Logistic != nil && e.Logistic.AUC > 0 {
@@ -140,8 +159,7 @@ func gainsOf(e *wire.Evaluation) string {
 	return cmp.Or(strings.Join(gains, ", "), withInterval("the skill mean"))
 }
 
-// printDeploymentOf says where the version that a job deployed stands. The job is done when the replicas are to
-// start, whether they can or not.
+// printDeploymentOf says where the version that a job deployed stands.
 func (p *program) printDeploymentOf(ctx context.Context, api *client.Client, j wire.JobView) {
 	r, err := resultOf(j)
 	if err != nil || r.Version == 0 {
@@ -157,6 +175,9 @@ func (p *program) printDeploymentOf(ctx context.Context, api *client.Client, j w
 	}
 	p.printf("deploy   %s\n", text)
 }
+
+// measuresHeader is the header of the table of models.
+const measuresHeader = "MODEL | AUC | ACCURACY | F1 | LOG LOSS | CALIBRATION ERROR"
 
 // measuredRow returns a row of the table of models.
 func measuredRow(name string, m wire.Measures) []string {

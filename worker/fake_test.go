@@ -246,6 +246,16 @@ func (c *cluster) StartDeployment(_ context.Context, model string, q wire.Deploy
 	return c.promoted, nil
 }
 
+func (c *cluster) Deployment(context.Context, string, uint64, time.Duration) (wire.DeploymentView, uint64, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	version := c.promotions[len(c.promotions)-1].Version
+	return wire.DeploymentView{
+		Deployment: wire.Deployment{Routes: []wire.Route{{Version: version, Percent: 100}}},
+		Versions:   []wire.DeployedVersion{{Version: version, Percent: 100, Ready: 1}},
+	}, c.promoted.Index, nil
+}
+
 func (c *cluster) Forgotten(context.Context) (wire.ForgottenReply, error) {
 	return wire.ForgottenReply{}, nil
 }

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -41,4 +42,13 @@ func (r *registry) StartDeployment(
 		return err
 	})
 	return out, err
+}
+
+// Deployment implements stage.Registry.
+func (r *registry) Deployment(ctx context.Context, model string, index uint64) (d wire.DeploymentView, next uint64, err error) {
+	err = callUntilAnswered(ctx, r.t.lease, func(ctx context.Context) (err error) {
+		d, next, err = r.n.cfg.API.Deployment(ctx, model, index, time.Second)
+		return err
+	})
+	return d, next, err
 }

@@ -40,6 +40,7 @@ type Coordinator interface {
 	Model(ctx context.Context, name string, index uint64, wait time.Duration) (wire.ModelView, uint64, error)
 	Promote(ctx context.Context, p wire.Promote) (wire.Outcome, error)
 	StartDeployment(ctx context.Context, model string, r wire.DeployRequest) (wire.Outcome, error)
+	Deployment(ctx context.Context, model string, index uint64, wait time.Duration) (wire.DeploymentView, uint64, error)
 	SealAttempts(ctx context.Context, after uint64) ([]wire.AttemptSegment, error)
 	Forgotten(ctx context.Context) (wire.ForgottenReply, error)
 	Progress(ctx context.Context, p wire.Progress) error

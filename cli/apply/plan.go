@@ -189,8 +189,18 @@ func (p *Planner) planDeployment(ctx context.Context, f deploymentFile) (c Chang
 			return c, nil
 		}
 	}
+	m, _, err := p.API.Model(ctx, model, 0, 0)
+	if err != nil {
+		return c, err //nolint:wrapcheck // it names the coordinator
+	}
+	if refused := m.RefuseRolledBack(&v.ModelVersion); refused != nil {
+		c.Action, c.Fields, c.Why = Wait, nil, refused.Message
+		return c, nil
+	}
 	c.do = func(ctx context.Context) error {
-		_, err := p.API.StartDeployment(ctx, model, wire.DeployRequest{Version: v.Version, Spec: f.Deploy, Auto: true, CheckIndex: now.ModifyIndex})
+		_, err := p.API.StartDeployment(ctx, model, wire.DeployRequest{
+			Version: v.Version, Spec: f.Deploy, Auto: true, CheckIndex: now.ModifyIndex, Unattended: true,
+		})
 		return err //nolint:wrapcheck // Do says what was done
 	}
 	return c, nil

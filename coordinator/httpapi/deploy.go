@@ -101,7 +101,7 @@ func (a *api) startDeployment(w http.ResponseWriter, r *http.Request) error {
 	}
 	c := wire.StartDeployment{
 		Model: model, Version: version.Version, Spec: q.Spec, Auto: q.Auto, Force: q.Force, Reason: q.Reason, CheckIndex: q.CheckIndex,
-		Default: q.Default,
+		Default: q.Default, Unattended: q.Unattended,
 	}
 	if c.Admin, err = a.isAdmin(r); err != nil {
 		return err

@@ -46,8 +46,10 @@ func (s *scrape) collectEvaluation(model, id string) {
 	if !ok {
 		return
 	}
-	s.put("evaluation_auc", e.Of.AUC, model, "candidate")
-	s.put("evaluation_auc", e.Against.AUC, model, "baseline")
+	s.put("evaluation_auc", e.Paired().AUC, model, "candidate")
+	if !e.Incomparable() {
+		s.put("evaluation_auc", e.Against.AUC, model, "baseline")
+	}
 	for _, g := range e.Gates {
 		s.flag("evaluation_gate_passed", g.Pass, model, g.Name)
 	}

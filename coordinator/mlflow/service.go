@@ -108,7 +108,7 @@ func writeError(w http.ResponseWriter, e *wire.Error) {
 		code = "RESOURCE_DOES_NOT_EXIST"
 	case wire.CodeMethod:
 		code, status = "ENDPOINT_NOT_FOUND", http.StatusNotFound
-	case wire.CodeGate, wire.CodeConflict, codeUpgrading:
+	case wire.CodeGate, wire.CodeConflict, wire.CodeRolledBack, codeUpgrading:
 		code, status = "INVALID_STATE", http.StatusBadRequest
 	case tracking.CodeExists:
 		code, status = "RESOURCE_ALREADY_EXISTS", http.StatusBadRequest

@@ -38,7 +38,15 @@ func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, i
 	b.addAfter(evaluateStage(b, spec, split, inputs), after...)
 	b.addAfter(registerStage(b, spec, split, inputs), evaluate, features)
 	if spec.Register.Promote && !run.Backfill {
-		b.addAfter(promoteStage(b, spec), register)
+		b.addPromotion(spec)
+	}
+}
+
+// addPromotion adds the promote stage. A deployment asks for no cores, because it only waits for replicas.
+func (b *builder) addPromotion(spec jobfile.Spec) {
+	b.addAfter(promoteStage(b, spec), register)
+	if spec.Deploys() {
+		b.stages[len(b.stages)-1].Resources = wire.Resources{}
 	}
 }
 

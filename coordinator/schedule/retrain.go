@@ -164,7 +164,7 @@ func (r *retraining) build(quality string) error {
 	b.addAfter(trainStage(b, spec, split, inputs), "shard")
 	b.addAfter(r.evaluateStage(inputs, quality), "train")
 	b.addAfter(r.registerStage(inputs), after...)
-	b.addAfter(promoteStage(b, spec), register)
+	b.addPromotion(spec)
 	for k := range b.stages {
 		if s := &b.stages[k]; stagekind.Of(s.Kind).Reusable {
 			s.Version = r.run.version(s.Kind)

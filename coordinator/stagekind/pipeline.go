@@ -65,6 +65,10 @@ const ReKTOnGPUs = 12
 // worker that can't do that refuses the task and says why.
 const BF16OnCPUs = 12
 
+// GuardedPromotions is the feature level from which on evaluations compare with production only on students that neither model
+// was trained on, and promotions respect rollbacks and wait until a deployed version serves.
+const GuardedPromotions = 15
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes},
@@ -125,7 +129,7 @@ var (
 	_ = define(Cross, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"cross": ContentGeneral}})
 
 	_ = define(Evaluate, Definition{
-		Levels: []int{1, ModelKinds, EvaluationCurves, FirstAnswers, Clocks}, AllCores: true,
+		Levels: []int{1, ModelKinds, EvaluationCurves, FirstAnswers, Clocks, GuardedPromotions}, AllCores: true,
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "production": ContentLearned,
 			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral,
@@ -143,7 +147,7 @@ var (
 		Memory:  Memory{Model: 10},
 	})
 	_ = define(Promote, Definition{
-		Levels: []int{1},
+		Levels: []int{1, GuardedPromotions},
 		Inputs: contents{"manifest": ContentGeneral, "evaluation": ContentGeneral},
 	})
 	_ = define(Compare, Definition{

@@ -68,11 +68,14 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 	// The version that was started last is the one whose replicas' job was submitted then.
 	replicas := v.JobsNamed(w, wire.ServeName(m.Name, version.Version), 1)
 	takenBack := deployed && d.Status == wire.RolledBack && len(replicas) > 0 && replicas[0].Submitted >= d.Started
+	rolledBack := m.RefuseRolledBack(version)
 	switch {
 	case takenBack && !d.Undone:
 		return wire.Attention{}, false // a person has taken it back
 	case takenBack:
 		a.Kind, a.Reason, a.Since = wire.TrafficTakenBack, d.Reason, d.Moved
+	case rolledBack != nil:
+		a.Kind, a.Reason = wire.NotPromoted, rolledBack.Message
 	case !evaluated:
 		a.Kind, a.Reason = wire.NotPromoted, "it has no evaluation"
 	case e.Candidate == e.BaselineWeights:

@@ -62,6 +62,9 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	if err := refuseWithoutWeights(v); err != nil {
 		return nil, false, err
 	}
+	if err := t.checkUnattended(v, c.Unattended); err != nil {
+		return nil, false, err
+	}
 	d = t.deployment(c.Model)
 	switch {
 	case d == nil && c.CheckIndex != 0:

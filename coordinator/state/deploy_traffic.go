@@ -15,6 +15,7 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		return "", err
 	}
 	if m.abandoned {
+		t.recordRollback(c.Model, m.from.Next, rollbackReason(c))
 		t.dropVersion(m.from, m.from.Next, wire.RolledBack, rollbackReason(c))
 		return c.Model, nil
 	}
@@ -24,6 +25,7 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		}
 	}
 	if m.from.Next != 0 || !slices.Equal(m.routes, m.from.Routes) {
+		t.trackTraffic(m, c)
 		t.storeRoutes(m, c)
 	}
 	return c.Model, nil

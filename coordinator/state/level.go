@@ -57,8 +57,12 @@ func (t *tx) featureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	if c.Level <= m.Level {
 		return "", refuseWith(wire.CodeConflict, "feature level is %d already", m.Level)
 	}
+	before := m.Level
 	m.Level = c.Level
 	t.put(tableMeta, &m)
+	if before < wire.LevelSafeguards && c.Level >= wire.LevelSafeguards {
+		t.recordEarlierRollbacks()
+	}
 	return "", nil
 }
 

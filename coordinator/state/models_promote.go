@@ -56,9 +56,13 @@ func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, passed string
 		return nil, "", err
 	}
 	v = t.version(p.Model, p.Version)
-	switch {
-	case v == nil:
+	if v == nil {
 		return nil, "", refuseUnknownVersion(p.Model, p.Version)
+	}
+	if err := t.checkUnattended(v, p.Unattended); err != nil {
+		return nil, "", err
+	}
+	switch {
 	case p.Force && !p.Admin:
 		return nil, "", refuseWith(wire.CodeDenied, "only an admin may pass over gates: name the admin token with --token-file or COHORT_TOKEN")
 	case p.Force && strings.TrimSpace(p.Reason) == "":
@@ -150,6 +154,7 @@ func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 	switch c.To {
 	case wire.Production:
 		c.Before = m.Production
+		t.trackProduction(c, t.replayHistory(m.Name).Past)
 		t.moveDisplaced(m.Name, m.Production, wire.Archived)
 	case wire.Staging:
 		t.moveDisplaced(m.Name, m.Staging, wire.Development)
@@ -158,7 +163,7 @@ func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 	t.putVersion(*v, func(v *wire.ModelVersion) { v.Stage = c.To })
 	t.appendChange(c)
 	stands := t.replayHistory(m.Name)
-	t.putModel(*m, func(m *wire.Model) {
+	t.putModel(*t.model(m.Name), func(m *wire.Model) {
 		m.Production, m.Previous, m.Staging = stands.Production(), stands.Previous(), stands.Staging()
 	})
 }

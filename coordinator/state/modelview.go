@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"cohort/coordinator/wire"
 )
@@ -62,6 +63,24 @@ func (v *View) VersionNamed(w *Watch, model, name string) (*wire.ModelVersion, b
 // Evaluation finds an evaluation by "JOB/STAGE".
 func (v *View) Evaluation(w *Watch, id string) (*wire.Evaluation, bool) {
 	return getRecord[wire.Evaluation](v, w, tableEvaluations, id)
+}
+
+// productionLineage returns the lineage of the version that an evaluate stage compares with, or nil.
+func (v *View) productionLineage(s *wire.Stage) *wire.Lineage {
+	model, ok := strings.CutPrefix(s.Inputs["production"], wire.ModelInput)
+	if !ok {
+		return nil
+	}
+	t := &tx{Txn: v.txn}
+	version := t.version(model, t.baselineVersion(model, s.Resolved["production"]))
+	if version == nil {
+		return nil
+	}
+	l := &wire.Lineage{Manifest: version.Manifest}
+	if r := version.Remaining; r != nil {
+		l.Remaining = &wire.RemainingData{Dataset: r.Dataset, Folds: r.Folds}
+	}
+	return l
 }
 
 // History lists a model's changes, oldest first.

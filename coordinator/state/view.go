@@ -203,6 +203,7 @@ func (v *View) Assignments(w *Watch, node, session string) []wire.Assignment {
 		s, _ := v.Stage(nil, k.Job, k.Stage)
 		a := wire.Assignment{Task: *k, Stage: *s}
 		a.Stage.Inputs, a.Stage.Resolved = s.Resolved, nil
+		a.Production = v.productionLineage(s)
 		if j, ok := v.Job(nil, k.Job); ok {
 			a.At = j.At
 		}

@@ -282,6 +282,8 @@ type Assignment struct {
 	Round *Round `json:"round,omitempty"`
 	At    int64  `json:"at_ms"`          // that the job's run is for
 	Last  string `json:"last,omitempty"` // the plan of the head of the stage's line
+	// Production describes the version whose weights are the input "production" of an evaluation.
+	Production *Lineage `json:"production,omitempty"`
 }
 
 // TasksReply is a worker's whole current set of assignments.

@@ -273,6 +273,8 @@ const (
 	CodeTooMany         Code = "too_many"    // 429, exit 7
 	CodeNoLeader        Code = "unavailable" // 503, exit 7
 	CodeInternal        Code = "internal"    // 500, exit 1
+	// CodeRolledBack refuses an unattended request for a version that was rolled back: 409, exit 5.
+	CodeRolledBack Code = "rolled_back"
 )
 
 // Error is an Outcome or reply that is not OK, as a Go error.

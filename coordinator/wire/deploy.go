@@ -100,7 +100,8 @@ type StartDeployment struct {
 	Force      bool               `json:"force,omitempty"`
 	Admin      bool               `json:"admin,omitempty"`
 	Reason     string             `json:"reason,omitempty"`
-	Default    bool               `json:"default,omitempty"` // make the model the default; from LevelDefaultModel on
+	Default    bool               `json:"default,omitempty"`    // make the model the default; from LevelDefaultModel on
+	Unattended bool               `json:"unattended,omitempty"` // see DeployRequest
 	Job        Job                `json:"job"`
 	Stages     []Stage            `json:"stages"`
 	CheckIndex uint64             `json:"check_index,omitempty"` // of the deployment

@@ -24,6 +24,8 @@ type DeployRequest struct {
 	// Default makes the model answer requests that name none, once it has traffic. It is also for a version
 	// that is deployed already.
 	Default bool `json:"default,omitempty"`
+	// Unattended says that a pipeline asks, not a person. A version that was rolled back is then refused with CodeRolledBack.
+	Unattended bool `json:"unattended,omitempty"`
 }
 
 // CheckDefaultModel refuses to make a model the default at a feature level before LevelDefaultModel.

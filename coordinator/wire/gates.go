@@ -24,7 +24,7 @@ func CheckGates(g jobfile.GatesSpec, e Evaluation) []GateResult {
 		results = append(results, atLeast("accuracy", "accuracy", e.Of.Accuracy, g.Accuracy))
 	}
 	if g.Improvement != 0 {
-		results = append(results, improvementGate(g.Improvement, e))
+		results = append(results, explainOverlap(improvementGate(g.Improvement, e), e))
 	}
 	if g.Logistic {
 		results = append(results, logisticGate(e))
@@ -56,6 +56,9 @@ func firstAnswersGate(e Evaluation) []GateResult {
 		little = 0.6  // AUC up to which a model knows little
 		slight = 0.05 // gain over the mean up to which a model knows little more
 	)
+	if o := e.Overlap; o != nil && o.FirstAnswers != nil {
+		e.Segments = []Segment{*o.FirstAnswers}
+	}
 	k := slices.IndexFunc(e.Segments, func(s Segment) bool { return s.Name == FirstAnswers && s.Note == "" })
 	if k < 0 {
 		return nil

@@ -12,6 +12,8 @@ type Model struct {
 	Previous   int    `json:"previous,omitempty"` // was in production before; 0: none
 	// Aliases name versions beside the stages.
 	Aliases map[string]int `json:"aliases,omitempty"`
+	// Rollbacks lists the versions that only a person may deploy or promote; from LevelSafeguards on.
+	Rollbacks []Rollback `json:"rollbacks,omitempty"`
 
 	Description string            `json:"description,omitempty"`
 	Tags        map[string]string `json:"tags,omitempty"`
@@ -194,6 +196,8 @@ type Evaluation struct {
 	Spread   float64   `json:"spread,omitempty"` // standard deviation over mean of Folds
 	Quality  string    `json:"quality"`          // what the data checks said: passed, or why not
 	Report   string    `json:"report"`           // blob: an EvaluationReport, JSON
+	// Overlap is set if the baseline may have been trained on test students; from LevelSafeguards on.
+	Overlap *Overlap `json:"overlap,omitempty"`
 
 	// The fields below are Apply's.
 	Gates   []GateResult `json:"gates"`
@@ -204,7 +208,7 @@ type Evaluation struct {
 
 // GateResult is what one gate says.
 type GateResult struct {
-	Name  string  `json:"name"` // auc | first_answers | accuracy | improvement | logistic | fold_spread | quality | margin
+	Name  string  `json:"name"` // auc | first_answers | accuracy | improvement | logistic | fold_spread | quality | margin | comparison
 	Value float64 `json:"value"`
 	Bound float64 `json:"bound"`
 	Pass  bool    `json:"pass"`
@@ -242,7 +246,7 @@ type RegisterSettings struct {
 // PromoteSettings are of the stage version → production. Inputs: "manifest" and
 // "evaluation" (the report). Result: {"promoted":bool,"version":…,"why":…}.
 // With Deploy, replicas are started first and the version goes into production with
-// the traffic.
+// the traffic. The stage then ends when the version serves, and fails if it cannot.
 type PromoteSettings struct {
 	Name   string              `json:"name"`
 	Gates  jobfile.GatesSpec   `json:"gates"` // a lack of improvement alone is a normal end
@@ -274,6 +278,8 @@ type Promote struct {
 	CheckIndex uint64     `json:"check_index,omitempty"` // of the model
 	// ArchiveExternal archives the other external versions in Stage, if that is staging or production.
 	ArchiveExternal bool `json:"archive_external,omitempty"`
+	// Unattended says that a pipeline asks, not a person. A version that was rolled back is then refused with CodeRolledBack.
+	Unattended bool `json:"unattended,omitempty"`
 }
 
 // SetModel sets an alias, a note or takes either away.

@@ -21,6 +21,7 @@ type RetrainModel struct {
 
 // marginGate is passed by a candidate that is at most a margin worse than its baseline.
 func marginGate(margin float64, e Evaluation) GateResult {
+	e.Of = e.Paired()
 	r := GateResult{Name: "margin", Value: e.Of.AUC - e.Against.AUC, Bound: -margin}
 	r.Pass = e.Of.AUC >= e.Against.AUC-margin
 	if r.Text = fmt.Sprintf("AUC %.4f is at most %.4g below the %.4f of %s", e.Of.AUC, margin, e.Against.AUC, baselineOf(e)); !r.Pass {
@@ -34,7 +35,7 @@ func marginGate(margin float64, e Evaluation) GateResult {
 func (s *EvaluateSettings) CheckGates(e Evaluation) []GateResult {
 	results := CheckGates(s.Gates, e)
 	if s.Margin != 0 {
-		results = append(results, marginGate(s.Margin, e))
+		results = append(results, explainOverlap(marginGate(s.Margin, e), e))
 	}
 	return results
 }

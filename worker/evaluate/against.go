@@ -27,7 +27,7 @@ type production struct {
 
 // loadProduction loads the model in production, if there is one.
 func (c *comparison) loadProduction(ctx context.Context) error {
-	hash := c.a.Stage.Inputs["production"]
+	hash := c.productionWeights
 	if hash == "" {
 		return nil
 	}

@@ -30,6 +30,7 @@ const (
 	firsts     = 4 // from which on first answers to a question are measured by themselves
 	predicted  = 5 // from which on the predictions are stored
 	groups     = 5 // from which on reports have groups of answers, and first answers are compared with the mean of each skill
+	overlaps   = 6 // from which on production is not tested on students that it was trained on
 )
 
 // evaluated is the result of an evaluation, as JSON.
@@ -41,7 +42,8 @@ type evaluated struct {
 var _ = train.Handle(stagekind.Evaluate, Evaluate)
 
 // Evaluate compares a candidate with the model in production, or with the mean of each skill if
-// there is none. Both predict the same answers, those of the students in the test part.
+// there is none. Both predict the same answers, those of the students in the test part. If the
+// model in production was trained on some of them, the comparison leaves those out, see wire.Overlap.
 func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := train.SettingsOf[wire.EvaluateSettings](a.Stage)
 	if err != nil {
@@ -62,7 +64,14 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	if err := addEarlierFindings(ctx, env, in, e); err != nil {
 		return r, err
 	}
-	c := &comparison{env: env, a: a, s: s, data: data, test: data.Parts[sequence.Test]}
+	c := &comparison{env: env, a: a, s: s, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}
+	var unseen map[string]bool
+	if e.Overlap, unseen, err = c.findOverlap(ctx); err != nil {
+		return r, err
+	}
+	if e.Overlap != nil {
+		c.productionWeights = ""
+	}
 	if err := c.predict(ctx); err != nil {
 		return r, err
 	}
@@ -72,28 +81,18 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	}
 	out.BySkill = c.bySkill
 	r.Outputs = map[string]string{}
-	if a.Stage.CodeVersion() >= firsts {
-		answers, err := readAnswers(ctx, env, data)
-		if err != nil {
-			return r, err
-		}
-		c.measureFirstAnswers(answers, e)
-		if a.Stage.CodeVersion() >= predicted {
-			made := prediction{data: data, test: c.test, logits: c.paired.Candidate, answers: answers}
-			if r.Outputs[outputPredictions], err = made.store(ctx, env.Blobs); err != nil {
-				return r, err
-			}
-		}
+	answers, err := c.measureAnswers(ctx, e, r.Outputs)
+	if err != nil {
+		return r, err
 	}
-	if s.Baselines {
-		env.Progress(wire.Progress{Message: "fitting the baselines"})
-		if out.Baselines, err = measureBaselines(ctx, env, data, s.Train.Seed); err != nil {
+	if e.Overlap != nil {
+		if c, err = c.compareUnseen(ctx, unseen, answers, e); err != nil {
 			return r, err
 		}
-		if a.Stage.CodeVersion() >= modelKinds {
-			m := wire.Measures(out.Baselines[logistic])
-			e.Logistic = &m
-		}
+		env.Logger.Warn("production is not compared on all test students", "reason", e.Overlap.String())
+	}
+	if err := out.addBaselines(ctx, env, a, s, data); err != nil {
+		return r, err
 	}
 	if err := c.storeReport(ctx, e); err != nil {
 		return r, err
@@ -103,6 +102,39 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	env.Logger.Info("evaluated", "auc", e.Of.AUC, "against", e.Against.AUC, "gain", e.Gain, "gain_low", e.GainLow,
 		"gain_high", e.GainHigh, "answers", e.Of.Answers)
 	return r, err
+}
+
+// measureAnswers measures first answers and stores the predictions, as far as the stage's version does that. It returns the
+// dataset's answers, or nil.
+func (c *comparison) measureAnswers(ctx context.Context, e *wire.Evaluation, outputs map[string]string) (*lake.Answers, error) {
+	if c.a.Stage.CodeVersion() < firsts {
+		return nil, nil
+	}
+	answers, err := readAnswers(ctx, c.env, c.data)
+	if err != nil {
+		return nil, err
+	}
+	c.measureFirstAnswers(answers, e)
+	if c.a.Stage.CodeVersion() >= predicted {
+		made := prediction{data: c.data, test: c.test, logits: c.paired.Candidate, answers: answers}
+		outputs[outputPredictions], err = made.store(ctx, c.env.Blobs)
+	}
+	return answers, err
+}
+
+// addBaselines measures the simple baselines on all test students, if the settings ask for them.
+func (out *evaluated) addBaselines(ctx context.Context, env train.Env, a wire.Assignment, s wire.EvaluateSettings, data *train.Corpus) (err error) {
+	if !s.Baselines {
+		return nil
+	}
+	env.Progress(wire.Progress{Message: "fitting the baselines"})
+	if out.Baselines, err = measureBaselines(ctx, env, data, s.Train.Seed); err != nil {
+		return err
+	}
+	if a.Stage.CodeVersion() >= modelKinds {
+		out.Evaluation.Logistic = new(wire.Measures(out.Baselines[logistic]))
+	}
+	return nil
 }
 
 // addEarlierFindings adds what earlier stages have found: the AUC of the folds and its spread, and
@@ -152,8 +184,9 @@ type comparison struct {
 	skillMean []float32      // logits of the mean of each skill
 	questions []int8         // see groupByQuestion; nil: not known
 
-	production   *production // nil: there is none
-	simultaneous bool        // both models predict each of several answers that were given together
+	productionWeights string      // content hash; empty: the mean of each skill is the baseline
+	production        *production // nil: there is none
+	simultaneous      bool        // both models predict each of several answers that were given together
 }
 
 // predict computes both models' logits.

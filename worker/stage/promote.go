@@ -19,6 +19,8 @@ type Registry interface {
 	Versions(ctx context.Context, model string) ([]wire.ModelVersion, error)
 	Promote(ctx context.Context, p wire.Promote) (wire.Outcome, error)
 	StartDeployment(ctx context.Context, model string, r wire.DeployRequest) (wire.Outcome, error)
+	// Deployment returns a model's deployment and the Raft index that it was read at. It waits briefly for a change after index.
+	Deployment(ctx context.Context, model string, index uint64) (wire.DeploymentView, uint64, error)
 }
 
 // promoted is the result of a promotion, as JSON.
@@ -31,7 +33,7 @@ type promoted struct {
 var _ = register(stagekind.Promote, runPromote)
 
 // runPromote has the coordinator move a version into production. If the candidate is sound but not
-// better than the version there, or if replicas can't serve it, the stage still succeeds.
+// better than the version there, was rolled back, or is of a kind that replicas can't serve, the stage still succeeds.
 func runPromote(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := settingsOf[wire.PromoteSettings](a.Stage)
 	if err != nil {
@@ -51,8 +53,12 @@ func runPromote(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 	env.Progress(wire.Progress{Message: fmt.Sprintf("promoting version %d of %s", version, s.Name)})
 	why := "the gates of job " + a.Stage.Job + " are passed"
 	out := promoted{Promoted: true, Version: version, Why: why}
-	if err := promoteVersion(ctx, env, s, version, why); err != nil {
+	index, err := promoteVersion(ctx, env, s, version, why)
+	if err != nil {
 		refused, ok := errors.AsType[*wire.Error](err)
+		if ok && refused.Code == wire.CodeRolledBack {
+			return promotionResult(env, s.Name, promoted{Version: version, Why: refused.Message})
+		}
 		if ok && refused.Code == wire.CodeInvalid {
 			// The coordinator would refuse it again.
 			return r, &dataplane.InputError{File: "stage " + a.Stage.Name, Text: refused.Message}
@@ -68,6 +74,11 @@ func runPromote(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 			return r, &GateError{refused.Message}
 		}
 		out.Promoted, out.Why = false, refused.Message
+	}
+	if out.Promoted && s.Deploy != nil {
+		if err := awaitServing(ctx, env, s.Name, version, index); err != nil {
+			return r, err
+		}
 	}
 	return promotionResult(env, s.Name, out)
 }
@@ -111,20 +122,19 @@ func findRegistered(ctx context.Context, env Env, model, manifest string) (int, 
 }
 
 // promoteVersion moves the version into production at once or, if the job file describes a
-// deployment, starts that.
-func promoteVersion(ctx context.Context, env Env, s wire.PromoteSettings, version int, why string) error {
+// deployment, starts that. It returns the Raft index of the command.
+func promoteVersion(ctx context.Context, env Env, s wire.PromoteSettings, version int, why string) (index uint64, err error) {
 	var out wire.Outcome
-	var err error
 	if s.Deploy != nil {
 		out, err = env.Registry.StartDeployment(ctx, s.Name,
-			wire.DeployRequest{Version: version, Spec: *s.Deploy, Auto: true, Reason: why})
+			wire.DeployRequest{Version: version, Spec: *s.Deploy, Auto: true, Reason: why, Unattended: true})
 	} else {
-		out, err = env.Registry.Promote(ctx, wire.Promote{Model: s.Name, Version: version, Stage: wire.Production, Reason: why})
+		out, err = env.Registry.Promote(ctx, wire.Promote{Model: s.Name, Version: version, Stage: wire.Production, Reason: why, Unattended: true})
 	}
 	if err == nil && out.Code != wire.OK {
 		err = &wire.Error{Code: out.Code, Message: out.Error}
 	}
-	return err //nolint:wrapcheck // the coordinator names model and version
+	return out.Index, err //nolint:wrapcheck // the coordinator names model and version
 }
 
 // failsOnlyImprovement reports whether the improvement gate is the only one that an evaluation

@@ -37,6 +37,10 @@ func (o *fakeRegistry) StartDeployment(_ context.Context, _ string, q wire.Deplo
 	return o.out, nil
 }
 
+func (o *fakeRegistry) Deployment(context.Context, string, uint64) (wire.DeploymentView, uint64, error) {
+	return deploying(100, 1), o.out.Index, nil
+}
+
 func evaluation(t *testing.T, b *stageRunner, e wire.Evaluation) string {
 	t.Helper()
 	text, err := json.Marshal(map[string]any{"evaluation": e})

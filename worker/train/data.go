@@ -25,6 +25,7 @@ type Corpus struct {
 	Tested []dataplane.History // those that the test part is cut from, by masked student ID
 
 	validated []dataplane.History // likewise of the validation part
+	testCut   sequence.Options    // how the test part was cut
 
 	// ItemNames has the names of all items of the data, and numbers those in the sequences; both are
 	// nil unless the model reads items.
@@ -49,7 +50,7 @@ func LoadCorpus(
 	if err != nil {
 		return nil, fmt.Errorf("load shards: %w", err)
 	}
-	partOf, err := partByStudent(ctx, env.Blobs, in["folds"], split)
+	partOf, err := PartByStudent(ctx, env.Blobs, in["folds"], split)
 	if err != nil {
 		return nil, err
 	}
@@ -74,6 +75,9 @@ func LoadCorpus(
 		if part != int(sequence.Train) {
 			cut.Windows = kind.windows(window)
 		}
+		if part == int(sequence.Test) {
+			c.testCut = cut
+		}
 		if c.Parts[part], err = sequence.Cut(parts[part], cut); err != nil {
 			return nil, fmt.Errorf("cut windows: %w", err)
 		}
@@ -87,6 +91,17 @@ func LoadCorpus(
 		}
 	}
 	return c, nil
+}
+
+// WithTested returns a copy of the corpus whose test part has only the given students.
+func (c *Corpus) WithTested(students map[string]bool) (*Corpus, error) {
+	part := *c
+	part.Tested = slices.DeleteFunc(slices.Clone(c.Tested), func(h dataplane.History) bool { return !students[h.Student] })
+	var err error
+	if part.Parts[sequence.Test], err = sequence.Cut(part.Tested, c.testCut); err != nil {
+		return nil, fmt.Errorf("cut windows: %w", err)
+	}
+	return &part, nil
 }
 
 // clocksOf returns what histories, which all have the same columns, say of the times of answers.
@@ -121,10 +136,10 @@ func describePart(p sequence.Part, byFold bool, s wire.Split) string {
 	return fmt.Sprintf("%s: a share of %v of the students", name, value)
 }
 
-// partByStudent returns a function from a student to his part of the split. It uses the fold table
+// PartByStudent returns a function from a student to his part of the split. It uses the fold table
 // with the hash folds or, without one, a hash of the student. The function returns false for a
 // student whom the table does not contain.
-func partByStudent(
+func PartByStudent(
 	ctx context.Context, b lake.Blobs, folds string, s wire.Split,
 ) (func(student string) (sequence.Part, bool), error) {
 	if folds == "" {
@@ -142,7 +157,7 @@ func partByStudent(
 	}, nil
 }
 
-// partInFold changes a function of partByStudent so that it returns the parts in one fold of a
+// partInFold changes a function of PartByStudent so that it returns the parts in one fold of a
 // cross-validation.
 func partInFold(
 	partOf func(student string) (sequence.Part, bool), s wire.Split,

@@ -160,7 +160,7 @@ func TestFoldsTestEachStudentOnce(t *testing.T) {
 	t.Parallel()
 	const folds = 4
 	main, tests := traintest.Settings().Split, map[string]int{}
-	of, err := partByStudent(t.Context(), nil, "", main)
+	of, err := PartByStudent(t.Context(), nil, "", main)
 	if err != nil {
 		t.Fatal(err)
 	}

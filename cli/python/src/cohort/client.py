@@ -7,7 +7,7 @@ import time
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from cohort.errors import Unavailable
+from cohort.errors import JobFailed, Unavailable
 from cohort.frames import pack_frame
 from cohort.jobs import Jobs
 from cohort.model import Model
@@ -81,6 +81,8 @@ class Client(Jobs, Students, Models):
         }
         done = self.run(job, settings, progress)
         version = int(done["result"]["version"])
+        if not done["result"].get("promoted", True):
+            raise JobFailed(f"{name}@{version} is trained but not deployed: {done['result'].get('why')}")
         self._await_version(name, version)
         return Model(self, name, version, done["id"], form["columns"])
 

@@ -48,7 +48,10 @@ class Jobs:
         return self.follow(self.submit(job, settings), progress)
 
     def follow(self, job: str, progress: bool = True) -> Job:
-        """Wait for the end of a job, and show how far it is. Ctrl-C leaves it running."""
+        """Wait for the end of a job, and show how far it is. Ctrl-C leaves it running.
+
+        A job that deploys its model ends when the new version serves traffic, and fails if it cannot.
+        """
         shown = Progress() if progress else None
         try:
             state = self._wait(job, shown)

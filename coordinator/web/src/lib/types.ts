@@ -208,6 +208,9 @@ export interface Evaluation {
   shards: string
   of: Measures
   against: Measures
+  // Set if production may have been trained on test students. `against` then covers only the compared students, like
+  // `overlap.of`. If none were compared, `against` is the mean of each skill.
+  overlap?: { students: number; compared: number; of?: Measures }
   logistic?: Measures
   segments?: { name: string; candidate?: Measures; baseline?: Measures; note?: string }[]
   gain: number

@@ -12,6 +12,7 @@ import { Scroll } from '../ui/scroll'
 import { Table } from '../ui/table'
 import { AnswerGroupTables } from './answer-groups'
 import { MeasureTable } from './measures'
+import { OverlapNote } from './overlap'
 
 // Result shows a job's model beside its baselines, and what became of it.
 export function Result({ job: { id, result: r } }: { job: Job }) {
@@ -24,7 +25,7 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
     { name: 'Mean of each skill', of: r.baselines?.skill_mean },
     {
       name: 'In production at that time',
-      of: r.evaluation?.baseline_weights ? r.evaluation.against : undefined,
+      of: r.evaluation?.baseline_weights && !r.evaluation.overlap ? r.evaluation.against : undefined,
     },
   ]
   const savePredictions = async () =>
@@ -37,6 +38,7 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
       </div>
       <MeasureTable caption="Measures on held-out students" rows={rows.filter((row) => row.of)} />
       <p class="dim">A student’s first answer is not predicted: nothing is known before it.</p>
+      {r.evaluation && <OverlapNote of={r.evaluation} />}
       <Facts of={r} />
     </section>
   )
@@ -52,7 +54,7 @@ function Facts({ of: r }: { of: JobResult }) {
           {r.model}@{r.version}
         </a>
         {e &&
-          `, AUC ${gain(e.gain)} against ${e.baseline_weights ? 'production' : 'the mean of each skill'} (95 %: ${gain(e.gain_low)} to ${gain(e.gain_high)})`}
+          `, AUC ${gain(e.gain)} against ${e.baseline_weights && e.overlap?.compared !== 0 ? 'production' : 'the mean of each skill'} (95 %: ${gain(e.gain_low)} to ${gain(e.gain_high)})`}
       </>
     ),
     Study:

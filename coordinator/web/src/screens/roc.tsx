@@ -33,7 +33,10 @@ export function ROC({ candidate, baseline, names, evaluation: e }: Props) {
       y="true positive rate"
       first={points(candidate)}
       second={points(baseline)}
-      names={[`${names[0]}, AUC ${decimal(e.of.auc)}`, `${names[1]}, AUC ${decimal(e.against.auc)}`]}
+      names={[
+        `${names[0]}, AUC ${decimal((e.overlap?.of ?? e.of).auc)}`,
+        `${names[1]}, AUC ${decimal(e.against.auc)}`,
+      ]}
     >
       Guessing lies on the diagonal.
     </UnitPlot>

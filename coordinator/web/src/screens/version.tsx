@@ -9,6 +9,7 @@ import { Calibration } from './calibration'
 import { Lineage } from './lineage'
 import { LiveAnswers } from './live-answers'
 import { MeasureTable } from './measures'
+import { OverlapNote } from './overlap'
 import { Verdict } from './promote'
 import { ROC } from './roc'
 import { SkillTable } from './skill-table'
@@ -55,7 +56,7 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
   const bySkill = useOnce<Job>(`${path('jobs', e.job)}?stages=1`).value?.result.test_by_skill
   const names: [string, string] = [
     `Version ${v.version}`,
-    e.baseline ? `Version ${e.baseline}` : 'Mean of each skill',
+    e.baseline && e.overlap?.compared !== 0 ? `Version ${e.baseline}` : 'Mean of each skill',
   ]
   return (
     <>
@@ -71,11 +72,13 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
       </section>
       <section>
         <h2>Test on held-out students</h2>
+        <OverlapNote of={e} />
         <MeasureTable
           caption="Models on the same students"
           rows={[
             { name: names[0], of: e.of },
-            { name: names[1], of: e.against },
+            ...(e.overlap?.of ? [{ name: `${names[0]}, compared students`, of: e.overlap.of }] : []),
+            { name: e.overlap?.of ? `${names[1]}, compared students` : names[1], of: e.against },
             ...(e.logistic ? [{ name: 'Logistic regression', of: e.logistic }] : []),
             ...(bySkill ? [{ name: `${names[0]}, told the skill of a question alone`, of: bySkill }] : []),
             ...(e.segments ?? []).flatMap((s) => [

@@ -1,0 +1,83 @@
+package wire
+
+import "fmt"
+
+// Lineage names the files that tell which students a version was trained on.
+type Lineage struct {
+	Manifest string `json:"manifest"` // content hash of the ModelManifest
+	// Remaining replaces the manifest's dataset and fold table after students were erased from them.
+	Remaining *RemainingData `json:"remaining,omitempty"`
+}
+
+// OverlapCause says why the model in production may have been trained on a candidate's test students.
+type OverlapCause string
+
+// The causes of an overlap.
+const (
+	OverlapSplit   OverlapCause = "split"    // the split has changed
+	OverlapMaskKey OverlapCause = "mask_key" // the mask key has changed, and the split depends on masked ids
+	OverlapUnknown OverlapCause = "unknown"  // the training data of the model in production is missing
+)
+
+// Overlap is part of an evaluation whose test students the model in production may have been trained on.
+//
+// Evaluation.Of always covers all test students. If Compared is above 0, Against, Gain, Segments and the report cover only
+// the compared students. If Compared is 0, they cover all test students, and the per-skill mean is the baseline.
+type Overlap struct {
+	Cause    OverlapCause `json:"cause"`
+	Students int          `json:"students"` // in the test part
+	// Compared is the number of test students that neither model was trained on; 0 if too few are known for a comparison.
+	Compared int       `json:"compared"`
+	Of       *Measures `json:"of,omitempty"` // the candidate, on the compared students
+	// FirstAnswers is the segment of that name for all test students, against the per-skill mean. Its gate uses it.
+	FirstAnswers *Segment `json:"first_answers,omitempty"`
+}
+
+// String says on which students the models were compared, and why.
+func (o *Overlap) String() string {
+	cause := "the split has changed"
+	switch o.Cause {
+	case OverlapUnknown:
+		return "the training data of the model in production is missing, so it is unknown which students it was trained on"
+	case OverlapMaskKey:
+		cause = "the mask key has changed"
+	case OverlapSplit:
+	}
+	if o.Compared == 0 {
+		return fmt.Sprintf("%s, and the model in production may have been trained on all or nearly all of the %d test students", cause, o.Students)
+	}
+	return fmt.Sprintf("%s, so the comparison uses only the %d of %d test students that neither model was trained on", cause, o.Compared, o.Students)
+}
+
+// Incomparable reports whether there is a model in production that the candidate could not be compared with.
+func (e *Evaluation) Incomparable() bool { return e.Overlap != nil && e.Overlap.Compared == 0 }
+
+// Paired returns the candidate's measures on the answers that Against covers.
+func (e *Evaluation) Paired() Measures {
+	if e.Overlap != nil && e.Overlap.Of != nil {
+		return *e.Overlap.Of
+	}
+	return e.Of
+}
+
+// explainOverlap adapts the result of a gate that compares the candidate with production to the evaluation's overlap.
+// If no comparison was possible, the failed gate "comparison" replaces it.
+func explainOverlap(r GateResult, e Evaluation) GateResult {
+	if e.Overlap == nil {
+		return r
+	}
+	if e.Incomparable() {
+		r = GateResult{Name: "comparison", Bound: 1, Text: fmt.Sprintf("it cannot be compared with version %d", e.Baseline)}
+	}
+	r.Text += ": " + e.Overlap.String()
+	if r.Pass {
+		return r
+	}
+	r.Text += "; "
+	if e.Overlap.Cause != OverlapUnknown {
+		r.Text += fmt.Sprintf("train with the mask key and split of version %d, or ", e.Baseline)
+	}
+	r.Text += `have an admin run "cohort deploy start" or "cohort model promote" with --force --reason once, ` +
+		"after which new versions are compared as usual"
+	return r
+}

@@ -1,0 +1,33 @@
+package wire
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Rollback records that a version was rolled back. Until a person deploys or promotes the version again, unattended
+// requests are refused for it and for every version with the same weights. The record outlives the version.
+type Rollback struct {
+	Version     int    `json:"version"`
+	WeightsHash string `json:"weights_sha256"`
+	Reason      string `json:"reason,omitempty"`
+}
+
+// RefuseRolledBack returns an error with CodeRolledBack if only a person may deploy or promote v. Otherwise it returns nil.
+func (m *Model) RefuseRolledBack(v *ModelVersion) *Error {
+	what := "was rolled back"
+	k := slices.IndexFunc(m.Rollbacks, func(r Rollback) bool { return r.Version == v.Version })
+	if k < 0 {
+		k = slices.IndexFunc(m.Rollbacks, func(r Rollback) bool { return r.WeightsHash == v.WeightsHash })
+		if k < 0 || v.Version == m.Production { // a rollback may have returned to a version with the same weights
+			return nil
+		}
+		what = fmt.Sprintf("has the same weights as version %d, which was rolled back", m.Rollbacks[k].Version)
+	}
+	if reason := m.Rollbacks[k].Reason; reason != "" {
+		what += " (" + reason + ")"
+	}
+	return &Error{Code: CodeRolledBack, Message: fmt.Sprintf(
+		`version %[1]d %[2]s; it stays out until a person runs "cohort deploy start %[3]s@%[1]d" or "cohort model promote %[3]s@%[1]d"`,
+		v.Version, what, m.Name)}
+}

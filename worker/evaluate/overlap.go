@@ -1,0 +1,134 @@
+package evaluate
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dkt/sequence"
+	"cohort/worker/train"
+)
+
+// minCompared is the minimum number of students for a comparison on a part of the test students. The bootstrap resamples
+// students, and its interval means little with fewer.
+const minCompared = 10
+
+// trainingData says which students the model in production was trained on.
+type trainingData struct {
+	dataset string // empty: all of its students were erased
+	mask    string // fingerprint of the mask key
+	partOf  func(student string) (sequence.Part, bool)
+}
+
+// learned reports whether the model has learned from a student of its dataset. Validation students count, because they chose
+// the epoch and the hyperparameters.
+func (d *trainingData) learned(student string) bool {
+	part, ok := d.partOf(student)
+	return ok && part != sequence.Test
+}
+
+// loadTrainingData reads the lineage of the model in production. The error wraps lake.ErrNotFound if a file is missing.
+func loadTrainingData(ctx context.Context, b lake.Blobs, l *wire.Lineage) (*trainingData, error) {
+	if l == nil {
+		return nil, lake.ErrNotFound
+	}
+	text, err := lake.Read(ctx, b, l.Manifest)
+	if err != nil {
+		return nil, err
+	}
+	var m wire.ModelManifest
+	if err := json.Unmarshal(text, &m); err != nil {
+		return nil, fmt.Errorf("manifest %s: %w", l.Manifest, err)
+	}
+	if r := l.Remaining; r != nil {
+		m.Dataset, m.Folds = r.Dataset, r.Folds
+	}
+	if m.Dataset == wire.ErasedFile {
+		return &trainingData{}, nil
+	}
+	set, err := lake.ReadManifest(ctx, b, m.Dataset)
+	if err != nil {
+		return nil, err
+	}
+	partOf, err := train.PartByStudent(ctx, b, m.Folds, m.Split)
+	return &trainingData{dataset: m.Dataset, mask: set.Mask, partOf: partOf}, err
+}
+
+// findOverlap checks whether the model in production may have been trained on test students. It returns nil if it was not.
+// Otherwise unseen has the test students that it is known not to have been trained on.
+func (c *comparison) findOverlap(ctx context.Context) (o *wire.Overlap, unseen map[string]bool, err error) {
+	if c.productionWeights == "" || c.a.Stage.CodeVersion() < overlaps {
+		return nil, nil, nil
+	}
+	o = &wire.Overlap{Students: len(c.data.Tested)}
+	d, err := loadTrainingData(ctx, c.env.Blobs, c.a.Production)
+	switch {
+	case err != nil:
+	case d.dataset == "":
+		return nil, nil, nil
+	case d.mask == c.data.Set.Mask:
+		o.Cause = wire.OverlapSplit
+		unseen, err = c.unseenByID(ctx, d)
+	default:
+		o.Cause = wire.OverlapMaskKey
+		unseen, err = c.unseenByAnswers(ctx, d)
+	}
+	switch {
+	case errors.Is(err, lake.ErrNotFound):
+		o.Cause = wire.OverlapUnknown
+		return o, nil, nil
+	case err != nil:
+		return nil, nil, fmt.Errorf("training data of the model in production: %w", err)
+	case len(unseen) == o.Students:
+		return nil, nil, nil
+	}
+	return o, unseen, nil
+}
+
+// unseenByID returns the test students that the model in production was not trained on, if both datasets have the same mask
+// key. It reads no events unless the split has changed.
+func (c *comparison) unseenByID(ctx context.Context, d *trainingData) (map[string]bool, error) {
+	unseen := map[string]bool{}
+	var suspects []string
+	for _, h := range c.data.Tested {
+		if unseen[h.Student] = true; d.learned(h.Student) {
+			suspects = append(suspects, h.Student)
+		}
+	}
+	seen, err := lake.FindStudents(ctx, c.env.Blobs, d.dataset, suspects)
+	for _, student := range seen {
+		delete(unseen, student)
+	}
+	return unseen, err
+}
+
+// compareUnseen compares the candidate with the model in production on the unseen students, and puts the result in place of
+// e's comparison with the per-skill mean. It returns the comparison that the report describes: c if too few students are unseen.
+func (c *comparison) compareUnseen(
+	ctx context.Context, unseen map[string]bool, answers *lake.Answers, e *wire.Evaluation,
+) (*comparison, error) {
+	data, err := c.data.WithTested(unseen)
+	if err != nil || len(data.Tested) < minCompared || !enoughForAUC(data.Parts[sequence.Test].WithoutSimultaneous().Right()) {
+		return c, err
+	}
+	part := &comparison{env: c.env, a: c.a, s: c.s, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}
+	if err := part.predict(ctx); err != nil {
+		return nil, err
+	}
+	var found wire.Evaluation
+	if _, err := part.measure(&found); err != nil {
+		return nil, err
+	}
+	part.measureFirstAnswers(answers, &found)
+	if k := slices.IndexFunc(e.Segments, func(s wire.Segment) bool { return s.Name == wire.FirstAnswers }); k >= 0 {
+		e.Overlap.FirstAnswers = &e.Segments[k]
+	}
+	e.Overlap.Compared, e.Overlap.Of = len(data.Tested), &found.Of
+	e.Against, e.Segments = found.Against, found.Segments
+	e.Gain, e.GainLow, e.GainHigh = found.Gain, found.GainLow, found.GainHigh
+	return part, nil
+}

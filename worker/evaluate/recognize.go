@@ -1,0 +1,116 @@
+package evaluate
+
+import (
+	"context"
+	"encoding/binary"
+	"hash/fnv"
+	"slices"
+
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/value"
+)
+
+// Masked ids of two keys cannot be matched, so students are recognized by their answers. The signature of a student is the hash
+// of the last events in the earlier dataset. It is still found after events were appended or the oldest ones were dropped.
+
+// signatureEvents is the number of events in a signature. Students with fewer events have shorter signatures.
+const signatureEvents = 8
+
+// unseenByAnswers returns the test students that the model in production is known not to have been trained on, if the datasets
+// have different mask keys. These are the students who have the signature of one of its test students and no other signature,
+// and the students whose answers are all newer than its dataset. A student who is not recognized is left out.
+func (c *comparison) unseenByAnswers(ctx context.Context, d *trainingData) (map[string]bool, error) {
+	learned, latest := map[uint64]bool{}, int64(0) // learned has all signatures
+	err := eachStudent(ctx, c.env.Blobs, d.dataset, func(student string, events []uint64, _, last int64) {
+		signature := hashEvents(events[max(len(events)-signatureEvents, 0):])
+		learned[signature], latest = learned[signature] || d.learned(student), max(latest, last)
+	})
+	if err != nil {
+		return nil, err
+	}
+	tested, unseen := map[string]bool{}, map[string]bool{}
+	for _, h := range c.data.Tested {
+		tested[h.Student] = true
+	}
+	err = eachStudent(ctx, c.env.Blobs, c.data.Set.Dataset, func(student string, events []uint64, first, _ int64) {
+		if tested[student] && (value.Clock(latest) && first > latest || wasHeldOut(events, learned)) {
+			unseen[student] = true
+		}
+	})
+	return unseen, err
+}
+
+// wasHeldOut reports whether events contain a signature, and none of a student that the model has learned from.
+func wasHeldOut(events []uint64, learned map[uint64]bool) (found bool) {
+	for end := 1; end <= len(events); end++ {
+		for from := max(end-signatureEvents, 0); from < end; from++ {
+			isLearned, ok := learned[hashEvents(events[from:end])]
+			if isLearned {
+				return false
+			}
+			found = found || ok
+		}
+	}
+	return found
+}
+
+// eachStudent calls visit for each student of a dataset, with a hash of each event and the times of the first and the last one.
+// visit must not keep events.
+func eachStudent(
+	ctx context.Context, b lake.Blobs, dataset string, visit func(student string, events []uint64, first, last int64),
+) error {
+	var (
+		student     string
+		events      []uint64
+		first, last int64
+		tied        int // index of the first event whose time is last
+	)
+	// The order of events with the same time may depend on the masked id, so they are sorted by their hashes.
+	endTime := func() {
+		slices.Sort(events[tied:])
+		tied = len(events)
+	}
+	endStudent := func() {
+		if endTime(); len(events) > 0 {
+			visit(student, events, first, last)
+		}
+	}
+	err := lake.ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
+		if e.Student != student {
+			endStudent()
+			student, events, first, tied = e.Student, events[:0], e.Time, 0
+		} else if e.Time != last {
+			endTime()
+		}
+		events, last = append(events, hashEvent(&e)), e.Time
+		return nil
+	})
+	if err == nil {
+		endStudent()
+	}
+	return err
+}
+
+func hashEvent(e *dataplane.Event) uint64 {
+	text := binary.AppendVarint(make([]byte, 0, 64), e.Time)
+	text = append(append(append(text, e.Item...), 0), e.Skill...)
+	if e.Correct {
+		text = append(text, 1)
+	}
+	return hashBytes(text)
+}
+
+func hashEvents(events []uint64) uint64 {
+	text := make([]byte, 0, 8*signatureEvents)
+	for _, e := range events {
+		text = binary.LittleEndian.AppendUint64(text, e)
+	}
+	return hashBytes(text)
+}
+
+func hashBytes(text []byte) uint64 {
+	h := fnv.New64a()
+	_, _ = h.Write(text) // never fails
+	return h.Sum64()
+}

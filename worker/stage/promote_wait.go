@@ -1,0 +1,72 @@
+package stage
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/sleep"
+)
+
+const (
+	// serveWithin limits the wait for a version to serve. It is longer than the ten minutes after which the leader ends
+	// replicas that do not start, because the leader's reason is more precise.
+	serveWithin = 15 * time.Minute
+	// pollPause is the minimum time between two reads of a deployment.
+	pollPause = 50 * time.Millisecond
+)
+
+// awaitServing waits until a version has traffic and a ready replica; for a canary, that is its first step. started is the
+// Raft index at which the deployment was accepted. If the version cannot serve, the error is not worth a retry.
+func awaitServing(ctx context.Context, env Env, model string, version int, started uint64) error {
+	deadline, index := time.Now().Add(serveWithin), uint64(0)
+	for {
+		d, next, err := env.Registry.Deployment(ctx, model, index)
+		if err != nil {
+			return fmt.Errorf("deployment of model %s: %w", model, err)
+		}
+		if index = next; index >= started { // a new leader may not have applied the start yet
+			serves, waiting, failure := servingState(d, version)
+			if serves {
+				return nil
+			}
+			if failure == "" && time.Now().After(deadline) {
+				failure = fmt.Sprintf("after %.0f minutes, %s", serveWithin.Minutes(), waiting)
+			}
+			if failure != "" {
+				return &dataplane.InputError{
+					File: fmt.Sprintf("%s@%d does not serve", model, version),
+					Text: fmt.Sprintf(`%s; see "cohort deploy status %s"`, failure, model),
+				}
+			}
+			env.Progress(wire.Progress{Message: waiting})
+		}
+		if !sleep.For(ctx, pollPause) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// servingState reports whether a version serves. If it does not, waiting says what it waits for, or failure says why it
+// never will without a person.
+func servingState(d wire.DeploymentView, version int) (serves bool, waiting, failure string) {
+	k := slices.IndexFunc(d.Versions, func(v wire.DeployedVersion) bool { return v.Version == version })
+	if k < 0 || d.Share(version) == 0 && d.Next != version {
+		return false, "", fmt.Sprintf("the deployment is %s: %s", d.Status, d.Reason)
+	}
+	v := d.Versions[k]
+	switch {
+	case v.Percent > 0 && v.Ready > 0:
+		return true, "", ""
+	case v.Percent == 0 && !d.Auto:
+		return false, "", fmt.Sprintf(`it was started with --manual, so it gets no traffic until a person runs "cohort deploy promote %s"`, d.Model)
+	}
+	waiting = fmt.Sprintf("%d of %d replicas are ready", v.Ready, v.Wanted)
+	if v.Reason != "" {
+		waiting += ": " + v.Reason
+	}
+	return false, waiting, ""
+}
