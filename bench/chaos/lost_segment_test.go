@@ -64,6 +64,9 @@ func TestLostSegment_IsNoticedAndRestoredFromTheLastGoodBackup(t *testing.T) {
 		t.Errorf("inspect: got %q, %v, want an incomplete snapshot", out, err)
 	}
 
+	names, _ := s.Run(s.ctx, "operator", "snapshot", "list", "-q", place)
+	incomplete := strings.TrimSpace(strings.TrimPrefix(names, good))
+
 	backdate(t, place, 30*24*time.Hour)
 	for _, args := range [][]string{{"prune", "--keep", "24h"}, {"inspect", "--snapshot", good}} {
 		if _, err := s.Run(s.ctx, slices.Concat([]string{"operator", "snapshot"}, args, []string{place})...); err != nil {
@@ -81,6 +84,15 @@ func TestLostSegment_IsNoticedAndRestoredFromTheLastGoodBackup(t *testing.T) {
 	}
 	s.do("operator", "snapshot", "save", place)
 	s.awaitAlerts(false, jobfile.WhenBlobLost, jobfile.WhenBackupLate)
+
+	s.loseAll()
+	if err := s.Start("c1"); err != nil {
+		t.Fatal(err)
+	}
+	s.refused(1, "operator", "snapshot", "restore", "--snapshot", incomplete, place)
+	s.do("operator", "snapshot", "restore", "--snapshot", incomplete, "--allow-incomplete", place)
+	s.refused(1, "operator", "verify")
+	s.do("operator", "verify", "--from", place)
 }
 
 // awaitAlerts waits until all rules have an open incident, or until none has.
