@@ -59,7 +59,10 @@ func decodeAhead(ctx context.Context, names [NumFields]string, take func(*rowBat
 		if err := take(next.rows); err != nil {
 			return err
 		}
-		s.free <- next.rows
+		select {
+		case s.free <- next.rows:
+		default: // the list is full, since sendForm adds batches of its own
+		}
 	}
 	return ctx.Err()
 }
