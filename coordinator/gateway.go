@@ -31,6 +31,9 @@ func (n *Node) openGateway() error {
 			Version: func(model string, version int) (*wire.ModelVersion, bool) {
 				return n.core.State.Read().Version(nil, model, version)
 			},
+			Extraction: func(v *wire.ModelVersion, recorded string) string {
+				return n.core.State.Read().ExtractionOf(v, recorded)
+			},
 		})
 	}
 	n.gateway = gateway.New(config)

@@ -155,6 +155,12 @@ func (n *Node) diskOfStudents(kept *retention.Service) erasure.Disk {
 				}
 				return n.cfg.Stream.EraseShards(ctx, through)
 			},
+			func(ctx context.Context, v *state.View, _ uint64) error {
+				if n.streams == nil {
+					return nil
+				}
+				return n.streams.EraseLogLines(ctx, v)
+			},
 			func(context.Context, *state.View, uint64) error {
 				if n.cfg.DataDir == "" {
 					return nil

@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"cohort/coordinator/privacy"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	_ "cohort/worker/evaluate" // registers its kinds of stages with train.Run
@@ -173,6 +174,9 @@ func (n *Node) deliverResult(ctx context.Context, t *task, r wire.TaskResult, lo
 	})
 	switch {
 	case err == nil:
+		if r.Error != "" && privacy.ReadsRawData(t.a.Stage.Kind) {
+			r.Error = privacy.HiddenError // an erasure cannot reach this log
+		}
 		log.Info("task ended", "cause", string(r.Cause), "error", r.Error)
 	case isFinal(err):
 		log.Warn("result refused", "error", err)

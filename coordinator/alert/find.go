@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/privacy"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -69,7 +70,7 @@ func addFailedJob(in Input, j *wire.Job, add func(string, problem)) {
 	gate := failedGate(in.View, j.ID)
 	switch {
 	case gate == nil:
-		f.text = fmt.Sprintf("job %s failed: %s", j.ID, shortenLine(j.Reason))
+		f.text = fmt.Sprintf("job %s failed: %s", j.ID, shortenLine(privacy.HideError(j.Reason)))
 		f.todo = fmt.Sprintf("\"cohort job logs %s\" shows why; once it is mended, \"cohort job retry %s\" goes on with what is not done", j.ID, j.ID)
 		add(jobfile.WhenJobFailed, f)
 	case gate.Kind == stagekind.Validate:
@@ -135,7 +136,7 @@ func checkOpenJob(in Input, j *wire.Job, add func(string, problem)) {
 		labels := jobLabels(j)
 		labels["stage"] = s.Name
 		add(jobfile.WhenWaiting, problem{
-			key: j.ID + "/" + s.Name, labels: labels, text: fmt.Sprintf("stage %s of job %s %s", s.Name, j.ID, shortenLine(s.Reason)),
+			key: j.ID + "/" + s.Name, labels: labels, text: privacy.HideError(fmt.Sprintf("stage %s of job %s %s", s.Name, j.ID, shortenLine(s.Reason))),
 			todo: "\"cohort node list\" shows what is free; start another worker, or ask for less in the job file",
 		})
 	}

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"cohort/coordinator/privacy"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
@@ -89,6 +89,11 @@ func (t Tracer) originOf(s *wire.Stage) (*wire.DatasetOrigin, error) {
 	if read.LeftOut == nil { // results of the first releases have only this
 		for _, d := range read.Dropped {
 			read.LeftOut = append(read.LeftOut, wire.LeftOut{Count: d.Rows, What: "row", Reason: d.Reason, At: d.At})
+		}
+	}
+	if !t.SeesStudents {
+		for k, form := range read.ReadAs {
+			read.ReadAs[k] = privacy.HideForm(form)
 		}
 	}
 	return &wire.DatasetOrigin{
@@ -183,22 +188,16 @@ func columnsOf(s *wire.ExtractSettings) []wire.DatasetColumn {
 	return columns
 }
 
-// rowOfFile matches what follows the file's name in the place of a row.
-var rowOfFile = regexp.MustCompile(`^, (row|line) \d+(, (question|column) ".*")?$`)
-
-// withoutStudents removes what may be about a student whom the reader must not know of. The place of a row in the
-// client's file, or in a topic, names nobody. Any other may: a table's key can be the student, and some logs have a file for
-// each. Such places are for those who see students, and for nobody once a student is forgotten, since it is not known
-// whose rows they are.
+// withoutStudents removes the locations that may name a student. They are for readers who see students, and for nobody
+// once a student is erased, since it is not known whose rows they are.
 func (t Tracer) withoutStudents(all []wire.LeftOut, s *wire.ExtractSettings) (shown []wire.LeftOut) {
-	anyPlace := s.Source.Kind == "kafka" || t.SeesStudents && len(t.View.ForgottenStudents(t.Watch)) == 0
+	anyPlace := t.SeesStudents && len(t.View.ForgottenStudents(t.Watch)) == 0
 	for _, l := range all {
 		if l.Reason == wire.ForgottenReason {
 			continue
 		}
-		rest, inFile := strings.CutPrefix(l.At, s.File)
-		if !anyPlace && (!inFile || !rowOfFile.MatchString(rest)) {
-			l.At = ""
+		if !anyPlace {
+			l = privacy.HidePlace(l, s)
 		}
 		shown = append(shown, l)
 	}

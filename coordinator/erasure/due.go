@@ -10,7 +10,7 @@ import (
 // from one needs its weights no longer.
 func IsDue(v *state.View) bool {
 	for _, s := range v.ForgottenStudents(nil) {
-		if s.Erased == 0 {
+		if isPending(v, s) {
 			return true
 		}
 	}
@@ -20,6 +20,12 @@ func IsDue(v *state.View) bool {
 		}
 	}
 	return false
+}
+
+// isPending reports whether a student's erasure is unfinished. One that was finished below wire.LevelSafeguards has left
+// the id in file names.
+func isPending(v *state.View, s *wire.ForgottenStudent) bool {
+	return s.Erased == 0 || !s.Redacted && v.Level() >= wire.LevelSafeguards
 }
 
 // HasUploads reports whether a job that has ended read a file from which forgotten students were left out: the

@@ -26,7 +26,7 @@ type Found struct {
 
 // Nothing reports whether there is nothing to erase.
 func (f *Found) Nothing() bool {
-	return !f.Tail && len(f.Replaced)+len(f.Removed)+len(f.Segments)+len(f.Learned)+len(f.Students) == 0
+	return !f.Tail && f.Redactions.Empty() && len(f.Replaced)+len(f.Removed)+len(f.Segments)+len(f.Learned)+len(f.Students) == 0
 }
 
 // finder makes one pass over a state.
@@ -35,6 +35,7 @@ type finder struct {
 	blobs     lake.Blobs
 	eraser    *lake.Eraser
 	forgotten *wire.ForgottenSet
+	redactor  *blobRedactor // nil below wire.LevelSafeguards
 	now       time.Time
 
 	successors  map[string]string         // of files that were looked into; a file without the students is its own
@@ -53,6 +54,9 @@ func Find(ctx context.Context, v *state.View, blobs lake.Blobs, now time.Time) (
 		successors: map[string]string{}, replaceable: map[string]bool{}, uploads: map[string]bool{}, makers: map[string]stagekind.Kind{},
 	}
 	f.found.Replaced = map[string]string{}
+	if v.Level() >= wire.LevelSafeguards {
+		f.startRedacting()
+	}
 	jobs := v.Jobs(nil, 0)
 	slices.Reverse(jobs) // so that what a job reads was looked into with the job that made it
 	f.findMakers(jobs)
@@ -227,11 +231,11 @@ func (f *finder) findUploads(s *wire.Stage) {
 		return
 	}
 	holds := wire.LeftOutForgotten(s.Result)
-	for _, hash := range s.Outputs {
-		holds = holds || f.isTainted(hash)
+	for name, hash := range s.Outputs {
+		holds = holds || name != "extraction" && f.isTainted(hash) // an extraction may differ only in a file name
 	}
 	for name, hash := range inputsOf(s) {
-		if isUpload(s, name) && lake.ValidHash(hash) && (holds || s.Status != wire.Done) {
+		if isUpload(s, name) && lake.ValidHash(hash) && (holds || s.Status != wire.Done || f.namesStudent(s)) {
 			f.successors[hash] = ""
 			f.uploads[hash] = f.uploads[hash] || holds
 		}
@@ -270,6 +274,9 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 		}
 	}
 	slices.SortFunc(f.found.Datasets, func(a, b wire.Dataset) int { return strings.Compare(a.ID, b.ID) })
+	if err := f.redactAll(ctx, jobs); err != nil {
+		return err
+	}
 	if f.found.Nothing() && len(f.found.Waiting) == 0 {
 		f.endStudents(jobs)
 	}
@@ -281,7 +288,7 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 func (f *finder) endStudents(jobs []*wire.Job) {
 	for _, s := range f.view.ForgottenStudents(nil) {
 		began := func(j *wire.Job) bool { return isReading(j) && j.Submitted <= s.Requested }
-		if s.Erased == 0 && !slices.ContainsFunc(jobs, began) {
+		if isPending(f.view, s) && !slices.ContainsFunc(jobs, began) {
 			f.found.Students = append(f.found.Students, s.ID)
 		}
 		for _, j := range jobs {

@@ -77,7 +77,7 @@ func (f *finder) remainingData(ctx context.Context, v *wire.ModelVersion) (r *wi
 	if students, err = f.eraser.StudentsIn(ctx, m.Dataset); err != nil {
 		return nil, nil, err
 	}
-	if r.Extraction, err = f.look(ctx, stagekind.ContentExtraction, m.Extraction); err != nil {
+	if r.Extraction, err = f.look(ctx, stagekind.ContentExtraction, f.view.ExtractionOf(v, m.Extraction)); err != nil {
 		return nil, nil, err
 	}
 	r.Folds, err = f.look(ctx, stagekind.ContentFolds, m.Folds)

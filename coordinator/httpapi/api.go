@@ -349,6 +349,11 @@ func (a *api) readState(w http.ResponseWriter, r *http.Request, f func(v *state.
 			if lost := context.Cause(r.Context()); lost != nil {
 				return lost
 			}
+			if !seesStudents(r) {
+				if out, err = hideStudents(v, out); err != nil {
+					return err
+				}
+			}
 			return writePacked(w, r, v.Index(), out)
 		}
 	}

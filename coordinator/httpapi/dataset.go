@@ -3,7 +3,6 @@ package httpapi
 import (
 	"net/http"
 
-	"cohort/coordinator/access"
 	"cohort/coordinator/datasets"
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
@@ -55,12 +54,11 @@ func (a *api) getDatasetCounts(w http.ResponseWriter, r *http.Request) error {
 
 func (a *api) getDatasetLineage(w http.ResponseWriter, r *http.Request) error {
 	ctx := r.Context()
-	seesStudents := kindOf(access.Of(ctx))&operators != 0
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
 		d, err := findDataset(v, on, r.PathValue("id"))
 		if err != nil {
 			return nil, err
 		}
-		return datasets.Tracer{View: v, Watch: on, Blobs: a.Blobs, SeesStudents: seesStudents}.Trace(ctx, d.ID)
+		return datasets.Tracer{View: v, Watch: on, Blobs: a.Blobs, SeesStudents: seesStudents(r)}.Trace(ctx, d.ID)
 	})
 }

@@ -17,6 +17,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/memory"
+	"cohort/coordinator/privacy"
 	"cohort/coordinator/schedule"
 	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
@@ -290,6 +291,9 @@ func (a *api) readLogs(w http.ResponseWriter, r *http.Request) error {
 	}
 	if err != nil {
 		return err
+	}
+	if !seesStudents(r) {
+		page.Lines, _ = privacy.SplitLog(page.Lines)
 	}
 	return writeAnswer(w, v.Index(), page)
 }

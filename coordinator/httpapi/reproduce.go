@@ -41,6 +41,7 @@ func (a *api) reproduceVersion(w http.ResponseWriter, r *http.Request) error {
 		return &wire.Error{Code: wire.CodeConflict, Message: versionRef(v) + " can't be made again from its source: the uploaded file " +
 			"was removed, since it held answers of students who are forgotten"}
 	}
+	m.Extraction = view.ExtractionOf(v, m.Extraction)
 	stages, err := schedule.Reproduce(spec, schedule.OriginalRun(view, made), m, v.Manifest)
 	if err != nil {
 		return invalidRequest("%v", err)

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -40,6 +41,10 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 			delete(c.Replaced, v.Weights)
 		}
 	}
+	if c.Redactions != nil {
+		t.redact(c.Redactions)
+		t.replacePlans(c.Replaced)
+	}
 	if len(c.Replaced) > 0 {
 		t.replaceDatasets(c)
 		t.replaceHashes(c.Replaced)
@@ -48,9 +53,9 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 		t.put(tableErased, &erasedFile{hash, t.index})
 	}
 	for _, id := range c.Students {
-		if f := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", id); f != nil && f.Erased == 0 {
+		if f := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", id); f != nil && (f.Erased == 0 || c.Redactions != nil && !f.Redacted) {
 			done := *f
-			done.Erased, done.ModifyIndex = t.now, t.index
+			done.Erased, done.Redacted, done.ModifyIndex = cmp.Or(f.Erased, t.now), c.Redactions != nil, t.index
 			t.put(tableForgotten, &done)
 		}
 	}

@@ -24,7 +24,7 @@ func (t *tx) forgetStudents(c wire.ForgetStudents) (string, *wire.Error) {
 		if firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", s.ID) != nil {
 			continue
 		}
-		s.Erased, s.CreateIndex, s.ModifyIndex = 0, t.index, t.index
+		s.Erased, s.Redacted, s.CreateIndex, s.ModifyIndex = 0, false, t.index, t.index
 		t.put(tableForgotten, &s)
 		added = append(added, &s)
 	}

@@ -204,6 +204,9 @@ func (v *View) Assignments(w *Watch, node, session string) []wire.Assignment {
 		a := wire.Assignment{Task: *k, Stage: *s}
 		a.Stage.Inputs, a.Stage.Resolved = s.Resolved, nil
 		a.Production = v.productionLineage(s)
+		if level := v.Level(); level >= wire.LevelSafeguards {
+			a.Level = level
+		}
 		if j, ok := v.Job(nil, k.Job); ok {
 			a.At = j.At
 		}

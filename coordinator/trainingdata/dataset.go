@@ -62,6 +62,8 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 	}
 	if v.Remaining != nil {
 		m.Dataset, m.Extraction = v.Remaining.Dataset, v.Remaining.Extraction
+	} else if s.Extraction != nil {
+		m.Extraction = s.Extraction(v, m.Extraction)
 	}
 	d := &dataset{id: m.Dataset, multiSkill: m.MultiSkill}
 	if d.id == "" {

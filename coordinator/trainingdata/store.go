@@ -20,8 +20,10 @@ type Config struct {
 	MaskKey []byte // that students are masked with when data are extracted
 	// Version returns a version of a model, if there is one.
 	Version func(model string, version int) (*wire.ModelVersion, bool)
-	Blobs   lake.Blobs
-	Logger  *slog.Logger
+	// Extraction returns the successor of the extraction that a version's manifest records; nil: there are no erasures.
+	Extraction func(v *wire.ModelVersion, recorded string) string
+	Blobs      lake.Blobs
+	Logger     *slog.Logger
 }
 
 // Bounds of what a Store keeps.

@@ -284,6 +284,8 @@ type Assignment struct {
 	Last  string `json:"last,omitempty"` // the plan of the head of the stage's line
 	// Production describes the version whose weights are the input "production" of an evaluation.
 	Production *Lineage `json:"production,omitempty"`
+	// Level is the cluster's feature level; 0: it is below LevelSafeguards.
+	Level int `json:"level,omitempty"`
 }
 
 // TasksReply is a worker's whole current set of assignments.

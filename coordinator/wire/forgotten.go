@@ -22,6 +22,8 @@ type ForgottenStudent struct {
 	Requested int64    `json:"requested_ms"`
 	// Erased is when nothing that the state names held anything of hers any more; 0: not yet.
 	Erased int64 `json:"erased_ms,omitempty"`
+	// Redacted is set once the id is also gone from file names and messages, from LevelSafeguards on.
+	Redacted bool `json:"redacted,omitempty"`
 	Meta
 }
 
@@ -105,6 +107,8 @@ type Erase struct {
 	Segments []AttemptSegment `json:"segments,omitempty"` // of the attempt log, in place of those with the same attempts
 	Learned  []LearnedVersion `json:"learned,omitempty"`
 	Students []string         `json:"students,omitempty"` // ids of records of which nothing is left to erase
+	// Redactions is set, even if it is empty, when file names and messages were searched too, from LevelSafeguards on.
+	Redactions *Redactions `json:"redactions,omitempty"`
 	// Unsearched are the blobs that were written off during the search. The command is refused if one is stored again.
 	Unsearched []string `json:"unsearched,omitempty"`
 	// DeferredRuns are datasets whose MLflow runs can only be erased once the journal is restored. ErasedRuns are such

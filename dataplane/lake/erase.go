@@ -15,6 +15,9 @@ import (
 // Eraser stores what others have stored once more, without forgotten students. What it returns is what would
 // be there if the students had never been in the source. It is for one goroutine.
 type Eraser struct {
+	// EditExtraction makes further changes to the manifest of an extraction, and reports whether it made any; may be nil.
+	EditExtraction func(ctx context.Context, hash string, x *Extraction) (changed bool, err error)
+
 	// DropLost makes a dataset count as holding forgotten students if one of its parts is written off (ErrWrittenOff).
 	// Otherwise such a part is only skipped. A successor never has it.
 	DropLost bool
@@ -215,8 +218,18 @@ func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string,
 	if err != nil {
 		return "", err
 	}
+	edited := false
+	if e.EditExtraction != nil {
+		if edited, err = e.EditExtraction(ctx, hash, x); err != nil {
+			return "", err
+		}
+	}
 	changed := *x
-	if changed.Dataset, err = e.dataset(ctx, x.Dataset, true); err != nil || changed.Dataset == x.Dataset {
+	changed.Dataset, err = e.dataset(ctx, x.Dataset, true)
+	if edited && (changed.Dataset == x.Dataset || errors.Is(err, ErrNotFound)) {
+		return WriteExtraction(ctx, e.blobs, x)
+	}
+	if err != nil || changed.Dataset == x.Dataset {
 		return hash, err
 	}
 	if changed.Dataset == "" {

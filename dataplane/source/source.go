@@ -9,6 +9,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source/files"
 	"cohort/dataplane/source/kafka"
@@ -41,6 +42,8 @@ type Cluster struct {
 	// Earlier makes plans that releases below feature level 5 can read. They do not list the files that were
 	// skipped.
 	Earlier bool
+	// Redactor keeps the ids of erased students out of plans; may be nil.
+	Redactor *mask.Redactor
 }
 
 // Open opens the source that s describes. The caller closes it. A new kind of source is a folder of its own, and a case
@@ -54,7 +57,7 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 	case "lake":
 		l, err := files.Open(ctx, s.Lake)
 		if err == nil {
-			l.LegacyPlans = c.Earlier
+			l.LegacyPlans, l.Redactor = c.Earlier, c.Redactor
 		}
 		return opened(l, err)
 	case settings.Attempts:

@@ -2,6 +2,7 @@ package stream
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -52,6 +53,22 @@ func (c *Conn) DeleteLogs(ctx context.Context, jobs func() []string) error {
 		known[ofJob] = true
 		if err := c.purge(ctx, dataplane.StreamLogs, jetstream.WithPurgeSubject(ofJob)); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// EraseLogLine deletes a line of a log, and overwrites it on disk. A line that does not exist is not an error.
+func (c *Conn) EraseLogLine(ctx context.Context, seq uint64) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	s, err := c.js.Stream(ctx, dataplane.StreamLogs)
+	if err != nil {
+		return fmt.Errorf("erase log line %d: %w", seq, err)
+	}
+	if err := s.SecureDeleteMsg(ctx, seq); err != nil {
+		if _, gone := s.GetMsg(ctx, seq); !errors.Is(gone, jetstream.ErrMsgNotFound) {
+			return fmt.Errorf("erase log line %d: %w", seq, err)
 		}
 	}
 	return nil

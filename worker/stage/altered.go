@@ -27,7 +27,7 @@ func (x *extractor) describeChanges(ctx context.Context, r *wire.TaskResult) err
 	if err != nil {
 		return err
 	}
-	r.Outputs["difference"], err = lake.Write(ctx, x.env.Blobs, []byte(difference.Error()))
+	r.Outputs["difference"], err = lake.Write(ctx, x.env.Blobs, []byte(x.redactor.Text(difference.Error())))
 	return err
 }
 

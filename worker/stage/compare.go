@@ -3,6 +3,7 @@ package stage
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"cohort/coordinator/stagekind"
@@ -76,10 +77,10 @@ func comparisonErrors(
 	corrected := ""
 	if m.Extraction != "" {
 		e, err := lake.ReadExtraction(ctx, env.Blobs, m.Extraction)
-		if err != nil {
+		if err != nil && !errors.Is(err, lake.ErrNotFound) { // it is erased if it named a student's file
 			return nil, fmt.Errorf("extraction of the model: %w", err)
 		}
-		if e.Rules < orderedRules {
+		if err == nil && e.Rules < orderedRules {
 			corrected = "its log was read by a rule that was corrected since: rows of one answer, answers of one time and " +
 				"repeated records were told apart by whether the answers agree; "
 		}

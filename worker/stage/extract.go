@@ -61,9 +61,10 @@ func runExtract(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 	x.events.SpillTo(env.TempDir)
 	defer x.events.Close()
 	x.events.Unplaced = x.unplaced
-	if err := x.prepareMask(ctx); err != nil {
+	if err := x.prepareMask(ctx, a.Level); err != nil {
 		return r, err
 	}
+	defer x.redact(&r, &err)
 	if err := x.resolveRules(ctx); err != nil {
 		return r, err
 	}
@@ -80,7 +81,11 @@ func runExtract(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 		Mapper:    table.NewMapper(s.Columns, x.mask, bounds),
 		Emit:      x.events.Add,
 		BeginFile: x.events.BeginFile,
-		Reject:    func(j lake.Reject) error { x.rejects = append(x.rejects, j); return nil },
+		Reject: func(j lake.Reject) error {
+			j.At = x.redactor.Place(j.At)
+			x.rejects = append(x.rejects, j)
+			return nil
+		},
 		Rows: func(rows int64) {
 			env.Progress(wire.Progress{Message: "reading " + x.name(), Done: rows})
 		},
@@ -137,7 +142,7 @@ func (x *extractor) readAll(ctx context.Context) error {
 	if x.source.Kind == "" {
 		return x.readFile(ctx)
 	}
-	src, err := source.Open(ctx, x.source, source.Cluster{Blobs: x.env.Blobs, Attempts: x.env.Attempts, Earlier: x.unplaced})
+	src, err := source.Open(ctx, x.source, source.Cluster{Blobs: x.env.Blobs, Attempts: x.env.Attempts, Earlier: x.unplaced, Redactor: x.redactor})
 	if err != nil {
 		return err
 	}
@@ -276,6 +281,7 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	e.Dataset, e.Columns = id, columnNames(x.read.Columns())
 	e.Rows, e.Kept, e.Rejected = e.Rows+read.Rows, e.Kept+read.Kept, e.Rejected+read.Rejected
 	e.Dropped, e.Skipped = addCounts(e.Dropped, read.Dropped), read.Skipped
+	lake.RedactExtraction(x.redactor, e)
 	r.Outputs["dataset"] = id
 	if r.Outputs["extraction"], err = lake.WriteExtraction(ctx, x.env.Blobs, e); err != nil {
 		return fmt.Errorf("write extraction: %w", err)

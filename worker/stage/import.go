@@ -43,10 +43,11 @@ type importer struct {
 	s        wire.ImportSettings
 	in       map[string]string
 	mask     *mask.Masker
-	folds    *lake.Folds // nil without a fold file
-	plain    bool        // rows are read as releases below feature level 7 do, see formRules
-	from, to int64       // times of the first and the last event, microseconds
-	unplaced bool        // answers with the same time are not kept in order, see orderedRules
+	redactor *mask.Redactor // of the ids of erased students; nil below wire.LevelSafeguards
+	folds    *lake.Folds    // nil without a fold file
+	plain    bool           // rows are read as releases below feature level 7 do, see formRules
+	from, to int64          // times of the first and the last event, microseconds
+	unplaced bool           // answers with the same time are not kept in order, see orderedRules
 
 	belowLevel10 bool               // rows are read as releases below feature level 10 do, see timeRules
 	times        *quality.TimeCheck // of the first reading; empty if belowLevel10
@@ -63,9 +64,10 @@ func runImport(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResu
 	}
 	i := &importer{env: env, s: s, in: a.Stage.Inputs, unplaced: a.Stage.CodeVersion() < orderedRules, plain: a.Stage.CodeVersion() < formRules}
 	i.belowLevel10 = a.Stage.CodeVersion() < timeRules
-	if err := i.prepareMask(ctx); err != nil {
+	if err := i.prepareMask(ctx, a.Level); err != nil {
 		return r, err
 	}
+	defer i.redact(&r, &err)
 	i.mask.Unseen = i.belowLevel10
 	r.Outputs = map[string]string{}
 	if err := i.readFolds(ctx, r.Outputs); err != nil {
@@ -118,7 +120,7 @@ func runImport(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResu
 
 // prepareMask gets the mask key on this worker, and the students who are forgotten. Without a key it warns:
 // whoever knows cohort can then guess the students behind masked IDs.
-func (i *importer) prepareMask(ctx context.Context) error {
+func (i *importer) prepareMask(ctx context.Context, level int) error {
 	key, named, err := mask.ResolveKey(i.s.MaskKey)
 	if err != nil {
 		return secret.InputError("job file: mask key", err)
@@ -129,6 +131,9 @@ func (i *importer) prepareMask(ctx context.Context) error {
 	i.mask = mask.New(key)
 	if i.env.Forgotten != nil {
 		i.mask.Forgotten, err = i.env.Forgotten(ctx)
+	}
+	if i.mask.Forgotten != nil && level >= wire.LevelSafeguards {
+		i.redactor = mask.NewRedactor(i.mask.Forgotten.Has)
 	}
 	return err
 }

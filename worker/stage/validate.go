@@ -155,7 +155,9 @@ func (v *validator) checkEvents(ctx context.Context) (*quality.Report, *quality.
 	}
 	report, profile := v.check.Finish()
 	var text bytes.Buffer
-	if err := report.WriteText(&text); err != nil {
+	logged := *report
+	logged.Rows.Skipped = nil // the names of files may be student ids, and viewers read logs
+	if err := logged.WriteText(&text); err != nil {
 		return nil, nil, err
 	}
 	var lines []string

@@ -11,6 +11,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 )
 
@@ -19,6 +20,8 @@ type Source struct {
 	store       store
 	pattern     *pattern
 	LegacyPlans bool // makes plans that releases below feature level 5 can read, without the files that were skipped
+	// Redactor keeps the ids of erased students out of plans; may be nil.
+	Redactor *mask.Redactor
 }
 
 // A store is a folder or a bucket. An *InputError from it means that trying again does not help;
@@ -92,7 +95,7 @@ func (l *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 		return nil, false, err
 	}
 	known := before.known()
-	next := lakePlan{Version: lakePlanVersion, Earlier: known}
+	next := lakePlan{Version: lakePlanVersion, Earlier: known, Hashed: before.Hashed}
 	found, skipped := tables{}, skippedFiles{}
 	err = l.store.list(ctx, l.pattern.prefix(), func(o object) error {
 		found.add(o.Name)
@@ -121,6 +124,8 @@ func (l *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 	if !l.LegacyPlans {
 		next.Skipped = skipped.list()
 	}
+	slices.SortFunc(next.New, func(a, b object) int { return strings.Compare(a.Name, b.Name) })
+	next.redact(l.Redactor)
 	switch {
 	case len(next.New) == 0 && last == nil:
 		return nil, false, l.noFilesError(skipped.list())

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -64,10 +63,12 @@ const (
 // files.
 type lakePlan struct {
 	Version int      `json:"version"`
-	New     []object `json:"new"` // sorted by name
+	New     []object `json:"new"` // sorted by name, before any name is hashed
 	Earlier folders  `json:"earlier,omitempty"`
 	// Skipped counts the files that existed but were not read, because their ending is not known.
 	Skipped []lake.SkippedFiles `json:"skipped,omitempty"`
+	// Hashed is set if some names are hashed. Releases below feature level 15 refuse the field, and so cannot misread them.
+	Hashed bool `json:"hashed,omitempty"`
 }
 
 // folders has digests by folder and by name within the folder.
@@ -90,7 +91,6 @@ func parseLakePlan(plan json.RawMessage) (p lakePlan, err error) {
 }
 
 func (p lakePlan) encode() (json.RawMessage, error) {
-	slices.SortFunc(p.New, func(a, b object) int { return strings.Compare(a.Name, b.Name) })
 	plan, err := json.Marshal(p)
 	if err != nil {
 		return nil, fmt.Errorf("write plan: %w", err)
@@ -105,21 +105,23 @@ func (p lakePlan) known() folders {
 		all[folder] = maps.Clone(names)
 	}
 	for _, o := range p.New {
-		all.set(o)
+		all.set(o.Name, o.digest())
 	}
 	return all
 }
 
-func (f folders) set(o object) {
-	folder, name := path.Split(o.Name)
+func (f folders) set(full, digest string) {
+	folder, name := path.Split(full)
 	if f[folder] == nil {
 		f[folder] = map[string]string{}
 	}
-	f[folder][name] = o.digest()
+	f[folder][name] = digest
 }
 
 func (f folders) get(full string) (digest string, ok bool) {
 	folder, name := path.Split(full)
-	digest, ok = f[folder][name]
+	if digest, ok = f[folder][name]; !ok && len(f[hashedPrefix]) > 0 {
+		digest, ok = f[hashedPrefix][strings.TrimPrefix(hashName(full), hashedPrefix)]
+	}
 	return digest, ok
 }

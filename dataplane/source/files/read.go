@@ -18,6 +18,9 @@ func (l *Source) Read(ctx context.Context, plan json.RawMessage, r *table.Reader
 		return err
 	}
 	r.Stats.Skipped = p.Skipped // every plan lists all skipped files, not only new ones
+	if p.New, err = l.resolveNames(ctx, p.New, r.Again); err != nil {
+		return err
+	}
 	if r.Again {
 		if err := l.refreshVersions(ctx, p.New); err != nil {
 			return err

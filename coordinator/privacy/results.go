@@ -1,0 +1,116 @@
+package privacy
+
+import (
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/mask"
+)
+
+const (
+	// unknownFormat replaces the reason for a skipped file, which quotes the end of its name.
+	unknownFormat = "the format is not supported"
+	// skippedParts begins the entry of read_as that lists the files of an archive, or the sheets, that were not read.
+	skippedParts = "without the "
+)
+
+// rowOfFile matches what follows the file's name in the location of a row.
+var rowOfFile = regexp.MustCompile(`^, (row|line) \d+(, (question|column) ".*")?$`)
+
+// HidePlace removes a location that may name a student. A row of the uploaded file, or an offset in a topic, names nobody.
+// Any other location may: a table's key can contain the student, and some logs have one file per student.
+func HidePlace(l wire.LeftOut, s *wire.ExtractSettings) wire.LeftOut {
+	if rest, inFile := strings.CutPrefix(l.At, s.File); s.Source.Kind != "kafka" && (!inFile || !rowOfFile.MatchString(rest)) {
+		l.At = ""
+	}
+	if l.What == "file" {
+		l.Reason = unknownFormat
+	}
+	return l
+}
+
+// HideForm removes the names of files and sheets from an entry of read_as.
+func HideForm(form string) string {
+	if strings.HasPrefix(form, skippedParts) {
+		return "without some files or sheets"
+	}
+	return form
+}
+
+// HideInResult returns the result of an import or an extraction without anything that may name a student.
+func HideInResult(result json.RawMessage, s *wire.ExtractSettings) json.RawMessage {
+	return editResult(result, func(l wire.LeftOut) wire.LeftOut { return HidePlace(l, s) }, HideForm)
+}
+
+// RedactResult returns the result of an import or an extraction without the ids of erased students. A result that has
+// none keeps its bytes.
+func RedactResult(r *mask.Redactor, result json.RawMessage) json.RawMessage {
+	return editResult(result, func(l wire.LeftOut) wire.LeftOut {
+		if l.What != "file" {
+			l.At = r.Place(l.At)
+		} else if name := r.Name(l.At); name != l.At {
+			l.At, l.Reason = name, unknownFormat
+		}
+		return l
+	}, func(form string) string {
+		if names, ok := strings.CutPrefix(form, skippedParts); ok {
+			return skippedParts + r.Name(names)
+		}
+		return form
+	})
+}
+
+// namedParts are the members of a result's "dataset" that contain file names.
+type namedParts struct {
+	LeftOut []wire.LeftOut `json:"left_out"`
+	ReadAs  []string       `json:"read_as"`
+	Dropped []droppedRows  `json:"dropped"`
+}
+
+type droppedRows struct {
+	Reason string `json:"reason"`
+	Rows   int64  `json:"rows"`
+	At     string `json:"at,omitempty"`
+}
+
+// editResult applies functions to the parts of a result that contain file names.
+func editResult(result json.RawMessage, editPlace func(wire.LeftOut) wire.LeftOut, editForm func(string) string) json.RawMessage {
+	var all, dataset map[string]json.RawMessage
+	var parts namedParts
+	if json.Unmarshal(result, &all) != nil || json.Unmarshal(all["dataset"], &dataset) != nil || json.Unmarshal(all["dataset"], &parts) != nil {
+		return result // it describes no dataset
+	}
+	changed := slices.Contains([]bool{
+		editList(dataset, "left_out", parts.LeftOut, editPlace),
+		editList(dataset, "read_as", parts.ReadAs, editForm),
+		editList(dataset, "dropped", parts.Dropped, func(d droppedRows) droppedRows {
+			d.At = editPlace(wire.LeftOut{At: d.At}).At
+			return d
+		}),
+	}, true)
+	if !changed {
+		return result
+	}
+	all["dataset"] = encode(dataset)
+	return encode(all)
+}
+
+// editList stores the edited list as a member of an object if an element changes, and reports whether one has.
+func editList[T comparable](object map[string]json.RawMessage, key string, list []T, edit func(T) T) (changed bool) {
+	for k, old := range list {
+		list[k] = edit(old)
+		changed = changed || list[k] != old
+	}
+	if changed {
+		object[key] = encode(list)
+	}
+	return changed
+}
+
+func encode(v any) json.RawMessage {
+	text, _ := json.Marshal(v) // v was decoded from JSON
+	return text
+}

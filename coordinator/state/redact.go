@@ -1,0 +1,92 @@
+package state
+
+import (
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// redact replaces texts that contain the ids of erased students.
+func (t *tx) redact(r *wire.Redactions) {
+	for _, j := range r.Jobs {
+		editRecord(t, tableJobs, func(old *wire.Job) bool {
+			old.Reason = j.Reason
+			return old.Meta == j.Meta
+		}, j.ID)
+	}
+	for _, s := range r.Stages {
+		editRecord(t, tableStages, func(old *wire.Stage) bool {
+			old.Reason, old.Result = s.Reason, s.Result
+			return old.Meta == s.Meta
+		}, s.Job, s.Name)
+	}
+	for _, k := range r.Tasks {
+		editRecord(t, tableTasks, func(old *wire.Task) bool {
+			old.Reason, old.Error = k.Reason, k.Error
+			return old.Meta == k.Meta
+		}, k.ID)
+	}
+	for _, k := range r.Results {
+		editRecord(t, tableKept, func(old *wire.CachedResult) bool {
+			old.Result = k.Result
+			return old.Meta == k.Meta
+		}, k.Key)
+	}
+	for _, a := range r.Alerts {
+		editRecord(t, tableAlerts, func(old *wire.Alert) bool {
+			old.Text = a.Text
+			return old.Meta == a.Meta
+		}, a.ID)
+	}
+}
+
+// editRecord calls edit with a copy of a record, if it exists, and stores the copy if edit returns true.
+func editRecord[T any](t *tx, table string, edit func(*T) bool, id ...any) {
+	if old := firstRecord[T](t.Txn, table, "id", id...); old != nil {
+		if changed := *old; edit(&changed) {
+			t.put(table, &changed)
+		}
+	}
+}
+
+// replacePlans gives the stages of ended jobs their redacted plans. A plan is part of the key of a cached result, so the
+// result moves to the new key. Otherwise a run without new data would read the plan's files again, which may be gone.
+func (t *tx) replacePlans(replaced map[string]string) {
+	for _, old := range listRecords[wire.Stage](nil, t.Txn, tableStages, "id") {
+		if replaced[old.Plan] == "" || t.isReading(old) {
+			continue
+		}
+		s := *old
+		if s.Plan = replaced[old.Plan]; s.Key != "" {
+			_, keyed := t.resolver(s.Job).resolve(&s)
+			s.Key = resultKey(&s, keyed)
+		}
+		t.put(tableStages, &s)
+		if cached := firstRecord[wire.CachedResult](t.Txn, tableKept, "id", old.Key); cached != nil {
+			moved := *cached
+			moved.Key = s.Key
+			must(0, t.Delete(tableKept, cached))
+			t.put(tableKept, &moved)
+		}
+	}
+}
+
+// CachedResults lists the cached results of stages.
+func (v *View) CachedResults() []*wire.CachedResult {
+	return allRecords[wire.CachedResult](v, nil, tableKept, "id")
+}
+
+// LatestResults lists the latest result of each series.
+func (v *View) LatestResults() []*wire.LatestResult {
+	return allRecords[wire.LatestResult](v, nil, tableHeads, "id")
+}
+
+// ExtractionOf returns the extraction that a version's data came from. recorded is the extraction in the version's signed
+// manifest, which cannot change. If an erasure has replaced it, the job that registered the version has the successor.
+func (v *View) ExtractionOf(version *wire.ModelVersion, recorded string) string {
+	for _, s := range v.Stages(nil, version.Job) {
+		if current := s.Resolved["extraction"]; s.Kind == stagekind.Register && current != "" && current != wire.ErasedFile {
+			return current
+		}
+	}
+	return recorded
+}

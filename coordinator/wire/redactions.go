@@ -1,0 +1,16 @@
+package wire
+
+// Redactions are records from whose texts the ids of erased students were removed. Only the reasons, errors, results and
+// alert texts are taken over. A record that has changed since it was read is skipped.
+type Redactions struct {
+	Jobs    []Job          `json:"jobs,omitempty"`
+	Stages  []Stage        `json:"stages,omitempty"`
+	Tasks   []Task         `json:"tasks,omitempty"`
+	Results []CachedResult `json:"results,omitempty"`
+	Alerts  []Alert        `json:"alerts,omitempty"`
+}
+
+// Empty reports whether there is no record to change.
+func (r *Redactions) Empty() bool {
+	return r == nil || len(r.Jobs)+len(r.Stages)+len(r.Tasks)+len(r.Results)+len(r.Alerts) == 0
+}

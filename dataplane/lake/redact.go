@@ -1,0 +1,32 @@
+package lake
+
+import (
+	"slices"
+	"strings"
+
+	"cohort/dataplane/mask"
+)
+
+// RedactSkipped returns a copy of all without the ids of erased students.
+func RedactSkipped(r *mask.Redactor, all []SkippedFiles) []SkippedFiles {
+	all = slices.Clone(all)
+	for k, s := range all {
+		name := r.Name(s.Example)
+		if name != s.Example && !strings.HasSuffix(strings.ToLower(name), s.Ending) {
+			all[k].Ending = OtherEndings // the id was in the ending
+		}
+		all[k].Example = name
+	}
+	return all
+}
+
+// RedactExtraction removes the ids of erased students from the file names in a manifest, and reports whether it had any.
+func RedactExtraction(r *mask.Redactor, e *Extraction) (changed bool) {
+	dropped, skipped := slices.Clone(e.Dropped), RedactSkipped(r, e.Skipped)
+	for k := range dropped {
+		dropped[k].At = r.Place(dropped[k].At)
+	}
+	changed = !slices.Equal(dropped, e.Dropped) || !slices.Equal(skipped, e.Skipped)
+	e.Dropped, e.Skipped = dropped, skipped
+	return changed
+}

@@ -1,0 +1,123 @@
+package mask
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+)
+
+// Redacted replaces the id of an erased student in file names and messages.
+const Redacted = "***"
+
+// maxIDBytes is the length of the longest id that a Redactor finds.
+const maxIDBytes = 128
+
+// Redactor removes the ids of erased students from file names and messages. The ids are known only by their hashes, so it
+// tests every substring that begins and ends at a word boundary: in "class3/pupil-42.csv" it finds "pupil-42" and "42",
+// but not "4". A nil Redactor changes nothing. A Redactor is for one goroutine.
+type Redactor struct {
+	isErased func(student string) bool
+	segments map[string]string // redacted path segments: names repeat in every row and every plan
+}
+
+// NewRedactor returns a Redactor for the ids that isErased recognises.
+func NewRedactor(isErased func(student string) bool) *Redactor {
+	return &Redactor{isErased: isErased, segments: map[string]string{}}
+}
+
+// Name redacts the path of a file.
+func (r *Redactor) Name(name string) string {
+	if r == nil {
+		return name
+	}
+	segments := strings.Split(name, "/")
+	for k, segment := range segments {
+		redacted, ok := r.segments[segment]
+		if !ok {
+			redacted = r.redact(segment, false)
+			r.segments[segment] = redacted
+		}
+		segments[k] = redacted
+	}
+	return strings.Join(segments, "/")
+}
+
+// Text redacts a message. A number that stands alone, as in "row 42", is not treated as an id.
+func (r *Redactor) Text(text string) string {
+	if r == nil {
+		return text
+	}
+	return r.redact(text, true)
+}
+
+var rowOfFile = regexp.MustCompile(`(?s)^(.*?)(, row \d+)(.*)$`)
+
+// Place redacts the location of a row, such as "pupil-42.csv, row 17".
+func (r *Redactor) Place(place string) string {
+	if m := rowOfFile.FindStringSubmatch(place); m != nil {
+		return r.Name(m[1]) + m[2] + r.Text(m[3])
+	}
+	return r.Text(place)
+}
+
+// compoundNumber matches dates, times and IP addresses, whose parts are not ids.
+var compoundNumber = regexp.MustCompile(`\b(\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d|\d+(\.\d+){3}(:\d+)?)`)
+
+// redact replaces the longest id at each word boundary, from left to right.
+func (r *Redactor) redact(text string, keepNumbers bool) string {
+	bounds, compounds := wordBoundaries(text), compoundNumber.FindAllStringIndex(text, -1)
+	isID := func(from, to int) bool {
+		id := text[from:to]
+		if id != strings.TrimSpace(id) || !strings.ContainsFunc(id, isAlphanumeric) || keepNumbers && isLoneNumber(text, from, to) {
+			return false
+		}
+		for _, c := range compounds {
+			if c[0] <= from && to <= c[1] {
+				return false
+			}
+		}
+		return r.isErased(id)
+	}
+	var out strings.Builder
+	copied := 0
+	for k, from := range bounds {
+		if from < copied {
+			continue
+		}
+		end := 0
+		for _, to := range bounds[k+1:] {
+			if to-from > maxIDBytes {
+				break
+			}
+			if isID(from, to) {
+				end = to
+			}
+		}
+		if end > 0 {
+			out.WriteString(text[copied:from] + Redacted)
+			copied = end
+		}
+	}
+	return out.String() + text[copied:]
+}
+
+func isAlphanumeric(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) }
+
+// wordBoundaries returns the offsets around punctuation, between letters and digits, and where the case changes.
+func wordBoundaries(text string) (bounds []int) {
+	last := ' '
+	for k, c := range text {
+		if !isAlphanumeric(c) || !isAlphanumeric(last) || unicode.IsDigit(c) != unicode.IsDigit(last) || unicode.IsUpper(c) && unicode.IsLower(last) {
+			bounds = append(bounds, k)
+		}
+		last = c
+	}
+	return append(bounds, len(text))
+}
+
+var endOfNumber = regexp.MustCompile(`^([,:;.)]*( |$))`)
+
+// isLoneNumber reports whether text[from:to] is a number that is a word of a sentence.
+func isLoneNumber(text string, from, to int) bool {
+	return strings.Trim(text[from:to], "0123456789.") == "" && (from == 0 || text[from-1] == ' ' || text[from-1] == '(') && endOfNumber.MatchString(text[to:])
+}

@@ -1,0 +1,26 @@
+package stage
+
+import (
+	"cohort/coordinator/privacy"
+	"cohort/coordinator/wire"
+)
+
+// redactedError is an error whose text does not contain the ids of erased students.
+type redactedError struct {
+	text  string
+	cause error
+}
+
+func (e *redactedError) Error() string { return e.text }
+func (e *redactedError) Unwrap() error { return e.cause }
+
+// redact removes the ids of erased students from the outcome of a task: the source may still have their files.
+func (i *importer) redact(r *wire.TaskResult, err *error) {
+	r.Result = privacy.RedactResult(i.redactor, r.Result)
+	if *err == nil {
+		return
+	}
+	if text := i.redactor.Text((*err).Error()); text != (*err).Error() {
+		*err = &redactedError{text, *err}
+	}
+}
