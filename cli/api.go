@@ -65,9 +65,9 @@ type store interface {
 	Put(ctx context.Context, r io.Reader) (hash string, size int64, err error)
 }
 
-// upload stores a client file under its hash, unless the cluster has it.
-func (p *program) upload(ctx context.Context, to store, path string) (hash string, err error) {
-	f, err := openClientFile(ctx, path)
+// upload stores a client file under its hash, unless the cluster has it. With pack, it stores an archive that holds the file.
+func (p *program) upload(ctx context.Context, to store, path string, pack bool) (hash string, err error) {
+	f, err := openClientFile(ctx, path, pack)
 	if err != nil {
 		return "", err
 	}
@@ -105,8 +105,8 @@ func (p *program) upload(ctx context.Context, to store, path string) (hash strin
 }
 
 // openClientFile opens a file, or an archive of the files in a folder.
-func openClientFile(ctx context.Context, path string) (*os.File, error) {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+func openClientFile(ctx context.Context, path string, pack bool) (*os.File, error) {
+	if info, err := os.Stat(path); err == nil && (pack || info.IsDir()) {
 		return packFolder(ctx, path)
 	}
 	return os.Open(path)
@@ -133,11 +133,15 @@ func (p *program) resolve(ctx context.Context, to store, spec *jobfile.Spec, dir
 		if err != nil {
 			return err
 		}
-		hash, err := p.upload(ctx, to, path)
+		name, pack := filepath.Base(path), f.key == "data.events" && isNamedAfterStudent(ctx, path, spec.Data)
+		if pack {
+			name = neutralName
+		}
+		hash, err := p.upload(ctx, to, path, pack)
 		if err != nil {
 			return err
 		}
-		*f.name, *f.path = filepath.Base(path), "sha256:"+hash
+		*f.name, *f.path = name, "sha256:"+hash
 	}
 	return nil
 }

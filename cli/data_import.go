@@ -29,12 +29,14 @@ has read is said, with the section data for a job file.`
 func (p *program) dataImport(c *cli.Context) error {
 	spec := jobfile.DefaultSpec()
 	spec.Kind, spec.Name = "import", c.String("name")
-	if spec.Name == "" {
-		spec.Name = nameOf(c.Args().First())
-	}
 	var err error
 	if spec.Data, err = dataOf(c, c.Args().First()); err != nil {
 		return err
+	}
+	if spec.Name == "" {
+		if spec.Name = nameOf(c.Args().First()); isNamedAfterStudent(c.Context, spec.Data.Events, spec.Data) {
+			spec.Name = neutralName
+		}
 	}
 	spec.Mask.Key = c.String("mask-key")
 	if spec, err = checkSpec(spec, c.StringSlice("set")...); err != nil {

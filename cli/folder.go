@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 )
 
-// packFolder returns an open archive of the files in a folder. Equal files give equal bytes. Its file is
+// packFolder returns an open archive of the files in a folder, or of one file. Equal files give equal bytes. Its file is
 // removed already, and is gone once it is closed.
 func packFolder(ctx context.Context, dir string) (*os.File, error) {
 	file, err := os.CreateTemp("", "cohort-")
@@ -22,14 +22,18 @@ func packFolder(ctx context.Context, dir string) (*os.File, error) {
 	w := zip.NewWriter(file)
 	w.RegisterCompressor(zip.Deflate, func(out io.Writer) (io.WriteCloser, error) { return flate.NewWriter(out, flate.BestSpeed) })
 	files := 0
-	err = eachFile(dir, func(path string) error {
-		files++
-		name, err := filepath.Rel(dir, path)
-		if err != nil {
-			return err
-		}
-		return addFile(ctx, w, filepath.ToSlash(name), path)
-	})
+	if info, statErr := os.Stat(dir); statErr == nil && !info.IsDir() {
+		files, err = 1, addFile(ctx, w, filepath.Base(dir), dir)
+	} else {
+		err = eachFile(dir, func(path string) error {
+			files++
+			name, err := filepath.Rel(dir, path)
+			if err != nil {
+				return err
+			}
+			return addFile(ctx, w, filepath.ToSlash(name), path)
+		})
+	}
 	if err == nil && files == 0 {
 		err = errors.New("the folder holds no file")
 	}

@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"cohort/coordinator/jobfile"
+	"cohort/dataplane/mask"
+	"cohort/dataplane/table"
+)
+
+// neutralName replaces the name of a log that is named after a student. The name of an upload becomes part of the job
+// file, the job's id and the dataset's name, which viewers see and an erasure cannot change.
+const neutralName = "events"
+
+// distinctiveID is the length from which an id in the name of a file of many students is not taken for a coincidence.
+const distinctiveID = 8
+
+// studentIDs collects the ids that a mask.Masker is given.
+type studentIDs map[string]bool
+
+func (ids studentIDs) Has(student string) bool {
+	ids[strings.Clone(student)] = true
+	return false
+}
+
+func (studentIDs) FindMasked(string, string) string { return "" }
+
+// isNamedAfterStudent reports whether the name of a log contains the id of a student in its first rows.
+func isNamedAfterStudent(ctx context.Context, path string, data jobfile.DataSpec) bool {
+	name := filepath.Base(path)
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || !table.IsLog(name) || strings.EqualFold(filepath.Ext(name), ".zip") {
+		return false // an archive cannot be packed again
+	}
+	if data.Columns.Student == "$file" {
+		return true
+	}
+	ids, masker := studentIDs{}, mask.New(nil)
+	masker.Forgotten = ids
+	m := table.NewMapper(data.Columns, masker, table.Bounds{})
+	m.Encoding, m.Sequences = data.Encoding, data.Layout == jobfile.Sequences
+	_ = table.Check(ctx, table.LocalFile(path), m, checkRows) // the job reports what is wrong with the file
+	return mask.NewRedactor(func(id string) bool { return ids[id] && (len(ids) == 1 || len(id) >= distinctiveID) }).Name(name) != name
+}
