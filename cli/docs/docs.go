@@ -3,6 +3,7 @@ package docs
 
 import (
 	"embed"
+	"slices"
 	"strings"
 )
 
@@ -16,19 +17,33 @@ type Page struct {
 	Text  string `json:"text,omitempty"`
 }
 
-// Pages returns the whole manual, in the order in which a newcomer reads it.
+// Pages returns a page for each Markdown file, in the order in which a newcomer reads them.
 func Pages() []Page {
-	names := []string{
-		"start", "page", "jobs", "data", "datasets", "models", "rekt", "serving", "python", "onnx", "mlflow", "schedules", "cluster", "alerts", "gpu", "security", "forgetting", "benchmarks", "commands", "how",
+	entries, err := files.ReadDir(".")
+	if err != nil {
+		panic(err) // the directory is embedded
 	}
-	pages := make([]Page, len(names))
-	for k, name := range names {
-		text, err := files.ReadFile(name + ".md")
+	pages := make([]Page, len(entries))
+	for k, entry := range entries {
+		text, err := files.ReadFile(entry.Name())
 		if err != nil {
-			panic(err) // a page that is named above is embedded
+			panic(err) // the file is embedded
 		}
 		title, _, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
-		pages[k] = Page{Name: name, Title: title, Text: string(text)}
+		pages[k] = Page{Name: strings.TrimSuffix(entry.Name(), ".md"), Title: title, Text: string(text)}
 	}
+	slices.SortStableFunc(pages, func(a, b Page) int { return position(a.Name) - position(b.Name) })
 	return pages
+}
+
+// position returns a page's place in the reading order. Pages that are not named here come last.
+func position(name string) int {
+	order := []string{
+		"start", "page", "jobs", "data", "datasets", "models", "rekt", "serving", "python", "onnx", "mlflow", "schedules", "gitops",
+		"cluster", "alerts", "gpu", "security", "forgetting", "benchmarks", "commands", "how",
+	}
+	if k := slices.Index(order, name); k >= 0 {
+		return k
+	}
+	return len(order)
 }

@@ -1,0 +1,23 @@
+package docs_test
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"cohort/cli/docs"
+)
+
+func TestPages_HasEveryFile(t *testing.T) {
+	want, err := filepath.Glob("*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, page := range docs.Pages() {
+		got = append(got, page.Name+".md")
+	}
+	if got[0] != "start.md" || !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+		t.Errorf("got %v, want %v with start.md first", got, want)
+	}
+}
