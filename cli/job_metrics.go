@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/csv"
 	"fmt"
 	"strconv"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/spreadsheet"
 )
 
 func (p *program) jobMetricsCommand() *cli.Command {
@@ -81,7 +81,7 @@ func metricsTable(m wire.JobMetrics) [][]string {
 
 // printCSV writes rows, of which the first is the header.
 func (p *program) printCSV(rows [][]string) error {
-	if err := csv.NewWriter(p.out).WriteAll(rows); err != nil {
+	if err := spreadsheet.WriteAll(p.out, rows); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}
 	return nil

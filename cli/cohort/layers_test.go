@@ -13,12 +13,12 @@ import (
 // lower lines, never its own.
 var layers = []string{
 	"dataplane",
-	"coordinator/cron coordinator/mlflow/search coordinator/stagekind coordinator/web bench/proxy bench/history dataplane/settings dataplane/value dataplane/delimited dataplane/durable dataplane/envtest dataplane/excel dataplane/intern dataplane/lru dataplane/sleep cli/docs cli/fields cli/package/machine cli/package/systemd",
+	"coordinator/cron coordinator/mlflow/search coordinator/stagekind coordinator/web bench/proxy bench/history dataplane/settings dataplane/value dataplane/delimited dataplane/durable dataplane/envtest dataplane/excel dataplane/intern dataplane/jsonscan dataplane/lru dataplane/sleep dataplane/spreadsheet cli/docs cli/fields cli/package/machine cli/package/systemd",
 	"dataplane/bucket dataplane/panics dataplane/parquet dataplane/secret kernels dataplane/durable/durabletest coordinator/metrics/machine coordinator/simnet",
 	"dataplane/atrest dataplane/mask dataplane/bucket/buckettest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/logtest",
 	"coordinator/wire kernels/vector",
-	"coordinator/access coordinator/privacy coordinator/direct coordinator/memory",
+	"coordinator/access coordinator/privacy coordinator/scoring coordinator/scoring/scoringtest coordinator/direct coordinator/memory",
 	"kernels/cpu kernels/cuda kernels/rekt dkt/metric dkt/tune dkt/input dkt/sequence dkt/simulate dataplane/batch dataplane/predictions coordinator/state coordinator/gossip coordinator/client worker/supervise",
 	"coordinator/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective",
 	"dataplane/archive coordinator/mlflow/artifact coordinator/attempts coordinator/blobs coordinator/needed coordinator/service coordinator/runs dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/fetch dataplane/quality coordinator/alert/notify coordinator/metrics coordinator/login coordinator/login/logintest",
@@ -30,7 +30,7 @@ var layers = []string{
 	"cli/startup",
 	"bench",
 	"bench/chaos cli",
-	"bench/idle bench/mlflow bench/scale cli/cohort",
+	"bench/idle bench/limits bench/mlflow bench/scale cli/cohort",
 }
 
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its

@@ -2,12 +2,13 @@ package predictions
 
 import (
 	"bufio"
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"io"
 	"strconv"
 	"time"
+
+	"cohort/dataplane/spreadsheet"
 )
 
 // The formats of Convert. All have the columns student, item, skill, time, p, right and fold. What is unknown is empty.
@@ -56,12 +57,12 @@ func appendTime(buf []byte, ms int64) []byte {
 }
 
 type csvEncoder struct {
-	*csv.Writer
+	*spreadsheet.Writer
 	row []string
 }
 
 func newCSVEncoder(w io.Writer) *csvEncoder {
-	e := &csvEncoder{csv.NewWriter(w), []string{"student", "item", "skill", "time", "p", "right", "fold"}}
+	e := &csvEncoder{spreadsheet.NewWriter(w), []string{"student", "item", "skill", "time", "p", "right", "fold"}}
 	_ = e.Write(e.row) // close returns the error
 	return e
 }
@@ -88,8 +89,7 @@ func (e *csvEncoder) write(answers []Answer) error {
 }
 
 func (e *csvEncoder) close() error {
-	e.Flush()
-	if err := e.Error(); err != nil {
+	if err := e.Flush(); err != nil {
 		return fmt.Errorf("write predictions: %w", err)
 	}
 	return nil

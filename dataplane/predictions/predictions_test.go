@@ -194,3 +194,13 @@ func TestAnswersAreWrittenBeforeTheNextAreRead(t *testing.T) {
 		}
 	}
 }
+
+func TestConvert_EscapesFormulasInCSV(t *testing.T) {
+	t.Parallel()
+	stored := write(t, slices.Values([]predictions.Answer{{Student: "ada", Item: "-5", Skill: "=1+1"}}))
+	var out strings.Builder
+	const want = "\nada,-5,'=1+1,,0.5,0,\n"
+	if _, err := predictions.Convert(&out, bytes.NewReader(stored), predictions.CSV); err != nil || !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got %q, %v; want the row %q", out.String(), err, want)
+	}
+}

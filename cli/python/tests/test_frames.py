@@ -6,12 +6,18 @@ import unittest
 
 import pandas as pd
 
-from cohort.frames import check_frame, pack_frame, split_by_student
+from cohort.frames import check_frame, pack_frame, read_predictions, split_by_student
 
 COLUMNS = {"student": "who", "skill": "what", "correct": "right", "time": "when"}
 
 
 class FramesTest(unittest.TestCase):
+    def test_predictions_have_the_original_names(self) -> None:
+        rows = "".join(f"s,,{skill},,0.5,1,\n" for skill in ("'=1+1", "''-5", "-5", "'tis"))
+        frame = read_predictions(f"student,item,skill,time,p,right,fold\n{rows}".encode())
+        self.assertEqual(list(frame["skill"]), ["=1+1", "'-5", "-5", "'tis"])
+        self.assertTrue(frame["item"].isna().all())
+
     def test_answers_are_sent_in_the_order_of_their_times(self) -> None:
         frame = pd.DataFrame(
             {

@@ -13,6 +13,9 @@ if TYPE_CHECKING:
 # What an answer consists of, in the words of a job file.
 FIELDS = ("student", "item", "skill", "correct", "time")
 
+# The cluster's CSV has an apostrophe before text that a spreadsheet would evaluate as a formula.
+_ESCAPED_FORMULA = r"^'([' ]*[=+@\t\r\n-])"
+
 
 def new_frame(rows: Iterable[Mapping[str, object]], columns: list[str] | None = None) -> DataFrame:
     """Return a data frame with a row for each mapping."""
@@ -39,6 +42,8 @@ def read_predictions(text: bytes) -> DataFrame:
     frame: DataFrame = _pandas().read_csv(
         io.BytesIO(text), dtype={**names, "fold": "Int64"}, keep_default_na=False, na_values=[""], parse_dates=["time"]
     )
+    for name in names:
+        frame[name] = frame[name].replace(_ESCAPED_FORMULA, r"\1", regex=True)
     return frame
 
 
