@@ -128,6 +128,9 @@ func (s stoppable) Read(b []byte) (int, error) {
 // resolve uploads the files that spec names and puts their hashes in their
 // place. A path is looked for beside the job file, then in the working folder.
 func (p *program) resolve(ctx context.Context, to store, spec *jobfile.Spec, dir string) error {
+	if err := spec.DeclaredSize().Check(); err != nil {
+		return err
+	}
 	for _, f := range clientFiles(spec) {
 		path, err := locateFile(dir, *f.path, f.key, f.beside)
 		if err != nil {

@@ -22,6 +22,9 @@ func (p *program) jobValidate(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := spec.DeclaredSize().Check(); err != nil {
+		return err
+	}
 	if err := checkFiles(c.Context, &spec, dir); err != nil {
 		return err
 	}

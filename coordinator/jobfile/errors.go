@@ -21,7 +21,7 @@ func (f Fault) String() string {
 	return fmt.Sprintf("%s: %s", f.Where, f.Text)
 }
 
-// SpecError lists every fault of a file, in the order of its lines.
+// SpecError lists the faults of a file, at most 100, in the order of its lines.
 type SpecError struct{ Faults []Fault }
 
 // Error returns one line for each fault.

@@ -26,6 +26,9 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 		taken[name] = true
 	}
 	for k := range stages {
+		if d.hasMaxFaults() {
+			return
+		}
 		g, path := &stages[k], fmt.Sprintf("stages[%d]", k)
 		g.fillDefaults(d.has(path + ".tasks"))
 		d.checkName(path+".name", g.Name)
@@ -43,8 +46,8 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 	}
 	for k, g := range stages {
 		for j, a := range g.After {
-			if !taken[a] {
-				d.oneOf(fmt.Sprintf("stages[%d].after[%d]", k, j), a, names...)
+			if !taken[a] && !d.hasMaxFaults() {
+				d.at(fmt.Sprintf("stages[%d].after[%d]", k, j), "%q is unknown; %s", a, hintForStage(a, names))
 			}
 		}
 	}
@@ -53,6 +56,14 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 	if len(d.faults) == 0 {
 		d.checkCycle(stages, all)
 	}
+}
+
+// hintForStage is hintFor for the name of a stage. Comparing and listing thousands of names would take too long.
+func hintForStage(name string, names []string) string {
+	if len(names) > 100 {
+		return "no stage has this name"
+	}
+	return hintFor(name, names)
 }
 
 // fillDefaults sets how the stage runs and, unless the file has a number of tasks, one task.

@@ -2,11 +2,20 @@ package jobfile
 
 import "slices"
 
+// maxTypo is the length in bytes of the longest word that Nearest compares, which takes quadratic time.
+const maxTypo = 128
+
 // Nearest returns the known word that is most similar to word, or "" if none is similar enough:
 // at most a third of the letters may differ, or one letter of a short word, but never all.
 func Nearest(word string, known []string) string {
+	if len(word) > maxTypo {
+		return ""
+	}
 	best, least := "", max(1, len(word)/3)+1
 	for _, k := range known {
+		if len(k) >= len(word)+least {
+			continue // the difference in length alone is too large
+		}
 		if n := editDistance(word, k); n < least && n < max(len(word), len(k)) {
 			best, least = k, n
 		}

@@ -35,12 +35,21 @@ func newDecoder(file string, set []string) *decoder {
 
 // addFault adds a fault on a line; 0 means on no particular line.
 func (d *decoder) addFault(line int, format string, args ...any) {
+	if d.hasMaxFaults() {
+		return
+	}
 	f := Fault{Where: d.file, Line: line, Text: fmt.Sprintf(format, args...)}
 	if line < 0 {
 		f.Where, f.Line, f.Set = "--set "+d.set[-line-1], 0, true
 	}
 	d.faults = append(d.faults, f)
 }
+
+// maxFaults is how many faults of a file are reported.
+const maxFaults = 100
+
+// hasMaxFaults reports whether further faults are dropped, so that a long check can stop.
+func (d *decoder) hasMaxFaults() bool { return len(d.faults) >= maxFaults }
 
 // at adds a fault of the key at path, such as "train.lr" or "stages[0].name". Its line is that
 // of the key or, if the file lacks it, of the nearest section around it. The text begins with
@@ -86,6 +95,10 @@ func (d *decoder) parseDocument(text []byte) *yaml.Node {
 	}
 	if len(doc.Content) != 1 || doc.Content[0].Kind != yaml.MappingNode {
 		d.addFault(doc.Line, "want keys and values, such as \"name: my-job\"")
+		return nil
+	}
+	if isTooLarge(doc.Content[0]) {
+		d.addFault(0, "has more than %d values or %d bytes once its aliases are expanded: split it into several files", maxValues, maxValueBytes)
 		return nil
 	}
 	return doc.Content[0]
@@ -186,7 +199,7 @@ func (d *decoder) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
 		return
 	}
 	seen := map[string]int{}
-	for k := 0; k+1 < len(n.Content); k += 2 {
+	for k := 0; k+1 < len(n.Content) && !d.hasMaxFaults(); k += 2 {
 		key, child := n.Content[k], n.Content[k+1]
 		full := strings.TrimPrefix(path+"."+key.Value, ".")
 		if first := seen[key.Value]; first != 0 {
@@ -232,6 +245,9 @@ func (d *decoder) decodeList(n *yaml.Node, v reflect.Value, path string) {
 		v.Set(reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content)))
 	}
 	for k, child := range n.Content {
+		if d.hasMaxFaults() {
+			return
+		}
 		full := fmt.Sprintf("%s[%d]", path, k)
 		d.lines[full] = child.Line
 		d.decodeValue(child, v.Index(k), full)

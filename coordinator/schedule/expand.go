@@ -23,8 +23,25 @@ type Run struct {
 	Level    int   // the cluster's feature level, which determines the versions of stages; 0 means 1
 }
 
-// Expand returns the stages of a job, each after those that it waits for.
+// Expand returns the stages of a job, each after those that it waits for. It rejects a job that is too large. Only
+// the leader calls it, before it proposes the job, so the limits never affect the replay of a log.
 func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
+	stages, err := expandKind(spec, run)
+	if err != nil {
+		return nil, err
+	}
+	size := spec.SearchSize()
+	for _, s := range stages {
+		size.AddStage(s.Tasks, len(s.After))
+	}
+	if err := size.Check(); err != nil {
+		return nil, err
+	}
+	return stages, nil
+}
+
+// expandKind returns the stages for the job's kind, if the cluster's feature level supports the job.
+func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if run.Level < stagekind.Clocks {
 		spec.Train = spec.Train.WithoutFalling()
 	}
