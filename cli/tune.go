@@ -24,7 +24,7 @@ func (p *program) tuneCommand() *cli.Command {
 }
 
 func (p *program) tuneListCommand() *cli.Command {
-	limit := &cli.UintFlag{Name: "limit", Value: 20, Usage: "most `N` studies that are listed; 0 is all"}
+	limit := &cli.UintFlag{Name: "limit", Value: 20, Usage: "list at most `N` studies; 0 means the maximum, 1000"}
 	c := p.command("list", "", "list studies, the newest first", clientFlags(limit), p.tuneList)
 	c.Description = "A job of kind pipeline whose file has a tune section has a study. VALUE is the best validation AUC so far."
 	return c

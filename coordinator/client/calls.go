@@ -1,8 +1,10 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -67,7 +69,7 @@ func (c *Client) ListJobs(ctx context.Context, q JobQuery) (r []wire.JobView, er
 		all.Set("since", q.Since.String())
 	}
 	if q.Limit > 0 {
-		all.Set("limit", strconv.Itoa(q.Limit))
+		return c.listJobPages(ctx, q.Limit, func(size int) string { return "/v1/jobs?" + all.Encode() + "&limit=" + strconv.Itoa(size) })
 	}
 	_, err = c.do(ctx, http.MethodGet, "/v1/jobs?"+all.Encode(), nil, &r)
 	return r, err
@@ -76,8 +78,29 @@ func (c *Client) ListJobs(ctx context.Context, q JobQuery) (r []wire.JobView, er
 // History lists the jobs of a name with their stages, newest first; limit 0 is
 // all.
 func (c *Client) History(ctx context.Context, name string, limit int) (r []wire.JobView, err error) {
-	_, err = c.do(ctx, http.MethodGet, fmt.Sprintf("/v1/jobs?name=%s&limit=%d", url.QueryEscape(name), limit), nil, &r)
-	return r, err
+	return c.listJobPages(ctx, cmp.Or(limit, math.MaxInt), func(size int) string {
+		return fmt.Sprintf("/v1/jobs?name=%s&limit=%d", url.QueryEscape(name), size)
+	})
+}
+
+// listJobPages reads up to limit jobs, in as many requests as the coordinator's page size requires. firstPage
+// returns the path and query of the first page of a given size.
+func (c *Client) listJobPages(ctx context.Context, limit int, firstPage func(size int) string) ([]wire.JobView, error) {
+	jobs, before := []wire.JobView{}, ""
+	for {
+		size := min(limit-len(jobs), wire.MaxListLimit)
+		var page []wire.JobView
+		if _, err := c.do(ctx, http.MethodGet, firstPage(size)+before, nil, &page); err != nil {
+			return nil, err
+		}
+		if len(jobs) > 0 && len(page) > 0 && page[0].CreateIndex >= jobs[len(jobs)-1].CreateIndex {
+			return nil, fmt.Errorf("the coordinator cannot list jobs page by page: upgrade it, or use a limit of at most %d", wire.MaxListLimit)
+		}
+		if jobs = append(jobs, page...); len(page) < size || len(jobs) >= limit {
+			return jobs, nil
+		}
+		before = "&before=" + strconv.FormatUint(page[len(page)-1].CreateIndex, 10)
+	}
 }
 
 // Job reads a job, waiting up to wait for an index above the one given.

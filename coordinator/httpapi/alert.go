@@ -35,7 +35,7 @@ func (a *api) listAlerts(w http.ResponseWriter, r *http.Request) error {
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
 		found := v.OpenAlerts(on)
 		if ended > 0 {
-			found = slices.Concat(found, v.EndedAlerts(on, ended))
+			found = slices.Concat(found, v.EndedAlerts(on, min(ended, wire.MaxListLimit)))
 		}
 		views, silences := []wire.AlertView{}, v.Silences(on)
 		for _, k := range found {

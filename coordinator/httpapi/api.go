@@ -372,6 +372,14 @@ func countParameter(r *http.Request, name string, n int) (int, error) {
 	return n, nil
 }
 
+// listLimit returns the parameter limit of a list of jobs or studies, where 0 means the maximum.
+func listLimit(r *http.Request, defaultLimit int) (int, error) {
+	if r.URL.Query().Get("limit") == "0" {
+		return wire.MaxListLimit, nil
+	}
+	return service.PageLimit(r, defaultLimit, wire.MaxListLimit)
+}
+
 func notFound(what, id string) error {
 	return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no %s %q", what, id)}
 }

@@ -181,7 +181,7 @@ func (a *api) listJobs(w http.ResponseWriter, r *http.Request) error {
 	if f.Status != "" && !slices.Contains(wire.Statuses(), f.Status) {
 		return invalidRequest("status %q is unknown, want one of %v", f.Status, wire.Statuses())
 	}
-	limit, err := countParameter(r, "limit", mostJobs)
+	limit, err := listLimit(r, mostJobs)
 	if err != nil {
 		return err
 	}
@@ -197,6 +197,7 @@ func (a *api) listJobs(w http.ResponseWriter, r *http.Request) error {
 	if stages, err = countParameter(r, "stages", stages); err != nil {
 		return err
 	}
+	stages = min(stages, mostStages)
 	within := time.Duration(0)
 	if s := q.Get("since"); s != "" {
 		if within, err = time.ParseDuration(s); err != nil || within <= 0 {

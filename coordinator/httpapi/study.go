@@ -18,7 +18,7 @@ func (a *api) serveStudies() {
 const mostStudies = 50
 
 func (a *api) listStudies(w http.ResponseWriter, r *http.Request) error {
-	limit, err := countParameter(r, "limit", mostStudies)
+	limit, err := listLimit(r, mostStudies)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ const (
 
 // serveItems lists the questions whose answers are farthest from what the model expects.
 func (s *Service) serveItems(w http.ResponseWriter, r *http.Request) error {
-	limit, err := wholeNumber(r, "limit", itemsPage, mostItems)
+	limit, err := service.PageLimit(r, itemsPage, mostItems)
 	if err != nil {
 		return err
 	}

@@ -344,3 +344,6 @@ type StatusReply struct {
 	// DiskFull says that the coordinator which answers can't write to its disk, and so take no part in an election.
 	DiskFull bool `json:"disk_full,omitempty"`
 }
+
+// MaxListLimit is the maximum number of jobs, studies or ended alerts in one response. A higher limit is reduced to it.
+const MaxListLimit = 1000

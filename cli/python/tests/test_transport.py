@@ -67,6 +67,14 @@ class TransportTest(unittest.TestCase):
         self.assertEqual(first["Cohort-Request-Id"], second["Cohort-Request-Id"])
         self.assertEqual(second["Authorization"], "Bearer secret")
 
+    def test_a_long_list_of_jobs_is_read_page_by_page(self) -> None:
+        jobs = [{"create_index": k} for k in range(1002, 0, -1)]
+        server = Coordinator(self, (200, jobs[:1000]), (200, jobs[1000:]))
+        client = cohort.Client(server.addr)
+        self.addCleanup(client.close)
+        self.assertEqual(client.jobs(limit=0), jobs)
+        self.assertEqual(server.seen[1][1], "/v1/jobs?limit=1000&before=3")
+
     def test_a_coordinator_without_a_leader_is_asked_again(self) -> None:
         electing = Coordinator(self, (503, {"error": "no leader"}), (503, {"error": "no leader"}), (200, "done"))
         self.assertEqual(self.transport(electing.addr).request("GET", "/v1/jobs").json(), "done")

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
     from pandas import DataFrame
 
+_PAGE_SIZE = 1000  # the maximum number of jobs in one response
 _ABSENT = 300.0  # seconds for which a job is followed though no coordinator answers: what trains goes on
 
 
@@ -69,8 +70,17 @@ class Jobs:
         return cast(Job, self._transport.request("GET", f"/v1/jobs/{escape(job)}").json())
 
     def jobs(self, name: str | None = None, limit: int | None = None) -> list[Job]:
-        """List jobs, the newest first."""
-        return cast(list[Job], self._transport.request("GET", "/v1/jobs", query={"name": name, "limit": limit}).json())
+        """List jobs, the newest first. A limit of 0 lists all jobs."""
+        jobs: list[Any] = []
+        while True:
+            size = None if limit is None else min(limit - len(jobs) if limit else _PAGE_SIZE, _PAGE_SIZE)
+            query = {"name": name, "limit": size, "before": jobs[-1]["create_index"] if jobs else None}
+            page = self._transport.request("GET", "/v1/jobs", query=query).json()
+            if jobs and page and page[0]["create_index"] >= jobs[-1]["create_index"]:
+                raise InvalidRequest(f"the coordinator has no pagination: use a limit of at most {_PAGE_SIZE}")
+            jobs += page
+            if len(page) != size or len(jobs) == limit:
+                return jobs
 
     def stop(self, job: str, reason: str = "") -> None:
         """End a job."""
