@@ -14,8 +14,8 @@ import (
 )
 
 // Inventory returns what this process may use: the cores of its CPU affinity and cgroup quota (the
-// Go runtime considers both for GOMAXPROCS), and the memory of the machine, or of its cgroup if
-// that is less.
+// Go runtime considers both for GOMAXPROCS), and the memory of the machine, or the limit of its
+// cgroup or RLIMIT_DATA if that is less.
 func Inventory() wire.Resources {
 	return wire.Resources{
 		Cores:    min(runtime.NumCPU(), runtime.GOMAXPROCS(0)),
@@ -26,7 +26,7 @@ func Inventory() wire.Resources {
 // memoryBytes returns the memory that this process may use; 0 if the files below root do not say.
 func memoryBytes(root fs.FS) int64 {
 	least := machineMemory(root)
-	for _, limit := range groupLimits(root) {
+	for _, limit := range append(groupLimits(root), dataLimits(root)...) {
 		if least == 0 || limit < least {
 			least = limit
 		}
@@ -72,6 +72,16 @@ func groupLimits(root fs.FS) []int64 {
 		}
 	}
 	return limits
+}
+
+// dataLimits returns this process's soft RLIMIT_DATA ("ulimit -d") in bytes, if it has one.
+func dataLimits(root fs.FS) []int64 {
+	for line := range linesOf(root, "proc/self/limits") {
+		if f := strings.Fields(line); strings.HasPrefix(line, "Max data size") && len(f) > 3 && positiveNumber(f[3]) > 0 {
+			return []int64{positiveNumber(f[3])}
+		}
+	}
+	return nil
 }
 
 // positiveNumber parses a positive number. It returns 0 for anything else, such as the limit "max".

@@ -16,6 +16,7 @@ func TestMemoryIsTheSmallestLimit(t *testing.T) {
 		"nothing":     {nil, 0},
 		"machine":     {map[string]string{"proc/meminfo": info}, 2 << 20},
 		"garbled":     {map[string]string{"proc/meminfo": "MemTotal: x kB\n", "proc/self/cgroup": "nonsense\n"}, 0},
+		"data_limit":  {map[string]string{"proc/meminfo": info, "proc/self/limits": "Max data size  55  unlimited  bytes\n"}, 55},
 		"group_only":  {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "77\n"}, 77},
 		"group_max":   {map[string]string{"proc/meminfo": info, "proc/self/cgroup": "0::/a\n", "sys/fs/cgroup/a/memory.max": "max\n"}, 2 << 20},
 		"group_above": {map[string]string{"proc/meminfo": info, "proc/self/cgroup": "0::/a/b\n", "sys/fs/cgroup/a/b/memory.max": "max\n", "sys/fs/cgroup/a/memory.max": "1048576\n"}, 1 << 20},

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/lru"
+	"cohort/worker/device"
 )
 
 // Config describes a replica. The replica closes nothing that it is given. Time-out, queue and states
@@ -61,8 +62,17 @@ type Replica struct {
 	headroom []byte
 }
 
-// headroom is how many bytes of garbage may come together beyond what the collector allows by itself.
-const headroom = 128 << 20
+// maxHeadroom is how many bytes of garbage may accumulate beyond what the collector allows by itself.
+const maxHeadroom = 128 << 20
+
+// headroomFor returns the headroom in bytes for a process that may use memoryMB MiB; 0 means unknown. The garbage
+// takes real memory, so the maximum would exhaust a small container after a few large requests.
+func headroomFor(memoryMB int64) int64 {
+	if memoryMB == 0 {
+		return maxHeadroom
+	}
+	return min(maxHeadroom, (memoryMB<<20)/32)
+}
 
 // Start loads the model that the stage names, and serves it until Close. If the error is a
 // *source.InputError, no retry helps.
@@ -87,7 +97,7 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 	}
 	r := &Replica{
 		model: m, metrics: measures, version: c.Version, timeout: c.Timeout, log: c.Logger, server: c.Server,
-		headroom: make([]byte, headroom), states: lru.New(c.States, sizeOf),
+		headroom: make([]byte, headroomFor(device.Inventory().MemoryMB)), states: lru.New(c.States, sizeOf),
 		learned: newLearnedQuestions(c, m.network),
 	}
 	r.metrics.addGauges(m, r.states)
