@@ -107,9 +107,10 @@ func (r *Recorded) Find(ids []string, after uint64) (map[string]Logged, error) {
 	return found, nil
 }
 
-// isSameQuestion reports whether an attempt is about the skill and the item of an entry.
+// isSameQuestion reports whether an attempt is about the skill and the item of an entry. It ignores the decimals of whole
+// numbers, because older entries have the JSON number 12.0 as it was written.
 func (e *entry) isSameQuestion(a *wire.Attempt) bool {
-	return value.Name(e.Skill) == value.Name(a.Skill) && value.Name(e.Item) == value.Name(a.Item)
+	return value.ID(e.Skill) == value.ID(a.Skill) && value.ID(e.Item) == value.ID(a.Item)
 }
 
 // isSame reports whether an attempt says what an entry says.

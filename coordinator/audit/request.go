@@ -42,9 +42,6 @@ type named struct {
 	inLog bool // the request needs no line of its own
 }
 
-// IsRecorded reports whether the request of ctx is recorded, so that Name has an effect.
-func IsRecorded(ctx context.Context) bool { return ctx.Value(studentsKey{}) != nil }
-
 // Name adds students that the answer to the request of ctx is about. Record needs it where the
 // route's path has no student.
 func Name(ctx context.Context, students ...string) {

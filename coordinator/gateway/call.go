@@ -12,7 +12,6 @@ import (
 
 // Limits of a request to a replica, in bytes. An answer has a number for each sequence and skill.
 const (
-	maxBody   = 32 << 20
 	maxAnswer = 256 << 20
 
 	maxPresized = 1 << 20 // of an answer that room is made for before it comes

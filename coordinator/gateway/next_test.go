@@ -75,7 +75,7 @@ func TestUnknownSkillsAreNamedWhereverTheyStand(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := newChoice(q)
-	if d := cmp.Diff([]wire.Question{{Skill: "1"}, {Skill: "sest"}, {Skill: "2.0"}, {Skill: "1"}, {Skill: "mpas"}, {Skill: "stes"}}, c.asked); d != "" {
+	if d := cmp.Diff([]wire.Question{{Skill: "1"}, {Skill: "sest"}, {Skill: "2"}, {Skill: "1"}, {Skill: "mpas"}, {Skill: "stes"}}, c.asked); d != "" {
 		t.Fatal(d)
 	}
 	c.noteUnknown([]int{1, 4, 5})
@@ -169,7 +169,7 @@ func TestAStudentIsReadWithoutAnAnswer(t *testing.T) {
 	if err := json.Unmarshal([]byte(text), &next); err != nil || status != http.StatusOK || next.Next.P != last.P[next.Next.Skill] || next.Unknown[0] != "odd" {
 		t.Errorf("%d %s", status, text)
 	}
-	for _, query := range []string{"limit=0", "limit=20001", "limit=x", "before=-1"} {
+	for _, query := range []string{"limit=0", "limit=-1", "limit=x", "before=-1"} {
 		if status, text, _ := o.get("/v1/students/ann?" + query); status != http.StatusBadRequest {
 			t.Errorf("%s: %d %s", query, status, text)
 		}
@@ -225,7 +225,7 @@ func TestItemsAreReadHoweverTheyAreWritten(t *testing.T) {
 		`[{"item":7,"skill":"é"},{"skill":"b","item":"1.5"}]`,
 		`[{"item":"7","skill":"\u00e9"},{"Skill":"b","item":1.5}]`,
 	} {
-		got, err := decodeNext(strings.NewReader(`{"items":` + items + strings.Repeat(" ", 5000) + `,"target":0.5}`))
+		got, err := decodeNext([]byte(`{"items":` + items + strings.Repeat(" ", 5000) + `,"target":0.5}`))
 		if d := cmp.Diff(want, got); err != nil || d != "" {
 			t.Errorf("%s: %v %s", items, err, d)
 		}

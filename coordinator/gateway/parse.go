@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/jsonscan"
 	"cohort/dataplane/value"
 )
 
@@ -20,6 +21,7 @@ import (
 const (
 	maxAttempts     = 1000    // per request
 	maxAttemptsBody = 4 << 20 // bytes of the body
+	maxValues       = 100_000 // JSON values and field names in the body, which bound the memory for decoding it
 	maxStudent      = 256     // bytes
 	maxID           = 128     // bytes
 	maxName         = 256     // bytes of the name of a skill or an item
@@ -99,7 +101,16 @@ func readAttemptsBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if err != nil {
 		return nil, invalidRequest("the body can't be read, or is longer than %d bytes", maxAttemptsBody)
 	}
-	return text, nil
+	return text, checkValueCount(text)
+}
+
+// checkValueCount rejects a body that has too many values, before any of them is decoded.
+func checkValueCount(text []byte) error {
+	if len(text) > maxValues && jsonscan.CountValues(text) > maxValues {
+		return invalidRequest("the body has more than %d JSON values: send at most %d attempts, %d questions or %d students in one request",
+			maxValues, maxAttempts, maxQuestions, maxClass)
+	}
+	return nil
 }
 
 // parseCorrection reads an attempt from the body, whose student and id are in the path.

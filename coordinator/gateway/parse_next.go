@@ -61,13 +61,12 @@ func textsOf(names []wire.SkillName) (texts []string) {
 
 // decodeNext decodes a request for the next question. Its items are scanned if they can be; if not, or if anything is wrong, the
 // body is decoded once more, with errors that name the place.
-func decodeNext(body io.Reader) (q wire.NextRequest, err error) {
+func decodeNext(body []byte) (q wire.NextRequest, err error) {
 	var usual struct {
 		nextFields
 		Items json.RawMessage `json:"items"` // hides those of nextFields
 	}
-	var read bytes.Buffer
-	if decodeNextInto(io.TeeReader(body, &read), &usual) == nil {
+	if decodeNextInto(body, &usual) == nil {
 		if items, ok := wire.ScanQuestions(usual.Items); ok || usual.Items == nil {
 			q = usual.request()
 			q.Items = items
@@ -75,13 +74,13 @@ func decodeNext(body io.Reader) (q wire.NextRequest, err error) {
 		}
 	}
 	var f nextFields
-	err = decodeNextInto(io.MultiReader(&read, body), &f)
+	err = decodeNextInto(body, &f)
 	return f.request(), err
 }
 
 // decodeNextInto decodes a body of one object that has no other fields than those of to.
-func decodeNextInto(body io.Reader, to any) error {
-	d := json.NewDecoder(body)
+func decodeNextInto(body []byte, to any) error {
+	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(to); err != nil {
 		return fieldFault("", "a request", "skills, items, target, after, mastered, at, zone", err)
@@ -94,7 +93,14 @@ func decodeNextInto(body io.Reader, to any) error {
 
 // parseNext reads a request for the next question, with names in their normal form.
 func parseNext(r *http.Request) (q wire.NextRequest, err error) {
-	if q, err = decodeNext(r.Body); err != nil { // see httpapi for its limits
+	body, err := io.ReadAll(r.Body) // httpapi limits its size
+	if err != nil {
+		return q, invalidRequest("the body can't be read: %v", err)
+	}
+	if err := checkValueCount(body); err != nil {
+		return q, err
+	}
+	if q, err = decodeNext(body); err != nil {
 		return q, err
 	}
 	n := len(q.Skills) + len(q.Items)
@@ -124,7 +130,7 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 			return q, err
 		}
 	}
-	q.After, err = parseAfter(q.After)
+	q.After, err = parseAfter(q)
 	return q, err
 }
 
@@ -138,10 +144,10 @@ func checkListed(field string, k int, name string) (string, error) {
 }
 
 // parseAfter returns prerequisites with names in their normal form, those of a skill sorted.
-func parseAfter(given map[string][]string) (map[string][]string, error) {
+func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 	after, n := map[string][]string{}, 0
-	for name, needs := range given {
-		skill, err := checkName("a skill of after", value.Name(name), maxName)
+	for name, needs := range q.After {
+		skill, err := checkName("a skill of after", skillOfKey(q, value.Name(name)), maxName)
 		if err != nil {
 			return nil, err
 		}
@@ -159,4 +165,16 @@ func parseAfter(given map[string][]string) (map[string][]string, error) {
 		}
 	}
 	return after, nil
+}
+
+// skillOfKey returns the skill that a key of after refers to. A JSON key cannot be a number, so a client that
+// lists the skill as the number 12.0, which is skill 12, writes the key "12.0".
+func skillOfKey(q wire.NextRequest, key string) string {
+	isListed := func(skill string) bool {
+		return slices.Contains(q.Skills, skill) || slices.ContainsFunc(q.Items, func(i wire.Question) bool { return i.Skill == skill })
+	}
+	if whole := value.WithoutDecimals(key); whole != key && isListed(whole) && !isListed(key) {
+		return whole
+	}
+	return key
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"cohort/coordinator/audit"
+	"cohort/coordinator/scoring"
 	"cohort/coordinator/wire"
 )
 
@@ -35,14 +36,17 @@ func (g *Gateway) score(w http.ResponseWriter, r *http.Request) error {
 // proxy forwards a request to a replica, and the replica's answer to the client. It answers errors
 // itself, in the form that replicas use.
 func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	body, err := scoring.ReadBody(w, r)
 	if err != nil {
-		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", "the body can't be read, or is longer than "+strconv.Itoa(maxBody)+" bytes")
+		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", "the body can't be read, or is longer than "+strconv.Itoa(scoring.MaxBody)+" bytes")
 		return nil //nolint:nilerr // the error is answered
 	}
-	if audit.IsRecorded(r.Context()) {
-		audit.Name(r.Context(), studentsOf(r.Header.Get("Content-Type"), body)...)
+	students, err := scoring.Inspect(r.Header.Get("Content-Type"), body)
+	if err != nil {
+		g.writeFault(w, invalidRequest("%v", err))
+		return nil
 	}
+	audit.Name(r.Context(), students...)
 	ctx, cancel, timeout := withTimeouts(r.Context(), len(body))
 	defer cancel()
 	c := replicaRequest{method: r.Method, uri: r.URL.RequestURI(), header: forwardedHeader(r.Header), body: body, timeout: timeout}

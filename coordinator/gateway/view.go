@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 )
 
@@ -20,7 +21,7 @@ const (
 
 // listStudents handles GET /v1/students, on the leader.
 func (g *Gateway) listStudents(w http.ResponseWriter, r *http.Request) error {
-	limit, err := pageLimit(r, studentsPage, maxPage)
+	limit, err := service.PageLimit(r, studentsPage, maxPage)
 	if err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	limit, err := pageLimit(r, answersPage, maxHistory)
+	limit, err := service.PageLimit(r, answersPage, maxHistory)
 	if err != nil {
 		return err
 	}
@@ -92,19 +93,6 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	}
 	writeBody(w, http.StatusOK, *room)
 	return nil
-}
-
-// pageLimit returns the parameter limit of a request, or a default.
-func pageLimit(r *http.Request, absent, most int) (int, error) {
-	text := r.URL.Query().Get("limit")
-	if text == "" {
-		return absent, nil
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 || n > most {
-		return 0, invalidRequest("limit is no whole number of 1 to %d", most)
-	}
-	return n, nil
 }
 
 func writeJSON(w http.ResponseWriter, v any) error {

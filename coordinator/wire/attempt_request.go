@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"reflect"
 	"unicode/utf8"
+
+	"cohort/dataplane/jsonscan"
 )
 
 // AttemptRequest is an answer that a student has given, as a program sends it.
@@ -22,8 +24,8 @@ type AttemptRequest struct {
 	Together SkillName `json:"together,omitempty"`
 }
 
-// SkillName is the name of a skill or an item, which JSON has as a text or as a number. A number stays as it is written:
-// models whose names are whole numbers read 12.0 as 12 (see value.Vocabulary).
+// SkillName is the name of a skill or an item, which JSON has as a string or as a number. The number 12.0 is the
+// name "12". A string stays as it is written.
 type SkillName string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -40,7 +42,7 @@ func (n *SkillName) UnmarshalJSON(text []byte) error {
 		kind := map[byte]string{'[': "list", '{': "object", 't': "bool", 'f': "bool"}[text[0]]
 		return &json.UnmarshalTypeError{Value: kind, Field: "skills", Type: reflect.TypeFor[string]()}
 	}
-	*n = SkillName(number)
+	*n = SkillName(jsonscan.NumberName(number.String()))
 	return nil
 }
 

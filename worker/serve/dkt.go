@@ -65,7 +65,7 @@ func (n *dktNetwork) codes(answers []answer) (codes []int32, unknown int) {
 			continue
 		}
 		item := a.item
-		if at, ok := n.items.Find(item); ok {
+		if at, ok := findName(n.items, item); ok {
 			item = n.names[at]
 		}
 		codes[k] = n.m.CodeOf(int(a.skill), a.right, item, a.elapsed)

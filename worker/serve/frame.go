@@ -9,14 +9,20 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"cohort/coordinator/scoring"
+	"cohort/dataplane/jsonscan"
 )
 
-// frameColumns lists the columns that a data frame must have; it may have others. Each row is one
-// answer, and the rows of a student are in the order of the answers. A column of items is read too.
-func frameColumns() []string { return []string{"student", "skill", "correct"} }
+// frameColumns lists the columns that are read from a data frame; it may have others. Each row is one
+// answer, and the rows of a student are in the order of the answers.
+func frameColumns() []string { return []string{"student", "skill", "correct", "item"} }
 
-// itemColumn is the column of a data frame that may name the item of each answer.
-const itemColumn = "item"
+// requiredColumns lists the frameColumns that a data frame must have.
+func requiredColumns() []string { return frameColumns()[:3] }
+
+// jsonRow has the JSON text of one row's frameColumns. An absent column is nil.
+type jsonRow [4][]byte
 
 // frame collects the rows of a data frame by student. The students are in the order in which they
 // first appear.
@@ -24,7 +30,6 @@ type frame struct {
 	m     *model
 	index map[string]int // student ID → index in rows
 	rows  [][]answer     // of each student
-	n     int            // number of answers
 }
 
 func (m *model) newFrame() *frame { return &frame{m: m, index: map[string]int{}} }
@@ -47,84 +52,109 @@ func (f *frame) add(where func() string, student, skill, correct, item any) erro
 		f.index[name], f.rows = k, append(f.rows, nil)
 	}
 	f.rows[k] = append(f.rows[k], a)
-	if f.n++; f.n > maxLength {
-		return checkLengths(where(), 1, f.n)
-	}
 	return nil
 }
 
-// sequences returns each student's answers, or an error if there are too many students or none.
+// addJSON decodes a row and adds it.
+func (f *frame) addJSON(where func() string, row jsonRow) (err error) {
+	var v [len(row)]any
+	for c, cell := range row {
+		if v[c], err = decodeCell(func() string { return where() + ", column " + frameColumns()[c] }, cell); err != nil {
+			return err
+		}
+	}
+	return f.add(where, v[0], v[1], v[2], v[3])
+}
+
+// sequences returns each student's answers, or an error if there are no students.
 func (f *frame) sequences(field string) ([][]answer, error) {
-	return f.rows, checkCount(field, len(f.rows))
+	return f.rows, checkNotEmpty(field, f.rows)
 }
 
 // parseSplit reads {"columns": [names], "data": [[values], …]}. It ignores "index".
 func (m *model) parseSplit(text []byte) ([][]answer, error) {
-	var v struct {
-		Columns []any   `json:"columns"` // pandas has numbers for columns without a name
-		Index   []any   `json:"index"`
-		Data    [][]any `json:"data"`
-	}
-	if err := unmarshalOne(text, &v); err != nil {
+	columns, data := scoring.SplitFrame(text)
+	if !jsonscan.IsObject(text) || !isList(columns) || !isList(data) {
 		return nil, badRequest("dataframe_split: want {\"columns\": [names], \"data\": [[values], …]}")
 	}
-	names := make([]string, len(v.Columns))
-	for k, name := range v.Columns {
-		names[k], _ = asWritten(name)
-	}
-	places, err := locateColumns("dataframe_split.columns", names)
+	places, err := locateColumns("dataframe_split.columns", func(want string) int {
+		for k, name := range jsonscan.Elements(columns) {
+			if string(jsonscan.Text(name)) == want {
+				return k
+			}
+		}
+		return -1
+	})
 	if err != nil {
 		return nil, err
 	}
-	f := m.newFrame()
-	for k, row := range v.Data {
+	f, width := m.newFrame(), jsonscan.Len(columns)
+	for k, cells := range jsonscan.Elements(data) {
 		where := func() string { return fmt.Sprintf("dataframe_split.data[%d]", k) }
-		if len(row) != len(v.Columns) {
-			return nil, badRequest("%s has %d values, there are %d columns", where(), len(row), len(v.Columns))
+		row, count := jsonRow{}, 0
+		for at, cell := range jsonscan.Elements(cells) {
+			if c := slices.Index(places[:], at); c >= 0 {
+				row[c] = cell
+			}
+			count++
 		}
-		var item any
-		if places[3] >= 0 {
-			item = row[places[3]]
+		if count != width {
+			return nil, badRequest("%s has %d values, there are %d columns", where(), count, width)
 		}
-		if err := f.add(where, row[places[0]], row[places[1]], row[places[2]], item); err != nil {
+		if err := f.addJSON(where, row); err != nil {
 			return nil, err
 		}
 	}
 	return f.sequences("dataframe_split.data")
 }
 
-// locateColumns returns the indices in names of the frameColumns, and that of the itemColumn or -1.
-func locateColumns(what string, names []string) (places [4]int, err error) {
-	places[3] = slices.Index(names, itemColumn)
+// locateColumns returns the index of each of the frameColumns in a header, or -1 for an absent optional column.
+func locateColumns(what string, indexOf func(column string) int) (places [4]int, err error) {
 	for k, want := range frameColumns() {
-		if places[k] = slices.Index(names, want); places[k] < 0 {
-			return places, badRequest("%s: column %q is missing, want %s", what, want, strings.Join(frameColumns(), ", "))
+		if places[k] = indexOf(want); places[k] < 0 && k < len(requiredColumns()) {
+			return places, badRequest("%s: column %q is missing, want %s", what, want, strings.Join(requiredColumns(), ", "))
 		}
 	}
 	return places, nil
 }
 
+// lookupColumns returns the frameColumns of an object, or an error if a required column is missing.
+func lookupColumns(where func() string, object []byte) (row jsonRow, err error) {
+	jsonscan.Lookup(object, frameColumns(), row[:])
+	for c, want := range requiredColumns() {
+		if row[c] == nil {
+			return row, badRequest("%s: column %q is missing", where(), want)
+		}
+	}
+	return row, nil
+}
+
 // isRecord reports whether a row of inputs or instances is one of a data frame, and not a sequence.
-func isRecord(row json.RawMessage) bool {
-	var fields map[string]json.RawMessage
-	return bytes.HasPrefix(row, []byte("{")) && json.Unmarshal(row, &fields) == nil && fields["student"] != nil
+func isRecord(object []byte) bool {
+	var row jsonRow
+	jsonscan.Lookup(object, frameColumns(), row[:])
+	return row[0] != nil
 }
 
 // parseRecords reads [{"student": …, "skill": …, "correct": …}, …].
 func (m *model) parseRecords(field string, text []byte) ([][]answer, error) {
-	var records []map[string]any
-	if err := unmarshalOne(text, &records); err != nil {
-		return nil, badRequest("%s: want a list of objects with %s", field, strings.Join(frameColumns(), ", "))
+	notRecords := func() error {
+		return badRequest("%s: want a list of objects with %s", field, strings.Join(requiredColumns(), ", "))
+	}
+	if !isList(text) {
+		return nil, notRecords()
 	}
 	f := m.newFrame()
-	for k, r := range records {
-		where := func() string { return fmt.Sprintf("%s[%d]", field, k) }
-		for _, want := range frameColumns() {
-			if _, ok := r[want]; !ok {
-				return nil, badRequest("%s: column %q is missing", where(), want)
-			}
+	for k, record := range jsonscan.Elements(text) {
+		if !jsonscan.IsObject(record) {
+			return nil, notRecords()
 		}
-		if err := f.add(where, r["student"], r["skill"], r["correct"], r[itemColumn]); err != nil {
+		where := func() string { return fmt.Sprintf("%s[%d]", field, k) }
+		row, err := lookupColumns(where, record)
+		if err != nil {
+			return nil, err
+		}
+		if err := f.addJSON(where, row); err != nil {
 			return nil, err
 		}
 	}
@@ -133,26 +163,24 @@ func (m *model) parseRecords(field string, text []byte) ([][]answer, error) {
 
 // parseColumns reads {"student": [values], "skill": [values], "correct": [values]}.
 func (m *model) parseColumns(field string, text []byte) ([][]answer, error) {
-	var columns map[string][]any
-	if err := unmarshalOne(text, &columns); err != nil {
-		return nil, badRequest("%s: want a list of sequences, or an object with lists of %s", field, strings.Join(frameColumns(), ", "))
-	}
-	for _, want := range frameColumns() {
-		if _, ok := columns[want]; !ok {
-			return nil, badRequest("%s: column %q is missing", field, want)
+	for _, column := range jsonscan.Fields(text) {
+		if !isList(column) {
+			return nil, badRequest("%s: want a list of sequences, or an object with lists of %s", field, strings.Join(requiredColumns(), ", "))
 		}
 	}
-	rows, items := len(columns["student"]), columns[itemColumn]
-	if items == nil {
-		items = make([]any, rows)
+	columns, err := lookupColumns(func() string { return field }, text)
+	if err != nil {
+		return nil, err
 	}
-	if len(columns["skill"]) != rows || len(columns["correct"]) != rows || len(items) != rows {
+	count := jsonscan.Len(columns[0])
+	if jsonscan.Len(columns[1]) != count || jsonscan.Len(columns[2]) != count || !isAbsent(columns[3]) && jsonscan.Len(columns[3]) != count {
 		return nil, badRequest("%s: the columns are not of the same length", field)
 	}
 	f := m.newFrame()
-	for k, student := range columns["student"] {
+	skills, correct, items := jsonscan.Open(columns[1]), jsonscan.Open(columns[2]), jsonscan.Open(columns[3])
+	for k, student := range jsonscan.Elements(columns[0]) {
 		where := func() string { return fmt.Sprintf("%s, row %d", field, k) }
-		if err := f.add(where, student, columns["skill"][k], columns["correct"][k], items[k]); err != nil {
+		if err := f.addJSON(where, jsonRow{student, skills.Next(), correct.Next(), items.Next()}); err != nil {
 			return nil, err
 		}
 	}
@@ -161,15 +189,16 @@ func (m *model) parseColumns(field string, text []byte) ([][]answer, error) {
 
 // parseCSV reads a data frame as CSV with a header.
 func (m *model) parseCSV(text []byte) ([][]answer, error) {
-	r := csv.NewReader(bytes.NewReader(bytes.TrimPrefix(text, []byte(byteOrderMark))))
+	r := csv.NewReader(bytes.NewReader(text))
+	r.ReuseRecord = true
 	header, err := r.Read()
 	if err != nil {
-		return nil, badRequest("the CSV has no header, want %s", strings.Join(frameColumns(), ","))
+		return nil, badRequest("the CSV has no header, want %s", strings.Join(requiredColumns(), ","))
 	}
 	if len(header) == 1 && strings.ContainsAny(header[0], ";\t") {
 		return nil, badRequest("the CSV's header has no comma: separate the columns with commas")
 	}
-	places, err := locateColumns("the CSV's header", header)
+	places, err := locateColumns("the CSV's header", func(want string) int { return slices.Index(header, want) })
 	if err != nil {
 		return nil, err
 	}
@@ -182,6 +211,11 @@ func (m *model) parseCSV(text []byte) ([][]answer, error) {
 		where := func() string { return fmt.Sprintf("row %d of the CSV", row) }
 		if err != nil {
 			return nil, badRequest("%s: %v", where(), err)
+		}
+		for c, at := range places {
+			if at >= 0 && len(v[at]) > maxCell {
+				return nil, cellTooLong(where() + ", column " + frameColumns()[c])
+			}
 		}
 		var item any
 		if places[3] >= 0 {

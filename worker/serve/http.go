@@ -10,15 +10,12 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"cohort/coordinator/scoring"
 )
 
-// Bounds of a request.
-const (
-	maxBody   = 32 << 20  // bytes
-	largeBody = 64 << 10  // bytes from which on a request is large: the gateway gives it more time
-	maxRows   = 10_000    // sequences
-	maxLength = 1_000_000 // answers of all sequences
-)
+// largeBody is the size in bytes above which a request is large: the gateway gives it more time.
+const largeBody = 64 << 10
 
 // handler returns the handler of all paths.
 func (r *Replica) handler() http.Handler {
@@ -105,9 +102,9 @@ func contentType(req *http.Request) (string, error) {
 	return kind, nil
 }
 
-// readBody reads a request's body, of at most maxBody bytes.
+// readBody reads a request's body, of at most scoring.MaxBody bytes.
 func readBody(w http.ResponseWriter, req *http.Request) ([]byte, error) {
-	b, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxBody))
+	b, err := scoring.ReadBody(w, req)
 	if tooLong, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return nil, &requestError{http.StatusRequestEntityTooLarge, fmt.Sprintf("the body is longer than %d bytes", tooLong.Limit)}
 	}

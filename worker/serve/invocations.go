@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+
+	"cohort/coordinator/scoring"
 )
 
 // handleInvocations answers with the probability of each skill's next answer being correct, after
@@ -29,6 +31,10 @@ func (r *Replica) predict(ctx context.Context, w http.ResponseWriter, req *http.
 	if err != nil {
 		return nil, err
 	}
+	if _, err := scoring.Inspect(kind, text); err != nil {
+		return nil, badRequest("%v", err)
+	}
+	text = scoring.TrimBOM(text)
 	var q query
 	m := *r.model
 	m.unknownAt = new(string)

@@ -3,63 +3,90 @@ package serve
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"regexp"
 	"strings"
+
+	"cohort/coordinator/scoring"
+	"cohort/dataplane/jsonscan"
 )
 
-// readObject decodes the request's outermost JSON object.
-func readObject(text []byte) (fields map[string]json.RawMessage, err error) {
-	text = bytes.TrimPrefix(text, []byte(byteOrderMark))
-	if trimmed := bytes.TrimLeft(text, " \t\r\n"); len(trimmed) == 0 || trimmed[0] != '{' {
+// checkObject returns an error unless a request is a valid JSON object. It returns the request with null in
+// place of NaN and Infinity.
+func checkObject(text []byte) ([]byte, error) {
+	if !jsonscan.IsObject(bytes.TrimLeft(text, " \t\r\n")) {
 		return nil, badRequest("the request is no JSON object: want {\"inputs\": …} or another of %s",
-			strings.Join(requestFormats(), ", "))
+			strings.Join(scoring.Formats(), ", "))
 	}
-	if err = json.Unmarshal(text, &fields); err != nil {
-		err = json.Unmarshal(replaceNaN(text), &fields)
+	if json.Valid(text) {
+		return text, nil
 	}
-	if err != nil {
-		return nil, badRequest("the request is no JSON: %v", err)
+	if text = replaceNaN(text); !json.Valid(text) {
+		return nil, badRequest("the request is no JSON: %v", json.Unmarshal(text, new(struct{})))
 	}
-	return fields, nil
+	return text, nil
 }
-
-// byteOrderMark is what some programs write before a text in UTF-8.
-const byteOrderMark = "\ufeff"
-
-// stringOrNaN matches a JSON string, or a number that JSON does not have.
-var stringOrNaN = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|NaN|-?Infinity`)
 
 // replaceNaN replaces NaN and Infinity by null. Python writes them for the empty cells of a data frame.
 func replaceNaN(text []byte) []byte {
-	return stringOrNaN.ReplaceAllFunc(text, func(found []byte) []byte {
-		if found[0] == '"' {
-			return found
+	replaced, copied := make([]byte, 0, len(text)+bytes.Count(text, []byte("NaN"))), 0
+	quoted := false
+	for at := 0; at < len(text); at++ {
+		switch c := text[at]; {
+		case c == '"':
+			quoted = !quoted
+		case quoted && c == '\\':
+			at++
+		case !quoted && (c == 'N' || c == 'I' || c == '-'):
+			for _, word := range [...]string{"NaN", "Infinity", "-Infinity"} {
+				if bytes.HasPrefix(text[at:], []byte(word)) {
+					replaced, copied = append(append(replaced, text[copied:at]...), "null"...), at+len(word)
+					at = copied - 1
+					break
+				}
+			}
 		}
-		return []byte("null")
-	})
+	}
+	return append(replaced, text[copied:]...)
 }
 
-// unmarshalOne decodes text, which must be a single JSON value. Numbers become json.Number, as they
-// are written.
-func unmarshalOne(text []byte, to any) error {
+// isAbsent reports whether a field is missing or null.
+func isAbsent(text []byte) bool { return text == nil || string(text) == "null" }
+
+// isList reports whether a value is an array, or absent, which counts as an empty array.
+func isList(text []byte) bool { return isAbsent(text) || jsonscan.IsArray(text) }
+
+// maxCell is the maximum size in bytes of one student, skill, item or outcome. A skill may be a list, or a
+// combination such as 12+45, whose parts take far more memory than their text.
+const maxCell = 64 << 10
+
+func cellTooLong(at string) error { return badRequest("%s is longer than %d bytes", at, maxCell) }
+
+// decodeCell decodes one value of a valid request. Numbers become json.Number, and an absent value is nil. at names
+// the value for errors.
+func decodeCell(at func() string, text []byte) (any, error) {
+	switch {
+	case len(text) > maxCell:
+		return nil, cellTooLong(at())
+	case isAbsent(text):
+		return nil, nil
+	case text[0] == '"':
+		return string(jsonscan.Text(text)), nil
+	case text[0] == '-', '0' <= text[0] && text[0] <= '9':
+		return json.Number(text), nil
+	case text[0] == 't', text[0] == 'f':
+		return text[0] == 't', nil
+	}
+	var v any
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	if err := d.Decode(to); err != nil {
-		return err
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("more follows after the value")
-	}
-	return nil
+	err := d.Decode(&v)
+	return v, err
 }
 
 // shortenValue returns a JSON value as errors show it: on one line, and cut after 40 characters.
 func shortenValue(text []byte) string {
 	const most = 40
-	s := []rune(strings.Join(strings.Fields(string(text)), " "))
+	s := []rune(strings.Join(strings.Fields(string(text[:min(len(text), maxCell)])), " "))
 	if len(s) > most {
 		s = append(s[:most], '…')
 	}
@@ -75,6 +102,14 @@ func asWritten(v any) (string, bool) {
 		return v.String(), true
 	}
 	return "", false
+}
+
+// asName returns a string or a number as the name of a skill or an item. The number 12.0 is the name 12.
+func asName(v any) (string, bool) {
+	if number, ok := v.(json.Number); ok {
+		return jsonscan.NumberName(number.String()), true
+	}
+	return asWritten(v)
 }
 
 // showValue returns a decoded value as errors show it.

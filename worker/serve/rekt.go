@@ -82,7 +82,7 @@ func (n *rektNetwork) correctionsWith(live []checkpoint.LearnedQuestion) correct
 // read returns an answer as the model reads it.
 func (n *rektNetwork) read(a answer) rekt.Answer {
 	r := rekt.Answer{Skill: a.skill, Right: a.right}
-	if k, known := n.items.Find(a.item); known {
+	if k, known := findName(n.items, a.item); known {
 		r.Item = int64(k) + 1
 	} else if a.item != "" {
 		r.Item = unknownNumber(a.item)

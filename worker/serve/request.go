@@ -1,125 +1,101 @@
 package serve
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
+	"cohort/coordinator/scoring"
 	"cohort/dataplane"
+	"cohort/dataplane/jsonscan"
 	"cohort/dataplane/value"
 )
 
-// requestFormats lists the fields of which a request must have exactly one.
-func requestFormats() []string {
-	return []string{"inputs", "instances", "dataframe_split", "dataframe_records"}
-}
-
 // parseJSON reads a request of MLflow's scoring protocol. It ignores other fields, as MLflow does. Its
 // errors name the row and what is wrong with it.
+//
+// The request has passed scoring.Inspect, which limits its answers and sequences. Values are decoded
+// one at a time, and ignored values are never decoded, so only the answers take memory.
 func (m *model) parseJSON(text []byte) (q query, err error) {
-	fields, err := readObject(text)
-	if err != nil {
+	if text, err = checkObject(text); err != nil {
 		return q, err
 	}
-	found := ""
-	for _, name := range requestFormats() {
-		if _, ok := fields[name]; ok && found != "" {
-			return q, badRequest("the request has both %s and %s, want exactly one of %s", found, name,
-				strings.Join(requestFormats(), ", "))
-		} else if ok {
-			found = name
+	formats := scoring.Formats()
+	values := make([][]byte, len(formats)+1)
+	jsonscan.Lookup(text, append(formats, "params"), values)
+	found, data := "", []byte(nil)
+	for k, name := range formats {
+		if values[k] != nil && found != "" {
+			return q, badRequest("the request has both %s and %s, want exactly one of %s", found, name, strings.Join(formats, ", "))
+		} else if values[k] != nil {
+			found, data = name, values[k]
 		}
 	}
 	switch found {
 	case "":
-		return q, badRequest("the request has none of %s", strings.Join(requestFormats(), ", "))
+		return q, badRequest("the request has none of %s", strings.Join(formats, ", "))
 	case "inputs", "instances":
-		q.rows, err = m.parseRows(found, fields[found])
+		q.rows, err = m.parseRows(found, data)
 	case "dataframe_split":
-		q.rows, err = m.parseSplit(fields[found])
+		q.rows, err = m.parseSplit(data)
 	case "dataframe_records":
-		q.rows, err = m.parseRecords(found, fields[found])
+		q.rows, err = m.parseRecords(found, data)
 	}
-	if err != nil {
-		return q, err
-	}
-	if params, ok := fields["params"]; ok {
+	if params := values[len(formats)]; err == nil && !isAbsent(params) {
 		err = m.parseParams(params, &q)
 	}
 	return q, err
 }
 
 // parseRows reads the value of inputs or instances: a list of sequences, or a data frame.
-func (m *model) parseRows(field string, text []byte) ([][]answer, error) {
-	if bytes.HasPrefix(text, []byte("{")) {
+func (m *model) parseRows(field string, text []byte) (all [][]answer, err error) {
+	if jsonscan.IsObject(text) {
 		return m.parseColumns(field, text)
 	}
-	var rows []json.RawMessage
-	if err := unmarshalOne(text, &rows); err != nil {
+	if !isList(text) {
 		return nil, badRequest("%s is no list of sequences", field)
 	}
-	if len(rows) > 0 && isRecord(rows[0]) {
-		return m.parseRecords(field, text)
-	}
-	if err := checkCount(field, len(rows)); err != nil {
-		return nil, err
-	}
-	all := make([][]answer, len(rows))
-	total := 0
-	for k, row := range rows {
-		at := fmt.Sprintf("%s[%d]", field, k)
-		var err error
-		if bytes.HasPrefix(row, []byte("{")) {
-			all[k], err = m.parseNamed(at, row)
-		} else {
-			all[k], err = m.parseCodes(at, row)
+	for k, row := range jsonscan.Elements(text) {
+		if k == 0 && isRecord(row) {
+			return m.parseRecords(field, text)
 		}
-		if total += len(all[k]); err == nil {
-			err = checkLengths(at, len(all[k]), total)
+		at, parse := fmt.Sprintf("%s[%d]", field, k), m.parseCodes
+		if jsonscan.IsObject(row) {
+			parse = m.parseNamed
 		}
+		answers, err := parse(at, row)
 		if err != nil {
 			return nil, err
 		}
+		if len(answers) == 0 {
+			return nil, badRequest("%s is empty: a sequence has one answer at least", at)
+		}
+		all = append(all, answers)
 	}
-	return all, nil
+	return all, checkNotEmpty(field, all)
 }
 
-// checkCount returns an error if there are no sequences, or more than maxRows.
-func checkCount(field string, rows int) error {
-	if rows == 0 {
+// checkNotEmpty returns an error if there are no sequences.
+func checkNotEmpty(field string, rows [][]answer) error {
+	if len(rows) == 0 {
 		return badRequest("%s is empty", field)
 	}
-	if rows > maxRows {
-		return badRequest("%s has %d sequences, at most %d are answered at once", field, rows, maxRows)
-	}
 	return nil
 }
 
-// checkLengths returns an error if a sequence is empty, or if total, the answers read so far, is
-// more than maxLength.
-func checkLengths(at string, length, total int) error {
-	if length == 0 {
-		return badRequest("%s is empty: a sequence has one answer at least", at)
-	}
-	if total > maxLength {
-		return badRequest("%s: the request has more than %d answers", at, maxLength)
-	}
-	return nil
-}
-
-// parseCodes reads a list of interaction codes.
+// parseCodes reads a list of interaction codes, which may be written as 3.0.
 func (m *model) parseCodes(at string, text []byte) ([]answer, error) {
-	var codes []int32
-	// The slow way is only needed if some are not plain whole numbers, such as 3.0 or null.
-	if bytes.ContainsRune(text, 'n') || json.Unmarshal(text, &codes) != nil {
-		var err error
-		if codes, err = parseWholeNumbers(at, text); err != nil {
-			return nil, err
-		}
+	if !jsonscan.IsArray(text) {
+		return nil, badRequest("%s is %s, want a list of interaction codes", at, shortenValue(text))
 	}
-	answers := make([]answer, len(codes))
-	for k, c := range codes {
+	answers := make([]answer, jsonscan.Len(text))
+	for k, v := range jsonscan.Elements(text) {
+		f, err := strconv.ParseFloat(string(v), 64)
+		c := int32(f)
+		if err != nil || f != float64(c) {
+			return nil, badRequest("%s[%d] is %s, want an interaction code, a whole number", at, k, shortenValue(v))
+		}
 		if c < 0 || int(c) >= 2*len(m.skills) {
 			return nil, badRequest("%s[%d]: code %d is not from 0 to %d: skill k of %d is 2k wrong, 2k+1 right", at, k, c,
 				2*len(m.skills)-1, len(m.skills))
@@ -129,55 +105,43 @@ func (m *model) parseCodes(at string, text []byte) ([]answer, error) {
 	return answers, nil
 }
 
-// parseWholeNumbers reads codes that may be written as 3.0. Its error names the first value that is
-// not a whole number.
-func parseWholeNumbers(at string, text []byte) (codes []int32, err error) {
-	var values []json.RawMessage
-	if json.Unmarshal(text, &values) != nil || values == nil {
-		return nil, badRequest("%s is %s, want a list of interaction codes", at, shortenValue(text))
-	}
-	for k, v := range values {
-		var f float64
-		if json.Unmarshal(v, &f) != nil || f != float64(int32(f)) || bytes.Equal(v, []byte("null")) {
-			return nil, badRequest("%s[%d] is %s, want an interaction code, a whole number", at, k, shortenValue(v))
-		}
-		codes = append(codes, int32(f))
-	}
-	return codes, nil
-}
-
 // parseNamed reads {"skills": [names], "correct": [0 or 1]}, and "items" where there are some.
 func (m *model) parseNamed(at string, text []byte) ([]answer, error) {
-	var v map[string][]any
-	if err := unmarshalOne(text, &v); err != nil {
-		return nil, badRequest("%s is %s, want {\"skills\": [names], \"correct\": [0 or 1]}", at, shortenValue(text))
-	}
-	for name := range v {
-		if name != "skills" && name != "correct" && name != "items" {
-			return nil, badRequest("%s: field %q is unknown, want skills and correct, and items if they are known", at, name)
+	names, lists := []string{"skills", "correct", "items"}, make([][]byte, 3)
+	for name, list := range jsonscan.Fields(text) {
+		if !isList(list) {
+			return nil, badRequest("%s is %s, want {\"skills\": [names], \"correct\": [0 or 1]}", at, shortenValue(text))
 		}
-	}
-	skills, correct, items := v["skills"], v["correct"], v["items"]
-	if len(skills) != len(correct) {
-		return nil, badRequest("%s has %d skills and %d of correct", at, len(skills), len(correct))
-	}
-	if items != nil && len(items) != len(skills) {
-		return nil, badRequest("%s has %d skills and %d items; write null for an item that is not known", at, len(skills), len(items))
-	}
-	answers := make([]answer, len(skills))
-	for k := range skills {
-		var item any
-		if items != nil {
-			item = items[k]
+		k := slices.Index(names, string(name))
+		if k < 0 {
+			return nil, badRequest("%s: field %.40q is unknown, want skills and correct, and items if they are known", at, name)
 		}
-		var err error
+		lists[k] = list
+	}
+	count := jsonscan.Len(lists[0])
+	if n := jsonscan.Len(lists[1]); n != count {
+		return nil, badRequest("%s has %d skills and %d of correct", at, count, n)
+	}
+	if n := jsonscan.Len(lists[2]); !isAbsent(lists[2]) && n != count {
+		return nil, badRequest("%s has %d skills and %d items; write null for an item that is not known", at, count, n)
+	}
+	answers := make([]answer, count)
+	skills, correct, items := jsonscan.Open(lists[0]), jsonscan.Open(lists[1]), jsonscan.Open(lists[2])
+	for k := range answers {
 		place := func(field string) string {
 			if field != "correct" {
 				field += "s"
 			}
 			return fmt.Sprintf("%s.%s[%d]", at, field, k)
 		}
-		if answers[k], err = m.answer(place, skills[k], correct[k], item); err != nil {
+		var v [3]any
+		var err error
+		for c, cell := range [3][]byte{skills.Next(), correct.Next(), items.Next()} {
+			if v[c], err = decodeCell(func() string { return place(frameColumns()[1+c]) }, cell); err != nil {
+				return nil, err
+			}
+		}
+		if answers[k], err = m.answer(place, v[0], v[1], v[2]); err != nil {
 			return nil, err
 		}
 	}
@@ -187,7 +151,7 @@ func (m *model) parseNamed(at string, text []byte) ([]answer, error) {
 // answer reads one answer. item is nil if it is not known. place returns where the request has the
 // answer's skill, correct or item, for errors.
 func (m *model) answer(place func(field string) string, skill, correct, item any) (a answer, err error) {
-	names, ok := skillsAsWritten(skill)
+	names, ok := asSkill(skill)
 	if !ok || names == "" {
 		return a, badRequest("%s is %s, want the name of a skill, or a list of names", place("skill"), showValue(skill))
 	}
@@ -197,7 +161,7 @@ func (m *model) answer(place func(field string) string, skill, correct, item any
 	if a.right, err = readCorrect(func() string { return place("correct") }, correct); err != nil || item == nil {
 		return a, err
 	}
-	name, ok := asWritten(item)
+	name, ok := asName(item)
 	if !ok {
 		return a, badRequest("%s is %.60v, want the name of an item", place("item"), item)
 	}
@@ -205,16 +169,16 @@ func (m *model) answer(place func(field string) string, skill, correct, item any
 	return a, nil
 }
 
-// skillsAsWritten returns the name of a skill, or of the combination of several in a list: training reads an answer under
+// asSkill returns the name of a skill, or of the combination of several in a list: training reads an answer under
 // several skills as one under their combination.
-func skillsAsWritten(v any) (name string, ok bool) {
+func asSkill(v any) (name string, ok bool) {
 	list, several := v.([]any)
 	if !several {
-		return asWritten(v)
+		return asName(v)
 	}
 	names := make([]string, len(list))
 	for k, element := range list {
-		if names[k], ok = asWritten(element); !ok {
+		if names[k], ok = asName(element); !ok {
 			return "", false
 		}
 		names[k] = value.Name(names[k])
@@ -224,8 +188,17 @@ func skillsAsWritten(v any) (name string, ok bool) {
 
 // findSkill returns the number of a skill, or of a combination whose names may stand in any order.
 func (m *model) findSkill(name string) (id int, known bool) {
-	if id, known = m.ids.Find(name); !known && strings.Contains(name, dataplane.SkillsBetween) {
+	if id, known = findName(m.ids, name); !known && strings.Contains(name, dataplane.SkillsBetween) {
 		id, known = m.ids.Find(dataplane.CombineSkills(strings.Split(name, dataplane.SkillsBetween)))
+	}
+	return id, known
+}
+
+// findName looks up a skill or an item. The JSON number 12.0 arrives as the name 12, so 12 also finds the name 12.0
+// in a model that was trained on names such as 12.0 and 12.5.
+func findName(v *value.Vocabulary, name string) (id int, known bool) {
+	if id, known = v.Find(name); !known && name != "" && value.WithoutDecimals(name+".0") == name {
+		return v.Find(name + ".0")
 	}
 	return id, known
 }
@@ -250,37 +223,42 @@ func readCorrect(at func() string, v any) (bool, error) {
 
 // parseParams reads {"skills": [names], "output": "list" or "named"}.
 func (m *model) parseParams(text []byte, q *query) error {
-	var v map[string]any
-	if err := unmarshalOne(text, &v); err != nil {
+	if !jsonscan.IsObject(text) {
 		return badRequest("params is no object")
 	}
-	for name, value := range v {
-		switch name {
+	var skills []byte
+	for name, v := range jsonscan.Fields(text) {
+		switch string(name) {
 		case "skills":
-			if err := m.parsePicked(value, q); err != nil {
-				return err
-			}
+			skills = v
 		case "output":
-			if value != "list" && value != "named" {
-				return badRequest("params.output is %v, want \"list\" or \"named\"", value)
+			output := jsonscan.Text(v)
+			if q.named = string(output) == "named"; !q.named && string(output) != "list" {
+				return badRequest("params.output is %s, want \"list\" or \"named\"", shortenValue(output))
 			}
-			q.named = value == "named"
 		default:
-			return badRequest("params.%s is unknown, want skills or output", name)
+			return badRequest("params.%.40s is unknown, want skills or output", name)
 		}
 	}
-	return nil
+	if skills == nil {
+		return nil
+	}
+	return m.parsePicked(skills, q)
 }
 
 // parsePicked reads the names of the skills that the reply is to have.
-func (m *model) parsePicked(value any, q *query) error {
-	names, ok := value.([]any)
-	if !ok || len(names) == 0 || len(names) > len(m.skills) {
+func (m *model) parsePicked(names []byte, q *query) error {
+	count := jsonscan.Len(names)
+	if count == 0 || count > len(m.skills) {
 		return badRequest("params.skills: want a list of 1 to %d names of skills", len(m.skills))
 	}
 	seen := make([]bool, len(m.skills))
-	for k, n := range names {
-		name, ok := skillsAsWritten(n)
+	for k, text := range jsonscan.Elements(names) {
+		n, err := decodeCell(func() string { return fmt.Sprintf("params.skills[%d]", k) }, text)
+		if err != nil {
+			return err
+		}
+		name, ok := asSkill(n)
 		if !ok {
 			return badRequest("params.skills[%d] is %s, want the name of a skill", k, showValue(n))
 		}
@@ -294,7 +272,7 @@ func (m *model) parsePicked(value any, q *query) error {
 		}
 		seen[id], q.skills = true, append(q.skills, id)
 	}
-	if len(q.unknown) == len(names) {
+	if len(q.unknown) == count {
 		return m.refuseUnknown("params.skills[0]", q.unknown[0])
 	}
 	return nil

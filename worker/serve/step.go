@@ -1,12 +1,15 @@
 package serve
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"math"
 	"net/http"
 
+	"cohort/coordinator/scoring"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/jsonscan"
 	"cohort/dataplane/value"
 )
 
@@ -43,6 +46,9 @@ func (r *Replica) runStep(
 	}
 	text, err := readBody(w, req)
 	if err != nil {
+		return nil, 0, err
+	}
+	if err := checkStepSize(text); err != nil {
 		return nil, 0, err
 	}
 	q, err := decodeStep(text)
@@ -83,6 +89,23 @@ func (r *Replica) runStep(
 	return r.model.appendStepReply(room, q.From+uint64(len(answers)), o, asked), http.StatusOK, nil
 }
 
+// checkStepSize counts the elements of a request's lists before they are decoded.
+func checkStepSize(text []byte) error {
+	if bytes.Count(text, []byte(",")) < scoring.MaxSequences {
+		return nil // no list can be too long
+	}
+	for name, list := range jsonscan.Fields(text) {
+		limit := scoring.MaxAnswers
+		if bytes.EqualFold(name, []byte("ask")) {
+			limit = scoring.MaxSequences
+		}
+		if n := jsonscan.Len(list); n > limit {
+			return badRequest("%.40s: %d, at most %d at once", name, n, limit)
+		}
+	}
+	return nil
+}
+
 // decodeStep decodes a request. Its questions, which are most of one for the next question, are scanned if they can be.
 func decodeStep(text []byte) (wire.StepRequest, error) {
 	var q struct {
@@ -109,10 +132,6 @@ func (m *model) readAttempts(q wire.StepRequest) ([]answer, error) {
 	switch {
 	case q.Student == "" || len(q.Student) > maxStudent:
 		return nil, badRequest("student: want an id of 1 to %d bytes", maxStudent)
-	case len(q.Attempts) > maxLength:
-		return nil, badRequest("attempts: %d, at most %d at once", len(q.Attempts), maxLength)
-	case len(q.Ask) > maxRows:
-		return nil, badRequest("ask: %d questions, at most %d at once", len(q.Ask), maxRows)
 	case q.From > 1<<60:
 		return nil, badRequest("from: %d is no position in a log", q.From)
 	case q.Recall > q.From:

@@ -1,24 +1,25 @@
-package gateway
+package scoring
 
 import (
 	"slices"
 	"testing"
 )
 
-func TestTheStudentsOfARequestAreFoundInEachForm(t *testing.T) {
+func TestInspect_FindsStudentsInEachFormat(t *testing.T) {
 	t.Parallel()
 	for body, want := range map[string][]string{
 		`{"dataframe_records": [{"student": "ann", "skill": 1}, {"skill": 2, "student": 7}, {"skill": 3}]}`: {"ann", "7"},
 		`{"inputs": [{"student": "ann"}, [1, 2]], "other": 1}`:                                              {"ann"},
 		`{"instances": {"skill": [1, 2], "student": ["ann", "bob"]}}`:                                       {"ann", "bob"},
 		`{"dataframe_split": {"columns": [0, "student"], "data": [[1, "ann"], [2, 7], [3]]}}`:               {"ann", "7"},
+		`{"inputs": [{"student": "ann", "x": NaN}, {"\u0073tudent": "b\u006fb"}, {"student": "ann"}]}`:      {"ann", "bob"},
 		`{"inputs": [[1, 2, 3]]}`:             nil,
 		`{"inputs": [[1]], "student": "ann"}`: nil,
 		`{"inputs": "student"`:                nil,
 		`"student"`:                           nil,
 	} {
-		if got := studentsOf("application/json", []byte(body)); !slices.Equal(got, want) {
-			t.Errorf("%s: %q, want %q", body, got, want)
+		if got, err := Inspect("application/json", []byte(body)); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v; want %q", body, got, err, want)
 		}
 	}
 	for body, want := range map[string][]string{
@@ -26,18 +27,18 @@ func TestTheStudentsOfARequestAreFoundInEachForm(t *testing.T) {
 		"skill,student\n1,ann\n2\n3,bob\n":        {"ann"}, // a replica refuses the row that follows
 		"student":                                 nil,
 	} {
-		if got := studentsOf("text/csv; charset=utf-8", []byte(body)); !slices.Equal(got, want) {
-			t.Errorf("%s: %q, want %q", body, got, want)
+		if got, err := Inspect("text/csv; charset=utf-8", []byte(body)); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v; want %q", body, got, err, want)
 		}
 	}
 }
 
-func FuzzStudentsOf(f *testing.F) {
+func FuzzInspect(f *testing.F) {
 	f.Add("text/csv", []byte("skill,student\n1,ann\n"))
 	f.Add("application/json", []byte(`{"dataframe_split": {"columns": ["student"], "data": [["ann"]]}}`))
 	f.Add("application/json", []byte(`{"inputs": {"student": ["ann"]}}`))
 	f.Fuzz(func(t *testing.T, kind string, body []byte) {
-		if got := studentsOf(kind, body); len(got) > len(body) {
+		if got, _ := Inspect(kind, body); len(got) > len(body) {
 			t.Errorf("%d students in %d bytes", len(got), len(body))
 		}
 	})

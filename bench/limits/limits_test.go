@@ -1,0 +1,183 @@
+package limits
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"cohort/bench/chaos"
+	"cohort/coordinator/scoring"
+	"cohort/coordinator/scoring/scoringtest"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/sleep"
+)
+
+// memoryCap is 512 MB in KiB. It is applied as RLIMIT_DATA, which needs no privileges: the Go runtime
+// aborts when its heap and stacks reach the cap. The peak resident size also includes the binary.
+const memoryCap = 500_000
+
+const jobFile = `name: m
+kind: pipeline
+data: {events: events.csv}
+model: {embed: 8, hidden: 8}
+train: {epochs: 1}
+gates: {auc: 0, accuracy: 0, improvement: 0}
+register: {model: m, promote: true}
+deploy: {replicas: 1}
+`
+
+// BenchmarkOversized sends every input to the same process. It fails if an input is not rejected, or
+// if the process dies. It reports the time until each rejection, the CPU time of the process, which
+// depends less on other load, and its peak resident size so far.
+func BenchmarkOversized(b *testing.B) {
+	p := startCapped(b)
+	b.Logf("peak resident size before the first input: %.0f MB", p.peakMB(b))
+	measure := func(name, path, contentType, body string) {
+		b.Run(name, func(b *testing.B) {
+			before := p.cpuMS(b)
+			for b.Loop() {
+				if status, text := p.post(b, path, contentType, body); status != http.StatusBadRequest && status != http.StatusRequestEntityTooLarge {
+					b.Fatalf("got status %d, want a rejection: %.200s", status, text)
+				}
+			}
+			b.ReportMetric((p.cpuMS(b)-before)/float64(b.N), "server-CPU-ms/op")
+			b.ReportMetric(p.peakMB(b), "peak-RSS-MB")
+		})
+	}
+	for _, q := range scoringtest.Oversized() {
+		measure("invocations/"+q.Name, "/invocations", q.ContentType, q.Body(scoring.MaxBody))
+	}
+	measure("invocations/too-long", "/invocations", "application/json", strings.Repeat(" ", scoring.MaxBody+1))
+	for _, q := range [][3]string{{"ann/attempts", "attempts", "{}"}, {"ann/next", "items", "{}"}, {"standing", "students", `""`}} {
+		measure("students/"+q[1], "/v1/students/"+q[0], "application/json", `{"`+q[1]+`":[`+strings.Repeat(q[2]+",", 1_390_000)+q[2]+`]}`)
+	}
+	for _, q := range [][2]string{
+		{"tasks", stages(20, "tasks: 10000")},
+		{"stages", stages(30_000, "")},
+		{"unknown-dependencies", stages(10_000, "after: [unknown]")},
+		{"aliases", "- {name: a, kind: noop, after: &a [" + strings.Repeat("a,", 100_000) + "]}\n" + stages(10_000, "after: *a")},
+		{"values", "  [" + strings.Repeat("a,", 500_000) + "]\n"},
+	} {
+		body, _ := json.Marshal(wire.SubmitRequest{Spec: "name: big\nkind: graph\nstages:\n" + q[1]}) // a string can always be encoded
+		measure("job/"+q[0], "/v1/jobs", "application/json", string(body))
+	}
+	if status, text := p.post(b, "/invocations", "application/json", `{"inputs":[[1]]}`); status != http.StatusOK {
+		b.Fatalf("a valid request afterwards got status %d, want 200: %s", status, text)
+	}
+}
+
+func stages(n int, keys string) string {
+	var text []byte
+	for k := range n {
+		text = fmt.Appendf(text, "- {name: s%d, kind: noop, %s}\n", k, keys)
+	}
+	return string(text)
+}
+
+// process is a running "cohort dev".
+type process struct {
+	pid int
+	url string
+}
+
+// startCapped starts a process under the memory cap, and returns when it serves a model.
+func startCapped(b *testing.B) process {
+	b.Helper()
+	dir, binary := b.TempDir(), os.Getenv("COHORT_BINARY")
+	var err error
+	if binary == "" {
+		binary, err = chaos.Build(b.Context(), dir)
+		check(b, err)
+	}
+	log, err := os.Create(filepath.Join(dir, "log"))
+	check(b, err)
+	dev := exec.CommandContext(b.Context(), "sh", "-c", `ulimit -d "$1" && exec "$2" dev --http 127.0.0.1:0 --workers 1 --data-dir data`,
+		"sh", strconv.Itoa(memoryCap), binary)
+	dev.Dir, dev.Env, dev.Stdout, dev.Stderr = dir, []string{"HOME=" + dir}, log, log
+	check(b, dev.Start())
+	b.Cleanup(func() {
+		_ = dev.Wait() // the end of the context has killed it
+		if text, _ := os.ReadFile(log.Name()); b.Failed() {
+			b.Logf("%.2000s", text)
+		}
+		check(b, log.Close())
+	})
+	p := process{pid: dev.Process.Pid}
+	await(b, "the address", func() bool {
+		text, _ := os.ReadFile(log.Name()) // after an error the wait continues
+		p.url = string(regexp.MustCompile(`http://127[0-9.]+:[0-9]+`).Find(text))
+		return p.url != ""
+	})
+	check(b, os.WriteFile(filepath.Join(dir, "job.yaml"), []byte(jobFile), 0o600))
+	for _, args := range []string{"data simulate --students 60 events.csv", "job run job.yaml"} {
+		cmd := exec.CommandContext(b.Context(), binary, strings.Fields(args)...)
+		cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "COHORT_ADDR=" + p.url}
+		if out, err := cmd.CombinedOutput(); err != nil {
+			b.Fatalf("cohort %s: %v\n%s", args, err, out)
+		}
+	}
+	await(b, "a replica", func() bool {
+		status, _ := p.post(b, "/invocations", "application/json", `{"inputs":[[1]]}`)
+		return status == http.StatusOK
+	})
+	return p
+}
+
+func (p process) post(b *testing.B, path, contentType, body string) (status int, text []byte) {
+	b.Helper()
+	r, err := http.Post(p.url+path, contentType, strings.NewReader(body))
+	check(b, err)
+	defer r.Body.Close() //nolint:errcheck // read only
+	text, err = io.ReadAll(r.Body)
+	check(b, err)
+	return r.StatusCode, text
+}
+
+// peakMB returns the highest resident size that the process has had.
+func (p process) peakMB(b *testing.B) float64 {
+	b.Helper()
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
+	check(b, err)
+	_, line, _ := strings.Cut(string(status), "VmHWM:")
+	var kib float64
+	_, err = fmt.Sscan(line, &kib)
+	check(b, err)
+	return kib * 1024 / 1e6
+}
+
+// cpuMS returns the CPU time that the process has used.
+func (p process) cpuMS(b *testing.B) float64 {
+	b.Helper()
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.pid))
+	check(b, err)
+	_, afterName, _ := strings.Cut(string(stat), ") ")
+	var user, system float64 // in ticks of 10 ms, see proc(5)
+	_, err = fmt.Sscan(strings.Join(strings.Fields(afterName)[11:], " "), &user, &system)
+	check(b, err)
+	return 10 * (user + system)
+}
+
+func await(b *testing.B, what string, done func() bool) {
+	b.Helper()
+	for deadline := time.Now().Add(time.Minute); !done(); sleep.For(b.Context(), 50*time.Millisecond) {
+		if time.Now().After(deadline) {
+			b.Fatalf("timed out waiting for %s", what)
+		}
+	}
+}
+
+func check(b *testing.B, err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
+}

@@ -1,0 +1,33 @@
+package scoring
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+)
+
+// trustedAfter is how many bytes of a body must arrive before memory is reserved for its declared length.
+const trustedAfter = 1 << 20
+
+// ReadBody reads a request's body. The error is an *http.MaxBytesError if the body is longer than MaxBody. A large
+// body of known length is read into one buffer, where io.ReadAll would need more than twice the memory.
+func ReadBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	body := http.MaxBytesReader(w, r.Body, MaxBody)
+	if r.ContentLength <= trustedAfter {
+		return io.ReadAll(body)
+	}
+	if r.ContentLength > MaxBody {
+		_, err := io.Copy(io.Discard, body) // many clients read the response only after they have sent the body
+		return nil, err
+	}
+	start := make([]byte, trustedAfter)
+	if _, err := io.ReadFull(body, start); err != nil {
+		return nil, err
+	}
+	all := bytes.NewBuffer(append(make([]byte, 0, r.ContentLength+bytes.MinRead), start...))
+	_, err := all.ReadFrom(body)
+	return all.Bytes(), err
+}
+
+// TrimBOM returns a body without the UTF-8 byte order mark that some programs write.
+func TrimBOM(body []byte) []byte { return bytes.TrimPrefix(body, []byte("\uFEFF")) }

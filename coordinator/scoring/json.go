@@ -1,0 +1,119 @@
+package scoring
+
+import (
+	"bytes"
+	"fmt"
+
+	"cohort/dataplane/jsonscan"
+)
+
+// Formats lists the top-level fields of which a JSON request must have exactly one.
+func Formats() []string {
+	return []string{"inputs", "instances", "dataframe_split", "dataframe_records"}
+}
+
+// SplitFrame returns the fields columns and data of a dataframe_split. Their names may have any case.
+func SplitFrame(frame []byte) (columns, data []byte) {
+	for name, value := range jsonscan.Fields(frame) {
+		switch {
+		case bytes.EqualFold(name, []byte("columns")):
+			columns = value
+		case bytes.EqualFold(name, []byte("data")):
+			data = value
+		}
+	}
+	return columns, data
+}
+
+func (c *counter) countJSON(body []byte) (err error) {
+	if jsonscan.HasLongerThan(body, MaxAnswers) {
+		return fmt.Errorf("a list or an object has more than %d values, which is the limit of answers: split it into several requests", MaxAnswers)
+	}
+	formats := Formats()
+	values := make([][]byte, len(formats))
+	jsonscan.Lookup(body, formats, values)
+	for k, value := range values {
+		switch {
+		case formats[k] == "dataframe_split":
+			err = c.countSplit(value)
+		case jsonscan.IsObject(value):
+			err = c.countColumns(value)
+		default:
+			err = c.countRows(formats[k], value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// countRows counts a list whose rows are sequences, or the records of a data frame.
+func (c *counter) countRows(field string, rows []byte) error {
+	names, values := []string{studentColumn, "skills"}, make([][]byte, 2)
+	sequences := 0
+	for _, row := range jsonscan.Elements(rows) {
+		jsonscan.Lookup(row, names, values)
+		answers := 1
+		switch student, skills := values[0], values[1]; {
+		case student != nil:
+			if err := c.addStudent(jsonscan.Text(student)); err != nil {
+				return err
+			}
+		case skills != nil:
+			answers, sequences = jsonscan.Len(skills), sequences+1
+		case jsonscan.IsArray(row):
+			answers, sequences = jsonscan.Len(row), sequences+1
+		}
+		if sequences > MaxSequences {
+			return fmt.Errorf("%s has %d sequences, at most %d are allowed: split it into several requests", field, jsonscan.Len(rows), MaxSequences)
+		}
+		if err := c.addAnswers(answers); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// countColumns counts a data frame that has a list for each column.
+func (c *counter) countColumns(frame []byte) error {
+	columns := make([][]byte, 2)
+	jsonscan.Lookup(frame, []string{studentColumn, "skill"}, columns)
+	if err := c.addAnswers(max(jsonscan.Len(columns[0]), jsonscan.Len(columns[1]))); err != nil {
+		return err
+	}
+	for _, student := range jsonscan.Elements(columns[0]) {
+		if err := c.addStudent(jsonscan.Text(student)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// countSplit counts a dataframe_split.
+func (c *counter) countSplit(frame []byte) error {
+	columns, data := SplitFrame(frame)
+	at := -1
+	for k, name := range jsonscan.Elements(columns) {
+		if string(jsonscan.Text(name)) == studentColumn {
+			at = k
+			break
+		}
+	}
+	for _, row := range jsonscan.Elements(data) {
+		if err := c.addAnswers(1); err != nil {
+			return err
+		}
+		for k, cell := range jsonscan.Elements(row) {
+			if k == at {
+				if err := c.addStudent(jsonscan.Text(cell)); err != nil {
+					return err
+				}
+			}
+			if k >= at {
+				break
+			}
+		}
+	}
+	return nil
+}
