@@ -124,8 +124,8 @@ func CountValues(text []byte) (count int) {
 // maxDepth is the deepest nesting that encoding/json accepts.
 const maxDepth = 10_000
 
-// HasLongerThan reports whether any array or object in a text has more than limit elements or fields. It stops at the
-// first one, or where the text is nested too deeply to be decoded.
+// HasLongerThan reports whether a text has an array or object with more than limit elements or fields, or a string of more
+// than limit bytes. It stops at the first one, or where the text is nested too deeply to be decoded.
 func HasLongerThan(text []byte, limit int) bool {
 	if len(text) <= limit {
 		return false
@@ -139,7 +139,11 @@ func HasLongerThan(text []byte, limit int) bool {
 				return true
 			}
 		case c == '"':
-			k += stringLength(text[k:]) - 1
+			n := stringLength(text[k:])
+			if n-len(`""`) > limit {
+				return true
+			}
+			k += n - 1
 		case classes[c] == opener:
 			outer, commas = append(outer, commas), 0
 		case classes[c] == closer && len(outer) > 0:

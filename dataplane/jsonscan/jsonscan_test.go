@@ -42,7 +42,7 @@ func FuzzScanner(f *testing.F) {
 
 func TestHasLongerThan_CountsEachContainerSeparately(t *testing.T) {
 	for text, want := range map[string]bool{
-		`[1,2]`: false, `[[1,2],{"a":1,"b":",,,"}]`: false, `[1,2,3]`: true, `[1,[],3]`: true, `[[{"a":1,"b":2,"c":3}]]`: true, `]]]`: false,
+		`[1,2]`: false, `[[1,2],{"a":1,"b":",,"}]`: false, `["abc"]`: true, `[1,2,3]`: true, `[1,[],3]`: true, `[[{"a":1,"b":2,"c":3}]]`: true, `]]]`: false,
 	} {
 		if got := jsonscan.HasLongerThan([]byte(text), 2); got != want {
 			t.Errorf("%s: got %t, want %t", text, got, want)

@@ -24,6 +24,7 @@ func TestReplica_RejectsOversizedRequestsBeforeDecoding(t *testing.T) {
 	for _, q := range scoringtest.Oversized() {
 		check(q.Name, "/invocations", q.ContentType, q.Body(size))
 	}
+	check("long skill", "/invocations", "application/json", `{"inputs":[{"skills":[7,"`+strings.Repeat("7+", 1<<16)+`7"],"correct":[1,1]}]}`)
 	for _, field := range []string{"attempts", "ask"} {
 		check(field, "/v1/step", "application/json", `{"student":"s","`+field+`":[`+strings.Repeat("{},", size/3)+`{}]}`)
 	}

@@ -46,7 +46,7 @@ func Oversized() []Request {
 		{"named-skills", json, true, `{"instances":[{"correct":[1],"skills":[`, `7,`, `7]}]}`},
 		{"named-correct", json, true, `{"instances":[{"skills":[7],"correct":[`, `1,`, `1]}]}`},
 		{"skill-list", json, true, `{"instances":[{"correct":[1],"skills":[[`, `7,`, `7]]}]}`},
-		{"skill-combination", json, false, `{"instances":[{"correct":[1],"skills":["`, `7+`, `7"]}]}`},
+		{"skill-combination", json, true, `{"instances":[{"correct":[1],"skills":["`, `7+`, `7"]}]}`},
 		{"columns", json, true, `{"inputs":{"skill":[7],"correct":[1],"student":[`, `1,`, `1]}}`},
 		{"records", json, true, `{"dataframe_records":[`, `{},`, `{}]}`},
 		{"records-students", json, true, `{"dataframe_records":[`, `{"student":#,"skill":7,"correct":1},`, `{}]}`},
