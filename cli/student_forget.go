@@ -63,6 +63,10 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		return p.printJSON(r)
 	}
 	names := strings.Join(c.Args().Slice(), ", ")
+	if c.Bool("wait") && r.MLflowUnsearched {
+		p.printf("erased: %s. %s\n", names, remainsText(r))
+		return nil
+	}
 	if c.Bool("wait") {
 		p.printf("nothing of %s is left\n", names)
 		return nil
@@ -129,10 +133,14 @@ func (p *program) awaitErasure(ctx context.Context, api *client.Client, students
 // remainsText says what an erasure waits for.
 func remainsText(r wire.ForgottenReply) string {
 	switch {
+	case r.Blocked != "":
+		return "erasure is blocked: " + r.Blocked
 	case len(r.Waiting) > 0:
 		return "waits for the end of " + strings.Join(r.Waiting, ", ") + ", which began before"
 	case len(r.Disks) > 0:
 		return "not clean yet: the disks of " + strings.Join(r.Disks, ", ")
+	case r.MLflowUnsearched:
+		return "MLflow's runs are erased once their journal is restored; MLflow tracking is stopped until then"
 	}
 	return ""
 }

@@ -21,6 +21,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
+	"cohort/coordinator/writeoff"
 )
 
 // openServices makes the features that have a package of their own. Each gets what it uses of this node, and none knows
@@ -49,6 +50,7 @@ func (n *Node) openServices() {
 			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(),
 		}).Named("leader"),
 		kept.Declare().Named("retention"),
+		writeoff.New(writeoff.Config{Core: core, Files: n.replica}),
 		reports.New(core),
 		tracked.Declare().Named("mlflow"),
 		erasure.New(erasure.Config{

@@ -23,7 +23,7 @@ var layers = []string{
 	"coordinator/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective",
 	"dataplane/archive coordinator/mlflow/artifact coordinator/attempts coordinator/blobs coordinator/needed coordinator/service coordinator/runs dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/fetch dataplane/quality coordinator/alert/notify coordinator/metrics coordinator/login coordinator/login/logintest",
 	"dkt/onnx coordinator/journal dataplane/source/files dataplane/source/kafka dataplane/source/postgres dataplane/table/tabletest coordinator/alert/watch coordinator/audit coordinator/datasets coordinator/rejoin coordinator/retention coordinator/scrub coordinator/trainingdata",
-	"dataplane/source coordinator/erasure coordinator/mlflow/tracking dataplane/source/kafka/kafkatest coordinator/httpapi worker/train worker/train/traintest",
+	"dataplane/source coordinator/erasure coordinator/writeoff coordinator/mlflow/tracking dataplane/source/kafka/kafkatest coordinator/httpapi worker/train worker/train/traintest",
 	"worker/stage worker/serve",
 	"coordinator/backup coordinator/gateway coordinator/leader coordinator/membership coordinator/mlflow coordinator/questions coordinator/reports coordinator/security coordinator/streams worker/evaluate cli/signin cli/apply",
 	"coordinator worker",
@@ -36,7 +36,7 @@ var layers = []string{
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its
 // Config.
 const services = "coordinator/alert/watch coordinator/audit coordinator/backup coordinator/erasure coordinator/leader " +
-	"coordinator/membership coordinator/mlflow coordinator/questions coordinator/reports coordinator/retention coordinator/scrub coordinator/security coordinator/streams"
+	"coordinator/membership coordinator/mlflow coordinator/questions coordinator/reports coordinator/retention coordinator/scrub coordinator/security coordinator/streams coordinator/writeoff"
 
 // tools are programs of the build, outside the product.
 var tools = []string{"kernels/vector/gen", ".ci/coverage", ".ci/exported"}

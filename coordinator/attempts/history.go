@@ -52,7 +52,7 @@ func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
 		if err != nil {
 			return err
 		}
-		if err := to.add(all); err != nil {
+		if err := l.addToIndex(to, all); err != nil {
 			return err
 		}
 	}
@@ -64,6 +64,9 @@ func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
 type history struct {
 	index   index
 	Student string
+	// Lost is the number of written-off attempts that the index was built without. Histories with different values may
+	// differ anywhere.
+	Lost    uint64
 	count   uint64         // number of the student's entries in the index
 	through uint64         // Seq of the last entry in the index, of any student
 	tail    []entry        // the student's entries with a Seq above through
@@ -73,7 +76,7 @@ type history struct {
 
 // historyOf returns a student's history at the time of v. It brings the index up to date where that is needed.
 func (l *Log) historyOf(ctx context.Context, v *state.View, student string) (h *history, err error) {
-	h = &history{index: l.index, Student: student, ids: map[string]int{}}
+	h = &history{index: l.index, Student: student, Lost: l.lost.Load(), ids: map[string]int{}}
 	if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
 		return nil, err
 	}
@@ -89,6 +92,13 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, student string) (h *
 	h.tail = make([]entry, 0, len(tail))
 	for k := range tail {
 		if a := &tail[k]; a.Seq > h.through {
+			if a.Corrects != 0 && v.AttemptLog().Lost > 0 { // as in addToIndex
+				corrected, _, err := h.newestOf(a.ID)
+				if err != nil {
+					return nil, err
+				}
+				a.Corrects = corrected.Seq
+			}
 			e := entryOf(a, h.sum)
 			h.sum, h.ids[a.ID] = e.progress, len(h.tail)
 			h.tail = append(h.tail, e)

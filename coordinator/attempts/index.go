@@ -34,6 +34,9 @@ type index interface {
 	// students returns up to limit students whose masks follow one, in their order, and the Seq of the
 	// last attempt in the index at that moment.
 	students(after []byte, limit int) (found []maskedStudent, through uint64, err error)
+	// lostCount returns what setLostCount has stored: wire.AttemptLog.Lost at the time of the last rebuild.
+	lostCount() (uint64, error)
+	setLostCount(n uint64) error
 	// reset removes all attempts.
 	reset() error
 	// begin returns an empty index that is to take the place of this one by swap. The caller closes it.

@@ -7,9 +7,11 @@ package attempts
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cohort/coordinator/state"
@@ -41,6 +43,9 @@ type Log struct {
 	index    index
 	indexing sync.Mutex // held while the index is brought up to date
 	sealing  sync.Mutex // held by Seal
+
+	rebuilding sync.Mutex    // held by RebuildIndex
+	lost       atomic.Uint64 // the index's lostCount
 }
 
 // Open opens the index of sealed attempts. The caller starts Run and, after it has returned, calls
@@ -53,7 +58,13 @@ func Open(c Config) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("attempts: %w", err)
 	}
-	return &Log{Config: c, requests: make(chan *request), index: i}, nil
+	lost, err := i.lostCount()
+	if err != nil {
+		return nil, fmt.Errorf("attempts: %w", errors.Join(err, i.close()))
+	}
+	l := &Log{Config: c, requests: make(chan *request), index: i}
+	l.lost.Store(lost)
+	return l, nil
 }
 
 // Close closes the index. Run must have returned.
@@ -64,6 +75,7 @@ func (l *Log) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	loops.Go(func() { panics.Restart(ctx, l.commitRequests) })
 	loops.Go(func() { panics.Restart(ctx, l.sealRegularly) })
+	loops.Go(func() { l.rebuildAfterLosses(ctx) })
 	loops.Wait()
 }
 

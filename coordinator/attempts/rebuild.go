@@ -14,13 +14,22 @@ import (
 // RebuildIndex makes the index anew from the segments, in a new file, so that nothing is left of students whom
 // these do not have any more. The index can be used meanwhile.
 func (l *Log) RebuildIndex(ctx context.Context) error {
+	l.rebuilding.Lock()
+	defer l.rebuilding.Unlock()
 	next, err := l.index.begin()
 	if err != nil {
 		return fmt.Errorf("rebuild the index of attempts: %w", err)
 	}
-	err = l.addSegments(ctx, next, l.State.Read()) // may take long, and holds up nobody
+	v := l.State.Read()
+	err = l.addSegments(ctx, next, v) // may take long, and holds up nobody
+	if err == nil {
+		err = next.setLostCount(v.AttemptLog().Lost)
+	}
 	if err == nil {
 		err = l.replaceIndex(ctx, next)
+	}
+	if err == nil {
+		l.lost.Store(v.AttemptLog().Lost)
 	}
 	if err = errors.Join(err, next.close()); err != nil {
 		return fmt.Errorf("rebuild the index of attempts: %w", err)
@@ -54,7 +63,7 @@ func (l *Log) replaceIndex(ctx context.Context, next index) error {
 			rest = append(rest, a)
 		}
 	}
-	if err := next.add(rest); err != nil {
+	if err := l.addToIndex(next, rest); err != nil {
 		return err
 	}
 	return l.index.swap(next)

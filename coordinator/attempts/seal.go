@@ -71,7 +71,7 @@ func (l *Log) Seal(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := l.index.add(tail); err != nil {
+		if err := l.addToIndex(l.index, tail); err != nil {
 			return err
 		}
 		if _, err := l.commit(ctx, wire.CmdSealAttempts, wire.SealAttempts{Segment: s}); err != nil {

@@ -19,7 +19,7 @@ type refusing struct {
 // errErased is the answer to whoever stores an erased blob.
 var errErased error = &wire.Error{ //nolint:gochecknoglobals // only read
 	Code:    wire.CodeConflict,
-	Message: "this file has data of a student who was forgotten: leave the student out and send it again",
+	Message: "this file has data of a student who was forgotten: leave the student out and send it again (segments of attempts that were written off are refused, too)",
 }
 
 // Put implements lake.Blobs. It looks whether the blob is erased after it is stored: an erasure that comes

@@ -7,8 +7,11 @@ import (
 )
 
 // IsDue reports whether Find may find something: a student is not erased yet, or a version that has learned
-// from one needs its weights no longer.
+// from one needs its weights no longer, or deferred MLflow runs can be erased.
 func IsDue(v *state.View) bool {
+	if hasRunsToErase(v) {
+		return true
+	}
 	for _, s := range v.ForgottenStudents(nil) {
 		if isPending(v, s) {
 			return true

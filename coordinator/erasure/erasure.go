@@ -42,6 +42,7 @@ type finder struct {
 	replaceable map[string]bool           // files that something else than jobs that have not ended names
 	uploads     map[string]bool           // files of clients to be erased → whether they hold a forgotten student for certain
 	makers      map[string]stagekind.Kind // which kind of stage has made a file
+	incomplete  map[string]bool           // files that are written off, or lead to one that is
 	found       Found
 }
 
@@ -49,9 +50,15 @@ type finder struct {
 // extractions, fold tables and segments of the attempt log without them, and changes nothing else.
 func Find(ctx context.Context, v *state.View, blobs lake.Blobs, now time.Time) (Found, error) {
 	forgotten := wire.NewForgottenSet(v.ForgottenStudents(nil))
+	blobs = &searchedBlobs{Blobs: blobs, view: v}
 	f := &finder{
 		view: v, blobs: blobs, eraser: lake.NewEraser(blobs, forgotten), forgotten: forgotten, now: now,
 		successors: map[string]string{}, replaceable: map[string]bool{}, uploads: map[string]bool{}, makers: map[string]stagekind.Kind{},
+		incomplete: map[string]bool{},
+	}
+	f.eraser.DropLost = len(pendingStudents(v)) > 0
+	for _, w := range v.WrittenOffBlobs() {
+		f.found.Unsearched = append(f.found.Unsearched, w.Hash)
 	}
 	f.found.Replaced = map[string]string{}
 	if v.Level() >= wire.LevelSafeguards {
@@ -145,10 +152,13 @@ func (f *finder) look(ctx context.Context, c stagekind.Content, hash string) (su
 	case stagekind.ContentDerived, stagekind.ContentGeneral, stagekind.ContentUpload, stagekind.ContentLearned, stagekind.ContentProfile:
 		return hash, nil
 	}
-	if errors.Is(err, lake.ErrNotFound) {
-		successor, err = hash, nil // it was removed with all that it had
-	}
-	if err != nil {
+	f.incomplete[hash] = f.eraser.IsIncomplete(hash) || errors.Is(err, lake.ErrWrittenOff)
+	switch {
+	case errors.Is(err, lake.ErrWrittenOff) && c == stagekind.ContentDataset && f.eraser.DropLost:
+		successor = "" // without the manifest, its parts can be neither searched nor rewritten
+	case errors.Is(err, lake.ErrWrittenOff), errors.Is(err, lake.ErrNotFound): // the latter was removed with all that it had
+		successor = hash
+	case err != nil:
 		return "", err
 	}
 	if holds {
@@ -198,7 +208,8 @@ func (f *finder) findInStage(ctx context.Context, s *wire.Stage, ended bool) err
 		if _, err := f.look(ctx, c, hash); err != nil {
 			return err
 		}
-		if learns && ended && f.goesWithStudents(c, hash) {
+		unsearched := f.incomplete[hash] && (c == stagekind.ContentShards || c == stagekind.ContentFeatures)
+		if learns && ended && (unsearched || f.goesWithStudents(c, hash)) {
 			f.successors[hash] = ""
 		}
 	}
@@ -230,14 +241,15 @@ func (f *finder) findUploads(s *wire.Stage) {
 	if s.Kind != stagekind.Import && s.Kind != stagekind.Extract {
 		return
 	}
-	holds := wire.LeftOutForgotten(s.Result)
+	holds, certain := wire.LeftOutForgotten(s.Result), true
 	for name, hash := range s.Outputs {
 		holds = holds || name != "extraction" && f.isTainted(hash) // an extraction may differ only in a file name
+		certain = certain && !f.incomplete[hash]
 	}
 	for name, hash := range inputsOf(s) {
 		if isUpload(s, name) && lake.ValidHash(hash) && (holds || s.Status != wire.Done || f.namesStudent(s)) {
 			f.successors[hash] = ""
-			f.uploads[hash] = f.uploads[hash] || holds
+			f.uploads[hash] = f.uploads[hash] || holds && certain
 		}
 	}
 }

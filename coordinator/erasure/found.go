@@ -2,6 +2,7 @@ package erasure
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -48,8 +49,13 @@ func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]
 			})
 		}
 	}
+	blobs := &searchedBlobs{Blobs: s.Blobs, view: v}
 	for _, d := range v.Datasets(nil) {
-		in, err := lake.FindStudents(ctx, s.Blobs, d.ID, slices.Collect(maps.Keys(whose[d.Mask])))
+		masked := slices.Collect(maps.Keys(whose[d.Mask]))
+		in, err := lake.FindStudents(ctx, blobs, d.ID, masked)
+		if _, lost := errors.AsType[*lostError](err); lost || errors.Is(err, lake.ErrWrittenOff) {
+			in, err = masked, nil // the students may be in the lost file
+		}
 		if err != nil {
 			return nil, err //nolint:wrapcheck // it names the data set
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"cohort/coordinator/stagekind"
@@ -55,13 +56,16 @@ func (f *finder) lookAgain(ctx context.Context, r *wire.RemainingData) (students
 	if f.successors[r.Dataset] == r.Dataset {
 		return nil, nil
 	}
-	return f.eraser.StudentsIn(ctx, r.Dataset)
+	return f.studentsIn(ctx, r.Dataset)
 }
 
 // remainingData returns the data of a version without forgotten students, and the ids of their records; nil if it has
 // learned from none of them.
 func (f *finder) remainingData(ctx context.Context, v *wire.ModelVersion) (r *wire.RemainingData, students []string, err error) {
 	text, err := lake.Read(ctx, f.blobs, v.Manifest)
+	if errors.Is(err, lake.ErrWrittenOff) {
+		return f.remainingWithoutManifest(ctx, v)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -74,11 +78,14 @@ func (f *finder) remainingData(ctx context.Context, v *wire.ModelVersion) (r *wi
 		return nil, nil, err
 	}
 	r.Dataset = cmp.Or(r.Dataset, wire.ErasedFile) // nobody remains
-	if students, err = f.eraser.StudentsIn(ctx, m.Dataset); err != nil {
+	if students, err = f.studentsIn(ctx, m.Dataset); err != nil {
 		return nil, nil, err
 	}
 	if r.Extraction, err = f.look(ctx, stagekind.ContentExtraction, f.view.ExtractionOf(v, m.Extraction)); err != nil {
 		return nil, nil, err
+	}
+	if f.view.IsWrittenOff(r.Extraction) {
+		r.Extraction = "" // retraining can do without it
 	}
 	r.Folds, err = f.look(ctx, stagekind.ContentFolds, m.Folds)
 	return r, students, err

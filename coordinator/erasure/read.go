@@ -56,7 +56,7 @@ func (f *finder) addFiles(ctx context.Context, hash string, holding, read map[st
 		return nil
 	}
 	text, err := lake.Read(ctx, f.blobs, hash)
-	if errors.Is(err, lake.ErrNotFound) {
+	if errors.Is(err, lake.ErrNotFound) || errors.Is(err, lake.ErrWrittenOff) {
 		return nil
 	}
 	if err != nil || len(text) == 0 || text[0] != '{' {

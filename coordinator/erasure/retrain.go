@@ -43,6 +43,9 @@ func (s *Service) retrain(ctx context.Context) {
 // retrainDue submits the jobs and makes the certificates that are due.
 func (s *Service) retrainDue(ctx context.Context, v *state.View) error {
 	for _, old := range schedule.DueRetrainings(v) {
+		if v.IsWrittenOff(old.Manifest) {
+			continue // its settings are unknown, so a person must train the next version
+		}
 		m, err := s.readManifest(ctx, old)
 		if err != nil {
 			return err
@@ -68,9 +71,12 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 	if len(due) == 0 {
 		return nil
 	}
-	unsearched, err := s.ListUnsearched(ctx)
-	if err != nil {
-		return err
+	var unsearched []wire.UnsearchedFiles
+	if v.AwaitedSegment() == "" {
+		var err error
+		if unsearched, err = s.ListUnsearched(ctx); err != nil {
+			return err
+		}
 	}
 	for _, f := range due {
 		signed, err := s.certify(ctx, v, f, current, unsearched)
@@ -89,7 +95,7 @@ func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenS
 ) (signed wire.SignedErasure, err error) {
 	c := wire.ErasureCertificate{
 		FormatVersion: wire.ErasureFormat, Salt: f.Salt, ID: f.ID, Masked: f.Masked, Requested: f.Requested, Erased: f.Erased, Models: []wire.CleanedModel{},
-		Unsearched: unsearched,
+		Unsearched: unsearched, Lost: lostFiles(v), MLflowUnsearched: v.AwaitedSegment() != "",
 	}
 	models, _ := schedule.LearnedModels(v, f)
 	for _, m := range models {
@@ -111,9 +117,16 @@ func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenS
 
 // describeVersion returns what a certificate says of the version in production.
 func (s *Service) describeVersion(ctx context.Context, v *state.View, version *wire.ModelVersion) (*wire.CurrentVersion, error) {
+	unverifiable := &wire.CurrentVersion{Version: version.Version, WeightsHash: version.WeightsHash}
+	if v.IsWrittenOff(version.Manifest) {
+		return unverifiable, nil
+	}
 	m, err := s.readManifest(ctx, version)
 	if err != nil {
 		return nil, err
+	}
+	if v.IsWrittenOff(m.Dataset) {
+		return unverifiable, nil
 	}
 	data, err := lake.ReadManifest(ctx, s.Blobs, m.Dataset)
 	if err != nil {

@@ -39,6 +39,7 @@ type Config struct {
 type Service struct {
 	Config
 	waiting atomic.Pointer[[]string] // jobs that the erasure waits for; nil: none, or this coordinator has not led
+	blocked atomic.Pointer[error]    // the result of the last pass; nil: there was none
 }
 
 // New returns what a coordinator runs to forget students.
@@ -81,6 +82,7 @@ func (s *Service) eraseFiles(ctx context.Context) {
 		}
 		began := time.Now()
 		again, err := s.eraseFound(ctx)
+		s.blocked.Store(&err)
 		if err != nil && ctx.Err() == nil {
 			s.Log.Warn("data of forgotten students were not erased; this is tried again", "error", err)
 		}
@@ -98,7 +100,7 @@ func (s *Service) eraseFound(ctx context.Context) (again bool, err error) {
 		return false, err
 	}
 	s.waiting.Store(&found.Waiting)
-	if found.Nothing() {
+	if found.Nothing() && !hasRunsToErase(v) {
 		return false, nil
 	}
 	datasets := slices.DeleteFunc(slices.Sorted(maps.Keys(found.Replaced)), func(hash string) bool {
@@ -106,7 +108,7 @@ func (s *Service) eraseFound(ctx context.Context) (again bool, err error) {
 		return !isDataset
 	})
 	// Runs go first: afterwards nobody knows these ids, and Raft's log is cleaned up to the command below.
-	if err := s.EraseRuns(ctx, datasets); err != nil {
+	if err := s.eraseOrDeferRuns(ctx, v, datasets, &found.Erase); err != nil {
 		return false, err
 	}
 	if _, err := s.Commit(ctx, wire.CmdErase, found.Erase); err != nil {
@@ -205,6 +207,10 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 	if waiting := s.waiting.Load(); waiting != nil {
 		r.Waiting = append(r.Waiting, *waiting...)
 	}
+	if failed := s.blocked.Load(); failed != nil && *failed != nil && IsDue(v) {
+		r.Blocked = (*failed).Error()
+	}
+	r.MLflowUnsearched = v.AwaitedSegment() != ""
 	through, clean := v.ErasedThrough(), map[string]bool{}
 	for _, d := range v.CleanedDisks() {
 		clean[d.Coordinator] = d.Through >= through

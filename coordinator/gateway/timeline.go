@@ -149,5 +149,8 @@ func (t *timeline) stateKey() string {
 	if t.Disorder != 0 {
 		key += "\x00" + strconv.FormatUint(t.Disorder, 10)
 	}
+	if t.Lost != 0 { // a write-off has removed attempts from the log
+		key += "\x00lost" + strconv.FormatUint(t.Lost, 10)
+	}
 	return key
 }

@@ -124,6 +124,8 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"POST /v1/forgotten/found": {admin, readsStudents, "What the cluster has of students, and would erase", nil, wire.ForgetStudentsRequest{}, wire.FoundStudents{}},
 	"GET /v1/forgotten":        {admin | worker | coordinator, 0, "The students who are forgotten, as hashes, and what is still to be erased", nil, nil, wire.ForgottenReply{}},
 
+	"POST /v1/blobs/{hash}/write-off": {admin, 0, "Continue without a file of which no coordinator has a good copy", nil, wire.WriteOffRequest{}, wire.WriteOffReply{}},
+
 	"GET /v1/audit": {admin, 0, "Read the audit trail of this coordinator", []parameter{
 		{"from", 0, "number of the first line"},
 		{"last", 0, "only so many of the newest lines"},

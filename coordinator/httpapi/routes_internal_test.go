@@ -114,7 +114,7 @@ func TestEveryRouteSaysWhoMayUseIt(t *testing.T) {
 		}
 	}
 	// Other packages serve these (see Part); TestEveryPartSaysWhoMayUseIt of package coordinator has them.
-	parts := []string{"/api/", "/ajax-api/", "/get-artifact", "/invocations", "/ping", "/health", "/version", "GET /v1/snapshot", "GET /v1/gateway", "POST /v1/gateway", "/v1/students", "/v1/attempts", "/v1/snapshot", "/v1/audit", "/v1/checkup", "/v1/verify", "/v1/copies/verify", "/v1/clean", "/v1/forgotten", "/v1/coordinators/cleaned", "/v1/items", "/v1/models/{model}/live", "/v1/alert-settings", "/v1/compare/differences", "/v1/jobs/{job}/report"}
+	parts := []string{"/api/", "/write-off", "/ajax-api/", "/get-artifact", "/invocations", "/ping", "/health", "/version", "GET /v1/snapshot", "GET /v1/gateway", "POST /v1/gateway", "/v1/students", "/v1/attempts", "/v1/snapshot", "/v1/audit", "/v1/checkup", "/v1/verify", "/v1/copies/verify", "/v1/clean", "/v1/forgotten", "/v1/coordinators/cleaned", "/v1/items", "/v1/models/{model}/live", "/v1/alert-settings", "/v1/compare/differences", "/v1/jobs/{job}/report"}
 	for pattern := range routes {
 		if !slices.Contains(a.patterns, pattern) && !slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(pattern, p) }) {
 			t.Errorf("%s is in routes and nowhere served", pattern)

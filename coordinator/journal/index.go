@@ -12,7 +12,6 @@ import (
 
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
-	"cohort/dataplane/lake"
 	"cohort/dataplane/lru"
 	"cohort/dataplane/panics"
 )
@@ -194,8 +193,11 @@ func (x *index) readSeries(ctx context.Context, key string) (series []byte, err 
 		}
 		blob := x.cache.Get(s.Series)
 		if blob == nil {
-			if blob, err = lake.Read(ctx, x.Blobs, s.Series); err != nil {
+			if blob, err = x.readSeriesBlob(ctx, s.JournalSegment); err != nil {
 				return nil, wrapSegmentError(s.JournalSegment, err)
+			}
+			if blob == nil {
+				continue
 			}
 			x.cache.Put(s.Series, blob)
 		}

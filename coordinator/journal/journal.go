@@ -85,6 +85,9 @@ func (j *Journal[M]) publish(x *index, failure error) {
 // awaitIndex returns the index of this leadership.
 func (j *Journal[M]) awaitIndex(ctx context.Context) (*index, error) {
 	for {
+		if err := CheckNotWaiting(j.core.State.Read()); err != nil {
+			return nil, err
+		}
 		j.mu.Lock()
 		x, failure, changed := j.current, j.failure, j.changed
 		j.mu.Unlock()

@@ -53,7 +53,7 @@ func (x *index) scrub(ctx context.Context) error {
 func (x *index) rewrite(ctx context.Context, from, to int) error {
 	merged := map[string]row{}
 	for _, s := range x.segments[from:to] {
-		rows, err := s.readWhole(ctx, x.Blobs)
+		rows, err := x.readWhole(ctx, s)
 		if err != nil {
 			return err
 		}

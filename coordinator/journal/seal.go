@@ -43,6 +43,9 @@ func (x *index) sealRegularly(ctx context.Context) {
 func (x *index) sealOrMerge(ctx context.Context) (worked bool, err error) {
 	x.sealing.Lock()
 	defer x.sealing.Unlock()
+	if err := x.rewriteLostLists(ctx); err != nil {
+		return false, err
+	}
 	j := x.State.Read().Journal(x.name)
 	x.mu.RLock()
 	old := x.frozen != nil || x.tail.last >= x.tail.first && x.Now().Sub(x.tail.began) >= tailAge
@@ -52,7 +55,7 @@ func (x *index) sealOrMerge(ctx context.Context) (worked bool, err error) {
 		err := x.sealTail(ctx) // which finds nothing while the machine has yet to get the entries
 		return x.revision > before, err
 	}
-	if k := findMergeable(x.segments); k >= 0 {
+	if k := findMergeable(x.segments); k >= 0 && CheckNotWaiting(x.State.Read()) == nil {
 		return true, x.rewrite(ctx, k, k+2)
 	}
 	return false, nil

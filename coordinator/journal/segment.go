@@ -76,18 +76,11 @@ func newSegment(stored wire.JournalSegment, rows []row) *segment {
 
 // writeSegment stores the blobs of a segment.
 func writeSegment(ctx context.Context, blobs lake.Blobs, first, last uint64, rows []row) (*segment, error) {
-	var series, list []byte
-	var named []map[string]string
+	var series []byte
 	for k := range rows {
 		rows[k].length, series = len(rows[k].series), append(series, rows[k].series...)
-		for _, hash := range rows[k].blobs {
-			named = append(named, map[string]string{"hash": hash})
-		}
 	}
-	if len(named) > 0 { // in the form of other manifests, which retention and recovery read
-		list, _ = json.Marshal(map[string]any{"parts": named}) //nolint:errchkjson // texts
-	}
-	records := encodeRows(rows)
+	records, list := encodeRows(rows), encodeList(rows)
 	s := wire.JournalSegment{First: first, Last: last, Bytes: int64(len(records) + len(series))}
 	for hash, content := range map[*string][]byte{&s.Records: compressor().EncodeAll(records, nil), &s.Series: series, &s.Named: list} {
 		if len(content) == 0 {
@@ -99,6 +92,21 @@ func writeSegment(ctx context.Context, blobs lake.Blobs, first, last uint64, row
 		}
 	}
 	return newSegment(s, rows), nil
+}
+
+// encodeList returns the list of the blobs that rows need, or nil. It has the form of other manifests, which retention and
+// recovery read.
+func encodeList(rows []row) (list []byte) {
+	var named []map[string]string
+	for _, r := range rows {
+		for _, hash := range r.blobs {
+			named = append(named, map[string]string{"hash": hash})
+		}
+	}
+	if len(named) > 0 {
+		list, _ = json.Marshal(map[string]any{"parts": named}) //nolint:errchkjson // texts
+	}
+	return list
 }
 
 func encodeRows(rows []row) []byte {
@@ -163,13 +171,13 @@ func readRows(ctx context.Context, blobs lake.Blobs, s wire.JournalSegment) (row
 }
 
 // readWhole returns the rows of a segment with their series.
-func (s *segment) readWhole(ctx context.Context, blobs lake.Blobs) ([]row, error) {
-	rows, err := readRows(ctx, blobs, s.JournalSegment)
+func (x *index) readWhole(ctx context.Context, s *segment) ([]row, error) {
+	rows, err := readRows(ctx, x.Blobs, s.JournalSegment)
 	if err != nil || s.Series == "" {
 		return rows, err
 	}
-	blob, err := lake.Read(ctx, blobs, s.Series)
-	for k := 0; k < len(rows) && err == nil; k++ {
+	blob, err := x.readSeriesBlob(ctx, s.JournalSegment)
+	for k := 0; k < len(rows) && blob != nil && err == nil; k++ {
 		rows[k].series, err = s.places[rows[k].key].cut(blob)
 	}
 	if err != nil {

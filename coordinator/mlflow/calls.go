@@ -130,6 +130,9 @@ func checkOperator(ctx context.Context) error {
 
 // readStore returns what f picks of the logged records.
 func readStore[T any](ctx context.Context, s *server, f func(*tracking.Store) (T, error)) (picked T, err error) {
+	if err := s.checkErased(); err != nil {
+		return picked, err
+	}
 	err = s.journal.Read(ctx, func(store *tracking.Store) (err error) {
 		picked, err = f(store)
 		return err
@@ -155,6 +158,9 @@ const largestEntry = 4 << 20
 
 // commitChange commits a change of the logged records, and returns its result. The audit trail records what, unless that is empty.
 func commitChange[T any](ctx context.Context, s *server, c tracking.Change, what string) (record T, err error) {
+	if err := s.checkErased(); err != nil && c.Purge == nil {
+		return record, err
+	}
 	c.Time = s.Now().UnixMilli()
 	entry, err := c.Entry()
 	if len(entry.Data) > largestEntry {

@@ -9,8 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"cohort/coordinator/journal"
 	"cohort/coordinator/mlflow/artifact"
 	"cohort/coordinator/mlflow/tracking"
+	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/sleep"
@@ -45,10 +47,24 @@ func (s *Service) EraseRuns(ctx context.Context, datasets []string) error {
 	return s.purge(ctx, &tracking.Purge{Datasets: datasets})
 }
 
+// checkErased returns an error while the journal has runs of students who were erased when it could not be read.
+func (s *server) checkErased() error {
+	v := s.State.Read()
+	if len(v.DeferredRuns()) == 0 {
+		return nil
+	}
+	return cmp.Or(journal.CheckNotWaiting(v),
+		service.Conflict("the journal was restored, and the runs of students who were erased meanwhile are being removed: try again shortly"))
+}
+
 // purge commits a purge if it finds anything, and has the journal forget what is gone.
 func (s *server) purge(ctx context.Context, c *tracking.Purge) error {
 	c.Needed = listNeeded(s.State.Read())
-	found, err := readStore(ctx, s, func(store *tracking.Store) (bool, error) { return store.Finds(c), nil })
+	found := false
+	err := s.journal.Read(ctx, func(store *tracking.Store) error { // not readStore, which waits for this purge
+		found = store.Finds(c)
+		return nil
+	})
 	if err == nil && found {
 		_, err = commitChange[any](ctx, s, tracking.Change{Purge: c}, "")
 	}

@@ -98,7 +98,7 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 
 // promiseOf returns which share of the answers on mastered skills a version promises to be right; 0: it promises nothing.
 func (s *Service) promiseOf(ctx context.Context, v *wire.ModelVersion) (right float64, err error) {
-	if !v.HasWeights() {
+	if !v.HasWeights() || s.State.Read().IsWrittenOff(v.Manifest) {
 		return 0, nil // the manifest is gone, too
 	}
 	text, err := lake.Read(ctx, s.Blobs, v.Manifest)

@@ -156,7 +156,7 @@ const commitEvery = 30 * time.Second
 // trainedOf returns the sums that came with a version; none: it corrects nothing.
 func (s *Service) trainedOf(ctx context.Context, v *state.View, model string, version int) (*trainedQuestions, error) {
 	m, ok := v.Version(nil, model, version)
-	if !ok || !m.HasWeights() {
+	if !ok || !m.HasWeights() || v.IsWrittenOff(m.Weights) {
 		return &trainedQuestions{}, nil
 	}
 	if q := s.trained.Get(m.Weights); q != nil {

@@ -58,6 +58,14 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.Qu
 		if err != nil {
 			return nil, err
 		}
+		if a.Corrects, err = history.Corrected(a.Seq); err != nil {
+			return nil, err //nolint:wrapcheck // it says what is missing
+		}
+		if a.Corrects == 0 { // the answer was written off, so its correction counts as the answer
+			g := group{a.Student, segment.Last}
+			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, right: a.Correct, time: a.Time})
+			continue
+		}
 		first, wasRight, err := history.Version(a.Corrects)
 		if err != nil {
 			return nil, err //nolint:wrapcheck // it says what is missing

@@ -55,6 +55,8 @@ func whyLearned(v *state.View, version *wire.ModelVersion) string {
 		return ""
 	case use == "":
 		return fmt.Sprintf("the weights of %s are about to be deleted", ref)
+	case version.Remaining.Dataset == wire.ErasedFile || v.IsWrittenOff(version.Manifest):
+		return fmt.Sprintf("%s %s, and cannot be retrained because its data or its manifest are gone: replace it with a new version", ref, use)
 	case tried && !j.Status.Final():
 		return fmt.Sprintf("%s %s until job %s has trained the next version", ref, use, j.ID)
 	case tried && version.Stage == wire.Production:

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"cohort/coordinator/needed"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 )
@@ -47,11 +48,8 @@ func (s *scrubber) serveVerify(w http.ResponseWriter, r *http.Request) error {
 
 // listWrittenOff returns the written-off blobs that may be stored again.
 func (s *scrubber) listWrittenOff() (all []wire.LostBlob) {
-	v := s.State.Read()
-	for _, b := range v.WrittenOffBlobs() {
-		if !v.IsErased(b.Hash) {
-			all = append(all, wire.LostBlob{Hash: b.Hash, What: b.What})
-		}
+	for _, b := range needed.Restorable(s.State.Read()) {
+		all = append(all, wire.LostBlob{Hash: b.Hash, What: b.What})
 	}
 	return all
 }

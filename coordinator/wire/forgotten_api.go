@@ -40,7 +40,7 @@ type ForgottenReply struct {
 	Waiting []string `json:"waiting"`
 	// Disks are the coordinators whose disks are not clean yet.
 	Disks []string `json:"disks"`
-	// Blocked says why the erasure cannot proceed, if it needs a blob that is lost and not written off.
+	// Blocked is the error of the last attempt to erase, such as a blob that is lost and not written off.
 	Blocked string `json:"blocked,omitempty"`
 	// MLflowUnsearched reports that the records of MLflow's clients are erased only once their journal is restored.
 	MLflowUnsearched bool `json:"mlflow_unsearched,omitempty"`

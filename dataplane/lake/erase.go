@@ -309,6 +309,9 @@ func (e *Eraser) HasFeatures(ctx context.Context, id string) (holds bool, err er
 	if err != nil {
 		return false, err
 	}
+	if err := e.searchSources(ctx, s); err != nil {
+		return false, fmt.Errorf("feature set %s: %w", id, err)
+	}
 	for n := range s.Tables {
 		t := &s.Tables[n]
 		if !t.ByStudent() {

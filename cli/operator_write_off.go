@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+func (p *program) writeOffCommand() *cli.Command {
+	flags := clientFlags(
+		&cli.StringFlag{Name: "reason", Usage: "`WHY` the blob is written off, for the audit trail (required)"},
+		&cli.BoolFlag{Name: "dry-run", Usage: "only show what would be lost"},
+		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"})
+	c := p.command("write-off", "HASH", "continue without a blob that is lost for good", flags, p.writeOff)
+	c.Description = `Use this as a last resort, when "cohort operator verify" reports a lost blob that no backup has.
+The command shows what will be lost and asks for confirmation. It is refused while a coordinator
+has a good copy or does not respond. Only admins may do this. See "cohort docs cluster".`
+	return c
+}
+
+func (p *program) writeOff(c *cli.Context) error {
+	hash, q := c.Args().First(), wire.WriteOffRequest{Reason: c.String("reason"), DryRun: true}
+	if !lake.ValidHash(hash) {
+		return usagef("%q is not the hash of a blob: give all 64 hexadecimal digits, as \"cohort operator verify\" prints them", hash)
+	}
+	if strings.TrimSpace(q.Reason) == "" && !c.Bool("dry-run") {
+		return usagef("--reason is missing: say why the blob is written off, for the audit trail")
+	}
+	api, err := p.client(c)
+	if err != nil {
+		return err
+	}
+	r, err := api.WriteOff(c.Context, hash, q)
+	if err != nil {
+		return err
+	}
+	result := "is already written off"
+	if !r.WrittenOff {
+		result = "would be written off"
+		p.err.printf("No coordinator has a good copy of blob %.12s (%s). If it is written off:\n", r.Hash, r.What)
+		for _, effect := range r.Effects {
+			p.err.printf("- %s\n", effect)
+		}
+	}
+	if !r.WrittenOff && !c.Bool("dry-run") {
+		if err := p.confirmWriteOff(c); err != nil {
+			return err
+		}
+		result, q.DryRun = "is written off", false
+		if r, err = api.WriteOff(c.Context, hash, q); err != nil {
+			return err
+		}
+	}
+	if p.format == "json" {
+		return p.printJSON(r)
+	}
+	if !p.quiet {
+		p.printf("blob %s %s\n", r.Hash, result)
+	}
+	return nil
+}
+
+func (p *program) confirmWriteOff(c *cli.Context) error {
+	switch {
+	case c.Bool("yes"):
+		return nil
+	case !onTerminal(p.in):
+		return usagef("nothing was changed: pass --yes to write off the blob without confirmation")
+	case !p.agrees(c.Context, "Write off this blob?"):
+		return &exitError{code: exitFailed, text: "nothing was changed"}
+	}
+	return nil
+}

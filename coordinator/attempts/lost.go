@@ -1,0 +1,91 @@
+package attempts
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/sleep"
+)
+
+// WritePlaceholder stores the segment that replaces a lost one. Its attempts are empty, like those of erased students, so that
+// every later attempt keeps its position in the log.
+func WritePlaceholder(ctx context.Context, blobs lake.Blobs, lost wire.AttemptSegment) (wire.AttemptSegment, error) {
+	empty := make([]wire.Attempt, lost.Last-lost.First+1)
+	for k := range empty {
+		empty[k].Seq = lost.First + uint64(k)
+	}
+	return WriteSegment(ctx, blobs, empty)
+}
+
+// addToIndex adds attempts to an index. After a write-off, the entry that a correction names may be lost. Each correction then
+// replaces the newest remaining entry with its ID, or counts as an answer if there is none. It changes all.
+func (l *Log) addToIndex(to index, all []wire.Attempt) (err error) {
+	if l.State.Read().AttemptLog().Lost == 0 {
+		return to.add(all)
+	}
+	newest := map[[2]string]uint64{}
+	for k := range all {
+		a := &all[k]
+		key := [2]string{a.Student, a.ID}
+		if seq, ok := newest[key]; a.Corrects != 0 && ok {
+			a.Corrects = seq
+		} else if a.Corrects != 0 {
+			if a.Corrects, _, err = to.seqOf(a.Student, a.ID); err != nil {
+				return err
+			}
+		}
+		newest[key] = a.Seq
+	}
+	return to.add(all)
+}
+
+// errStaleIndex is returned to callers whose results must be the same on every coordinator.
+var errStaleIndex = errors.New("the index of attempts is being rebuilt without a segment that was written off")
+
+// isStale reports whether the index may have attempts of a segment that was written off.
+func (l *Log) isStale() bool { return l.lost.Load() != l.State.Read().AttemptLog().Lost }
+
+// rebuildAfterLosses rebuilds the index whenever a segment was written off, until ctx ends. The old index keeps serving
+// meanwhile, which may take long: another segment may be lost, too.
+func (l *Log) rebuildAfterLosses(ctx context.Context) {
+	for sleep.For(ctx, sealInterval) {
+		if !l.isStale() {
+			continue
+		}
+		began := time.Now()
+		if err := l.RebuildIndex(ctx); err != nil && ctx.Err() == nil {
+			l.Logger.Warn("the index of attempts was not rebuilt after a write-off; retrying", "error", err)
+			sleep.For(ctx, max(rebuildPause, pauseFactor*time.Since(began)))
+		}
+	}
+}
+
+// After a failed rebuild, the next one waits for rebuildPause or pauseFactor times its duration, whichever is longer.
+const (
+	rebuildPause = 5 * time.Second
+	pauseFactor  = 10
+)
+
+// keyLost is the key in bucketMeta of the value of lostCount.
+const keyLost = "lost"
+
+func (f *fileIndex) lostCount() (n uint64, err error) {
+	err = f.view(func(tx *bolt.Tx) error {
+		n = decodeNumber(tx.Bucket([]byte(bucketMeta)).Get([]byte(keyLost)))
+		return nil
+	})
+	return n, err
+}
+
+func (f *fileIndex) setLostCount(n uint64) error {
+	return f.update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyLost), encodeNumber(n)) })
+}
+
+// An index in memory does not outlive its Log, which has the count.
+func (*memoryIndex) lostCount() (uint64, error) { return 0, nil }
+func (*memoryIndex) setLostCount(uint64) error  { return nil }

@@ -1,0 +1,66 @@
+package attempts
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/wire"
+)
+
+// The lost segment has an answer and a correction that later corrections refer to, both sealed and in the tail.
+func TestWriteOff_KeepsCorrectionsOfLostAttempts(t *testing.T) {
+	for _, dir := range []string{"", t.TempDir()} {
+		c := newCluster(t, dir)
+		c.raise()
+		must := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		send := func(corrects bool, id string, right bool) {
+			t.Helper()
+			_, err := c.send(corrects, wire.Attempt{ID: id, Student: "ann", Skill: id, Correct: right})
+			must(err)
+		}
+		send(false, "kept", true)
+		must(c.Seal(t.Context()))
+		send(true, "kept", false)
+		send(false, "lost", true)
+		send(false, "sealed", true)
+		send(false, "tail", true)
+		must(c.Seal(t.Context()))
+		send(true, "kept", true)
+		send(true, "sealed", false)
+		must(c.Seal(t.Context()))
+		send(true, "tail", false)
+
+		lost := c.State.Read().AttemptSegments(0)[1]
+		placeholder, err := WritePlaceholder(t.Context(), c.Blobs, lost)
+		must(err)
+		c.apply(wire.CmdWriteOffBlob, wire.WriteOffBlob{Hash: lost.Hash, Reason: "test", Placeholder: &placeholder})
+		if _, err := c.HistoryThrough(t.Context(), "ann", 1); !errors.Is(err, errStaleIndex) {
+			t.Errorf("before the rebuild: got %v, want %v", err, errStaleIndex)
+		}
+		must(c.RebuildIndex(t.Context()))
+
+		send(true, "sealed", true)
+		send(false, "lost", false) // its ID is free again
+		h, err := c.HistoryOf(t.Context(), "ann")
+		must(err)
+		answers, err := h.Answers(0, h.End)
+		must(err)
+		got := map[string]bool{}
+		for _, a := range answers {
+			got[a.Skill] = a.Correct
+		}
+		if d := cmp.Diff(map[string]bool{"kept": true, "sealed": true, "tail": false, "lost": false}, got); d != "" || len(answers) != 4 || h.Lost != 4 {
+			t.Errorf("got %d answers and %d lost attempts, want 4 and 4 (-want +got):\n%s", len(answers), h.Lost, d)
+		}
+		if stored, err := c.index.lostCount(); dir != "" && stored != 4 {
+			t.Errorf("the index file has a lost count of %d, %v; want 4", stored, err)
+		}
+	}
+}

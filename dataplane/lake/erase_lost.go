@@ -1,0 +1,40 @@
+package lake
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/apache/arrow/go/v17/parquet/file"
+
+	"cohort/dataplane"
+)
+
+// searchSources searches the dataset parts that a feature set names, if the dataset's own manifest is written off. Nothing else
+// leads to these parts then, but the feature set keeps them stored.
+func (e *Eraser) searchSources(ctx context.Context, s *FeatureSet) error {
+	if _, err := ReadManifest(ctx, e.blobs, s.Dataset); !errors.Is(err, ErrWrittenOff) {
+		return nil // Dataset searches them, or reports the error
+	}
+	for _, hash := range s.Sources {
+		_, err := e.look(hash, s.Mask, func(visit func(string)) error { return visitStudents(ctx, e.blobs, hash, visit) })
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return fmt.Errorf("part %s of dataset %s: %w", hash, s.Dataset, err)
+		}
+	}
+	return nil
+}
+
+// visitStudents calls visit for each event of a dataset part whose number of events is unknown.
+func visitStudents(ctx context.Context, b Blobs, hash string, visit func(student string)) error {
+	data, err := Read(ctx, b, hash)
+	if err != nil {
+		return err
+	}
+	f, err := file.NewParquetReader(bytes.NewReader(data))
+	if err != nil {
+		return fmt.Errorf("%w: Parquet: %w", ErrCorrupt, err)
+	}
+	return decodeParquet(data, f.NumRows(), func(v *dataplane.Event) error { visit(v.Student); return nil })
+}
