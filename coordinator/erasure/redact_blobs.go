@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
@@ -91,7 +92,9 @@ func (b *blobRedactor) rewritePlan(ctx context.Context, hash string) (string, er
 func (b *blobRedactor) rewriteRejects(ctx context.Context, hash string) (string, error) {
 	var all []lake.Reject
 	err := lake.ReadRejects(ctx, b.blobs, hash, func(r lake.Reject) error {
-		if at := b.names.Place(r.At); at != r.At {
+		// A validation does not redact the ids of quarantined events, so it could write the same blob again.
+		isEvent := strings.HasPrefix(r.At, "event ") && !strings.Contains(r.At, ", row ")
+		if at := b.names.Place(r.At); at != r.At && !isEvent {
 			r.At, b.holding[hash] = at, true
 		}
 		all = append(all, r)
