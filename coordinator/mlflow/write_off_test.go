@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"testing"
+	"time"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -58,5 +59,31 @@ func TestJournal_ContinuesWithoutWrittenOffSeries(t *testing.T) {
 	c.expectAll([][3]string{{history, "", "200"}}, names...)
 	if err := c.service.EraseRuns(t.Context(), []string{id}); err != nil || c.keeps("erased-") {
 		t.Errorf("the run was not erased: %v", err)
+	}
+}
+
+func TestJournal_RewritesWrittenOffList(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.work("0", "kept", anyData)
+	s, rest := c.core.State.Read().Journal("mlflow").Segments[0], lake.NewMemory()
+	records, err := lake.Read(t.Context(), c.core.Blobs, s.Records)
+	if err == nil {
+		_, err = lake.Write(t.Context(), rest, records)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.resign()
+	c.core.Blobs = rest
+	c.apply(wire.CmdWriteOffBlob, wire.WriteOffBlob{Hash: s.Named, Reason: "test"})
+	c.restart()
+	for deadline := time.Now().Add(time.Minute); ; <-time.After(10 * time.Millisecond) {
+		if has, _ := rest.Has(t.Context(), s.Named); has {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("the list %s was not written again", s.Named)
+		}
 	}
 }
