@@ -70,7 +70,7 @@ func (n *Node) openServices() {
 			VerifyAt: func(ctx context.Context, addr string, q wire.VerifyCopiesRequest) (wire.VerifiedCopies, error) {
 				return n.members.ClientFor(addr).VerifyCopies(ctx, q)
 			},
-		}),
+		}).Named("scrub"),
 		questions.New(questions.Config{
 			Core: core, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
 		}).Declare().Named("questions"),

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/panics"
 )
 
 // blob is an entry of a snapshot's list of blobs.
@@ -110,7 +111,7 @@ func forEachBlob(ctx context.Context, all []blob, visit func(ctx context.Context
 		if ctx.Err() != nil {
 			break
 		}
-		group.Go(func() error { return visit(ctx, b) })
+		group.Go(func() error { return panics.Catch(ctx, func() error { return visit(ctx, b) }) })
 	}
 	return group.Wait()
 }

@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/panics"
 )
 
 // Cluster is the cluster that a snapshot is taken of.
@@ -228,7 +229,7 @@ func (s *saver) copyBlobs(ctx context.Context, hashes []string) error {
 			continue
 		}
 		group.Go(func() error {
-			if err := s.copyBlob(ctx, hash); !isLost(err) {
+			if err := panics.Catch(ctx, func() error { return s.copyBlob(ctx, hash) }); !isLost(err) {
 				return err
 			}
 			return nil
