@@ -50,7 +50,7 @@ func (n *Node) openServices() {
 			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(),
 		}).Named("leader"),
 		kept.Declare().Named("retention"),
-		writeoff.New(writeoff.Config{Core: core, Files: n.replica}),
+		writeoff.New(writeoff.Config{Core: core, Files: n.replica}).Named("write-off"),
 		reports.New(core),
 		tracked.Declare().Named("mlflow"),
 		erasure.New(erasure.Config{

@@ -75,7 +75,7 @@ func (l *Log) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	loops.Go(func() { panics.Restart(ctx, l.commitRequests) })
 	loops.Go(func() { panics.Restart(ctx, l.sealRegularly) })
-	loops.Go(func() { l.rebuildAfterLosses(ctx) })
+	loops.Go(func() { panics.Restart(ctx, l.rebuildAfterLosses) })
 	loops.Wait()
 }
 

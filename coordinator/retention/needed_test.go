@@ -4,10 +4,12 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/needed"
+	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 )
@@ -62,5 +64,20 @@ func TestNeededList_MatchesWhatRetentionKeeps(t *testing.T) {
 	after, err = needed.List(t.Context(), c.state.Read(), c.files.Get)
 	if err != nil || !slices.ContainsFunc(after, func(b needed.Blob) bool { return b.Hash == shards && b.Unreadable }) {
 		t.Errorf("got %+v, %v, want the missing manifest as unreadable", after, err)
+	}
+}
+
+func TestFind_KeepsEverythingWhileAManifestIsLost(t *testing.T) {
+	c := newCluster(t)
+	manifest := c.dataset("class")
+	c.run("j", "j", map[string]string{"dataset": manifest})
+	delete(c.files.held, manifest)
+	later := time.Now().Add(time.Hour)
+	if f, err := Find(t.Context(), c.files, c.files, later, c.state.Read); err == nil {
+		t.Fatalf("got %d blobs to remove, want an error", len(f.Unneeded))
+	}
+	c.must(wire.CmdWriteOffBlob, wire.WriteOffBlob{Hash: manifest, Reason: "no backup"})
+	if f, err := Find(t.Context(), c.files, c.files, later, c.state.Read); err != nil || len(f.Unneeded) != 1 {
+		t.Errorf("after the write-off: got %v, %v, want the dataset's part", f.Unneeded, err)
 	}
 }

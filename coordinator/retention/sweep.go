@@ -3,9 +3,11 @@ package retention
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"time"
 
+	"cohort/coordinator/needed"
 	"cohort/coordinator/state"
 	"cohort/dataplane/lake"
 )
@@ -63,13 +65,14 @@ func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, v
 		}
 		after = hashes[len(hashes)-1]
 	}
-	needed, err := Needed(ctx, view(), blobs, func(hash string) bool { _, ok := held[hash]; return ok })
+	v := view()
+	keep, err := Needed(ctx, v, blobs, func(hash string) bool { _, ok := held[hash]; return ok })
 	if err != nil {
 		return f, err
 	}
 	for hash, u := range held {
 		switch {
-		case needed[hash]:
+		case keep[hash]:
 			f.Needed.add(u)
 		case u.Last.After(since):
 			f.Fresh.add(u)
@@ -81,5 +84,22 @@ func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, v
 			f.Unneeded = append(f.Unneeded, hash)
 		}
 	}
+	if len(f.Unneeded) > 0 {
+		if err := checkManifests(ctx, v, blobs); err != nil {
+			return Found{}, err
+		}
+	}
 	return f, nil
+}
+
+// checkManifests returns an error if a manifest is lost. The blobs that it refers to look unneeded then, and removing them
+// would turn the loss of one small file into the loss of a dataset.
+func checkManifests(ctx context.Context, v *state.View, blobs lake.Blobs) error {
+	all, err := needed.List(ctx, v, blobs.Get)
+	for _, b := range all {
+		if b.Unreadable {
+			return fmt.Errorf(`no blobs are removed while the manifest %s (%s) is lost; see "cohort operator verify"`, b.Hash, b.What)
+		}
+	}
+	return err
 }
