@@ -58,7 +58,7 @@ func TestBackup_RoundTripThroughS3WithAnEmptyEnvironment(t *testing.T) {
 	job := first.submit(file)
 	var err error
 	first.poll("the scheduled backup", func() bool {
-		_, err = first.Command(t.Context(), "operator", "snapshot", "inspect", to)
+		_, err = first.Run(t.Context(), "operator", "snapshot", "inspect", to)
 		return err == nil || !first.Runs("c1")
 	}, &err)
 	if !first.Runs("c1") {
