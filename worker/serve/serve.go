@@ -46,7 +46,7 @@ type Replica struct {
 	model   *model
 	version string
 	timeout time.Duration
-	states  *lru.Cache[string, state] // where students stand; one that is lost costs a replay, and changes no answer
+	states  *lru.Cache[string, cachedState] // where students stand; one that is lost costs a replay, and changes no answer
 	learned *learnedQuestions
 	buffers sync.Pool // of *[]byte, for replies to steps
 	metrics *metrics

@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/jsonscan"
 	"cohort/dataplane/value"
+	"cohort/kernels/rekt"
 )
 
 // maxStudent bounds the length of a student's ID, in bytes.
@@ -59,7 +60,8 @@ func (r *Replica) runStep(
 	if err != nil {
 		return nil, 0, err
 	}
-	had, asked := r.states.Get(q.Student), r.model.readQuestions(q.Ask)
+	cached := r.states.Get(q.Student)
+	had, asked := cached.stateFor(q.From, answers), r.model.readQuestions(q.Ask)
 	ask := questions{
 		all: asked, at: q.At, planned: q.Planned, brief: q.Brief, recall: q.Recall, masteries: r.model.selectMasteries(q.Masteries),
 		uncorrected: q.Uncorrected,
@@ -84,7 +86,8 @@ func (r *Replica) runStep(
 	}
 	// A request that only reads puts nothing back: a newer state may be there by now.
 	if o.from != "state" || o.state.end() != had.end() {
-		r.states.Put(q.Student, o.state)
+		// No network remembers more answers than ReKT.
+		r.states.Put(q.Student, cached.after(o, q.From, answers, rekt.Windows(r.model.window)*r.model.window))
 	}
 	return r.model.appendStepReply(room, q.From+uint64(len(answers)), o, asked), http.StatusOK, nil
 }
@@ -123,9 +126,6 @@ func decodeStep(text []byte) (wire.StepRequest, error) {
 	}
 	return q.StepRequest, err
 }
-
-// sizeOf returns about how many bytes the cache of states takes for a student.
-func sizeOf(student string, st state) int64 { return int64(128 + len(student) + st.bytes()) }
 
 // readAttempts returns a request's attempts as the networks read them.
 func (m *model) readAttempts(q wire.StepRequest) ([]answer, error) {

@@ -244,3 +244,23 @@ func TestTheLongFieldsOfAStepHaveLinesOfTheirOwn(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+// A late answer can change which answers were given together, although skills and results stay the same.
+func TestStep_RecomputesAStateWhoseAnswersWereGroupedDifferently(t *testing.T) {
+	for name, of := range kindsOfModels() {
+		r := startReplica(t, storeModel(t, of).config(t))
+		log := []wire.StepAttempt{{Skill: "7", Item: "1"}, {Skill: "7", Item: "2", Simultaneous: true}, {Skill: "a b", Item: "3"}}
+		if _, err := sendSteps(r, "cached", log[:2], 0); err != nil {
+			t.Fatal(err)
+		}
+		log[1].Simultaneous = false
+		got, err := sendSteps(r, "cached", log, 1)
+		want, wantErr := sendSteps(r, "new", log, 0)
+		if err != nil || wantErr != nil {
+			t.Fatal(err, wantErr)
+		}
+		if d := cmp.Diff(want.Before[1:], got.Before); d != "" {
+			t.Errorf("%s: predictions (-replay +cached):\n%s", name, d)
+		}
+	}
+}
