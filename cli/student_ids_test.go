@@ -83,7 +83,7 @@ func (c *markedCluster) get(token, path string) []byte {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	defer response.Body.Close()
+	defer response.Body.Close() //nolint:errcheck // read only
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
 		c.t.Fatal(err)

@@ -195,7 +195,7 @@ func (p *Planner) planDeployment(ctx context.Context, f deploymentFile) (c Chang
 	}
 	if refused := m.RefuseRolledBack(&v.ModelVersion); refused != nil {
 		c.Action, c.Fields, c.Why = Wait, nil, refused.Message
-		return c, nil
+		return c, nil //nolint:nilerr // waiting is a part of the plan, not a failure
 	}
 	c.do = func(ctx context.Context) error {
 		_, err := p.API.StartDeployment(ctx, model, wire.DeployRequest{

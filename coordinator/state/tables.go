@@ -73,13 +73,7 @@ func tables() []table {
 		newTable[meta](tableMeta, newIndex("id", true, func(*meta) []byte { return textKey("meta") })),
 		newTable[wire.Node](tableNodes, newIndex("id", true, func(n *wire.Node) []byte { return textKey(n.ID) })),
 		newTable[wire.Dataset](tableDatasets, newIndex("id", true, func(d *wire.Dataset) []byte { return textKey(d.ID) })),
-		newTable[wire.Job](tableJobs,
-			newIndex("id", true, func(j *wire.Job) []byte { return textKey(j.ID) }),
-			newIndex("age", true, func(j *wire.Job) []byte { return append(numberKey(j.CreateIndex), textKey(j.ID)...) }),
-			newIndex("name", false, func(j *wire.Job) []byte { return append(textKey(j.Name), numberKey(j.CreateIndex)...) }),
-			newIndex("status", false, func(j *wire.Job) []byte { return append(textKey(string(j.Status)), numberKey(j.CreateIndex)...) }),
-			newIndex("nickname", true, chosenNicknameKey),
-			newIndex("open", true, func(j *wire.Job) []byte { return openKey(j.Status, j.CreateIndex, j.ID) })),
+		jobTable(),
 		stageTable(),
 		newTable[wire.Task](tableTasks,
 			newIndex("id", true, func(t *wire.Task) []byte { return textKey(t.ID) }),
@@ -151,6 +145,16 @@ func tables() []table {
 		newTable[wire.WrittenOffBlob](tableWrittenOff, newIndex("id", true, func(w *wire.WrittenOffBlob) []byte { return textKey(w.Hash) })),
 		newTable[deferredRuns](tableDeferredRuns, newIndex("id", true, func(d *deferredRuns) []byte { return textKey(d.Dataset) })),
 	}
+}
+
+func jobTable() table {
+	return newTable[wire.Job](tableJobs,
+		newIndex("id", true, func(j *wire.Job) []byte { return textKey(j.ID) }),
+		newIndex("age", true, func(j *wire.Job) []byte { return append(numberKey(j.CreateIndex), textKey(j.ID)...) }),
+		newIndex("name", false, func(j *wire.Job) []byte { return append(textKey(j.Name), numberKey(j.CreateIndex)...) }),
+		newIndex("status", false, func(j *wire.Job) []byte { return append(textKey(string(j.Status)), numberKey(j.CreateIndex)...) }),
+		newIndex("nickname", true, chosenNicknameKey),
+		newIndex("open", true, func(j *wire.Job) []byte { return openKey(j.Status, j.CreateIndex, j.ID) }))
 }
 
 func stageTable() table {

@@ -3,6 +3,7 @@ package streams
 import (
 	"bytes"
 	"context"
+	"slices"
 
 	"cohort/coordinator/privacy"
 	"cohort/coordinator/stagekind"
@@ -31,8 +32,8 @@ func (n *Node) EraseLogLines(ctx context.Context, v *state.View) error {
 			lines, from = append(lines, page.Lines...), page.Next
 		}
 		_, naming := privacy.SplitLog(lines)
-		for k := len(naming) - 1; k >= 0; k-- { // the first line of a paragraph marks the others, so it goes last
-			if err := n.conn.EraseLogLine(ctx, naming[k].Seq); err != nil {
+		for _, line := range slices.Backward(naming) { // the first line of a paragraph marks the others, so it goes last
+			if err := n.conn.EraseLogLine(ctx, line.Seq); err != nil {
 				return err
 			}
 		}

@@ -60,7 +60,7 @@ func createContainer(t *testing.T, address, account, key string) {
 	}
 	date := time.Now().UTC().Format(http.TimeFormat)
 	sum := hmac.New(sha256.New, secret)
-	fmt.Fprintf(sum, "PUT%sx-ms-date:%s\nx-ms-version:2021-12-02\n/%s/%s/lake\nrestype:container", strings.Repeat("\n", 12), date, account, account)
+	_, _ = fmt.Fprintf(sum, "PUT%sx-ms-date:%s\nx-ms-version:2021-12-02\n/%s/%s/lake\nrestype:container", strings.Repeat("\n", 12), date, account, account)
 	r.Header = http.Header{
 		"X-Ms-Date": {date}, "X-Ms-Version": {"2021-12-02"},
 		"Authorization": {"SharedKey " + account + ":" + base64.StdEncoding.EncodeToString(sum.Sum(nil))},

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Cpu is what this process has used.
+// ProcessorTime returns the CPU time that this process has used.
 func ProcessorTime(t testing.TB) time.Duration {
 	t.Helper()
 	var u syscall.Rusage

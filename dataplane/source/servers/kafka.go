@@ -26,7 +26,10 @@ type Kafka struct {
 }
 
 // The user of the listener sasl.
-const KafkaUser, KafkaPassword = "reader", "open sesame"
+const (
+	KafkaUser     = "reader"
+	KafkaPassword = "open sesame"
+)
 
 // StartKafka installs a broker if need be, and starts it on free ports.
 func StartKafka(t testing.TB) *Kafka {
@@ -77,7 +80,7 @@ func stderrOf(err error) []byte {
 // freeAddress was free a moment ago.
 func freeAddress(t testing.TB) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

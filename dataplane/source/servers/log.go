@@ -62,6 +62,7 @@ func Load(t testing.TB) (one float64) {
 // of so many users.
 type AttemptLog struct{ Users int }
 
+// Row returns the k-th row of the log.
 func (l AttemptLog) Row(k int) LakeRow {
 	item := k * 104_729 % 5003
 	return LakeRow{

@@ -31,6 +31,7 @@ type Postgres struct {
 	out  bytes.Buffer
 }
 
+// The login of the superuser.
 const (
 	PostgresUser     = "cohort_admin"
 	PostgresPassword = "s3cret-of-the-server"
@@ -79,17 +80,19 @@ func NewPostgres(t testing.TB) *Postgres {
 	return s
 }
 
+// Data returns the data directory.
 func (s *Postgres) Data() string { return filepath.Join(s.dir, "data") }
 
 // command is a program of the server's; it ends with the tests at the latest.
 func (s *Postgres) command(name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(s.bin, name), args...)
+	cmd := exec.Command(filepath.Join(s.bin, name), args...) //nolint:noctx // Pdeathsig ends it
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), "PGPASSWORD="+PostgresPassword)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.As, Pdeathsig: syscall.SIGQUIT}
 	return cmd
 }
 
+// Tool runs one of the programs of PostgreSQL.
 func (s *Postgres) Tool(name string, args ...string) {
 	s.t.Helper()
 	if out, err := s.command(name, args...).CombinedOutput(); err != nil {
@@ -97,6 +100,7 @@ func (s *Postgres) Tool(name string, args ...string) {
 	}
 }
 
+// Start starts the server with additional options.
 func (s *Postgres) Start(options ...string) {
 	s.t.Helper()
 	args := []string{"-D", s.Data(), "-k", s.dir, "-h", "127.0.0.1", "-p", strconv.Itoa(s.Port)}
@@ -128,6 +132,7 @@ func (s *Postgres) Stop(signal os.Signal) {
 	s.cmd = nil
 }
 
+// URL returns the superuser's URL of a database.
 func (s *Postgres) URL(database string) string {
 	return fmt.Sprintf("postgres://%s:%s@127.0.0.1:%d/%s?sslmode=disable", PostgresUser, PostgresPassword, s.Port, database)
 }
@@ -139,6 +144,7 @@ func (s *Postgres) Database(t testing.TB, name string) string {
 	return s.URL(name)
 }
 
+// ConnectPostgres opens a connection for a test.
 func ConnectPostgres(t testing.TB, url string) *pgconn.PgConn {
 	t.Helper()
 	c, err := pgconn.Connect(context.Background(), url)
@@ -163,9 +169,10 @@ func Execute(t Fatal, c *pgconn.PgConn, sql string) {
 	}
 }
 
+// FreePort returns a loopback port that is not in use.
 func FreePort(t testing.TB) int {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,6 +183,7 @@ func FreePort(t testing.TB) int {
 	return port
 }
 
+// Eventually polls done, and fails the test after a minute.
 func Eventually(t testing.TB, what string, done func() bool) {
 	t.Helper()
 	deadline := time.After(time.Minute)

@@ -33,7 +33,10 @@ type S3 struct {
 }
 
 // The login of the server's only user.
-const s3User, S3Secret = "interop", "open-sesame-of-the-lake"
+const (
+	s3User   = "interop"
+	S3Secret = "open-sesame-of-the-lake"
+)
 
 // StartS3 installs a server if need be, and starts it on a free port with one
 // bucket, named lake.
@@ -117,7 +120,7 @@ func await(t testing.TB, b *bucket.Bucket, log string) {
 	}
 }
 
-// Url is a lake's below prefix of a bucket.
+// URL returns the URL of a prefix in a bucket.
 func (s *S3) URL(bucket, prefix string) string {
 	return "s3://" + bucket + "/" + prefix + "?region=us-east-1&use_path_style=true&endpoint=" + url.QueryEscape(s.endpoint)
 }
@@ -132,6 +135,7 @@ func (s *S3) bucket(t testing.TB, name string) *bucket.Bucket {
 	return b
 }
 
+// Put stores an object in the bucket lake.
 func (s *S3) Put(t testing.TB, name string, data []byte) {
 	t.Helper()
 	if err := s.bucket(t, "lake").Put(t.Context(), name, bytes.NewReader(data)); err != nil {
