@@ -1,6 +1,7 @@
 version: "2"
 run:
-  timeout: 10m
+  timeout: 20m
+  build-tags: [accuracy, deep, interop, journeys, quarter]
 linters:
   default: none
   enable:
@@ -79,6 +80,9 @@ linters:
       - path: deprecated\.go # one comment for many names
         text: "exported: comment on"
         linters: [revive]
+      - path: \.ci/runner/ # writes to a terminal
+        text: fmt.Fprint|Flush|Close
+        linters: [errcheck]
       - path: gen/
         linters: [forbidigo]
 formatters:

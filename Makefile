@@ -1,4 +1,4 @@
-# The targets that people need. The others are in .ci/targets.mk; "cohort docs how" says what they are for.
+# Everyday targets. .ci/targets.mk has those for generated files, special builds and benchmarks.
 SHELL := /bin/bash
 GO    ?= go
 TOOL  := $(GO) tool -modfile=.ci/tools.mod
@@ -32,7 +32,7 @@ PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-all build install dist packages check fmt bench clean
+.PHONY: help run test test-all soak suites lint build install dist packages check fmt bench clean
 
 help: ## list these targets
 	@grep -hE '^[a-z-]+:.*##' Makefile | sed -E 's/:[^#]*## /\t/' | expand -t 10
@@ -42,12 +42,21 @@ run: build ## the whole pipeline in one process: an event log becomes a deployed
 	  $(if $(DATA),--data-dir $(DATA)) $(if $(EVENTS),--events $(EVENTS)) $(if $(SPLIT),--split $(SPLIT))
 
 test: ## every package once, in minutes; Go's cache answers for those that a change does not touch
-	$(TEST) -short -timeout 20m ./...
+	$(TEST) -short -timeout 20m ./... ./.ci/runner
 
-# CI makes the PARTS for each commit, and one of the SHARES of what takes long: test-all SHARES=3.
-SHARES ?=
-test-all: ## everything, in hours: race detector, coverage, fuzzing, emulated GPU, killed processes, page, real servers
-	@.ci/parts $(if $(SHARES),$(PARTS) $(foreach k,$(SHARES),$(SHARE_$(k))),$(WHOLE))
+# The suites to run, such as SUITES="web python"; empty: all.
+SUITES ?=
+test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; under an hour
+	@exec bin/runner $(SUITES)
+
+soak: bin/runner ## the same suites with long counts, plus exhaustive sweeps and measurements; hours
+	@exec bin/runner -soak $(SUITES)
+
+suites: bin/runner ## list the suites
+	@bin/runner -list
+
+bin/runner: $(wildcard .ci/runner/*.go)
+	@$(GO) build -o $@ ./.ci/runner
 
 build: ## the one static binary, bin/cohort
 	CGO_ENABLED=0 $(GO) build -ldflags "$(LINK)" -o bin/cohort ./cli/cohort
@@ -71,18 +80,22 @@ packages: $(BUILD) ## the same with units for systemd, as bin/cohort.deb and bin
 	umask 022 && $(MAKE) install BUILD= DESTDIR=bin/package PREFIX=/usr
 	cli/package/build
 
-check: lint tidy-check test ## what to run before a commit
+check: lint test ## what to run before a commit
+
+lint: ## golangci-lint, and a tidy go.mod
+	$(TOOL) golangci-lint run ./... ./.ci/runner
+	$(GO) mod tidy -diff
 
 fmt: ## gofumpt and goimports
 	$(TOOL) golangci-lint fmt
 
 # Where `make bench` keeps its lines.
-RESULT ?= bench/results/$(shell date +%F)-$(shell hostname -s).txt
+RESULT ?= bin/bench-$(shell date +%F-%H%M%S).txt
 HIDDEN ?= 100,200,256
 COUNT  ?= 5
 LOG    = $(if $(EVENTS),--events $(EVENTS)) $(if $(SPLIT),--split $(SPLIT) --fold $(FOLD))
 
-bench: build ## kernels, training and data plane beside the machine's own limits; kept under bench/results
+bench: build ## kernels, training and data plane beside the machine's own limits; saved in bin/
 	@set -o pipefail; { bin/cohort bench kernels --hidden $(HIDDEN) --count $(COUNT) && \
 	  bin/cohort bench train --hidden $(HIDDEN) --count $(COUNT) $(LOG) && bin/cohort bench data --count $(COUNT); } | tee $(RESULT)
 

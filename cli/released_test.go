@@ -15,12 +15,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
 )
 
-// Programs and people rely on what a release had: its commands, routes and JSON may grow, not
-// shrink. COHORT_UPDATE=1 adds what is new to the lists.
-func TestWhatWasReleasedStays(t *testing.T) {
+// The lists of commands, routes and JSON fields are current. The suite compat compares them with those of the pinned release.
+func TestReleasedLists_AreCurrent(t *testing.T) {
 	t.Parallel()
 	for name, list := range map[string]func(*testing.T) []string{
 		"commands": releasedCommands, "routes": releasedRoutes, "json": releasedFields,
@@ -31,19 +31,15 @@ func TestWhatWasReleasedStays(t *testing.T) {
 			slices.Sort(now)
 			now = slices.Compact(now)
 			path := filepath.Join("testdata", "released", name+".txt")
-			text, err := os.ReadFile(path)
-			if err != nil && os.Getenv("COHORT_UPDATE") == "" {
-				t.Fatal(err)
-			}
-			for line := range strings.Lines(string(text)) {
-				if line = strings.TrimSuffix(line, "\n"); line != "" && !slices.Contains(now, line) {
-					t.Errorf("gone or changed: %s", line)
-				}
-			}
-			if os.Getenv("COHORT_UPDATE") != "" && !t.Failed() {
-				if err := os.WriteFile(path, []byte(strings.Join(now, "\n")+"\n"), 0o644); err != nil {
+			got := strings.Join(now, "\n") + "\n"
+			if os.Getenv("COHORT_UPDATE") != "" {
+				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
 				}
+			}
+			want, err := os.ReadFile(path)
+			if d := cmp.Diff(string(want), got); d != "" || err != nil {
+				t.Errorf("%s is not current; COHORT_UPDATE=1 rewrites it (%v, -file +code):\n%s", path, err, d)
 			}
 		})
 	}

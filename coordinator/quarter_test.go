@@ -5,11 +5,9 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -358,60 +356,4 @@ func TestSimulatedQuarterOfRetraining(t *testing.T) {
 			t.Errorf("%s (COHORT_UPDATE=1 rewrites it): %s", path, d)
 		}
 	})
-}
-
-// Over many quarters with different students, retraining is better on the average than keeping the
-// first model, and in no week much worse. "make quarter" runs this test.
-func TestQuartersOfRetraining(t *testing.T) {
-	t.Parallel()
-	count, err := strconv.Atoi(cmp.Or(os.Getenv("COHORT_QUARTERS"), "0"))
-	if err != nil || count == 0 {
-		t.Skip("COHORT_QUARTERS is not set: make quarter lives through 20 quarters, which takes ten minutes")
-	}
-	t.Logf("COHORT_SEED=%d", firstQuarter(t))
-	var all scores
-	worst := 1.0
-	out := t.Output()
-	_, _ = fmt.Fprintln(out, "seed  promotions  production    live  first model  newest  worst week")
-	for k := range count {
-		seed := firstQuarter(t) + uint32(k)
-		synctest.Test(t, func(t *testing.T) {
-			q := newQuarter(t, seed)
-			defer q.close()
-			q.runWeeks(quarterWeeks)
-			if len(q.scores) == 0 {
-				t.Fatalf("seed %d: nothing came into production: %s", seed, strings.Join(q.lines, "\n"))
-			}
-			mean, low := q.summarize()
-			_, _ = fmt.Fprintf(out, "%4d  %10d  %10.4f  %6.4f  %11.4f  %6.4f  %+10.4f\n", seed, promotions(q.lines), mean.production, mean.live, mean.first, mean.newest, low)
-			all.first += mean.first / float64(count)
-			all.production += mean.production / float64(count)
-			all.newest += mean.newest / float64(count)
-			all.live += mean.live / float64(count)
-			worst = min(worst, low)
-		})
-	}
-	_, _ = fmt.Fprintf(out, " all              %10.4f  %6.4f  %11.4f  %6.4f  %+10.4f\n", all.production, all.live, all.first, all.newest, worst)
-	if math.Abs(all.live-all.production) > liveError {
-		t.Errorf("the cluster counts an AUC of %.4f where it is %.4f", all.live, all.production)
-	}
-	if all.production <= all.first || worst < worstWeek {
-		t.Errorf("production comes to %.4f, the first model to %.4f, the worst week to %+.4f; want more than the first, and no week below %g", all.production, all.first, worst, worstWeek)
-	}
-}
-
-// liveError is how far the AUC that the cluster counts may be from that of the same answers, on average.
-const liveError = 0.005
-
-// worstWeek is the lowest gain in AUC that retraining may have in any week.
-const worstWeek = -0.005
-
-// firstQuarter returns the seed of the first quarter; each further one has the next seed.
-func firstQuarter(t *testing.T) uint32 {
-	t.Helper()
-	s, err := strconv.ParseUint(cmp.Or(os.Getenv("COHORT_SEED"), "1"), 10, 31)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return uint32(s)
 }

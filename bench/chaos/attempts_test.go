@@ -83,9 +83,7 @@ func pause(ctx context.Context, d time.Duration) {
 // attempts; then the coordinator is killed. No attempt fails, none is lost or counts
 // twice, and each answer is what the model that gave it says of the log.
 func TestAttemptsAreAnsweredAsAReplaySays(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes for about a minute: make processes and make live run it")
-	}
+	joinGroup(t, "live")
 	s := newSite(t)
 	s.train(1, gatesOpen, "correct")
 	s.do("deploy", "start", served+"@1", "-q", "--p99", "0s", "--calibration", "0")

@@ -10,6 +10,10 @@ var programs Programs
 
 func TestMain(m *testing.M) {
 	code := m.Run()
+	if *group != "" && !groupRan.Load() {
+		fmt.Fprintf(os.Stderr, "no test is in the group %q\n", *group)
+		code = 1
+	}
 	if err := programs.Close(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		code = max(code, 1)

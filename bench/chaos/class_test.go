@@ -74,9 +74,7 @@ func (p *pupil) sync(ctx context.Context) {
 // ends.
 func TestAClassLearnsWhileTheClusterChanges(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes for half a minute: make processes runs it")
-	}
+	needProcesses(t)
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 3, Workers: 2})
 	s.awaitVoters()
 	s.train(1, gatesOpen, "correct")

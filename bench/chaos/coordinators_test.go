@@ -208,9 +208,7 @@ func (s *trio) everything(done wire.JobView) {
 // and the first one's disk is lost.
 func TestThreeCoordinatorsGrowFromOneAndLoseNothing(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes for half a minute: make processes runs it")
-	}
+	needProcesses(t)
 	s := newTrio(t)
 	s.must(s.Start("c1", "w1", "w2"))
 	job := s.train()
@@ -336,13 +334,11 @@ func (s *trio) minority() {
 	s.attempt(s.addrs[1])
 }
 
-// TestWritesAfterALostLeader kills as many leaders as COHORT_KILLS says; without it another test kills three.
+// TestWritesAfterALostLeader kills as many leaders as COHORT_KILLS says, and measures the time to the next write.
 func TestWritesAfterALostLeader(t *testing.T) {
 	t.Parallel()
-	n := int(number(t, "COHORT_KILLS", 0))
-	if n == 0 {
-		t.Skip("make failover runs it")
-	}
+	joinMeasurement(t, "failover")
+	n := int(number(t, "COHORT_KILLS", 50))
 	s := newTrio(t)
 	s.ctx = t.Context() // many leaders take longer than the other tests
 	s.must(s.Start("c1", "c2", "c3"))

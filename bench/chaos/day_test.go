@@ -40,9 +40,7 @@ type day struct {
 // disks are full at once, a backup is restored into a new cluster, and a student is forgotten. The commands are the
 // manual's. All the while students send attempts: each that was acknowledged is there once at the end.
 func TestAnOperatorsDayLosesNoAttempt(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the release before and starts real processes for minutes: make processes runs it")
-	}
+	needProcesses(t)
 	before, now := binaryBefore(t), binary(t)
 	d := startDay(t, before, 1)
 	d.joinOthers()

@@ -14,9 +14,7 @@ import (
 // none to the first one, whichever leads and whoever has just started. A person makes the other one the default.
 func TestEveryCoordinatorHasTheSameDefaultModel(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds the release before and starts real processes for most of a minute: make processes runs it")
-	}
+	needProcesses(t)
 	before, now := binaryBefore(t), binary(t)
 	s := newSiteOf(t, before, Layout{Coordinators: 3, Workers: 2})
 	s.API = client.New(s.Addrs, client.Options{Actor: "chaos", Patience: longestCall})

@@ -118,9 +118,7 @@ func (s *refounding) foundAgain(round string) {
 // both it founds none. Nothing acknowledged is lost, no folder is deleted by hand, and no process ends.
 func TestALostFirstCoordinatorWithTLSFindsItsClusterAgain(t *testing.T) {
 	t.Parallel() // it mostly waits for elections, and bounds no time
-	if testing.Short() {
-		t.Skip("starts real processes for half a minute: make processes and make founding run it")
-	}
+	joinGroup(t, "bootstrap")
 	rounds := foundings(t)
 	for name, founds := range map[string]bool{"without join": true, "with join": false} {
 		t.Run(name, func(t *testing.T) {

@@ -221,9 +221,7 @@ func foundings(t *testing.T) int {
 // back in the one that has it as a member: nothing acknowledged is lost, and no process ends.
 func TestALostFirstCoordinatorFindsItsClusterAgain(t *testing.T) {
 	t.Parallel() // it mostly waits for elections, and bounds no time
-	if testing.Short() {
-		t.Skip("starts real processes for half a minute: make processes and make founding run it")
-	}
+	joinGroup(t, "bootstrap")
 	rounds := foundings(t)
 	for name, lose := range map[string]func(s *refounding){
 		"while it is down": func(s *refounding) { // and starts before the others

@@ -19,9 +19,7 @@ const keptSnapshots = "testdata/snapshots"
 // A snapshot of every release since there are snapshots opens, whole, and its model answers.
 func TestSnapshotsOfEveryReleaseOpen(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes for some seconds: make processes runs it")
-	}
+	needProcesses(t)
 	newest := filepath.Join(keptSnapshots, fmt.Sprintf("level-%d.zip", wire.FeatureLevel))
 	if _, err := os.Stat(newest); err != nil && os.Getenv("COHORT_UPDATE") != "" {
 		keepSnapshot(t, newest)

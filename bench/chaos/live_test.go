@@ -89,9 +89,7 @@ func backOn(version int) func(wire.DeploymentView) bool {
 // A replica killed, a new version, its rollback by hand, one that breaks its bound:
 // no request fails.
 func TestServingFailsNoRequest(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes for about a minute: make processes and make live run it")
-	}
+	joinGroup(t, "live")
 	s := newSite(t)
 	s.train(1, gatesOpen, "correct")
 	s.do("deploy", "start", served+"@1", "-q")

@@ -18,9 +18,7 @@ import (
 // One sealed segment is deleted on all three coordinators. The alert fires without any request, save fails, the last good
 // backup survives pruning, and "operator verify" restores the segment from it.
 func TestLostSegment_IsNoticedAndRestoredFromTheLastGoodBackup(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes for about half a minute: make processes runs it")
-	}
+	needProcesses(t)
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 3})
 	s.awaitVoters()
 	if _, err := s.API.SendAttempts(s.ctx, "", "ann", []wire.Attempt{{ID: "1", Skill: "area", Correct: true}}); err != nil {

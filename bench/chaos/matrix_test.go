@@ -103,9 +103,7 @@ func (l *lab) prove(t *testing.T, m Model, workers int, s Schedule) {
 // runs more of them, COHORT_MATRIX=each runs each cell, and COHORT_MATRIX=all runs each with both models.
 func TestOneHashForTheMatrix(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes for minutes: make processes and make chaos-matrix run it")
-	}
+	joinGroup(t, "chaos-matrix")
 	some := map[int][]string{1: {"all-killed"}, 2: {"leader-killed"}, 3: {"network-cut"}, 4: {"drain"}}
 	matrix := os.Getenv("COHORT_MATRIX")
 	if matrix == "some" {
@@ -136,9 +134,7 @@ func TestOneHashForTheMatrix(t *testing.T) {
 // floats, in the order in which they come, does not keep one hash.
 func TestFloatSumsFailTheMatrix(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("COHORT_MATRIX") == "" {
-		t.Skip("trains for minutes: make chaos-cells runs it")
-	}
+	joinGroup(t, "chaos-matrix")
 	l := newLab(t, "floatsums")
 	for _, m := range Models() {
 		hashes := map[string]bool{}
@@ -155,9 +151,7 @@ func TestFloatSumsFailTheMatrix(t *testing.T) {
 // seeds after it, with the models in turn.
 func TestOneHashWhateverIsDrawn(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes for minutes: make processes and make chaos run it")
-	}
+	joinGroup(t, "chaos")
 	first, n := number(t, "COHORT_SEED", uint64(time.Now().Unix())), number(t, "COHORT_SCHEDULES", 1)
 	l := newLab(t)
 	for seed := first; seed < first+n; seed++ {

@@ -72,9 +72,7 @@ func (s *moved) acquainted() {
 // one entry of join: they elect a leader, and have what was acknowledged.
 func TestCoordinatorsThatAllMoveElectALeader(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes for some seconds: make processes runs it")
-	}
+	needProcesses(t)
 	s := &moved{newTrio(t)}
 	s.must(s.Start("c1", "c2", "c3"))
 	s.until("three voters", voters(3))

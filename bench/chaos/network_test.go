@@ -119,9 +119,7 @@ func shell(t *testing.T, dir string) (enter func(lines string)) {
 // A reader follows the manual on five machines that reach each other by their addresses alone. The cluster trains
 // with workers of two machines, serves, and changes a model's version.
 func TestTheManualsClusterOnSeveralMachinesWorks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes for a minute: make processes runs it")
-	}
+	needProcesses(t)
 	commands := recipe(t, "On a network", "127.0.0.", subnet, ", tls: {mode: on}", "")
 	m, dir := newMachines(t), t.TempDir()
 	t.Setenv("PATH", filepath.Dir(m.program)+":"+os.Getenv("PATH"))

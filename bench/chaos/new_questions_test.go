@@ -141,14 +141,13 @@ func (q *newQuestions) history(ctx context.Context, student string) (v wire.Stud
 	return v, json.NewDecoder(reply.Body).Decode(&v)
 }
 
-// A model learns of questions that it never saw from live answers, and comes near one that was trained with them. "make
-// new-questions" runs this test on real answers.
+// A model learns of questions that it never saw from live answers, and comes near one that was trained with them.
 func TestNewQuestionsAreLearnt(t *testing.T) {
-	if os.Getenv("COHORT_NEW_QUESTIONS") == "" {
-		t.Skip("COHORT_NEW_QUESTIONS is not set: make new-questions takes two minutes")
-	}
+	t.Parallel()
+	needProcesses(t)
 	q := &newQuestions{answers: readAssist2009(t), folds: map[string]string{}}
 	q.site = newSite(t)
+	q.ctx = t.Context() // on a busy machine, the stream takes longer than the deadline of a site
 	q.drawFolds(rand.New(rand.NewPCG(1, 1)))
 	retrained, frozen := q.trainModel("retrained", false), q.trainModel("frozen", true)
 	q.do("deploy", "start", "frozen", "--replicas", "1")

@@ -88,9 +88,7 @@ func (q *quorum) train(m Model) string {
 // clients and a training. Without COHORT_SCHEDULES it runs two that are short.
 func TestWhateverHappensToCoordinators(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes for a minute: make processes and make chaos-coordinators run it")
-	}
+	joinGroup(t, "chaos-coordinators")
 	first, n, length := number(t, "COHORT_SEED", uint64(time.Now().Unix())), number(t, "COHORT_SCHEDULES", 0), time.Minute
 	if n == 0 {
 		n, length = 2, 12*time.Second

@@ -3,12 +3,13 @@ package chaos
 import (
 	"compress/gzip"
 	"encoding/csv"
-	"errors"
 	"hash/fnv"
 	"os"
 	"slices"
 	"strconv"
 	"testing"
+
+	"cohort/dataplane/logtest"
 )
 
 // realAnswer is an answer of ASSISTments 2009. Rows that share an order are one answer on several skills.
@@ -29,11 +30,7 @@ func (a *realAnswer) isHidden() bool {
 // readAssist2009 returns the answers by student, each student's in order.
 func readAssist2009(t *testing.T) map[string][]*realAnswer {
 	t.Helper()
-	const path = "../../../shared/data/assist2009_events.csv.gz"
-	f, err := os.Open(path)
-	if errors.Is(err, os.ErrNotExist) {
-		t.Skipf("no %s: real data is not part of the repository", path)
-	}
+	f, err := os.Open(logtest.RealLog(t, "assist2009_events.csv.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,9 +19,7 @@ import (
 // with all that was acknowledged, and two new coordinators join.
 func TestAClusterIsRecoveredFromAnyOneFolder(t *testing.T) {
 	t.Parallel() // it mostly waits for elections, and bounds no time
-	if testing.Short() {
-		t.Skip("starts real processes for half a minute: make processes runs it")
-	}
+	needProcesses(t)
 	s := newTrio(t)
 	s.must(s.Start(s.IDs()...))
 	s.until("three voters", voters(3))

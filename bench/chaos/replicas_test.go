@@ -45,9 +45,7 @@ func (s *site) awaitNode(id string, done func(wire.NodeView) bool) {
 // The only worker with replicas is killed as soon as there is a second one, which has none yet; later
 // that one is drained. No request fails.
 func TestServingOutlivesTheWorkerOfAllReplicas(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes: make processes and make live run it")
-	}
+	joinGroup(t, "live")
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 3, Workers: 2})
 	s.train(1, gatesOpen, "correct")
 	if err := s.Terminate("w2"); err != nil {

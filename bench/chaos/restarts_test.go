@@ -26,9 +26,7 @@ const attemptsASecond = 20
 // Raft's log is before, and COHORT_RELEASE by which commit's binary, so that two releases can be compared.
 func TestRollingRestartsLoseNothing(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes for some seconds: make processes and make restarts run it")
-	}
+	joinGroup(t, "restarts")
 	s := newTrio(t)
 	s.ctx = t.Context() // many restarts take longer than the other tests
 	if commit := os.Getenv("COHORT_RELEASE"); commit != "" {

@@ -23,9 +23,7 @@ const attemptRate = 200
 // deleted, and one new coordinator becomes what they were: what was acknowledged before is
 // there, the model answers the same, and the training ends with the hash that it always has.
 func TestAClusterComesBackFromASnapshot(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes for about a minute: make processes runs it")
-	}
+	needProcesses(t)
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 3, Workers: 3})
 	s.fill()
 	s.track()

@@ -15,9 +15,7 @@ import (
 // weights are those of a training that nobody disturbs.
 func TestARollingUpgradeUnderLoadLosesNothing(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds the release before and starts real processes for most of a minute: make processes runs it")
-	}
+	needProcesses(t)
 	before, now := binaryBefore(t), binary(t)
 	s := newSiteOf(t, before, Layout{Coordinators: 3, Workers: 2})
 	s.awaitVoters()

@@ -39,9 +39,7 @@ const (
 // authority, another key of gossip and another secret: no request fails, no attempt is lost, and trainings end
 // with the weights of one that nobody disturbs.
 func TestAClusterOfTheReleaseBeforeIsSecuredWhileItWorks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes for about two minutes: make processes runs it")
-	}
+	needProcesses(t)
 	before := binaryBefore(t)
 	now := binary(t)
 	s := newSecured(t, before)

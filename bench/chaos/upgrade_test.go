@@ -34,9 +34,7 @@ func binaryBefore(t *testing.T) string {
 // the upgrade is finished. Afterwards that release stops at it, and harms nothing.
 func TestTheReleaseBeforeCanReturnUntilTheUpgradeIsFinished(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds the release before and starts real processes for about a minute: make processes runs it")
-	}
+	needProcesses(t)
 	before := binaryBefore(t)
 	now := binary(t)
 	s := newSiteOf(t, before, Layout{Coordinators: 1, Workers: 3})

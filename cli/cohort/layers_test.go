@@ -30,7 +30,7 @@ var layers = []string{
 	"cli/startup",
 	"bench",
 	"bench/chaos cli",
-	"bench/idle bench/limits bench/mlflow bench/scale cli/cohort",
+	"bench/accuracy bench/idle bench/journeys bench/limits bench/mlflow bench/scale cli/cohort",
 }
 
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its
@@ -39,7 +39,7 @@ const services = "coordinator/alert/watch coordinator/audit coordinator/backup c
 	"coordinator/membership coordinator/mlflow coordinator/questions coordinator/reports coordinator/retention coordinator/scrub coordinator/security coordinator/streams coordinator/writeoff"
 
 // tools are programs of the build, outside the product.
-var tools = []string{"kernels/vector/gen", ".ci/coverage", ".ci/exported"}
+var tools = []string{"kernels/vector/gen"}
 
 // owners are the only packages that may import what lies below a path.
 var owners = map[string]string{

@@ -45,7 +45,7 @@ var route = regexp.MustCompile(`/v1/\S+`)
 
 func TestWordsAreTheFieldsOwn(t *testing.T) {
 	t.Parallel()
-	except := []string{"deprecated.go", "exported_test.go", "names_test.go"} // older names, and this list
+	except := []string{"deprecated.go", "names_test.go"} // older names, and this list
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || filepath.Ext(path) != ".go" || slices.Contains(except, d.Name()) {
 			return err

@@ -1,6 +1,6 @@
 // Package memory estimates how much memory the tasks of built-in stages need, so that two big ones do not
 // land on one machine, and so that a job that fits on none says so. It is arithmetic on what the replicated
-// state knows of a stage and its data; make memory measures what the constants are from.
+// state knows of a stage and its data; the suite memory measures what the constants are from.
 package memory
 
 import (

@@ -19,7 +19,7 @@ func settings(t *testing.T, model jobfile.ModelSpec, window, batch int) json.Raw
 	return text
 }
 
-// The peaks were measured by make memory: what the process of a worker had, without the 90 MB of an idle one.
+// The peaks were measured by the suite memory: what the process of a worker had, without the 90 MB of an idle one.
 func TestEstimatesAreAboveWhatWasMeasured(t *testing.T) {
 	t.Parallel()
 	const idle = 90

@@ -44,7 +44,7 @@ type Definition struct {
 }
 
 // Memory is how many bytes a task needs. Measured were tasks of one core, with 250,000 to 4 million events and 100
-// to 41,000 skills (make memory): the sum is more than was measured, and less than twice as much, if the 90 MB of a
+// to 41,000 skills (the suite memory): the sum is more than was measured, and less than twice as much, if the 90 MB of a
 // worker without tasks are added to both.
 type Memory struct {
 	First int64 // for each event of the first million, which are in memory at once

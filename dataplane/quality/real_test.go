@@ -2,7 +2,6 @@ package quality_test
 
 import (
 	"cmp"
-	"errors"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -11,22 +10,17 @@ import (
 	"time"
 
 	"cohort/dataplane"
+	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table/tabletest"
 )
 
-// shared is real data beside the repository; its licence keeps it out of it.
-const shared = "../../../shared/data/"
-
 // readReal reads a file of real answers.
 func readReal(t *testing.T, name string, c settings.Columns) ([]history, quality.Input) {
 	t.Helper()
-	f, err := os.Open(shared + name)
-	if errors.Is(err, os.ErrNotExist) {
-		t.Skipf("no %s: real data is not part of the repository; beside it go test and make test run this", shared+name)
-	}
+	f, err := os.Open(logtest.RealLog(t, name))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
@@ -187,15 +188,9 @@ func TestReadingStopsWhenToldTo(t *testing.T) {
 	}
 }
 
-// shared is real data beside the repository; its licence keeps it out of it.
-const shared = "../../../shared/data/"
-
 func open(t *testing.T, name string) *os.File {
 	t.Helper()
-	f, err := os.Open(shared + name)
-	if errors.Is(err, os.ErrNotExist) {
-		t.Skipf("no %s: real data is not part of the repository; beside it go test and make test run this", shared+name)
-	}
+	f, err := os.Open(logtest.RealLog(t, name))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 // run at once.
 func TestInteropOptuna(t *testing.T) {
 	if testing.Short() {
-		t.Skip("compares hundreds of studies: make interop does")
+		t.Skip("compares hundreds of studies: make soak SUITES=interop does")
 	}
 	const seeds, trials, startup = 51, 60, 10
 	python := installPython(t)

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"reflect"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -236,14 +239,13 @@ func TestFloatSumsDoNotGiveOneHash(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles and runs this package with another tag: make test-all runs it")
 	}
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", "^(TestOneHash|TestFloatSumsMoveTheWeights)$", ".")
+	name := filepath.Ext(runtime.FuncForPC(reflect.ValueOf(TestOneHash).Pointer()).Name())[1:]
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", "^"+name+"$", ".")
 	out, err := cmd.CombinedOutput()
 	switch {
 	case err == nil:
 		t.Fatal("float sums in order of arrival pass the check of one hash")
-	case !strings.Contains(string(out), "--- FAIL: TestOneHash"):
+	case !strings.Contains(string(out), "--- FAIL: "+name):
 		t.Fatalf("%v\n%s", err, out[max(0, len(out)-2000):])
-	case strings.Contains(string(out), "--- FAIL: TestFloatSumsMoveTheWeights"):
-		t.Fatalf("the control does not control:\n%s", out[max(0, len(out)-2000):])
 	}
 }

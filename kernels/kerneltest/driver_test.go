@@ -134,6 +134,7 @@ func TestTheGPUWorksWithWhatADriverHas(t *testing.T) {
 
 func TestTheGPUsKernelsAreCompiledOnce(t *testing.T) {
 	needDriver(t, true)
+	t.Setenv("COHORT_GPU_ASYNC", "")
 	compiled, cache := compilations(t), filepath.Join(t.TempDir(), "kernels")
 	task := func(what, want string) {
 		t.Helper()

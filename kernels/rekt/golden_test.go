@@ -7,6 +7,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"reflect"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -148,12 +151,13 @@ func TestFloatSumsDoNotGiveOneHash(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles and runs this package with another tag: make test-all runs it")
 	}
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", "^TestOneHash$", ".")
+	name := filepath.Ext(runtime.FuncForPC(reflect.ValueOf(TestOneHash).Pointer()).Name())[1:]
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", "^"+name+"$", ".")
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		t.Fatal("float sums in order of arrival pass the check of one hash")
 	}
-	if !strings.Contains(string(out), "--- FAIL: TestOneHash") || !strings.Contains(string(out), "threads/16-members") || !strings.Contains(string(out), "DESIGN.md has") {
+	if !strings.Contains(string(out), "--- FAIL: "+name) || !strings.Contains(string(out), "threads/16-members") || !strings.Contains(string(out), "DESIGN.md has") {
 		t.Fatalf("%v\n%s", err, out[max(0, len(out)-2000):])
 	}
 }

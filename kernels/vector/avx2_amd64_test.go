@@ -57,19 +57,6 @@ func TestVectorActivationsAreThePortableOnes(t *testing.T) {
 	holdActivations(t, 0, 1<<32, 1021)
 }
 
-// All of them, by make deep: minutes on two cores.
-func TestExhaustiveActivations(t *testing.T) {
-	if os.Getenv("COHORT_DEEP") == "" {
-		t.Skip("compares all 2^32 floats: make deep")
-	}
-	for part := range uint64(2) {
-		t.Run([]string{"positive", "negative"}[part], func(t *testing.T) {
-			t.Parallel()
-			holdActivations(t, part<<31, (part+1)<<31, 1)
-		})
-	}
-}
-
 // The committed assembly is what the generator writes.
 func TestTheAssemblyIsGenerated(t *testing.T) {
 	dir := t.TempDir()

@@ -21,6 +21,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table/tabletest"
 	"cohort/dkt/feature"
@@ -404,11 +405,7 @@ func TestWrongFeatureStagesAreNamed(t *testing.T) {
 // The test needs real data, which lies beside the repository because of its licence.
 func TestAssist2009(t *testing.T) {
 	t.Parallel()
-	const path = "../../../shared/data/assist2009_events.csv.gz"
-	f, err := os.Open(path)
-	if errors.Is(err, os.ErrNotExist) {
-		t.Skipf("no %s: real data is not part of the repository", path)
-	}
+	f, err := os.Open(logtest.RealLog(t, "assist2009_events.csv.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ func readChart(t *testing.T) (all []object) {
 	t.Helper()
 	path := os.Getenv("COHORT_CHART")
 	if path == "" {
-		t.Skip("COHORT_CHART is not set: make helm renders the chart")
+		t.Skip("COHORT_CHART is not set: the suite helm renders the chart")
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {

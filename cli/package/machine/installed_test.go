@@ -18,7 +18,7 @@ func prepared(t *testing.T, name string) string {
 	t.Helper()
 	folder := os.Getenv("COHORT_PREPARED")
 	if folder == "" {
-		t.Skip("needs packages and a Debian: make installed makes them")
+		t.Skip("needs packages and a Debian: the suite packages makes them")
 	}
 	return filepath.Join(folder, name)
 }

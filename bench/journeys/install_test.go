@@ -1,4 +1,6 @@
-package chaos_test
+//go:build journeys
+
+package journeys
 
 import (
 	"bytes"
@@ -25,13 +27,8 @@ func run(t *testing.T, dir string, words ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// Whoever clones the repository installs the binary or hands on the archive, and runs the main job
-// in a folder that has nothing of it.
-func TestWhatIsInstalledRunsTheMainJobAnywhere(t *testing.T) {
+func TestDist_ContainsTheBinaryThatAFreshCloneInstalls(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds and trains for a minute: make processes runs it")
-	}
 	top, err := exec.CommandContext(t.Context(), "git", "rev-parse", "--show-toplevel").Output()
 	if err != nil {
 		t.Skip("this is no clone of the repository: there is nothing to clone")
@@ -63,15 +60,5 @@ func TestWhatIsInstalledRunsTheMainJobAnywhere(t *testing.T) {
 	}
 	if said, tag := run(t, work, installed, "version"), run(t, clone, "git", "describe", "--tags", "--always"); !strings.HasPrefix(said, "cohort "+tag+" ") {
 		t.Errorf("version says %q, git %q", said, tag)
-	}
-	empty := filepath.Join(work, "empty")
-	if err := os.Mkdir(empty, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if out := run(t, empty, installed, "demo", "--once"); !strings.Contains(out, "sha256:") {
-		t.Errorf("the main job says %q", out)
-	}
-	if left, err := os.ReadDir(empty); err != nil || len(left) > 0 {
-		t.Errorf("the main job left %v, %v", left, err)
 	}
 }

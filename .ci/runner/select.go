@@ -1,0 +1,51 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// soakDeadline is the deadline of every suite in "make soak".
+const soakDeadline = 8 * time.Hour
+
+// selectSuites returns the named suites, or all suites of the tier if there are no names, with the tier's settings.
+func selectSuites(all []suite, soak bool, names []string) ([]suite, error) {
+	var selected []suite
+	if len(names) == 0 {
+		selected = slices.DeleteFunc(slices.Clone(all), func(s suite) bool { return s.soakOnly && !soak })
+	}
+	for _, name := range names {
+		k := slices.IndexFunc(all, func(s suite) bool { return s.name == name })
+		switch {
+		case k < 0:
+			return nil, fmt.Errorf(`there is no suite %q; "make suites" lists them`, name)
+		case all[k].soakOnly && !soak:
+			return nil, fmt.Errorf(`the suite %s has no short form; run "make soak SUITES=%[1]s"`, name)
+		}
+		selected = append(selected, all[k])
+	}
+	if soak {
+		for k := range selected {
+			s := &selected[k]
+			s.deadline, s.env = soakDeadline, strings.Fields(s.soakEnv)
+		}
+	}
+	return selected, nil
+}
+
+// rotateLongSuites rotates the order of the long suites by n places and puts them after the others. A slow machine then
+// leaves out different suites on each commit.
+func rotateLongSuites(suites []suite, n int) []suite {
+	var short, long []suite
+	for _, s := range suites {
+		if s.long {
+			long = append(long, s)
+		} else {
+			short = append(short, s)
+		}
+	}
+	n %= max(len(long), 1)
+	return slices.Concat(short, long[n:], long[:n])
+}

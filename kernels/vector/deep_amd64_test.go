@@ -1,0 +1,14 @@
+//go:build deep
+
+package vector
+
+import "testing"
+
+func TestActivations_MatchThePortableOnesOnAllInputs(t *testing.T) {
+	for part := range uint64(2) {
+		t.Run([]string{"positive", "negative"}[part], func(t *testing.T) {
+			t.Parallel()
+			holdActivations(t, part<<31, (part+1)<<31, 1)
+		})
+	}
+}
