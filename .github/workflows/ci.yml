@@ -1,0 +1,40 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event.pull_request.number || github.sha }}
+  cancel-in-progress: true
+
+jobs:
+  test-all:
+    name: Lint, type checks and all test suites
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    # The suites install Debian packages, and create network namespaces and mounts.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the compatibility and upgrade tests build earlier commits
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/go-build
+            ~/.cache/cohort
+            /go/pkg/mod
+          key: ci-${{ hashFiles('**/go.sum', '.ci/tools.sum') }}
+          restore-keys: ci-
+      - run: git config --global --add safe.directory '*'
+      - run: bash .ci/run
