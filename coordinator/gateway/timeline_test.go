@@ -92,7 +92,9 @@ func TestAKnownStudentBeginsWithHerHistory(t *testing.T) {
 	}
 	o.learnFrom(versions, 1, events)
 	o.know(versions, maskKey)
-	view := func(student string) wire.StudentView { return readAs[wire.StudentView](t, o, "/v1/students/"+student) }
+	view := func(student string) wire.StudentView {
+		return readAs[wire.StudentView](t, o, "/v1/students/"+student+"?at="+future)
+	}
 	compare := func(when string) {
 		t.Helper()
 		replica.forget()
@@ -199,7 +201,7 @@ func TestALateAnswerChangesWhatFollows(t *testing.T) {
 	for _, at := range []int64{50, 60, 70} {
 		o.answer("prompt", timed(fmt.Sprint(at), "s1", true, morning+at))
 	}
-	late, prompt := readAs[wire.StudentView](t, o, "/v1/students/late"), readAs[wire.StudentView](t, o, "/v1/students/prompt")
+	late, prompt := readAs[wire.StudentView](t, o, "/v1/students/late?at="+future), readAs[wire.StudentView](t, o, "/v1/students/prompt?at="+future)
 	if late.FromData != 7 || late.History[6].Source != "" {
 		t.Errorf("%d answers are from the data, and answer 4 is from %q", late.FromData, late.History[6].Source)
 	}
