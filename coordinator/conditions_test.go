@@ -158,6 +158,7 @@ var conditions = map[string]func(s *troubled) (end func()){
 // over.
 func TestSimulatedEachConditionIsToldOnceAndEnds(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	for _, when := range jobfile.AlertConditions() {
 		t.Run(when, func(t *testing.T) {
 			t.Parallel()

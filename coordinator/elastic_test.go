@@ -273,7 +273,7 @@ func TestSimulatedElasticTraining(t *testing.T) {
 			continue
 		}
 		for name, disturb := range disturbances() {
-			if testing.Short() && !slices.Contains(shortDisturbances, name) {
+			if testing.Short() && !slices.Contains(shortDisturbances, name) || isLightRace() && name != "all" && name != "leader" {
 				continue
 			}
 			t.Run(fmt.Sprintf("%d-workers-%s", workers, name), func(t *testing.T) {
@@ -313,6 +313,7 @@ func (s *trainingSimulation) storedEpochs() int {
 // far, and those to come.
 func TestSimulatedTrainingGoesOnWithoutALeader(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	chance := seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newTrainingSimulation(t, chance, 3, 1)
@@ -339,6 +340,7 @@ func TestSimulatedTrainingGoesOnWithoutALeader(t *testing.T) {
 // other job loses no step, and gets its workers back afterwards.
 func TestSimulatedJobGivesWayToAMoreImportantOne(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	chance := seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newTrainingSimulation(t, chance, 3, 2)

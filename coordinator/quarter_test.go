@@ -329,6 +329,7 @@ func promotions(lines []string) (n int) {
 // The history of a quarter equals the golden file. Short runs compare only the first weeks.
 func TestSimulatedQuarterOfRetraining(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	weeks := quarterWeeks
 	if testing.Short() {
 		weeks = 2

@@ -83,7 +83,8 @@ func systemSuites() []suite {
 		},
 		{
 			name: "race", about: "the race detector on concurrent packages", deadline: 29 * time.Minute, long: true,
-			command: "CGO_ENABLED=1 COHORT_TEST_DATA= .ci/gotest -race -short $(.ci/concurrent-packages)",
+			command: "CGO_ENABLED=1 COHORT_TEST_DATA= COHORT_LIGHT_RACE=${LIGHT-1} .ci/gotest -race -short $(.ci/concurrent-packages)",
+			soakEnv: "LIGHT=",
 		},
 		{
 			name: "interop", about: "real PostgreSQL, Kafka, S3, Azure, Prometheus, OIDC, Optuna, ONNX Runtime and MLflow", deadline: 29 * time.Minute,
