@@ -263,7 +263,9 @@ func TestCancelAndCloseEndTheRoundForAll(t *testing.T) {
 				errs := forEachRank(3, func(rank int) error {
 					switch {
 					case rank != 0: // member 0 waits for the others
-						delay(50 * time.Millisecond)
+						for groups[0].started.Load() == 0 {
+							delay(time.Millisecond)
+						}
 						if rank == 2 && how == "close" {
 							return groups[0].Close()
 						}
@@ -271,15 +273,14 @@ func TestCancelAndCloseEndTheRoundForAll(t *testing.T) {
 							cancel()
 							return nil
 						}
+						return groups[rank].Reduce(t.Context(), 1, 1, make([]int64, 1000))
 					}
 					return groups[rank].Reduce(ctx, 1, 1, make([]int64, 1000))
 				})
 				if how == "cancel" && !errors.Is(errs[0], context.Canceled) || how == "close" && !errors.Is(errs[0], ErrClosed) {
 					t.Errorf("member 0: %v", errs[0])
 				}
-				if how == "close" {
-					checkBlamed(t, 1, errs[1], 0)
-				}
+				checkBlamed(t, 1, errs[1], 0)
 			})
 		})
 	}
