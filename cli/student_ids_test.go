@@ -1,7 +1,6 @@
 package cli_test
 
 import (
-	"crypto/rand"
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
@@ -33,7 +32,7 @@ type markedCluster struct {
 func newMarkedCluster(t *testing.T) *markedCluster {
 	t.Helper()
 	c := &markedCluster{
-		secureCluster: newSecureCluster(t), student: "ada" + strings.ToLower(rand.Text()), search: atresttest.NewSearch(t),
+		secureCluster: newSecureCluster(t), student: "adamarkedstudent7qzx", search: atresttest.NewSearch(t),
 		client: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}},
 	}
 	t.Cleanup(c.client.CloseIdleConnections)
