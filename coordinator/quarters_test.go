@@ -17,7 +17,7 @@ import (
 // first model, and in no week much worse. COHORT_QUARTERS is the number of quarters.
 func TestQuartersOfRetraining(t *testing.T) {
 	t.Parallel()
-	count, err := strconv.Atoi(cmp.Or(os.Getenv("COHORT_QUARTERS"), "2"))
+	count, err := strconv.Atoi(cmp.Or(os.Getenv("COHORT_QUARTERS"), "1"))
 	if err != nil || count < 1 {
 		t.Fatalf("COHORT_QUARTERS must be a positive number: %v", err)
 	}

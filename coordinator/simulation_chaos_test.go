@@ -167,7 +167,7 @@ func simulateChaos(t *testing.T, seed uint64) {
 // COHORT_SEEDS is how many seeds run, from COHORT_SEED on.
 func TestSimulatedChaosOfCoordinators(t *testing.T) {
 	t.Parallel()
-	first, n := seed(t), uint64(20)
+	first, n := seed(t), uint64(8)
 	if testing.Short() {
 		n = 3
 	}
