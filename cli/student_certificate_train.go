@@ -74,6 +74,7 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	if err != nil {
 		return t, err
 	}
+	spec = spec.WithEarlierRules() // a rule that the file omits did not exist when the model was trained
 	spec.Data.Events = data
 	if err := canTrain(spec.Train); err != nil {
 		return t, err

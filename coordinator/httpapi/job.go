@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -43,37 +42,33 @@ func (a *api) runNow() schedule.Run {
 	return schedule.Run{At: a.Now().UnixMilli(), Level: a.State.Read().Level()}
 }
 
-// parseAndExpand returns the specification and the stages of a job file.
-func parseAndExpand(text string, run schedule.Run) (jobfile.Spec, []wire.Stage, error) {
-	spec, err := jobfile.ParseSpec("job file", []byte(text))
+// parseAndExpand returns the specification and the stages of a new job's file.
+func parseAndExpand(text string, run schedule.Run) (schedule.Submission, error) {
+	s, err := schedule.Submit(text, run)
 	if err != nil {
-		return spec, nil, &wire.Error{Code: wire.CodeInvalid, Message: err.Error()}
+		return s, &wire.Error{Code: wire.CodeInvalid, Message: err.Error()}
 	}
-	stages, err := schedule.Expand(spec, run)
-	if err != nil {
-		return spec, nil, &wire.Error{Code: wire.CodeInvalid, Message: err.Error()}
-	}
-	return spec, stages, nil
+	return s, nil
 }
 
 // expandJobFile does the same, and also checks that the files and datasets of the job exist.
-func (a *api) expandJobFile(ctx context.Context, text string, run schedule.Run) (jobfile.Spec, []wire.Stage, error) {
-	spec, stages, err := parseAndExpand(text, run)
+func (a *api) expandJobFile(ctx context.Context, text string, run schedule.Run) (schedule.Submission, error) {
+	s, err := parseAndExpand(text, run)
 	if err != nil {
-		return spec, nil, err
+		return s, err
 	}
-	if spec.Kind != "graph" {
-		if err := a.checkContent(ctx, spec); err != nil {
-			return spec, nil, err
+	if s.Spec.Kind != "graph" {
+		if err := a.checkContent(ctx, s.Spec); err != nil {
+			return s, err
 		}
 	}
-	if err := a.checkInputs(ctx, spec); err != nil {
-		return spec, nil, err
+	if err := a.checkInputs(ctx, s.Spec); err != nil {
+		return s, err
 	}
 	if run.Level >= memory.Level {
-		a.estimateImports(stages, run.Level)
+		a.estimateImports(s.Stages, run.Level)
 	}
-	return spec, stages, nil
+	return s, nil
 }
 
 // estimateImports sets how much memory the stages need that read a file of events, by its size.
@@ -113,17 +108,17 @@ func (a *api) submitJob(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	run := a.runNow()
-	spec, stages, err := a.expandJobFile(r.Context(), q.Spec, run)
+	s, err := a.expandJobFile(r.Context(), q.Spec, run)
 	if err != nil {
 		return err
 	}
-	sum := sha256.Sum256([]byte(q.Spec))
+	spec := s.Spec
 	return a.proposeForID(w, r, wire.CmdSubmitJob, wire.SubmitJob{
 		Job: wire.Job{
 			ID: a.newJobID(spec.Name), Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, At: run.At,
-			Spec: q.Spec, SpecHash: hex.EncodeToString(sum[:]),
+			Spec: s.Text, SpecHash: s.Hash(),
 		},
-		Stages: stages,
+		Stages: s.Stages,
 	})
 }
 
@@ -148,12 +143,12 @@ func (a *api) planJob(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	spec, stages, err := parseAndExpand(q.Spec, a.runNow())
+	s, err := parseAndExpand(q.Spec, a.runNow())
 	if err != nil {
 		return err
 	}
 	v := a.State.Read()
-	return writeAnswer(w, v.Index(), wire.PlanReply{Stages: state.Planned(v, spec.Name, stages), Index: v.Index()})
+	return writeAnswer(w, v.Index(), wire.PlanReply{Stages: state.Planned(v, s.Spec.Name, s.Stages), Index: v.Index()})
 }
 
 func (a *api) retryJob(w http.ResponseWriter, r *http.Request) error {

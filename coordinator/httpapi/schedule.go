@@ -86,10 +86,11 @@ func (a *api) putSchedule(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	spec, _, err := a.expandJobFile(r.Context(), q.Spec, a.runNow())
+	submission, err := a.expandJobFile(r.Context(), q.Spec, a.runNow())
 	if err != nil {
 		return err
 	}
+	spec := submission.Spec
 	if spec.Schedule.Cron == "" {
 		return invalidRequest("job file: schedule is missing")
 	}

@@ -44,6 +44,7 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.checkContributions(s)
 		d.checkKindOfTraining(s)
 		d.checkMastered(s)
+		d.checkRules(s)
 		if len(s.Stages) > 0 {
 			d.at("stages", "are for kind graph, this job is of kind train")
 		}

@@ -92,6 +92,8 @@ type ModelSpec struct {
 	// Inputs are additional inputs besides skill and answer: difficulty (of the item), elapsed
 	// (response time).
 	Inputs []string `yaml:"inputs,omitempty" json:"inputs,omitempty"`
+	// Forgetting, of kind rekt, is ForgettingBounded or ForgettingUnbounded. Empty means unbounded in a stored job or model.
+	Forgetting string `yaml:"forgetting,omitempty" json:"forgetting,omitempty"`
 }
 
 // TrainSpec says how the model is trained.
@@ -118,6 +120,9 @@ type TrainSpec struct {
 	// of kind rekt takes the CPU. A share of a GPU's memory (0.25; 1) makes it wait for one. none uses
 	// the CPU.
 	GPU string `yaml:"gpu" json:"gpu,omitempty"`
+	// FirstAnswers, of kind rekt, is FirstAnswersIncluded or FirstAnswersExcluded. Empty means excluded in a stored job or
+	// model.
+	FirstAnswers string `yaml:"first_answers,omitempty" json:"first_answers,omitempty"`
 }
 
 // Falling is the schedule by which the learning rate falls to 0 over all epochs, step by step.

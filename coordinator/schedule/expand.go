@@ -60,6 +60,9 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if spec.Train.BF16OnCPU() && run.Level < stagekind.BF16OnCPUs {
 		return nil, errors.New("train.precision bf16 with train.gpu none needs the cluster's upgrade to be finished: cohort operator upgrade")
 	}
+	if rules := spec.NamedRules(); len(rules) > 0 && run.Level < stagekind.ReliablePredictions {
+		return nil, fmt.Errorf("%s requires a finished cluster upgrade; run cohort operator upgrade", rules[0])
+	}
 	switch spec.Kind {
 	case "train":
 		return expandTrain(spec)

@@ -221,10 +221,12 @@ func RunOf(s *wire.Schedule, f wire.Firing, level int) (wire.Job, []wire.Stage, 
 
 // expandAt parses the job's file and returns the job with its stages.
 func expandAt(j wire.Job, run Run) (wire.Job, []wire.Stage, error) {
-	spec, err := jobfile.ParseSpec("job file", []byte(j.Spec))
+	s, err := Submit(j.Spec, run)
 	if err != nil {
 		return j, nil, err
 	}
-	stages, err := Expand(spec, run)
-	return j, stages, err
+	if s.Text != j.Spec {
+		j.Spec, j.SpecHash = s.Text, s.Hash()
+	}
+	return j, s.Stages, nil
 }

@@ -69,6 +69,11 @@ const BF16OnCPUs = 12
 // was trained on, and promotions respect rollbacks and wait until a deployed version serves.
 const GuardedPromotions = 15
 
+// ReliablePredictions is the first feature level at which new jobs get the current training rules, such as bounded
+// forgetting (see jobfile.Spec.WithCurrentRules). It raised the versions of the stages that train or read a model,
+// because an earlier worker would ignore these settings.
+const ReliablePredictions = 16
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes},
@@ -107,13 +112,13 @@ var (
 		Memory:  Memory{First: 160, Event: 40, Skill: 1200},
 	})
 	_ = define(Train, Definition{
-		Levels: []int{1, ModelKinds, Clocks, GraphSteps}, Reusable: true,
+		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral},
 		Outputs: contents{"weights": ContentLearned},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = define(Test, Definition{
-		Levels: []int{1, ModelKinds, Clocks}, Reusable: true, AllCores: true,
+		Levels: []int{1, ModelKinds, Clocks, ReliablePredictions}, Reusable: true, AllCores: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned},
 		Outputs: contents{"test": ContentGeneral, "predictions": ContentDerived},
 		Memory:  Memory{First: 150, Event: 120, Model: 16, Unit: 1500},
@@ -121,7 +126,7 @@ var (
 
 	_ = define(Tune, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
 	_ = define(Trial, Definition{
-		Levels: []int{1, ModelKinds, Clocks, GraphSteps}, Reusable: true,
+		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "state": ContentLearned},
 		Outputs: contents{"state": ContentLearned, "trial": ContentGeneral},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
@@ -129,7 +134,7 @@ var (
 	_ = define(Cross, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"cross": ContentGeneral}})
 
 	_ = define(Evaluate, Definition{
-		Levels: []int{1, ModelKinds, EvaluationCurves, FirstAnswers, Clocks, GuardedPromotions}, AllCores: true,
+		Levels: []int{1, ModelKinds, EvaluationCurves, FirstAnswers, Clocks, GuardedPromotions, ReliablePredictions}, AllCores: true,
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "production": ContentLearned,
 			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral,
@@ -138,7 +143,7 @@ var (
 		Memory:  Memory{First: 150, Event: 120, Model: 16, Unit: 1500},
 	})
 	_ = define(Register, Definition{
-		Levels: []int{1, ModelKinds},
+		Levels: []int{1, ModelKinds, ReliablePredictions},
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned,
 			"extraction": ContentExtraction, "dataset": ContentDataset, "features": ContentFeatures,
@@ -151,11 +156,11 @@ var (
 		Inputs: contents{"manifest": ContentGeneral, "evaluation": ContentGeneral},
 	})
 	_ = define(Compare, Definition{
-		Levels: []int{1, ModelKinds},
+		Levels: []int{1, ModelKinds, ReliablePredictions},
 		Inputs: contents{"manifest": ContentGeneral, "dataset": ContentDataset, "difference": ContentDerived, "weights": ContentLearned},
 	})
 	_ = define(Serve, Definition{
-		Levels: []int{1, ModelKinds, Clocks}, Apart: true,
+		Levels: []int{1, ModelKinds, Clocks, ReliablePredictions}, Apart: true,
 		Inputs: contents{"manifest": ContentGeneral, "weights": ContentLearned},
 		Memory: Memory{Model: 22, Table: 17},
 	})

@@ -11,7 +11,7 @@ import (
 // leader proposes no command above the level that the state holds, and what a release
 // before could not read is written only where View.Level() is at least the level that it
 // came with (coordinator/state/DESIGN.md, "A new feature level").
-const FeatureLevel = 15
+const FeatureLevel = 16
 
 // LevelVersions is the feature level from which on workers report the versions of stages
 // that they run.
@@ -45,6 +45,10 @@ const LevelExternal = 14
 // LevelSafeguards is the first feature level at which the state records rolled-back versions, incomplete backups, blobs
 // that were written off, and the compute capability of each GPU.
 const LevelSafeguards = 15
+
+// LevelCourses is the first feature level at which an attempt is stored with the model that it was sent to, and with
+// that model's course.
+const LevelCourses = 16
 
 // levelOf is the feature level that a graph of stages needs: coordinators below 3
 // know neither fans nor a model as an input, those below 4 no elastic stages, and

@@ -1,0 +1,72 @@
+package jobfile
+
+import "cmp"
+
+// A rule is a setting whose default has changed between releases. A file that omits it is parsed with the setting
+// empty, which means the earlier rule. Stored jobs and models therefore keep their results. A coordinator writes the
+// current rule into each new submission (see WithCurrentRules).
+type rule struct {
+	path             string
+	earlier, current string
+	field            func(s *Spec) *string
+	applies          func(s *Spec) bool
+}
+
+// The values of model.forgetting.
+const (
+	ForgettingBounded   = "bounded"   // a pause never lowers a prediction below that of a new student
+	ForgettingUnbounded = "unbounded" // a pause can lower a prediction to 0
+)
+
+// The values of train.first_answers.
+const (
+	FirstAnswersIncluded = "include" // each student's first answer counts in the training loss
+	FirstAnswersExcluded = "exclude"
+)
+
+func rules() []rule {
+	isReKT := func(s *Spec) bool { return s.Model.Kind == ReKT }
+	return []rule{
+		{"model.forgetting", ForgettingUnbounded, ForgettingBounded, func(s *Spec) *string { return &s.Model.Forgetting }, isReKT},
+		{"train.first_answers", FirstAnswersExcluded, FirstAnswersIncluded, func(s *Spec) *string { return &s.Train.FirstAnswers }, isReKT},
+	}
+}
+
+// WithCurrentRules returns the specification with this release's rule for each setting that the file leaves open.
+func (s Spec) WithCurrentRules() Spec { return s.withRules(func(r rule) string { return r.current }) }
+
+// WithEarlierRules returns the specification with the earlier rule written out for each setting that the file leaves
+// open. Use it to submit a stored job file again and get the same weights.
+func (s Spec) WithEarlierRules() Spec { return s.withRules(func(r rule) string { return r.earlier }) }
+
+func (s Spec) withRules(choose func(rule) string) Spec {
+	for _, r := range rules() {
+		if field := r.field(&s); r.applies(&s) {
+			*field = cmp.Or(*field, choose(r))
+		}
+	}
+	return s
+}
+
+// NamedRules returns the paths of the rules that the specification sets, such as model.forgetting.
+func (s Spec) NamedRules() (paths []string) {
+	for _, r := range rules() {
+		if *r.field(&s) != "" {
+			paths = append(paths, r.path)
+		}
+	}
+	return paths
+}
+
+// checkRules checks the values of the rules that the file sets.
+func (d *decoder) checkRules(s *Spec) {
+	for _, r := range rules() {
+		switch value := *r.field(s); {
+		case value == "" || d.bad["model.kind"]:
+		case !r.applies(s):
+			d.at(r.path, "does not apply to this model; remove it, or set model.kind: %s", ReKT)
+		default:
+			d.oneOf(r.path, value, r.current, r.earlier)
+		}
+	}
+}

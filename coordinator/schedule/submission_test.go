@@ -1,0 +1,65 @@
+package schedule_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/schedule"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+const rektFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: rekt}\n"
+
+func TestSubmit_WritesCurrentRulesFromTheirFeatureLevelOn(t *testing.T) {
+	for level, want := range map[int]string{stagekind.ReliablePredictions - 1: "", stagekind.ReliablePredictions: jobfile.ForgettingBounded} {
+		s, err := schedule.Submit(rektFile, schedule.Run{Level: level})
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored, _, err := schedule.ParseStored(&wire.Job{Spec: s.Text})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := stored.Model.Forgetting; got != want {
+			t.Errorf("level %d: stored model.forgetting = %q, want %q", level, got, want)
+		}
+		if d := cmp.Diff(s.Spec, stored); d != "" {
+			t.Errorf("level %d: the stored file differs from the job (-job +stored):\n%s", level, d)
+		}
+	}
+}
+
+func TestSubmit_KeepsEarlierRulesThatTheFileNames(t *testing.T) {
+	stored, _, err := schedule.ParseStored(&wire.Job{Spec: rektFile})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := stored.WithEarlierRules().Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := schedule.Submit(text, schedule.Run{Level: stagekind.ReliablePredictions})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if m, tr := s.Spec.Model, s.Spec.Train; m.Forgetting != jobfile.ForgettingUnbounded || tr.FirstAnswers != jobfile.FirstAnswersExcluded {
+		t.Errorf("got forgetting %q and first answers %q, want the earlier rules", m.Forgetting, tr.FirstAnswers)
+	}
+	if _, err := schedule.Submit(text, schedule.Run{Level: stagekind.ReliablePredictions - 1}); err == nil {
+		t.Error("a file with keys that the previous release cannot parse was accepted before the upgrade was finished")
+	}
+}
+
+func TestRunOf_GivesAScheduledRunTheCurrentRules(t *testing.T) {
+	j, _, err := schedule.RunOf(&wire.Schedule{Name: "j", Spec: rektFile}, wire.Firing{At: 1}, stagekind.ReliablePredictions)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, _, err := schedule.ParseStored(&j)
+	if err != nil || stored.Train.FirstAnswers != jobfile.FirstAnswersIncluded {
+		t.Errorf("got train.first_answers %q, %v; want %q", stored.Train.FirstAnswers, err, jobfile.FirstAnswersIncluded)
+	}
+}
