@@ -21,6 +21,7 @@ type Shape struct {
 	Architecture string `json:",omitempty"` // empty for the LSTM of DKT; see Define
 	Items        int    `json:",omitempty"` // N, items with an embedding of their own, of an architecture that has them
 	Clocks       int    `json:",omitempty"` // what an architecture that reads pauses knows of the time of answers, see rekt.NoClock
+	Floor        bool   `json:",omitempty"` // whether a pause never lowers a prediction below that of a new student; requires Clocks
 }
 
 // Direct reports whether the rows of the table are themselves parameters, instead of being
@@ -74,6 +75,10 @@ type Sequence struct {
 	// Asked and Answered have the times of the T + 1 answers, in milliseconds, for an architecture that reads pauses, else
 	// they are nil. 0 is unknown.
 	Asked, Answered []int64
+
+	// First makes training predict the sequence's first answer too, for an architecture that can. Set it only if that is the
+	// student's very first answer. It has no step, so neither Answers nor the logits of an evaluation include it.
+	First bool
 }
 
 // Answers returns the number of steps at which something is asked.

@@ -15,8 +15,16 @@ import (
 	"cohort/kernels"
 )
 
-// version is that of the files' metadata.
-const version = "1"
+// versionOf returns the version of the metadata of a model's files. Version 2 has models with a floor, so that a release
+// that would ignore the floor refuses the file.
+func versionOf(s kernels.Shape) string {
+	if s.Floor {
+		return "2"
+	}
+	return "1"
+}
+
+func isKnownVersion(version string) bool { return version == "1" || version == "2" }
 
 // splitTensors returns the tensors of a flat vector of parameters. prefix is put before their
 // names.
@@ -81,7 +89,7 @@ func State(st *dkt.State, of string) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode state: %w", err)
 	}
-	meta := map[string]string{"format": "cohort-state", "version": version, "state": string(text)}
+	meta := map[string]string{"format": "cohort-state", "version": versionOf(s), "state": string(text)}
 	if of != "" {
 		meta["of"] = of
 	}
@@ -96,7 +104,7 @@ func ReadState(r io.Reader) (*dkt.State, error) {
 	}
 	meta := c.meta
 	var rest scalars
-	if meta["format"] != "cohort-state" || meta["version"] != version {
+	if meta["format"] != "cohort-state" || !isKnownVersion(meta["version"]) {
 		return nil, fmt.Errorf("%w: format %q, version %q", ErrCorrupt, meta["format"], meta["version"])
 	}
 	if err := json.Unmarshal([]byte(meta["state"]), &rest); err != nil {
@@ -158,7 +166,7 @@ func WeightsOf(p *kernels.Params, m Model) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode model: %w", err)
 	}
-	meta := map[string]string{"format": "cohort-weights", "version": version, "model": string(text)}
+	meta := map[string]string{"format": "cohort-weights", "version": versionOf(p.Shape), "model": string(text)}
 	return newFile(splitTensors("", p.Shape, p.Data), meta)
 }
 
@@ -186,7 +194,7 @@ func ReadWeights(r io.Reader) (*kernels.Params, Model, error) {
 	}
 	meta := c.meta
 	var m Model
-	if meta["format"] != "cohort-weights" || meta["version"] != version {
+	if meta["format"] != "cohort-weights" || !isKnownVersion(meta["version"]) {
 		return nil, m, fmt.Errorf("%w: format %q, version %q", ErrCorrupt, meta["format"], meta["version"])
 	}
 	if err := json.Unmarshal([]byte(meta["model"]), &m); err != nil {

@@ -46,6 +46,7 @@ var elementwise = map[string]func(x []float64) float64{
 	"Sub":            func(x []float64) float64 { return x[0] - x[1] },
 	"Mul":            func(x []float64) float64 { return x[0] * x[1] },
 	"Div":            func(x []float64) float64 { return float64(int64(x[0]) / int64(x[1])) },
+	"Reciprocal":     func(x []float64) float64 { return 1 / x[0] },
 	"Mod":            func(x []float64) float64 { return math.Mod(x[0], x[1]) },
 	"Min":            slices.Min[[]float64],
 	"Max":            slices.Max[[]float64],

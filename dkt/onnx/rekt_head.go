@@ -25,10 +25,12 @@ func (b rektBuilder) logits(q questions, planned, embedded value, r reading) val
 	joined := b.op("Concat", b.op("Gather", units, rows[0]), b.op("Gather", units, rows[1]), b.op("Gather", units, rows[2]), embedded, axis(1))
 	a := b.op("Add", b.op("MatMul", joined, b.matrix("Wo")), b.matrix("Bo"))
 	a = b.op("Add", a, b.op("Gather", b.matrix("Ts"), b.gapRows(r, rows[studentStream], rows[skillStream])))
-	unknownItem := len(b.tensors["Ti"])/h - 1
-	a = b.op("Add", a, b.op("Gather", b.matrix("Ti"), b.op("Where", noItem, unknownItem, b.gapRows(r, rows[studentStream], rows[itemStream]))))
+	a = b.op("Add", a, b.op("Gather", b.matrix("Ti"), b.op("Where", noItem, b.unknownItem(), b.gapRows(r, rows[studentStream], rows[itemStream]))))
 
 	w := b.matrix("w")
+	if b.shape.Floor {
+		w = b.floats("zeros", []int{1, h}, make([]float32, h)...) // becomes −D
+	}
 	if b.shape.Clocks != rekt.NoClock {
 		for k, stream := range streamNames() {
 			lengths := b.pauseLengths(q.asked, planned, r, rows[k])
@@ -36,9 +38,37 @@ func (b rektBuilder) logits(q questions, planned, embedded value, r reading) val
 			a, w = b.op("Add", a, b.op("Gather", rhythm, lengths)), b.op("Sub", w, b.op("Gather", forgotten, lengths))
 		}
 	}
-	logits := b.op("Add", b.sumRows(b.op("Mul", b.op("Relu", a), w), h), b.floats("b", nil, b.tensors["b"]...))
-	return b.op("Add", logits, b.corrections(q.item))
+	output := b.op("Relu", a)
+	if !b.shape.Floor {
+		return b.op("Add", b.outputLayer(output, w), b.corrections(q.item))
+	}
+	z, floor := b.outputLayer(output, b.matrix("w")), b.floors(embedded, noItem)
+	divisor := b.op("Sub", b.floats("one", nil, 1), b.sumRows(b.op("Mul", output, w), h)) // 1 + Y
+	faded := b.op("Min", z, b.op("Add", floor, b.op("Mul", b.op("Relu", b.op("Sub", z, floor)), b.op("Reciprocal", divisor))))
+	return b.op("Add", faded, b.corrections(q.item))
 }
+
+// outputLayer returns r·w + b of each row r of output.
+func (b rektBuilder) outputLayer(output, w value) value {
+	return b.op("Add", b.sumRows(b.op("Mul", output, w), b.shape.Hidden), b.floats("b", nil, b.tensors["b"]...))
+}
+
+// floors returns the logit of each question for a student without answers.
+func (b rektBuilder) floors(embedded, noItem value) value {
+	h := b.shape.Hidden
+	start := slices.Clone(b.tensors["Bo"])
+	for _, table := range []string{"Ts", "student.Tr", "skill.Tr", "item.Tr"} {
+		for u, v := range b.tensors[table][:h] { // row 0: there is no answer before
+			start[u] += v
+		}
+	}
+	a := b.op("Add", b.op("MatMul", embedded, b.rowsOf("Wo.question", b.tensors["Wo"][streams*h*h:])), b.rowsOf("new_student", start))
+	a = b.op("Add", a, b.op("Gather", b.matrix("Ti"), b.op("Where", noItem, b.unknownItem(), 0)))
+	return b.outputLayer(b.op("Relu", a), b.matrix("w"))
+}
+
+// unknownItem returns the row of Ti for a question whose item is not known.
+func (b rektBuilder) unknownItem() int { return len(b.tensors["Ti"])/b.shape.Hidden - 1 }
 
 // sumRows returns the sum of each row of a matrix of floats with so many columns.
 func (b rektBuilder) sumRows(matrix value, columns int) value {

@@ -28,10 +28,10 @@ func rektModels() map[string]rektModel {
 	all := map[string]rektModel{}
 	for name, c := range map[string]struct{ items, hidden, clocks int }{
 		"no clock": {20, 32, rekt.NoClock}, "one clock": {20, 32, rekt.OneClock}, "two clocks": {20, 32, rekt.TwoClocks},
-		"wide without items": {0, 64, rekt.TwoClocks},
+		"wide without items": {0, 64, rekt.TwoClocks}, "floor": {20, 32, rekt.TwoClocks},
 	} {
 		s := rekt.NewShape(6, c.items, c.hidden)
-		s.Clocks = c.clocks
+		s.Clocks, s.Floor = c.clocks, name == "floor"
 		m, random := rektModel{kernels.InitParams(s, 42), checkpoint.Model{Skills: skills(s.Skills)}}, rand.New(rand.NewPCG(1, 2))
 		for k := range m.Data {
 			m.Data[k] += 0.3 * (random.Float32() - 0.5)

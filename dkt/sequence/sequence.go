@@ -251,6 +251,16 @@ func (s *Set) WithoutSimultaneous() *Set {
 	return out
 }
 
+// WithFirstAnswers returns a training set in which each student's very first answer is predicted too, see
+// kernels.Sequence.First. The first answers of later windows are not those of a new student, and stay unpredicted.
+func (s *Set) WithFirstAnswers() *Set {
+	out := &Set{Seqs: slices.Clone(s.Seqs), keys: s.keys, cut: s.cut}
+	for k := range out.Seqs {
+		out.Seqs[k].First = s.keys[k].window == 0
+	}
+	return out
+}
+
 // Answers returns the number of predicted answers of the set.
 func (s *Set) Answers() int64 {
 	var n int64

@@ -46,6 +46,20 @@ func TestWindowsAreCutInCanonicalOrder(t *testing.T) {
 	}
 }
 
+func TestSet_WithFirstAnswersMarksOnlyTheFirstWindowOfEachStudent(t *testing.T) {
+	s, err := sequence.Build([]dataplane.History{history("b", 0, 1, 2, 0), history("a", 2, 1)}, 2, 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []bool
+	for _, q := range slices.Concat(s.WithFirstAnswers().Seqs, s.Seqs) {
+		got = append(got, q.First)
+	}
+	if want := []bool{true, true, false, false, false, false}; !slices.Equal(got, want) {
+		t.Errorf("First of the new set and then of the original: got %v, want %v", got, want)
+	}
+}
+
 func TestBadHistoriesAreNamed(t *testing.T) {
 	short := history("s", 1, 2)
 	short.Correct = nil

@@ -54,6 +54,7 @@ type rektCase struct {
 func rektSequence(r *rand.Rand, s kernels.Shape, steps int) kernels.Sequence {
 	q, now, skill := kernels.Sequence{ID: r.Uint32()}, int64(1e12), r.IntN(s.Skills)
 	together, known := r.IntN(2) == 0, 0
+	q.First = r.IntN(2) == 0
 	for t := range steps {
 		q.In = append(q.In, int32(skill+s.Skills*r.IntN(2)))
 		skill = r.IntN(s.Skills)
@@ -180,6 +181,7 @@ func TestTheGPUGivesTheSameBitsOfReKT(t *testing.T) {
 		rapid.Check(t, func(t *rapid.T) {
 			s := rekt.NewShape(rapid.IntRange(1, 6).Draw(t, "skills"), rapid.IntRange(0, 9).Draw(t, "items"), 32)
 			s.Clocks = rapid.IntRange(rekt.NoClock, rekt.TwoClocks).Draw(t, "clocks")
+			s.Floor = s.Clocks != rekt.NoClock && rapid.Bool().Draw(t, "floor")
 			c := randomReKT(s, rapid.Uint32().Draw(t, "seed"), rapid.SliceOfN(rapid.IntRange(1, 9), 1, 4).Draw(t, "lengths")...)
 			c.drop.Rate, c.members = rapid.SampledFrom([]float64{0, 0.1, 0.5}).Draw(t, "dropout"), rapid.IntRange(1, 2).Draw(t, "members")
 			memory := 1<<19 + rapid.IntRange(0, 1<<20).Draw(t, "memory") // for one sequence at a time, or for all
@@ -199,6 +201,7 @@ func TestTheGPUAtFullSizeOfReKT(t *testing.T) {
 				s, lengths = rekt.NewShape(3, 5, []int{64, 96, 128, 256}[n/2%4]), []int{12, 3}
 			}
 			s.Clocks = int(seed % 3)
+			s.Floor = s.Clocks != rekt.NoClock && seed%4 > 0
 			t.Logf("%d: seed %d, %+v", n, seed, s)
 			sameReKT(t, device, randomReKT(s, seed, lengths...))
 		}

@@ -15,6 +15,9 @@ func (t *thread) learn() error {
 		if err := t.score(); err != nil {
 			return err
 		}
+		if err := t.outputBack(); err != nil {
+			return err
+		}
 		t.watch.end(scoring)
 		if err := t.joinBack(); err != nil {
 			return err

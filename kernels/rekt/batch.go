@@ -76,6 +76,24 @@ func (t *thread) addDropped(n int, to, src vector.RowSet, answers []int32, place
 	t.e.tiles.ops.AddRows(&t.rowDrops)
 }
 
+// dotRows sets n entries of to to the dot products of rows of a and b.
+func (t *thread) dotRows(n int, a, b vector.RowSet, to []float32) {
+	t.rowDots = vector.DotRowsArgs{Rows: n, Groups: t.x.width / vector.GroupUnits, A: a, B: b, Dst: &to[0]}
+	t.e.tiles.ops.DotRows(&t.rowDots)
+}
+
+// relu sets the entries of a that are 0 or below to +0. It overwrites one bit of active for each entry.
+func (t *thread) relu(a []float32, active []byte) {
+	active = active[:len(a)/8]
+	for k := range active {
+		active[k] = 0xff
+	}
+	t.positive = vector.PositiveArgs{Keep: &active[0], Src: &a[0], N: len(a)}
+	t.e.tiles.ops.Positive(&t.positive)
+	t.scales = vector.ScaleArgs{Dst: &a[0], Src: &a[0], N: len(a), Keep: &active[0], Factor: 1, Gain: 1}
+	t.e.tiles.ops.Scale(&t.scales)
+}
+
 // keepBits returns the dropout bits of a place at the answers.
 func (t *thread) keepBits(answers []int32, place int) vector.RowSet {
 	h := t.x.width

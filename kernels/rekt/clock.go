@@ -87,14 +87,14 @@ func (w *weights) packClocks(t tiles, s kernels.Shape) {
 			change[k][h+at] = -kernels.FMA(f, f, -change[k][at])
 		}
 	}
-	for at := range change[student] {
+	for at := 0; at < len(change[student]) && !s.Floor; at++ {
 		change[student][at] += p.w[at%h]
 	}
 	w.sumCombinations(t, w.ends, change[student], change[skill], change[item])
 	w.sumCombinations(t, w.rhythm, p.rhythm[student], p.rhythm[skill], p.rhythm[item])
 }
 
-// deriveForgetting replaces the sums of dz·r by pause, of which each lowers the logit, by the gradients of the roots of
+// deriveForgetting replaces the sums of dz·r (with a floor, lost·r) by pause, of which each lowers the logit, by the gradients of the roots of
 // what is forgotten: a longer pause forgets all that a shorter one does.
 func (s *step) deriveForgetting(p *view[float32]) {
 	if s.shape.Clocks == NoClock {

@@ -46,7 +46,11 @@ type head struct {
 	gs, gi  int
 	itemRow int
 	pause   [streams]int // its length in each stream
-	w       []float32    // what r is multiplied by: less than w after long pauses
+	w       []float32    // what r is multiplied by: less than w after long pauses, unless there is a floor
+
+	// With a floor: −D, and the derivatives of the logit by z and by −Y.
+	change         []float32
+	retained, lost float32
 }
 
 // forgotten is what the head of stream k forgets in a pause of a length: a sum of squares, which never falls.
@@ -161,8 +165,7 @@ func (c *contract) forward(q kernels.Sequence) (z []float32) {
 			}
 			c.heads[t][k] = c.headReads(k, t)
 		}
-		if t > 0 {
-			c.head[t] = c.ask(t)
+		if c.head[t] = c.ask(t); t > 0 {
 			z = append(z, c.head[t].z)
 		}
 	}
@@ -226,14 +229,18 @@ func (c *contract) ask(t int) (a head) {
 		a.in = append(a.in, in...)
 	}
 	a.in = append(a.in, c.dropped(c.embedded(t, a.itemRow), t, 3)...)
-	a.a, a.r, a.w = zeros(h), zeros(h), slices.Clone(c.p.w)
+	a.a, a.r, a.w, a.change, a.retained = zeros(h), zeros(h), slices.Clone(c.p.w), zeros(h), 1
+	lowered := a.w
+	if c.shape.Floor {
+		lowered = a.change
+	}
 	for u := range h {
 		start := float32(c.p.head[4*h*h+u]+c.p.ts[a.gs*h+u]) + c.p.ti[a.gi*h+u]
 		if c.shape.Clocks > 0 {
 			row := func(k int) float32 { return c.p.rhythm[k][min(a.pause[k], 8)*h+u] }
 			start += float32(row(student)+row(skill)) + row(item)
 			for k, length := range a.pause {
-				a.w[u] -= c.forgotten(k, length, u)
+				lowered[u] -= c.forgotten(k, length, u)
 			}
 		}
 		a.a[u] = product(start, a.in, c.p.head, h, u)
@@ -242,17 +249,43 @@ func (c *contract) ask(t int) (a head) {
 		}
 	}
 	a.r = c.dropped(a.r, t, 7)
+	if a.z = dot(a.r, a.w) + c.p.b[0]; c.shape.Floor {
+		c.fade(&a, t)
+	}
+	return a
+}
+
+// dot is r·w in the order of logits.
+func dot(r, w []float32) float32 {
 	var lane [16]float32
-	for u := range h {
-		lane[u%16] = kernels.FMA(a.r[u], a.w[u], lane[u%16])
+	for u := range r {
+		lane[u%16] = kernels.FMA(r[u], w[u], lane[u%16])
 	}
 	for n := 8; n > 0; n /= 2 {
 		for l := range n {
 			lane[l] += lane[l+n]
 		}
 	}
-	a.z = lane[0] + c.p.b[0]
-	return a
+	return lane[0]
+}
+
+// fade moves the logit of answer t towards that of a new student.
+func (c *contract) fade(a *head, t int) {
+	h, gi := c.shape.Hidden, 0
+	if a.hidden {
+		gi = unknownItem
+	}
+	in, r := append(zeros(3*h), c.embedded(t, a.itemRow)...), zeros(h)
+	for u := range r {
+		start := float32(c.p.head[4*h*h+u]+c.p.ts[u]) + c.p.ti[gi*h+u]
+		start += float32(c.p.rhythm[student][u]+c.p.rhythm[skill][u]) + c.p.rhythm[item][u]
+		r[u] = max(product(start, in, c.p.head, h, u), 0)
+	}
+	if f, y := dot(r, c.p.w)+c.p.b[0], -dot(a.r, a.change); y > 0 && a.z > f {
+		a.retained = 1 / (1 + min(y, 0x1p60))
+		a.lost = float32((a.z-f)*a.retained) * a.retained
+		a.z = min(a.z, kernels.FMA(a.z-f, a.retained, f))
+	}
 }
 
 // add converts v to fixed point and adds it to row r of a tensor.
@@ -280,6 +313,9 @@ func (c *contract) gradients(q kernels.Sequence) {
 	for t := last; t >= 0; t-- {
 		if t > 0 && q.Right[t-1] != kernels.Unasked {
 			c.answer(t, float32(q.Right[t-1]), dhead)
+		}
+		if t == 0 && q.First {
+			c.answer(t, float32(int(q.In[0])/c.shape.Skills), dhead)
 		}
 		for k, s := range c.reads[t] {
 			if s != nil {
@@ -312,21 +348,25 @@ func (c *contract) answer(t int, right float32, dhead []float32) {
 	loss, _ := kernels.ToFixed(float32(hinge + kernels.Log1p(kernels.Exp(-math.Abs(float64(a.z))))))
 	c.count[kernels.CountLoss] += loss
 	c.count[kernels.CountAnswers]++
-	dz := kernels.Sigmoid(a.z) - right
-	dw, dr := zeros(h), zeros(h)
+	slope := kernels.Sigmoid(a.z) - right
+	dz, lost := slope*a.retained, slope
+	if c.shape.Floor {
+		lost = slope * a.lost
+	}
+	dw, df, dr, viaY := zeros(h), zeros(h), zeros(h), zeros(h)
 	for u := range h {
-		dw[u], dr[u] = dz*a.r[u], dz*a.w[u]
+		dw[u], df[u], dr[u], viaY[u] = dz*a.r[u], lost*a.r[u], dz*a.w[u], lost*a.change[u]
 	}
 	add(c.sums.w, 0, dw)
 	for k, length := range a.pause {
 		if length > 8 {
-			add(c.sums.forget[k], length-9, dw)
+			add(c.sums.forget[k], length-9, df)
 		}
 	}
 	add(c.sums.b, 0, []float32{dz})
 	da := slices.Clone(c.dropped(dr, t, 7))
-	for u := range da {
-		if a.a[u] <= 0 {
+	for u, more := range c.dropped(viaY, t, 7) {
+		if da[u] += more; a.a[u] <= 0 {
 			da[u] = 0
 		}
 	}

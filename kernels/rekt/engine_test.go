@@ -62,11 +62,13 @@ func spread(s *step) []int64 {
 // The engine computes what the contract states, to the bit.
 func TestTheEngineKeepsTheContract(t *testing.T) {
 	for _, s := range []kernels.Shape{NewShape(4, 3, 32), NewShape(9, 40, 64)} {
-		for clocks, rate := range []float64{0, 0.3, 0.2} {
-			s.Clocks = clocks
+		for clocks, rate := range []float64{0, 0.3, 0.2, 0.25} {
+			if s.Clocks = clocks; clocks > TwoClocks {
+				s = floored(s)
+			}
 			seqs, p := withClocks(drawn(s, 640/s.Hidden, 20)), begun(s, 5)
-			if rate == 0.2 {
-				seqs = inMoments(seqs)
+			if clocks >= TwoClocks {
+				seqs = withFirstAnswers(inMoments(seqs))
 			}
 			drop := kernels.Dropout{Seed: 3, Epoch: 2, Rate: rate}
 			want, count := contractOf(p, drop, seqs)

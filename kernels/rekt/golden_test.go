@@ -27,7 +27,10 @@ type goldenCase struct {
 }
 
 func goldenCases() []goldenCase {
-	return []goldenCase{{"plain", NewShape(4, 3, 32), 0}, {"dropout", NewShape(9, 30, 32), 0.3}, {"wide", NewShape(4, 3, 64), 0.1}, {"clocks", clocked(NewShape(4, 3, 32), TwoClocks), 0.1}}
+	return []goldenCase{
+		{"plain", NewShape(4, 3, 32), 0}, {"dropout", NewShape(9, 30, 32), 0.3}, {"wide", NewShape(4, 3, 64), 0.1},
+		{"clocks", clocked(NewShape(4, 3, 32), TwoClocks), 0.1}, {"floor", floored(NewShape(4, 3, 32)), 0.1},
+	}
 }
 
 // digest returns the SHA-256 of little-endian floats. -0 counts as +0.
@@ -47,6 +50,9 @@ func digest(values []float32) string {
 func train(t *testing.T, c goldenCase, members int, o Options) []string {
 	t.Helper()
 	seqs := withClocks(drawn(c.shape, 13, 12))
+	if c.shape.Floor {
+		seqs = withFirstAnswers(seqs)
+	}
 	parts := make([][]kernels.Sequence, members)
 	for k, s := range seqs {
 		parts[k%members] = append(parts[k%members], s)

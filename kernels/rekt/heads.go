@@ -111,19 +111,28 @@ func (t *thread) join() {
 	t.rowPositives = vector.PositiveRowsArgs{Rows: n, Groups: h / vector.GroupUnits, Keep: t.keepBits(d.answer, placeOutput), Src: a}
 	ops.PositiveRows(&t.rowPositives)
 	t.dropOut(n, d.output.by(t.order), a, d.answer, placeOutput)
-	t.rowDots = vector.DotRowsArgs{Rows: n, Groups: h / vector.GroupUnits, A: d.output.by(t.order), B: w.ends.by(d.end), Dst: &d.logits[0]}
-	ops.DotRows(&t.rowDots)
+	t.dotRows(n, d.output.by(t.order), t.outputWeights(), d.logits)
 	for k := range d.logits[:n] {
 		d.logits[k] += p.b[0]
 	}
+	if t.e.shape.Floor {
+		t.applyFloors()
+	}
 }
 
-// score adds the losses, and the gradients of w, b and what the heads' chains begin with. It replaces a by its gradient.
+// outputWeights returns what each head's r is multiplied by for z.
+func (t *thread) outputWeights() vector.RowSet {
+	if t.e.shape.Floor {
+		return rows{0, t.e.w.params.w}.by(t.order)
+	}
+	return t.e.w.ends.by(t.heads.end)
+}
+
+// score adds the losses, and sets the slopes of the loss by the logits.
 func (t *thread) score() error {
-	w, d, n, h := &t.wave, &t.heads, len(t.wave.asked), t.x.width
+	w, d, n := &t.wave, &t.heads, len(t.wave.asked)
 	for k := range w.asked {
-		q := &w.asked[k]
-		d.right[k] = float32(w.seqs[q.sequence].Right[q.step])
+		d.right[k] = float32(w.asked[k].right)
 		if !kernels.Finite(d.logits[k]) {
 			return t.faultAt("logit", k)
 		}
@@ -137,22 +146,35 @@ func (t *thread) score() error {
 		}
 		t.sums.counters[kernels.CountLoss] += q
 	}
-	t.addUp(t.sums.b, d.slope[:n])
 	t.sums.counters[kernels.CountAnswers] += int64(n)
+	return nil
+}
 
+// outputBack adds the gradients of w, b and what the heads' chains begin with. It replaces a by its gradient.
+func (t *thread) outputBack() error {
+	d, n, h := &t.heads, len(t.wave.asked), t.x.width
 	output, a, s := d.output.by(t.order), d.a.by(t.order), &t.sums
+	forgetting := output // what the sums of the forgetting tables get
+	if t.e.shape.Floor {
+		t.splitSlopes()
+		forgetting = t.scaleByLost()
+	}
+	t.addUp(s.b, d.slope[:n])
 	t.rowDrops = vector.DropRowsArgs{
 		Rows: n, Groups: h / vector.GroupUnits, Dst: output, Src: output, Keep: t.keepBits(d.answer, placeOutput), Factor: &d.slope[0], Gain: 1,
 	}
 	t.e.tiles.ops.DropRows(&t.rowDrops)
-	t.rowDrops.Dst, t.rowDrops.Src, t.rowDrops.Gain = a, t.e.w.ends.by(d.end), t.gain
+	t.rowDrops.Dst, t.rowDrops.Src, t.rowDrops.Gain = a, t.outputWeights(), t.gain
 	t.e.tiles.ops.DropRows(&t.rowDrops)
+	if t.e.shape.Floor {
+		t.addSlopesOfForgetting()
+	}
 	bad := t.fixRows(n, output, sumsOf(s.w, 0, t.order))
 	if bad < 0 {
 		bad = t.fixRows(n, a, sumsOf(s.head[4*h*h:], 0, t.order), sumsOf(s.ts, h, d.skillGap), sumsOf(s.ti, h, d.itemGap))
 	}
 	if bad < 0 && t.e.shape.Clocks != NoClock {
-		t.fixRows(n, output, sumsOf(s.forget[student], h, d.forget[student]), sumsOf(s.forget[skill], h, d.forget[skill]), sumsOf(s.forget[item], h, d.forget[item]))
+		bad = t.fixRows(n, forgetting, sumsOf(s.forget[student], h, d.forget[student]), sumsOf(s.forget[skill], h, d.forget[skill]), sumsOf(s.forget[item], h, d.forget[item]))
 		t.fixRows(n, a, sumsOf(s.rhythm[student], h, d.pause[student]), sumsOf(s.rhythm[skill], h, d.pause[skill]), sumsOf(s.rhythm[item], h, d.pause[item]))
 	}
 	if bad >= 0 {
@@ -191,5 +213,5 @@ func (t *thread) joinBack() error {
 // faultAt returns the error for a number of an asked answer that is out of range.
 func (t *thread) faultAt(tensor string, asked int) error {
 	q := &t.wave.asked[asked]
-	return t.fault(tensor, q.sequence, int(q.step))
+	return t.fault(tensor, q.sequence, max(int(q.step), 0))
 }

@@ -47,7 +47,8 @@ func (architecture) Check(s kernels.Shape) error {
 		return fmt.Errorf("model shape %+v: want a skill or more, and a multiple of %d units", s, unitGroup)
 	}
 	plain := s
-	if plain.Clocks = NoClock; plain != NewShape(s.Skills, s.Items, s.Hidden) || s.Clocks < NoClock || s.Clocks > TwoClocks {
+	plain.Clocks, plain.Floor = NoClock, false
+	if plain != NewShape(s.Skills, s.Items, s.Hidden) || s.Clocks < NoClock || s.Clocks > TwoClocks || s.Floor && s.Clocks == NoClock {
 		return fmt.Errorf("model shape %+v has sizes that are not those of a model rekt", s)
 	}
 	return nil

@@ -27,6 +27,7 @@ type Predictor struct {
 	join      [streams + 1]matrix // the parts of Wo that are for h of each stream, and for q
 	questions rows                // Es + Ei[0] of each skill, as the head sees a question on the skill alone
 	unknown   []float32           // the mean row of Es, for skills that the model does not know
+	floors    []float32           // with a floor: the logit of each skill alone for a new student
 }
 
 // NewPredictor returns a predictor with the weights p, which must not change any more. An empty path
@@ -57,6 +58,11 @@ func NewPredictor(p *kernels.Params, path vector.Path) (*Predictor, error) {
 	t := newThread(e)
 	for s := range p.Shape.Skills {
 		t.sum(r.questions.at(s), e.w.params.es[s*h:], e.w.params.ei)
+	}
+	if p.Shape.Floor {
+		floors := make([]float32, p.Shape.Skills)
+		NewLane(r).AskAll(&Memory{}, floors)
+		r.floors = floors
 	}
 	return r, nil
 }
@@ -309,26 +315,33 @@ func (l *Lane) Ask(m *Memory, q Answer) float32 {
 	t.sum(in[3*h:], l.p.skillRow(q.Skill), l.p.itemRow(q.Item))
 	t.starts = append(t.starts[:0], l.begin(l.start, bySkill, byItem, w))
 	t.multiply(1, t.joined, l.p.e.w.join, t.starts, t.a)
-	l.relu(t.a.at(0))
-	return l.logit(t.a.at(0), w)
-}
-
-// relu sets the entries of rows of the head to +0 that are 0 or below.
-func (l *Lane) relu(a []float32) {
-	t, keep := l.t, l.keep[:len(a)/8]
-	for k := range keep {
-		keep[k] = 0xff
+	t.relu(t.a.at(0), l.keep)
+	z, forgotten := l.logit(t.a.at(0), w)
+	if forgotten != 0 {
+		z, _, _ = fade(z, l.floor(q), forgotten)
 	}
-	t.positive = vector.PositiveArgs{Keep: &keep[0], Src: &a[0], N: len(a)}
-	t.e.tiles.ops.Positive(&t.positive)
-	t.scales = vector.ScaleArgs{Dst: &a[0], Src: &a[0], N: len(a), Keep: &keep[0], Factor: 1, Gain: 1}
-	t.e.tiles.ops.Scale(&t.scales)
+	return z
 }
 
-// logit returns the logit for what comes out of the relu, after these pauses.
-func (l *Lane) logit(a []float32, w waits) float32 {
-	e := l.p.e
-	return e.tiles.ops.Dot(a, e.w.ends.at(w.forgotten())) + e.w.params.b[0]
+// floor returns the logit of a question for a new student.
+func (l *Lane) floor(q Answer) float32 {
+	if q.Item == 0 && q.Skill >= 0 {
+		return l.p.floors[q.Skill]
+	}
+	return l.Ask(&Memory{}, q)
+}
+
+// logit returns the logit for what comes out of the relu, after these pauses. For a model with a floor it returns z and
+// Y, the arguments of fade; otherwise forgotten is 0.
+func (l *Lane) logit(r []float32, w waits) (z, forgotten float32) {
+	e, row := l.p.e, w.forgotten()
+	if !e.shape.Floor {
+		return e.tiles.ops.Dot(r, e.w.ends.at(row)) + e.w.params.b[0], 0
+	}
+	if row > 0 {
+		forgotten = -e.tiles.ops.Dot(r, e.w.ends.at(row))
+	}
+	return e.tiles.ops.Dot(r, e.w.params.w) + e.w.params.b[0], forgotten
 }
 
 // Sigmoids replaces each logit by kernels.Sigmoid of it.
@@ -401,9 +414,13 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	}
 	t.multiply(len(t.starts), l.metStates, p.join[skill], t.starts, l.met)
 	t.multiply(p.Skills(), p.questions, p.join[streams], l.starts, l.heads)
-	l.relu(l.heads.data[:p.Skills()*h])
+	t.relu(l.heads.data[:p.Skills()*h], l.keep)
 	for s := range logits {
-		logits[s] = l.logit(l.heads.at(s), l.asked[s])
+		z, forgotten := l.logit(l.heads.at(s), l.asked[s])
+		if forgotten != 0 {
+			z, _, _ = fade(z, p.floors[s], forgotten)
+		}
+		logits[s] = z
 	}
 }
 

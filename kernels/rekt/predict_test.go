@@ -78,6 +78,7 @@ func TestStepByStepIsWhatTrainingComputes(t *testing.T) {
 	for clocks := range TwoClocks + 1 {
 		t.Run(fmt.Sprint(clocks, "-clocks"), func(t *testing.T) { compareWithTraining(t, clocked(NewShape(9, 12, 32), clocks)) })
 	}
+	t.Run("floor", func(t *testing.T) { compareWithTraining(t, floored(NewShape(9, 12, 32))) })
 }
 
 func compareWithTraining(t *testing.T, s kernels.Shape) {

@@ -20,6 +20,10 @@ type reference struct {
 	d kernels.Dropout
 
 	train bool // items are hidden
+
+	// floors has the floor of each answer by sequence id and answer. It is filled by the first call and then constant,
+	// because no gradient flows through a floor.
+	floors map[[2]int]float64
 }
 
 func squash(x float64) float64 { return 1 / (1 + math.Exp(-x)) }
@@ -50,6 +54,7 @@ func (r *reference) length(seconds float64, unknown bool) int {
 	return 15
 }
 
+// logits returns the logit of every answer, including the first.
 func (r *reference) logits(q kernels.Sequence) (out []float64) {
 	h, at := r.s.Hidden, 0
 	tensor := func(n int) []float64 { at += n; return r.w[at-n : at] }
@@ -97,58 +102,71 @@ func (r *reference) logits(q kernels.Sequence) (out []float64) {
 		if row > r.s.Items {
 			row = 0
 		}
-		if t > 0 {
-			a, gaps, left := append([]float64{}, bias...), [3]int{}, slices.Clone(w)
-			for k := 0; k < 3 && r.s.Clocks > 0; k++ {
-				m, length := before[keys[k]], 0
-				if m != nil && (k < 2 || !hidden) {
-					length = r.length(float64(q.Asked[t]-q.Answered[m.last])/1000, q.Asked[t] == 0 || q.Answered[m.last] == 0)
-				}
-				for u := range a {
-					a[u] += rhythm[k][min(length, 8)*h+u]
-					for n := 9; n <= length; n++ {
-						left[u] -= roots[k][(n-9)*h+u] * roots[k][(n-9)*h+u]
-					}
-				}
-			}
-			for k, key := range keys {
-				m := before[key]
-				if m == nil || k == 2 && hidden {
-					continue
-				}
-				for n, first := range buckets {
-					if at-m.last >= first {
-						gaps[k] = n + 1
-					}
-				}
-				for n, v := range keep(m.h, t, 4+k) {
-					for u := range a {
-						a[u] += v * join[k][n*h+u]
-					}
-				}
-			}
-			seen := row
-			if hidden {
-				seen, gaps[2] = 0, 16
-			}
-			question := make([]float64, h)
-			for u := range question {
-				question[u] = es[asked*h+u] + ei[seen*h+u]
-			}
-			z := b[0]
-			for n, v := range keep(question, t, 3) {
-				for u := range a {
-					a[u] += v * join[3][n*h+u]
-				}
+		a, gaps, left := append([]float64{}, bias...), [3]int{}, slices.Clone(w)
+		for k := 0; k < 3 && r.s.Clocks > 0; k++ {
+			m, length := before[keys[k]], 0
+			if m != nil && (k < 2 || !hidden) {
+				length = r.length(float64(q.Asked[t]-q.Answered[m.last])/1000, q.Asked[t] == 0 || q.Answered[m.last] == 0)
 			}
 			for u := range a {
-				a[u] = math.Max(a[u]+skillGap[gaps[1]*h+u]+itemGap[gaps[2]*h+u], 0)
+				a[u] += rhythm[k][min(length, 8)*h+u]
+				for n := 9; n <= length; n++ {
+					left[u] -= roots[k][(n-9)*h+u] * roots[k][(n-9)*h+u]
+				}
 			}
-			for u, v := range keep(a, t, 7) {
-				z += v * left[u]
-			}
-			out = append(out, z)
 		}
+		for k, key := range keys {
+			m := before[key]
+			if m == nil || k == 2 && hidden {
+				continue
+			}
+			for n, first := range buckets {
+				if at-m.last >= first {
+					gaps[k] = n + 1
+				}
+			}
+			for n, v := range keep(m.h, t, 4+k) {
+				for u := range a {
+					a[u] += v * join[k][n*h+u]
+				}
+			}
+		}
+		seen := row
+		if hidden {
+			seen, gaps[2] = 0, 16
+		}
+		question := make([]float64, h)
+		for u := range question {
+			question[u] = es[asked*h+u] + ei[seen*h+u]
+		}
+		z := b[0]
+		for n, v := range keep(question, t, 3) {
+			for u := range a {
+				a[u] += v * join[3][n*h+u]
+			}
+		}
+		for u := range a {
+			a[u] = math.Max(a[u]+skillGap[gaps[1]*h+u]+itemGap[gaps[2]*h+u], 0)
+		}
+		forgotten := 0.0
+		for u, v := range keep(a, t, 7) {
+			z += v * w[u]
+			forgotten += v * (w[u] - left[u])
+		}
+		if id := [2]int{int(q.ID), t}; r.s.Floor {
+			if _, ok := r.floors[id]; !ok {
+				r.floors[id] = b[0]
+				for u := range h {
+					fresh := bias[u] + skillGap[u] + itemGap[gaps[2]/16*16*h+u] + rhythm[0][u] + rhythm[1][u] + rhythm[2][u]
+					for n, v := range question {
+						fresh += v * join[3][n*h+u]
+					}
+					r.floors[id] += math.Max(fresh, 0) * w[u]
+				}
+			}
+			forgotten = forgotten / (1 + forgotten) * math.Max(z-r.floors[id], 0)
+		}
+		out = append(out, z-forgotten)
 		if t == len(q.In) {
 			break
 		}
@@ -190,9 +208,13 @@ func (m *memory) next(x []float64, w [3][]float64, t int) *memory {
 
 func (r *reference) loss(seqs []kernels.Sequence) (total float64) {
 	for _, q := range seqs {
+		labels := append([]uint8{kernels.Unasked}, q.Right...)
+		if q.First {
+			labels[0] = uint8(int(q.In[0]) / r.s.Skills)
+		}
 		for t, z := range r.logits(q) {
-			if q.Right[t] != kernels.Unasked {
-				total += math.Max(z, 0) - z*float64(q.Right[t]) + math.Log1p(math.Exp(-math.Abs(z)))
+			if labels[t] != kernels.Unasked {
+				total += math.Max(z, 0) - z*float64(labels[t]) + math.Log1p(math.Exp(-math.Abs(z)))
 			}
 		}
 	}
@@ -271,6 +293,21 @@ func clocked(s kernels.Shape, clocks int) kernels.Shape {
 	return s
 }
 
+// floored is a shape with two clocks and a floor.
+func floored(s kernels.Shape) kernels.Shape {
+	s.Clocks, s.Floor = TwoClocks, true
+	return s
+}
+
+// withFirstAnswers returns the sequences with the first answer of every other one predicted.
+func withFirstAnswers(seqs []kernels.Sequence) []kernels.Sequence {
+	all := slices.Clone(seqs)
+	for k := range all {
+		all[k].First = k%2 == 0
+	}
+	return all
+}
+
 // begun are starting weights, with some for the tensors that begin at zero, too.
 func begun(s kernels.Shape, seed uint32) *kernels.Params {
 	p := kernels.InitParams(s, seed)
@@ -332,19 +369,24 @@ func TestTheContractsGradientsAreTheSlopesOfTheLoss(t *testing.T) {
 	if testing.Short() {
 		each, least = 5, 50
 	}
-	for clocks, rate := range []float64{0, 0.3, 0.2} {
+	for clocks, rate := range []float64{0, 0.3, 0.2, 0.25} {
 		t.Run(fmt.Sprintf("dropout-%g", rate), func(t *testing.T) {
 			t.Parallel()
 			s := clocked(NewShape(4, 3, 32), clocks)
+			if clocks > TwoClocks {
+				s = floored(s)
+			}
 			drop := kernels.Dropout{Seed: 8, Epoch: 4, Rate: rate}
 			seqs, p := drawn(s, 6, 14), begun(s, 11)
 			if rate == 0.2 {
 				seqs = inMoments(seqs)
 			}
-			seqs = withClocks(seqs)
+			if seqs = withClocks(seqs); s.Floor {
+				seqs = withFirstAnswers(seqs)
+			}
 			sums, count := contractOf(p, drop, seqs)
 			slopes := sumsToSlopes(p, sums)
-			r := &reference{s: s, d: drop, train: true}
+			r := &reference{s: s, d: drop, train: true, floors: map[[2]int]float64{}}
 			for _, v := range p.Data {
 				r.w = append(r.w, float64(v))
 			}

@@ -31,6 +31,7 @@ type thread struct {
 	gain    float32
 	streams [streams]stream
 	heads
+	floors floors
 
 	skillSum, itemSum []int32          // of each answer, its rows of the step's sums of Es and Ei
 	order             []int32          // 0, 1, 2 …

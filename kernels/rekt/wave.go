@@ -44,10 +44,11 @@ type wave struct {
 type asked struct {
 	answer, row int32 // number of the answer, and the row of Ei that the head sees
 	sequence    int32 // index in wave.seqs
-	step        int32 // of the sequence: 0 for its second answer
+	step        int32 // of the sequence: 0 for its second answer, −1 for its first
 	// Rows of the tables of gaps.
 	skillGap, itemGap int32
 	waits             waits // before the question
+	right             uint8 // in training, whether the answer is right
 	hidden            bool  // the head does not read the item's stream
 	// via has the answer that reads what the head reads, by stream: this one, unless others were given with it.
 	via [streams]int32
@@ -135,19 +136,20 @@ func (l *lastAnswers) replace(id, a int32) int32 {
 // addAsked adds the answers of the wave's next sequence that get a logit.
 func (w *wave) addAsked(s kernels.Shape, q *kernels.Sequence, drop kernels.Dropout, ask asking) {
 	begin, sequence := int32(len(w.skill)-len(q.Items)), int32(len(w.seqs))
-	for step := range q.In {
-		if ask == toLearn && q.Right[step] == kernels.Unasked {
+	for step := -1; step < len(q.In); step++ {
+		right := labelOf(s, q, step, ask)
+		if right == kernels.Unasked {
 			continue
 		}
 		a := begin + int32(step) + 1
 		known := a
-		if q.Known != nil {
+		if q.Known != nil && step >= 0 {
 			known = begin + q.Known[step]
 		}
 		hidden := q.Items[step+1] == 0 || ask == bySkill || ask == toLearn && hidesItem(drop, q.ID, step+1)
 		w.asked = append(w.asked, asked{})
 		n := &w.asked[len(w.asked)-1]
-		n.answer, n.row, n.sequence, n.step, n.hidden = a, w.row[a], sequence, int32(step), hidden
+		n.answer, n.row, n.sequence, n.step, n.hidden, n.right = a, w.row[a], sequence, int32(step), hidden, right
 		if n.via[student], n.via[skill], n.via[item] = a, a, a; known != a {
 			n.via = w.readersBefore(a, known)
 		}
@@ -169,6 +171,20 @@ func (w *wave) addAsked(s kernels.Shape, q *kernels.Sequence, drop kernels.Dropo
 			}
 		}
 	}
+}
+
+// labelOf returns what training is to predict at a step, where −1 is the first answer, or kernels.Unasked if the step gets
+// no logit. An evaluation has no labels: it gets 0 for every step from 0 on.
+func labelOf(s kernels.Shape, q *kernels.Sequence, step int, ask asking) uint8 {
+	switch {
+	case step >= 0 && ask == toLearn:
+		return q.Right[step]
+	case step >= 0:
+		return 0
+	case q.First && ask == toLearn:
+		return uint8(q.In[0] / int32(s.Skills))
+	}
+	return kernels.Unasked
 }
 
 // readersBefore returns, for each stream, the answer that reads what answer a would read if it came in the place of

@@ -1,6 +1,8 @@
 package rekt
 
 import (
+	"unsafe"
+
 	"cohort/kernels"
 	"cohort/kernels/vector"
 )
@@ -14,7 +16,11 @@ type weights struct {
 	back   matrix // its transpose
 	starts rows   // (Bo + Ts[g]) + Ti[g'] at row g·itemGaps + g', where the head's chains begin
 	rhythm rows   // what is added to them by the pauses, see waits.rhythm; empty without clocks
-	ends   rows   // w less what is forgotten in the pauses, see waits.forgotten; without clocks w alone
+	ends   rows   // w − D by the pauses, see waits.forgotten; w alone without clocks, and −D alone with a floor
+
+	// With a floor:
+	question matrix // the rows of Wo that q is multiplied by, [H][H]
+	fresh    rows   // where the chains of a new student's head begin: row 0 if the item is known, else row 1
 
 	order   []int32 // 0, 1, 2 …
 	rowSums vector.SumRowsArgs
@@ -31,6 +37,10 @@ func newWeights(s kernels.Shape) weights {
 	if s.Clocks != NoClock {
 		w.rhythm.grow(pauseRows * pauseRows * pauseRows)
 		w.ends.grow((forgetRows + 1) * (forgetRows + 1) * (forgetRows + 1))
+	}
+	if s.Floor {
+		w.question, w.fresh = newMatrix(h, h), rows{width: h}
+		w.fresh.grow(2)
 	}
 	for k := range w.lstm {
 		w.lstm[k] = lstmWeights{newMatrix(h, 4*h), newMatrix(h, 4*h), newMatrix(4*h, h), newMatrix(4*h, h)}
@@ -54,7 +64,29 @@ func (w *weights) pack(s tiles, shape kernels.Shape, k, n int) {
 		w.join.pack(s, w.params.head)
 		w.back.packTransposed(s, w.params.head)
 		w.sumCombinations(s, w.starts, w.params.head[4*h*h:], w.params.ts, w.params.ti)
+		if shape.Floor {
+			w.packFloor(s)
+		}
 	}
+}
+
+// packFloor computes what the head of a new student needs, from starts and rhythm.
+func (w *weights) packFloor(s tiles) {
+	h := w.starts.width
+	w.question.pack(s, w.params.head[streams*h*h:])
+	for row, itemGap := range []int{0, unknownItem} {
+		for u, start := range w.starts.at(itemGap) {
+			w.fresh.at(row)[u] = start + w.rhythm.at(0)[u]
+		}
+	}
+}
+
+// freshStart returns where the chains of a new student's head begin.
+func (w *weights) freshStart(hiddenItem bool) unsafe.Pointer {
+	if hiddenItem {
+		return w.fresh.address(1, 0)
+	}
+	return w.fresh.address(0, 0)
 }
 
 // sumCombinations sets a row of to for each combination of a row of a, of b and of c, those of c changing fastest, to (a + b) + c.

@@ -17,6 +17,7 @@ var _ = registerKind(rekt.Name, modelKind{shape: rektShape, open: openReKT, wind
 func rektShape(m jobfile.ModelSpec, c *Corpus) kernels.Shape {
 	s := rekt.NewShape(len(c.Skills), len(c.Items), m.Hidden)
 	s.Clocks = c.Clocks
+	s.Floor = c.Clocks != rekt.NoClock && m.Forgetting == jobfile.ForgettingBounded
 	return s
 }
 

@@ -50,6 +50,9 @@ func openJob(ctx context.Context, env Env, a wire.Assignment, s wire.TrainSettin
 	if err != nil {
 		return nil, err
 	}
+	if s.Train.FirstAnswers == jobfile.FirstAnswersIncluded {
+		data.Parts[sequence.Train] = data.Parts[sequence.Train].WithFirstAnswers()
+	}
 	config, err := configFrom(s, data)
 	if err != nil {
 		return nil, err

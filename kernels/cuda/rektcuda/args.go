@@ -29,11 +29,12 @@ type waveArgs struct {
 	count, loss, worst, transposed                         cuda.Pointer
 	sequences, answers, times                              cuda.Pointer
 	links, order, inputs, gates, cBefore, tc, h, dRead, dh cuda.Pointer
-	joined, da, logits                                     cuda.Pointer
+	joined, da, logits, retained                           cuda.Pointer
 	drop                                                   dropout
 	training, hideItems                                    int32
 	n, sequenceCount, groups                               int32
-	hidden, items, clocks                                  int32
+	hidden, items, clocks, floor                           int32
+	_                                                      int32
 }
 
 type meanArgs struct {

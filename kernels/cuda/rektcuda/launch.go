@@ -36,10 +36,14 @@ func (e *Engine) matrixEntries() int { return (2*streams + 1) * 4 * e.shape.Hidd
 // modelArgs returns the arguments of an evaluation, but for those of its waves.
 func (e *Engine) modelArgs() waveArgs {
 	s := e.shape
-	return waveArgs{
+	args := waveArgs{
 		params: e.tensorsAt(e.model.Params.At(), 4, s.Skills, s.Items+1),
 		hidden: int32(s.Hidden), items: int32(s.Items), clocks: int32(s.Clocks),
 	}
+	if s.Floor {
+		args.floor = 1
+	}
+	return args
 }
 
 // trainingArgs is modelArgs for the step that has begun.

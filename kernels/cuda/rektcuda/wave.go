@@ -75,6 +75,8 @@ func (e *Engine) addSequence(q *kernels.Sequence, training bool) {
 		}
 		if t > 0 {
 			a.label = int16(q.Right[t-1])
+		} else if q.First {
+			a.label = a.right
 		}
 		a.skillSum = int32(e.rows.Skills().Find(a.skill))
 		if int(item) <= e.shape.Items {
@@ -116,6 +118,7 @@ func stateParts(a *waveArgs) []statePart {
 		{&a.da, h},
 		{&a.order, streams},
 		{&a.logits, 1},
+		{&a.retained, 1},
 	}
 }
 

@@ -56,10 +56,9 @@ DEVICE float startOf(const Wave& w, const Question& q)
     return add(start, add(add(rhythm(STUDENT), rhythm(SKILL)), rhythm(ITEM)));
 }
 
-// remembered is w, less what the pauses make forget.
-DEVICE float remembered(const Wave& w, const Question& q)
+// lessForgotten is left − D, where D is what the pauses make the student forget.
+DEVICE float lessForgotten(const Wave& w, const Question& q, float left)
 {
-    float left = entry(w.p.w, 0);
 #pragma unroll
     for (int k = 0; k < STREAMS; k++) {
         float lost = 0;
@@ -86,8 +85,36 @@ DEVICE float dot(float r, float weight)
     return z;
 }
 
-// addHead adds dz·r and da to the sums of the rows that a question has read.
-DEVICE void addHead(const Wave& w, const Question& q, i64 dw, i64 da)
+// floorOf is the logit of a question for a student without answers. embedded is q without dropout.
+DEVICE float floorOf(const Wave& w, const Question& q, float embedded)
+{
+    Question fresh = {};
+    fresh.itemGap = q.hidden ? UNKNOWN_ITEM : 0;
+    float a = startOf(w, fresh);
+    const float* v = share({ embedded });
+#pragma unroll 4
+    for (int k = 0; k < threads(); k++)
+        a = fused(v[k], entry(w.p.wo, STREAMS * threads() + k), a);
+    return add(dot(a <= 0 ? 0 : a, entry(w.p.w, 0)), *w.p.b);
+}
+
+// Faded is a logit after a pause, its derivative by z, and the negative of its derivative by Y.
+struct Faded {
+    float logit, retained, lost;
+};
+
+// fade moves z towards the floor, the further the larger Y (forgotten) is.
+DEVICE Faded fade(float z, float floor, float forgotten)
+{
+    if (forgotten <= 0 || z <= floor) // false for NaN, which must reach the logit
+        return { z, 1, 0 };
+    const float divisor = add(1.f, clamp(forgotten, 0x1p60f)), retained = divisor != divisor ? divisor : reciprocal(divisor);
+    const float above = sub(z, floor), logit = fused(above, retained, floor);
+    return { logit > z ? z : logit, retained, mul(mul(above, retained), retained) };
+}
+
+// addHead adds the gradients of w, of the forgetting tables and of a to the sums of the rows that a question has read.
+DEVICE void addHead(const Wave& w, const Question& q, i64 dw, i64 dForgetting, i64 da)
 {
     addTo(w.sums.w, 0, dw);
     addTo(w.sums.bo, 0, da);
@@ -98,7 +125,7 @@ DEVICE void addHead(const Wave& w, const Question& q, i64 dw, i64 da)
         if (w.clocks)
             addTo(w.sums.clocks, pauseRow(q, k), da);
         if (q.pause[k] > LONG_PAUSE)
-            addTo(w.sums.clocks, forgetRow(k, q.pause[k]), dw);
+            addTo(w.sums.clocks, forgetRow(k, q.pause[k]), dForgetting);
     }
 }
 
@@ -112,6 +139,8 @@ DEVICE Slopes runHead(const Wave& w, const Answer& a, int answer)
 {
     const Sequence s = w.sequences[a.sequence];
     const Question q = questionOf(w, s, a, answer);
+    const float embedded = add(entry(w.p.es, a.skill), entry(w.p.ei, q.hidden ? 0 : itemRow(w, a)));
+    const float floor = w.floor ? floorOf(w, q, embedded) : 0;
     Slopes out = {};
     bool kept[4];
 #pragma unroll
@@ -120,25 +149,31 @@ DEVICE Slopes runHead(const Wave& w, const Answer& a, int answer)
         out.joined[k] = kept[k] ? dropped(w, true, entry(w.h, rowOf(w, k, q.step[k]))) : 0;
     }
     kept[STREAMS] = keeps(w, s, answer, QUESTION);
-    out.joined[STREAMS] = dropped(w, kept[STREAMS], add(entry(w.p.es, a.skill), entry(w.p.ei, q.hidden ? 0 : itemRow(w, a))));
+    out.joined[STREAMS] = dropped(w, kept[STREAMS], embedded);
 
     float sum[1] = { startOf(w, q) };
     multiply(sum, share(out.joined), w.p.wo);
     const bool active = !(sum[0] <= 0) && keeps(w, s, answer, OUTPUT); // NaN passes
-    const float r = active ? dropped(w, true, sum[0]) : 0, weight = remembered(w, q), z = add(dot(r, weight), *w.p.b);
+    const float r = active ? dropped(w, true, sum[0]) : 0;
+    const float change = lessForgotten(w, q, w.floor ? 0 : entry(w.p.w, 0)), weight = w.floor ? entry(w.p.w, 0) : change;
+    Faded z = { add(dot(r, weight), *w.p.b), 1, 0 };
+    if (w.floor)
+        z = fade(z.logit, floor, -dot(r, change));
     if (thread() == 0)
-        w.logits[answer] = z;
+        w.logits[answer] = z.logit, w.retained[answer] = z.retained;
     if (!w.training)
         return out;
 
     auto toFixed = [&](float x, Fault fault) {
         if (!passes(x))
-            bad(w.worst, fault, s.id, answer - s.first - 1);
+            bad(w.worst, fault, s.id, max(answer - s.first - 1, 0));
         return fixed(x);
     };
-    const float dz = sub(sigmoid(z), float(a.label));
+    const float slope = sub(sigmoid(z.logit), float(a.label)), dz = mul(slope, z.retained), lost = w.floor ? mul(slope, z.lost) : dz;
     out.da = active ? dropped(w, true, mul(dz, weight)) : 0;
-    addHead(w, q, toFixed(mul(dz, r), BAD_HEAD), toFixed(out.da, BAD_HEAD));
+    if (active && w.floor)
+        out.da = add(out.da, dropped(w, true, mul(lost, change)));
+    addHead(w, q, toFixed(mul(dz, r), BAD_HEAD), toFixed(mul(lost, r), BAD_HEAD), toFixed(out.da, BAD_HEAD));
 
     float dJoined[4] = {};
     multiply(dJoined, share({ out.da }), transposedMatrix(w, 2 * STREAMS));
@@ -178,8 +213,8 @@ DEVICE void addLosses(const Wave& w)
             continue;
         const float z = w.logits[answer], l = loss(z, a.label);
         if (!passes(l) || !(fabsf(z) <= 3.402823466e38f))
-            bad(w.worst, BAD_LOGIT, w.sequences[a.sequence].id, answer - w.sequences[a.sequence].first - 1);
-        count++, lost += fixed(l), slopes += fixed(sub(sigmoid(z), float(a.label)));
+            bad(w.worst, BAD_LOGIT, w.sequences[a.sequence].id, max(int(answer) - w.sequences[a.sequence].first - 1, 0));
+        count++, lost += fixed(l), slopes += fixed(mul(sub(sigmoid(z), float(a.label)), w.retained[answer]));
     }
     if (count) {
         atomicSum(w.count, count);

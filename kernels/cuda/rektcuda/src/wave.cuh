@@ -75,12 +75,13 @@ struct Wave {
     float* joined; // [4H]: what is multiplied by Wo; zeros if nothing is asked
     float* da; // [H]
     float* logits;
+    float* retained; // the derivative of the logit by z
 
     Dropout drop;
     int training, hideItems; // the latter, from all heads
     int n, sequenceCount;
     int groups; // that the sequences are divided into for the gradients of weights
-    int hidden, items, clocks;
+    int hidden, items, clocks, floor;
 };
 
 DEVICE i64 rowOf(const Wave& w, int stream, int answer) { return i64(stream) * w.n + answer; }

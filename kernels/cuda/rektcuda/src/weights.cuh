@@ -33,7 +33,7 @@ DEVICE void addOuter(const Wave& w, const Outer& o, int tile, int group)
         float sum[4][4];
         clear(sum);
 #pragma unroll 8
-        for (int answer = s.end - 1; answer > s.first; answer--) {
+        for (int answer = s.end - 1; answer >= s.first; answer--) {
             alignas(16) float a[4], b[4];
             load(a, &o.a[i64(answer) * o.stride + row]);
             load(b, &o.b[i64(answer) * o.width + column]);

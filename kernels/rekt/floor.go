@@ -1,0 +1,99 @@
+package rekt
+
+import (
+	"cohort/kernels"
+	"cohort/kernels/vector"
+)
+
+// maxForgotten keeps 1 + Y in the range in which a GPU computes the reciprocal exactly without a division.
+const maxForgotten = 0x1p60
+
+// fade returns the logit after a pause for a model with a floor (Shape.Floor). z is the logit without forgetting, floor is
+// the logit of the same question for a new student, and forgotten is Y ≥ 0, which grows with the pause. Each operation is
+// monotonic after rounding, so a larger Y never gives a larger logit, and the logit stays between floor and z.
+//
+// retained is the derivative of the logit by z, and lost is the negative of its derivative by Y.
+func fade(z, floor, forgotten float32) (logit, retained, lost float32) {
+	if forgotten <= 0 || z <= floor { // false for NaN, which must reach the logit
+		return z, 1, 0
+	}
+	above, retained := z-floor, 1/(1+min(forgotten, maxForgotten))
+	if logit = kernels.FMA(above, retained, floor); logit > z {
+		logit = z
+	}
+	return logit, retained, float32(above*retained) * retained
+}
+
+// floors is the state that the heads of a wave need for a floor, by asked answer.
+type floors struct {
+	question rows   // [H]: q without dropout; on the way back, lost·r
+	fresh    rows   // [H]: the head of a new student
+	active   []byte // [heads][H/8]: the units of fresh that are above 0
+
+	floor, forgotten, retained, lost []float32 // see fade
+}
+
+func (f *floors) grow(n, h int) {
+	f.question.width, f.fresh.width = h, h
+	f.question.grow(n)
+	f.fresh.grow(n)
+	f.active = resize(f.active, n*h/8)
+	for _, v := range []*[]float32{&f.floor, &f.forgotten, &f.retained, &f.lost} {
+		*v = resize(*v, n)
+	}
+}
+
+// findFloors computes the logit of each head's question for a student without answers, and without dropout.
+func (t *thread) findFloors() {
+	w, p, d, f := &t.e.w, &t.e.w.params, &t.heads, &t.floors
+	n, h := len(t.wave.asked), t.x.width
+	f.grow(n, h)
+	t.starts = resize(t.starts, n)
+	for k := range n {
+		t.starts[k] = w.freshStart(d.itemGap[k] == unknownItem)
+	}
+	t.sumRows(n, f.question.by(t.order), rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.none())
+	t.multiply(n, f.question, w.question, t.starts, f.fresh)
+	t.relu(f.fresh.data[:n*h], f.active)
+	t.dotRows(n, f.fresh.by(t.order), rows{0, p.w}.by(t.order), f.floor)
+}
+
+// applyFloors lowers the heads' logits by what their pauses make the student forget.
+func (t *thread) applyFloors() {
+	d, f, n := &t.heads, &t.floors, len(t.wave.asked)
+	t.findFloors()
+	t.dotRows(n, d.output.by(t.order), t.e.w.ends.by(d.end), f.forgotten)
+	for k := range n {
+		d.logits[k], f.retained[k], f.lost[k] = fade(d.logits[k], f.floor[k]+t.e.w.params.b[0], -f.forgotten[k])
+	}
+}
+
+// splitSlopes turns the slopes of the loss by the logits into its slopes by z, and sets floors.lost to the negatives of
+// its slopes by Y. No gradient flows into the floor.
+func (t *thread) splitSlopes() {
+	d, f := &t.heads, &t.floors
+	for k, slope := range d.slope[:len(t.wave.asked)] {
+		d.slope[k], f.lost[k] = slope*f.retained[k], slope*f.lost[k]
+	}
+}
+
+// scaleByLost returns lost·r of each head, which is summed into the gradient of the forgetting tables.
+func (t *thread) scaleByLost() vector.RowSet {
+	d, to := &t.heads, t.floors.question.by(t.order)
+	t.rowDrops = vector.DropRowsArgs{
+		Rows: len(t.wave.asked), Groups: t.x.width / vector.GroupUnits, Dst: to, Src: d.output.by(t.order),
+		Keep: t.keepBits(d.answer, placeOutput), Factor: &t.floors.lost[0], Gain: 1,
+	}
+	t.e.tiles.ops.DropRows(&t.rowDrops)
+	return to
+}
+
+// addSlopesOfForgetting adds the part of da that comes through Y.
+func (t *thread) addSlopesOfForgetting() {
+	d := &t.heads
+	t.rowDrops = vector.DropRowsArgs{
+		Rows: len(t.wave.asked), Groups: t.x.width / vector.GroupUnits, Dst: d.a.by(t.order), Src: t.e.w.ends.by(d.end),
+		Keep: t.keepBits(d.answer, placeOutput), Factor: &t.floors.lost[0], Gain: t.gain,
+	}
+	t.e.tiles.ops.AddRows(&t.rowDrops)
+}
