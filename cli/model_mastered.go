@@ -17,3 +17,24 @@ func describePromise(m *wire.MasteryPromise) string {
 	}
 	return of
 }
+
+// printMastered shows how a training run's promise held on the test students. It warns if the data support no promise, or if
+// the test students did not keep it.
+func (p *program) printMastered(m *wire.MasteryResult) {
+	if m == nil {
+		return
+	}
+	if !slices.ContainsFunc(m.From, func(from float64) bool { return from > 0 }) {
+		p.printf("warning: no skill will be reported as mastered: the validation students do not show that %.4g %% of the next answers "+
+			"are correct at any threshold; lower mastered.right, or train on more students\n", 100*m.Right)
+		return
+	}
+	if m.Answers == 0 {
+		return
+	}
+	p.printf("mastered %s of the next answers were correct for %s; %.4g %% are promised\n",
+		shareOf(m.Correct, m.Answers), plural(int(m.Students), "held-out student"), 100*m.Right)
+	if float64(m.Correct) < m.Right*float64(m.Answers) {
+		p.printf("warning: the held-out students did not reach mastered.right; train on more students before you rely on the promise\n")
+	}
+}

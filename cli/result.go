@@ -24,6 +24,7 @@ type result struct {
 	Rate      float64
 	Epochs    int
 	Best      int
+	Mastered  *wire.MasteryResult
 	modelOutcome
 }
 
@@ -48,7 +49,7 @@ func resultOf(j wire.JobView) (result, error) {
 	var r result
 	for key, into := range map[string]any{
 		"kind": &r.Kind, "valid": &r.Valid, "test": &r.Test, "test_by_skill": &r.BySkill, "baselines": &r.Baselines, "weights_sha256": &r.Weights,
-		"answers_per_second": &r.Rate, "epochs": &r.Epochs, "best_epoch": &r.Best,
+		"answers_per_second": &r.Rate, "epochs": &r.Epochs, "best_epoch": &r.Best, "mastered": &r.Mastered,
 		"model": &r.Model, "version": &r.Version, "promoted": &r.Promoted, "why": &r.Why, "evaluation": &r.Found,
 	} {
 		if raw := j.Result[key]; raw != nil {
@@ -103,6 +104,7 @@ func (p *program) printResult(j wire.JobView) error {
 	if r.Rate > 0 {
 		p.printf("training %s answers/s, %d epochs, the best was %d\n", groupDigits(int64(r.Rate)), r.Epochs, r.Best)
 	}
+	p.printMastered(r.Mastered)
 	if err := p.printSearch(j); err != nil {
 		return err
 	}

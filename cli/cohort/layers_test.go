@@ -20,7 +20,7 @@ var layers = []string{
 	"coordinator/wire kernels/vector",
 	"coordinator/access coordinator/privacy coordinator/scoring coordinator/scoring/scoringtest coordinator/direct coordinator/memory",
 	"kernels/cpu kernels/cuda kernels/rekt dkt/metric dkt/tune dkt/input dkt/sequence dkt/simulate dataplane/batch dataplane/predictions coordinator/state coordinator/gossip coordinator/client worker/supervise",
-	"coordinator/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective",
+	"coordinator/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective worker/verdict",
 	"dataplane/archive coordinator/mlflow/artifact coordinator/attempts coordinator/blobs coordinator/needed coordinator/service coordinator/runs dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/fetch dataplane/quality coordinator/alert/notify coordinator/metrics coordinator/login coordinator/login/logintest",
 	"dkt/onnx coordinator/journal dataplane/source/files dataplane/source/kafka dataplane/source/postgres dataplane/table/tabletest coordinator/alert/watch coordinator/audit coordinator/datasets coordinator/rejoin coordinator/retention coordinator/scrub coordinator/trainingdata",
 	"dataplane/source coordinator/erasure coordinator/writeoff coordinator/mlflow/tracking dataplane/source/kafka/kafkatest coordinator/httpapi worker/train worker/train/traintest",

@@ -1,5 +1,7 @@
 package wire
 
+import "slices"
+
 // MasteryPromise says from which P(correct) on students are told that they have mastered a skill. The validation students
 // for whom that held got at least the promised share of their next three answers on the skill right.
 type MasteryPromise struct {
@@ -16,6 +18,8 @@ const (
 	Mastered    = "yes"
 	NotMastered = "not yet"
 	TooFew      = "too few answers to say"
+	// NoPromise means that the model has no threshold for this number of answers or for any higher number.
+	NoPromise = "the data support no promise"
 )
 
 // MasteryRow returns the row of a MasteryPromise for so many answers on a skill; −1 if there are none.
@@ -29,14 +33,33 @@ func MasteryRow(answers int) int {
 	return row
 }
 
-// Says returns whether a student has mastered a skill after so many answers on it, with P(correct) p by the skill alone.
-func (m *MasteryPromise) Says(answers int, p float32) string {
-	row := MasteryRow(answers)
-	switch {
-	case row < 0 || row >= len(m.From) || m.From[row] == 0:
-		return TooFew
-	case float64(p) >= m.From[row]:
-		return Mastered
+// Threshold returns the minimum P(correct) for mastery after a number of answers on a skill; 0 if there is none.
+func (m *MasteryPromise) Threshold(answers int) float64 {
+	if row := MasteryRow(answers); row >= 0 && row < len(m.From) {
+		return m.From[row]
 	}
-	return NotMastered
+	return 0
+}
+
+// Says returns the value of Mastery.Mastered that the thresholds alone give after a number of answers on a skill, with
+// P(correct) p by the skill alone. A replica also keeps an earlier yes through correct answers.
+func (m *MasteryPromise) Says(answers int, p float32) string {
+	later := m.From[min(MasteryRow(answers)+1, len(m.From)):]
+	switch threshold := m.Threshold(answers); {
+	case threshold > 0 && float64(p) >= threshold:
+		return Mastered
+	case threshold > 0:
+		return NotMastered
+	case slices.ContainsFunc(later, func(from float64) bool { return from > 0 }):
+		return TooFew
+	}
+	return NoPromise
+}
+
+// MasteryResult is the entry "mastered" of a training run's result: the promise, and how it held on the test students.
+type MasteryResult struct {
+	MasteryPromise
+	Students int64 `json:"test_students"` // who had mastered a skill
+	Answers  int64 `json:"test_answers"`  // the next three answers after each yes; an answer can count up to three times
+	Correct  int64 `json:"test_correct"`  // of these answers
 }

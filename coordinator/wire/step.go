@@ -107,7 +107,8 @@ type StepReply struct {
 type Mastery struct {
 	P     float64       `json:"p"`               // P(correct) as of the last answer that moved it
 	Moved []MasteryMove `json:"moved,omitempty"` // the last few answers that moved it, the oldest first
-	// Mastered is yes, not yet, or too few answers to say; absent: the model makes no promise.
+	// Mastered is "yes", "not yet", "too few answers to say" or "the data support no promise"; absent: the job file asked for
+	// no promise.
 	Mastered string `json:"mastered,omitempty"`
 }
 

@@ -1,64 +1,34 @@
 package serve
 
 import (
-	"cohort/coordinator/wire"
-	"cohort/kernels"
 	"cohort/kernels/rekt"
+	"cohort/worker/verdict"
 )
 
-// addMastered says of each skill whose mastery is wanted whether it is mastered at the time of a question, if the model makes a
-// promise.
+// addMastered sets the status of each wanted skill at the time of a question, if the model makes a promise.
 func (l rektLane) addMastered(r *rektRun, at rekt.Answer) {
 	if l.promise == nil {
 		return
 	}
 	r.mastered = make([]string, len(r.mastery))
 	for k := range r.mastery {
-		m := &r.mastery[k]
-		if at.Planned && r.p != nil && m.skill >= 0 && r.state.remembers(m) { // the same question was asked of all skills
-			r.mastered[k] = l.promise.Says(m.answers, r.p[m.skill])
-		} else {
-			r.mastered[k] = l.promise.Says(m.answers, l.bySkillAlone(&r.state, m, at.Asked))
-		}
+		r.mastered[k] = r.mastery[k].verdict.Status(l.promise, r.state.clock, at.Asked)
 	}
 }
 
-// remembers reports whether the memory has an answer on a skill.
-func (s *rektState) remembers(m *mastery) bool {
-	return m.last >= s.position-uint64(len(s.memory.Answers))
-}
-
-// bySkillAlone returns P(correct) of a question on a skill, as the promise was made for it: how quickly the last answers came
-// does not matter. For a skill without an answer in this memory, it is the one from the end of the memory before.
-func (l rektLane) bySkillAlone(s *rektState, m *mastery, asked int64) float32 {
-	if !s.remembers(m) {
-		return m.kept
-	}
-	return kernels.Sigmoid(l.Ask(s.memory, rekt.Answer{Skill: m.skill, Asked: asked, Planned: true}))
-}
-
-// sayMastered notes whether the skill of answer k, which was just added, is mastered now, and returns what was noted after the
-// answer to it before. Answers in a row on a skill that were given together have that of the first.
-func (l rektLane) sayMastered(r *rektRun, k int, m *mastery) (before bool) {
+// updateVerdict updates the verdict on the skill of answer k, which was just added to the memory. It returns whether the skill
+// was mastered just after the previous answer on it. Consecutive answers on a skill that were given together share that result.
+func (l rektLane) updateVerdict(r *rektRun, k int, m *mastery) (before bool) {
 	if l.promise == nil {
 		return false
 	}
-	s := &r.state
+	s, a := &r.state, r.answers[k]
 	before = m.said
 	if n := len(s.memory.Answers); n > 1 && r.joins(k) && s.memory.Answers[n-2].Skill == m.skill {
 		before = s.trace[len(s.trace)-1].mastered
 	}
-	m.said = l.promise.Says(m.answers, l.bySkillAlone(s, m, r.answers[k].Answered)) == wire.Mastered
+	s.clock.Advance(a.Answered, r.joins(k))
+	m.verdict.Add(l.promise, s.clock, a.Right, func(pause int) float32 { return verdict.Predict(l.Lane, s.memory, pause) })
+	m.said = m.verdict.Mastered(s.clock, 0)
 	return before
-}
-
-// keepMastered prepares for the end of a full memory: a student has not lost what he has mastered because a new one begins.
-func (l rektLane) keepMastered(s *rektState, most int) {
-	if l.promise == nil || len(s.memory.Answers) < most {
-		return
-	}
-	asked := s.memory.Answers[most-1].Answered
-	for k := range s.mastery {
-		s.mastery[k].kept = l.bySkillAlone(s, &s.mastery[k], asked)
-	}
 }

@@ -1,7 +1,7 @@
 package serve_test
 
 import (
-	"slices"
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -10,44 +10,64 @@ import (
 	"cohort/worker/serve"
 )
 
-// Whether a skill is mastered follows from the promise, from P(correct) by the skill alone as it is read for a date, and from
-// the number of answers on the skill. It is the same however the student is asked for, and outlives what the model remembers.
-func TestAReplicaSaysWhichSkillsAreMastered(t *testing.T) {
-	promise := &wire.MasteryPromise{Right: 0.85, From: []float64{0, 0.2, 0.25, 0.3}}
+// The status changes only in the direction of an answer on the skill, or by waiting. It survives the end of the model's memory,
+// and a replica without a cached state gives the same status.
+func TestStep_CorrectAnswerKeepsMastered(t *testing.T) {
+	promise := &wire.MasteryPromise{Right: 0.85, From: []float64{0, 0.2, 0.4, 0.3}}
 	k := storeModel(t, func(k *storedModel) {
 		ofClocks(k)
 		k.mastered = promise
 	})
 	r := startReplica(t, k.config(t))
-	log, answers, said := randomLog(1100, 4), map[string]int{}, map[string]int{}
-	const most = 996 // answers that the model remembers
-	var before map[string]wire.Mastery
+	log, answers, seen := randomLog(1100, 4), map[string]int{}, map[string]int{}
+	for at := 3; at < len(log); at += 4 {
+		log[at].Simultaneous, log[at].Answered = true, log[at-1].Answered
+	}
+	const capacity = 996 // answers that the model remembers
+	var last map[string]wire.Mastery
 	for at, a := range log {
 		answers[a.Skill]++
-		if at > 100 && at < most-5 {
+		if at > 150 && at < capacity-20 {
+			last = nil
 			continue
 		}
-		v, err := sendSteps(r, "s", log[:at+1], min(at, max(0, at-900)))
+		_, err := sendSteps(r, "s", log[:at], at)
 		noError(t, err)
-		_, then, err := sendStep(r, wire.StepRequest{Student: "s", From: uint64(at + 1), At: a.Answered / 1000, Planned: true})
+		_, before, err := sendStep(r, wire.StepRequest{Student: "s", From: uint64(at), At: a.Answered / 1000, Planned: true})
 		noError(t, err)
-		if v.MasteredRight != 0.85 || len(v.Mastery) == 0 {
-			t.Fatalf("%+v", v)
-		}
-		for skill, m := range v.Mastery {
-			remembered := slices.ContainsFunc(log[at/most*most:at+1], func(a wire.StepAttempt) bool { return a.Skill == skill })
-			want := promise.Says(answers[skill], float32(then.P[skill]))
-			if said[m.Mastered]++; remembered && m.Mastered != want || then.Mastery[skill].Mastered != m.Mastered {
-				t.Fatalf("after answer %d, skill %q: %q, then %q, want %q", at, skill, m.Mastered, then.Mastery[skill].Mastered, want)
+		after, err := sendSteps(r, "s", log[:at+1], at)
+		noError(t, err)
+		_, planned, err := sendStep(r, wire.StepRequest{Student: "s", From: uint64(at + 1), At: a.Answered / 1000, Planned: true})
+		noError(t, err)
+		for skill, m := range after.Mastery {
+			yes, was := m.Mastered == wire.Mastered, before.Mastery[skill].Mastered == wire.Mastered
+			reached := promise.Says(answers[skill], float32(planned.P[skill])) == wire.Mastered
+			ok := true
+			switch shown := was || last[skill].Mastered == wire.Mastered; {
+			case skill != a.Skill:
+				ok = yes == was
+			case a.Correct && shown && !reached:
+				ok = yes
+				seen["kept"]++
+			case a.Correct:
+				ok = yes || !reached
+			case yes:
+				ok = reached
 			}
-			if had := before[skill].Mastered; at == most && skill != a.Skill && m.Mastered != had {
-				t.Errorf("with the end of the memory, skill %q goes from %q to %q", skill, had, m.Mastered)
+			if seen[m.Mastered]++; !ok || planned.Mastery[skill].Mastered != m.Mastered {
+				t.Fatalf("answer %d, %+v: skill %q goes from %q to %q; P reaches the threshold: %t", at, a, skill, before.Mastery[skill].Mastered, m.Mastered, reached)
 			}
 		}
-		before = v.Mastery
+		if last = after.Mastery; at%25 == 0 {
+			replayed, err := sendSteps(r, fmt.Sprint("uncached", at), log[:at+1], at)
+			noError(t, err)
+			if d := cmp.Diff(after.Mastery, replayed.Mastery); d != "" || after.MasteredRight != 0.85 {
+				t.Fatalf("answer %d, promise %v, after a cache miss: %s", at, after.MasteredRight, d)
+			}
+		}
 	}
-	if said[wire.Mastered] < 20 || said[wire.NotMastered] < 20 || said[wire.TooFew] < 2 {
-		t.Error(said)
+	if seen[wire.Mastered] < 20 || seen[wire.NotMastered] < 20 || seen[wire.TooFew] < 2 || seen["kept"] < 3 {
+		t.Errorf("the history covers too few cases: %v", seen)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"cohort/dataplane/value"
+	"cohort/worker/verdict"
 )
 
 // moves is how many of the answers that moved a mastery are kept.
@@ -24,10 +25,8 @@ type mastery struct {
 	// one skill only.
 	text string
 
-	answers int     // on the skill
-	last    uint64  // position of the last one in the student's log
-	kept    float32 // see rektLane.keepMastered
-	said    bool    // after the last one the model called the skill mastered
+	verdict verdict.Verdict // unused if the model makes no promise
+	said    bool            // the skill was mastered just after the last answer on it
 }
 
 // move is an answer that moved a mastery.
@@ -41,7 +40,6 @@ func (m *mastery) bytes() int { return int(unsafe.Sizeof(*m)) + len(m.name) + le
 
 // add adds an answer at a position in the student's log, after which the skill has P(correct) p.
 func (m *mastery) add(at uint64, right bool, p float32) {
-	m.answers, m.last = m.answers+1, at
 	if right == (p > m.p) && p != m.p {
 		copy(m.moved[:], m.moved[1:])
 		m.moved[moves-1] = move{at, p - m.p}

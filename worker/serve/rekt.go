@@ -15,6 +15,7 @@ import (
 	"cohort/kernels"
 	"cohort/kernels/rekt"
 	"cohort/kernels/vector"
+	"cohort/worker/verdict"
 )
 
 // rektNetwork is repetition-aware knowledge tracing. It knows a student from his first answer on. What
@@ -112,6 +113,7 @@ type rektState struct {
 	mastery  []mastery // of the skills that he has met, in order of first answers
 	// asked is the memory before the last answer and those that were given together with it. More of these may come.
 	asked *rekt.Memory
+	clock verdict.Clock
 }
 
 // around is what the model said just before and just after an answer.
@@ -294,9 +296,8 @@ func (l rektLane) add(r *rektRun, k int, logit float32) {
 	l.Add(s.memory, a)
 	m.add(s.position, a.Right, l.ask(r, rekt.Answer{Skill: a.Skill, Asked: a.Answered}))
 	s.position++
-	one := around{a.Item, logit, m.p, l.sayMastered(r, k, m)}
+	one := around{a.Item, logit, m.p, l.updateVerdict(r, k, m)}
 	r.trace, s.trace = append(r.trace, one), append(s.trace, one)
-	l.keepMastered(s, r.most)
 }
 
 // masteryOf returns the student's mastery of a skill, or nil if he has not met it.
@@ -347,7 +348,7 @@ func (n *rektNetwork) step(ctx context.Context, had state, from uint64, answers 
 	case ok && s.continues(from, read) && s.position-from+q.recall <= uint64(len(s.trace)):
 		o.from, at = "state", int(s.position-from)
 		r.trace = slices.Clip(s.trace[len(s.trace)-at-int(q.recall):])
-		r.state = rektState{s.position, s.memory.Clone(), slices.Clip(s.trace), s.mastery, s.asked}
+		r.state = rektState{s.position, s.memory.Clone(), slices.Clip(s.trace), s.mastery, s.asked, s.clock}
 		if at < len(read) {
 			r.state.mastery = append(make([]mastery, 0, len(s.mastery)+1), s.mastery...)
 		}

@@ -1,16 +1,11 @@
 package train
 
 import (
-	"fmt"
 	"math/big"
 	"slices"
-	"sync"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane"
-	"cohort/dkt/sequence"
 	"cohort/kernels"
-	"cohort/kernels/rekt"
 	"cohort/kernels/vector"
 )
 
@@ -36,18 +31,15 @@ type clusters struct {
 
 // add adds a student, unless he has no moments.
 func (c *clusters) add(moments, right int64) {
-	if moments > 0 {
-		c.merge(clusters{1, moments, right, moments * moments, right * right, moments * right})
+	if moments == 0 {
+		return
 	}
-}
-
-func (c *clusters) merge(o clusters) {
-	c.students += o.students
-	c.moments += o.moments
-	c.right += o.right
-	c.momentsSquared += o.momentsSquared
-	c.rightSquared += o.rightSquared
-	c.product += o.product
+	c.students++
+	c.moments += moments
+	c.right += right
+	c.momentsSquared += moments * moments
+	c.rightSquared += right * right
+	c.product += moments * right
 }
 
 // share returns which share of the next answers is right.
@@ -89,158 +81,83 @@ func (c *clusters) bearOut(right *big.Rat) bool {
 	return above.Mul(above, above).Cmp(bound) >= 0
 }
 
-// masteryRow sums up the moments after a number of answers on a skill, see wire.MasteryRows.
-type masteryRow struct {
-	at   [len(masteryFrom)]clusters // with P(correct) from this entry of masteryFrom to the next
-	from [len(masteryFrom)]clusters // with P(correct) from this entry on
+// sumMastered sums up the answers that follow a yes, for each row of wire.MasteryRows and for all rows together.
+func sumMastered(tracks []track, promise *wire.MasteryPromise) (rows []clusters, all clusters) {
+	rows = make([]clusters, len(promise.From))
+	student := make([]struct{ moments, right int64 }, len(rows))
+	for k := range tracks {
+		t := &tracks[k]
+		clear(student)
+		t.masteredMoments(promise, func(row, answers int) {
+			s := &student[wire.MasteryRow(answers)]
+			s.moments++
+			s.right += int64(t.next[row])
+		})
+		moments, right := int64(0), int64(0)
+		for row, s := range student {
+			rows[row].add(s.moments, s.right)
+			moments, right = moments+s.moments, right+s.right
+		}
+		all.add(moments, right)
+	}
+	return rows, all
 }
 
-// lowest returns the lowest P(correct) from which on students keep a promise, or 0. It goes down from the highest as long as
-// they do, so that they keep it from each higher P(correct) on, too.
-func (r *masteryRow) lowest(right *big.Rat) (lowest float64) {
-	for k, p := range slices.Backward(masteryFrom[:]) {
-		at := &r.at[k]
+// fitPromise returns the lowest thresholds with which the students get the promised fraction of their next answers right. A yes
+// carries over into later rows but never into earlier rows, so the rows are fitted from the last to the first.
+func fitPromise(tracks []track, right float64) *wire.MasteryPromise {
+	p := &wire.MasteryPromise{Right: right, From: make([]float64, len(wire.MasteryRows()))}
+	for row := range slices.Backward(p.From) {
+		p.From[row] = fitThreshold(tracks, *p, row)
+	}
+	return p
+}
+
+// fitThreshold returns the lowest threshold of a row that keeps the promise, or 0. It descends from the highest candidate and
+// stops at the first failure. The verdicts that a lower candidate adds must reach the promised fraction by themselves, so that
+// strong students do not make up for weak students.
+func fitThreshold(tracks []track, p wire.MasteryPromise, row int) (lowest float64) {
+	p.From = slices.Clone(p.From)
+	right := new(big.Rat).SetFloat64(p.Right)
+	var higher clusters // with the previous candidate
+	for _, candidate := range slices.Backward(masteryFrom[:]) {
+		p.From[row] = candidate
+		rows, _ := sumMastered(tracks, &p)
+		added := clusters{moments: rows[row].moments - higher.moments, right: rows[row].right - higher.right}
+		higher = rows[row]
 		switch {
-		case at.students == 0:
-		case r.from[k].bearOut(right) && at.share().Cmp(right) >= 0:
-			lowest = p
-		case r.from[k].students >= leastStudents:
+		case added.moments <= 0:
+		case higher.bearOut(right) && added.share().Cmp(right) >= 0 && keepPromise(rows[row+1:], p.From[row+1:], right):
+			lowest = candidate
+		case higher.students >= leastStudents:
 			return lowest
 		}
 	}
 	return lowest
 }
 
-// masterySums are the rows of a model's promise.
-type masterySums []masteryRow
-
-// studentMoments are one student's moments and right next answers, by row and entry of masteryFrom.
-type studentMoments [][len(masteryFrom)]struct{ moments, right int64 }
-
-func (m masterySums) add(s studentMoments) {
-	for row := range s {
-		moments, right := int64(0), int64(0)
-		for k, c := range slices.Backward(s[row][:]) {
-			moments += c.moments
-			right += c.right
-			m[row].at[k].add(c.moments, c.right)
-			m[row].from[k].add(moments, right)
+// keepPromise reports whether rows keep the promise with the verdicts that were carried over into them. A row without a
+// threshold has only such verdicts, often of few students, so it need not reach the confidence level.
+func keepPromise(rows []clusters, thresholds []float64, right *big.Rat) bool {
+	for k := range rows {
+		c := &rows[k]
+		if thresholds[k] > 0 && !c.bearOut(right) || c.students >= leastStudents && c.share().Cmp(right) < 0 {
+			return false
 		}
 	}
+	return true
 }
 
-func (m masterySums) merge(o masterySums) {
-	for row := range o {
-		for k := range masteryFrom {
-			m[row].at[k].merge(o[row].at[k])
-			m[row].from[k].merge(o[row].from[k])
-		}
-	}
-}
-
-// promise returns from which P(correct) on the model can promise a share of right answers.
-func (m masterySums) promise(right float64) *wire.MasteryPromise {
-	p, exact := &wire.MasteryPromise{Right: right}, new(big.Rat).SetFloat64(right)
-	for row := range m {
-		p.From = append(p.From, m[row].lowest(exact))
-	}
-	return p
-}
-
-// promiseMastery returns from which P(correct) on a model of kind rekt can say that a student has mastered a skill, so that at
-// least a share of the next answers on it is right. It is computed from the answers of the validation students.
-func promiseMastery(p *kernels.Params, path vector.Path, threads int, c *Corpus, right float64) (*wire.MasteryPromise, error) {
-	predictor, err := rekt.NewPredictor(p, path)
+// promiseMastery fits the promise of a rekt model on the validation students, and measures it on the test students.
+func promiseMastery(p *kernels.Params, path vector.Path, threads int, c *Corpus, right float64) (*wire.MasteryResult, error) {
+	tracks, err := predictTracks(p, path, threads, c, c.validated)
 	if err != nil {
-		return nil, fmt.Errorf("predict the mastery of skills: %w", err)
+		return nil, err
 	}
-	sums, parts := make(masterySums, len(wire.MasteryRows())), make([]masterySums, max(threads, 1))
-	var running sync.WaitGroup
-	for first := range parts {
-		parts[first] = make(masterySums, len(sums))
-		running.Go(func() {
-			reader := masteryReader{rekt.NewLane(predictor), c}
-			for k := first; k < len(c.validated); k += len(parts) {
-				student := make(studentMoments, len(sums))
-				reader.read(c.validated[k], func(m masteryMoment) { student.add(m) })
-				parts[first].add(student)
-			}
-		})
+	promise := fitPromise(tracks, right)
+	if tracks, err = predictTracks(p, path, threads, c, c.Tested); err != nil {
+		return nil, err
 	}
-	running.Wait()
-	for _, part := range parts {
-		sums.merge(part)
-	}
-	return sums.promise(right), nil
-}
-
-// masteryMoment is a moment at which a student has answered a skill, and will answer it again.
-type masteryMoment struct {
-	row     int     // of the student's history, before which it is
-	answers int     // on the skill
-	p       float32 // P(correct) by the skill alone
-	right   int64   // of the next answers on the skill
-}
-
-// add counts a moment, unless its P(correct) is too low in any case.
-func (s studentMoments) add(m masteryMoment) {
-	k, exact := slices.BinarySearch(masteryFrom[:], float64(m.p))
-	if !exact {
-		k--
-	}
-	if k >= 0 {
-		at := &s[wire.MasteryRow(m.answers)][k]
-		at.moments++
-		at.right += m.right
-	}
-}
-
-// itemNumber returns the number that an item of the data has in a rekt.Answer.
-func (c *Corpus) itemNumber(item int32) int64 {
-	n := int64(c.numbers[item])
-	if n > int64(len(c.Items)) {
-		return -n
-	}
-	return n
-}
-
-// masteryReader reads the histories of students as replicas do.
-type masteryReader struct {
-	*rekt.Lane
-	c *Corpus
-}
-
-// read calls yield for each moment of a history at which the student is asked a skill again and gives enough answers on it
-// from then on. Answers that were given together have one moment.
-func (r masteryReader) read(h dataplane.History, yield func(masteryMoment)) {
-	places := map[int32][]int{} // rows with each skill
-	for k, skill := range h.Skill {
-		places[skill] = append(places[skill], k)
-	}
-	answered, asked := sequence.TimesOf(h, 0, len(h.Skill))
-	moments, most := sequence.MomentsOf(h), rekt.Windows(r.c.Window)*r.c.Window
-	var memory *rekt.Memory
-	given, read := map[int32]int{}, 0 // answers on each skill, and the rows that they are of
-	begin := 0                        // row of the first answer in memory
-	for k, skill := range h.Skill {
-		for ; read < int(moments[k]); read++ {
-			if read%most == 0 {
-				memory, begin = &rekt.Memory{}, read
-			}
-			r.Add(memory, rekt.Answer{
-				Skill: int64(h.Skill[read]), Item: r.c.itemNumber(h.Item[read]), Right: h.Correct[read] == 1, Asked: asked[read], Answered: answered[read],
-			})
-			given[h.Skill[read]]++
-		}
-		n := given[skill]
-		next := places[skill][n:]
-		if n == 0 || next[0] != k || len(next) < nextAnswers || places[skill][n-1] < begin {
-			continue
-		}
-		m := masteryMoment{row: k, answers: n, p: kernels.Sigmoid(r.Ask(memory, rekt.Answer{Skill: int64(skill), Asked: asked[k], Planned: true}))}
-		for _, at := range next[:nextAnswers] {
-			m.right += int64(h.Correct[at])
-		}
-		yield(m)
-	}
+	_, tested := sumMastered(tracks, promise)
+	return &wire.MasteryResult{MasteryPromise: *promise, Students: tested.students, Answers: nextAnswers * tested.moments, Correct: tested.right}, nil
 }

@@ -14,7 +14,6 @@ import (
 	"cohort/dataplane"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/simulate"
-	"cohort/kernels/rekt"
 	"cohort/worker/train/traintest"
 )
 
@@ -46,8 +45,7 @@ func simulateLearners(t *testing.T, c simulate.Config) (s *traintest.Students, c
 	return s, chances
 }
 
-// Held-out learners who are said to have mastered a skill keep the promise, by their true chances. The log lines compare with
-// a fixed P(correct) of 0.8.
+// Held-out learners who are said to have mastered a skill keep the promise, by their true chances.
 func TestAPromiseOfMasteryIsKept(t *testing.T) {
 	t.Parallel()
 	students, chances := simulateLearners(t, simulate.Config{Students: 1500, Skills: 8, Answers: 50, Seed: 3})
@@ -81,63 +79,36 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff(m.Mastered, again); d != "" {
+	if d := cmp.Diff(*m.Mastered, again.MasteryPromise); d != "" {
 		t.Errorf("the promise depends on kernels, threads or the order of students: %s", d)
 	}
 
-	predictor, err := rekt.NewPredictor(p, "")
+	var reported trained
+	if err := json.Unmarshal(result.Result, &reported); err != nil || !cmp.Equal(reported.Mastered, again) || again.Students < 200 {
+		t.Errorf("got the result %s, %v; want %+v", result.Result, err, again)
+	}
+
+	tracks, err := predictTracks(p, "", 1, c, c.Tested)
 	if err != nil {
 		t.Fatal(err)
 	}
-	reader := masteryReader{rekt.NewLane(predictor), c}
-	rules := map[string]func(m masteryMoment) bool{
-		"promise":   func(at masteryMoment) bool { return m.Mastered.Says(at.answers, at.p) == wire.Mastered },
-		"fixed 0.8": func(at masteryMoment) bool { return at.p >= 0.8 },
-	}
-	for name, mastered := range rules {
-		rows := make([]struct{ students, moments, chance float64 }, len(wire.MasteryRows()))
-		pairs, called, waited, mistakes := 0.0, 0.0, 0.0, 0.0 // of a student and a skill, until it is first called mastered
-		for _, h := range c.Tested {
-			seen, met, done := map[int]bool{}, map[int32]bool{}, map[int32]bool{}
-			reader.read(h, func(at masteryMoment) {
-				chance, left, skill := 0.0, nextAnswers, h.Skill[at.row]
-				if !met[skill] {
-					met[skill] = true
-					pairs++
+	rows, _ := sumMastered(tracks, m.Mastered)
+	chance := make([]float64, len(rows))
+	for _, h := range tracks {
+		h.masteredMoments(m.Mastered, func(row, answers int) {
+			for k, left := row, nextAnswers; left > 0; k++ {
+				if h.Skill[k] == h.Skill[row] {
+					chance[wire.MasteryRow(answers)] += chances[h.Student][k] / nextAnswers
+					left--
 				}
-				if !done[skill] {
-					waited++
-				}
-				if !mastered(at) {
-					return
-				}
-				for k := at.row; left > 0; k++ {
-					if h.Skill[k] == skill {
-						chance += chances[h.Student][k] / nextAnswers
-						left--
-					}
-				}
-				row := wire.MasteryRow(at.answers)
-				if !seen[row] {
-					seen[row] = true
-					rows[row].students++
-				}
-				rows[row].moments++
-				rows[row].chance += chance
-				if !done[skill] {
-					done[skill] = true
-					called++
-					mistakes += 1 - chance
-				}
-			})
-		}
-		t.Logf("%s: said of %.0f of %.0f after %.2f answers on average, with %.1f %% of the next answers wrong", name, called, pairs, waited/pairs, 100*mistakes/called)
-		for k, row := range rows {
-			right := row.chance / row.moments
-			t.Logf("  from %d answers on: %.3f right, of %.0f students", wire.MasteryRows()[k], right, row.students)
-			if name == "promise" && row.students >= 200 && right < m.Mastered.Right {
-				t.Errorf("the promise of %g is broken from %d answers on: %.3f", m.Mastered.Right, wire.MasteryRows()[k], right)
 			}
+		})
+	}
+	for k, row := range rows {
+		right := chance[k] / float64(row.moments)
+		t.Logf("from %d answers on: %.3f right, of %d students", wire.MasteryRows()[k], right, row.students)
+		if row.students >= 200 && right < m.Mastered.Right {
+			t.Errorf("the promise of %g is broken from %d answers on: %.3f", m.Mastered.Right, wire.MasteryRows()[k], right)
 		}
 	}
 }
@@ -171,20 +142,34 @@ func TestStudentsMustBearOutAPromise(t *testing.T) {
 	}
 }
 
-func TestThePromiseBeginsWhereStudentsKeepIt(t *testing.T) {
-	t.Parallel()
-	sums := make(masterySums, len(wire.MasteryRows()))
-	for k := range 100 {
-		s := make(studentMoments, len(sums))
-		for p, right := range map[float32]int64{0.4: 3, 0.55: 3, 0.72: 2, 0.78: 3, 0.95: 3} {
-			s.add(masteryMoment{answers: 4, p: p, right: right})
-		}
-		if k%2 == 0 {
-			s.add(masteryMoment{answers: 11, p: 0.99, right: int64(k) % 4})
-		}
-		sums.add(s)
+// repeatedTracks returns 100 students with the same answers on one skill. p is P(correct) after each answer.
+func repeatedTracks(answers string, p ...float32) []track {
+	h := dataplane.History{Skill: make([]int32, len(answers))}
+	for _, a := range []byte(answers) {
+		h.Correct = append(h.Correct, a-'0')
 	}
-	if d := cmp.Diff(&wire.MasteryPromise{Right: 0.85, From: []float64{0, 0.75, 0, 0}}, sums.promise(0.85)); d != "" {
-		t.Error(d)
+	return slices.Repeat([]track{{History: h, pauses: 1, p: p, next: countNextCorrect(h)}}, 100)
+}
+
+func TestFitPromise_FindsTheLowestThresholdThatHolds(t *testing.T) {
+	t.Parallel()
+	// Only the verdict after the third answer has three answers after it and can be a yes.
+	third := func(p float32, next string) []track { return repeatedTracks("001"+next, 0, 0, p, 0, 0, 0) }
+	for name, c := range map[string]struct {
+		tracks []track
+		want   []float64
+	}{
+		"a weak band ends the descent": {
+			slices.Concat(third(.4, "111"), third(.55, "111"), third(.72, "110"), third(.78, "111"), third(.96, "111")), []float64{0, .75, 0, 0},
+		},
+		"no band keeps the promise": {third(.99, "101"), []float64{0, 0, 0, 0}},
+		// P is high only after the first answer. The yes is kept through the correct answers, and wrong answers follow it.
+		"a kept yes counts":               {repeatedTracks("1111000", .99, 0, 0, 0, 0, 0, 0), []float64{0, 0, 0, 0}},
+		"a kept yes counts in later rows": {repeatedTracks("11111000", .99, 0, 0, 0, 0, 0, 0, 0), []float64{0, 0, 0, 0}},
+		"a kept yes holds":                {repeatedTracks("11111111", .99, 0, 0, 0, 0, 0, 0, 0), []float64{.95, 0, 0, 0}},
+	} {
+		if d := cmp.Diff(c.want, fitPromise(c.tracks, 0.85).From); d != "" {
+			t.Errorf("%s: %s", name, d)
+		}
 	}
 }

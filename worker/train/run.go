@@ -132,6 +132,8 @@ type trained struct {
 	TrainAnswers int64         `json:"train_answers"`
 	ValidAnswers int64         `json:"valid_answers"`
 	Skills       int           `json:"skills"`
+
+	Mastered *wire.MasteryResult `json:"mastered,omitempty"`
 }
 
 // Finish stores the best weights and returns the task's result. The outputs of all members are the
@@ -152,10 +154,12 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		}
 		m.LongestPause = longestPause(j.data.Parts[sequence.Train])
 	}
+	var mastered *wire.MasteryResult
 	if j.mastered.Right > 0 {
-		if m.Mastered, err = promiseMastery(st.Best, j.engine.Path(), j.threads, j.data, j.mastered.Right); err != nil {
+		if mastered, err = promiseMastery(st.Best, j.engine.Path(), j.threads, j.data, j.mastered.Right); err != nil {
 			return r, err
 		}
+		m.Mastered = &mastered.MasteryPromise
 	}
 	f, err := checkpoint.WeightsOf(st.Best, m)
 	if err != nil {
@@ -170,7 +174,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		Kind:  j.config.Shape.Architecture,
 		Valid: st.BestValid, Weights: st.BestHash, Rate: j.rate, Epochs: st.Epoch, BestEpoch: st.BestEpoch,
 		TrainAnswers: j.data.Parts[sequence.Train].Answers(), ValidAnswers: j.data.Parts[sequence.Valid].Answers(),
-		Skills: len(j.data.Skills),
+		Skills: len(j.data.Skills), Mastered: mastered,
 	})
 	j.env.Logger.Info("trained", "epochs", st.Epoch, "best_epoch", st.BestEpoch, "valid_auc", st.BestValid.AUC,
 		"weights_sha256", st.BestHash)
