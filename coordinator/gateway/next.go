@@ -2,9 +2,7 @@ package gateway
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"math"
 	"net/http"
@@ -37,7 +35,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	}
 	c := newChoice(q)
 	a, err := g.askAbout(r.Context(), modelOf(r), history, (*timeline).end, questions{
-		list: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.needed,
+		list: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.wantedMasteries(),
 	})
 	if err != nil {
 		return modelFault(err)
@@ -47,7 +45,10 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	if err := c.leaveOutRecent(a.seen); err != nil {
 		return err
 	}
-	mastery, err := c.readMastery(a.Mastery)
+	if err := c.findRun(a.seen); err != nil {
+		return err
+	}
+	mastery, err := bySkill[wire.Mastery](a.Mastery)
 	if err != nil {
 		return err
 	}
@@ -88,9 +89,15 @@ type choice struct {
 	variety  string          // differs from student to student, and from answer to answer
 	promised bool            // see heedPromise
 	equals   int             // questions that are about as near to the target as the chosen one
+
+	overused        string // the skill whose run has reached MaxConsecutive; empty: none
+	compared        int    // questions among which the chosen question is the nearest
+	skippedRun      int    // questions that were passed over because their skill is overused
+	skippedMastered int    // questions that were passed over because their skill is mastered
 }
 
 func newChoice(q wire.NextRequest) *choice {
+	q.MaxConsecutive = cmp.Or(q.MaxConsecutive, defaultMaxConsecutive)
 	c := &choice{NextRequest: q, questions: q.Items, needed: []string{}}
 	for _, skill := range q.Skills {
 		c.questions = append(c.questions, wire.Question{Skill: skill})
@@ -154,7 +161,7 @@ func (c *choice) choose(asked []float64, shown map[string]wire.Mastery) wire.Nex
 		}
 	}
 	fresh := c.withoutRecent(open)
-	r.Considered, r.Recent, r.Next = len(fresh), len(open)-len(fresh), c.nearest(fresh)
+	r.Considered, r.Recent, r.Next = len(fresh), len(open)-len(fresh), c.pick(fresh, shown)
 	return r
 }
 
@@ -187,6 +194,7 @@ const aboutEqual = 0.02
 // is sent again.
 func (c *choice) nearest(open []wire.AskedQuestion) (chosen *wire.AskedQuestion) {
 	least, lowest := math.Inf(1), uint64(0)
+	c.equals = 0
 	for _, q := range open {
 		least = min(least, math.Abs(q.P-c.Target))
 	}
@@ -204,18 +212,6 @@ func (c *choice) nearest(open []wire.AskedQuestion) (chosen *wire.AskedQuestion)
 		}
 	}
 	return chosen
-}
-
-// readMastery decodes the mastery of skills, if the choice depends on it.
-func (c *choice) readMastery(written json.RawMessage) (map[string]wire.Mastery, error) {
-	if len(c.needed) == 0 {
-		return nil, nil
-	}
-	all, err := bySkill[wire.Mastery](written)
-	if err != nil {
-		return nil, fmt.Errorf("decode mastery of a replica's step: %w", err)
-	}
-	return all, nil
 }
 
 // masteries returns the mastery of each needed skill. Where the model does not say it, or the student has

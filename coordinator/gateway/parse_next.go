@@ -20,8 +20,10 @@ const (
 	// defaultMastered is the share of right answers from which on a topic counts as learnt in mastery
 	// learning (Bloom 1968, Learning for Mastery).
 	defaultMastered = 0.8
-	maxQuestions    = 1000
-	maxNeeded       = 1000 // pairs in after
+	// defaultMaxConsecutive is the number of consecutive answers on one skill after which another skill is asked.
+	defaultMaxConsecutive = 5
+	maxQuestions          = 1000
+	maxNeeded             = 1000 // pairs in after
 )
 
 // nextFields are those of wire.NextRequest, with names that may be numbers.
@@ -36,10 +38,12 @@ type nextFields struct {
 	Mastered float64                     `json:"mastered"`
 	At       string                      `json:"at"`
 	Zone     string                      `json:"zone"`
+
+	MaxConsecutive int `json:"max_consecutive"`
 }
 
 func (f *nextFields) request() wire.NextRequest {
-	q := wire.NextRequest{Skills: textsOf(f.Skills), Target: f.Target, Mastered: f.Mastered, At: f.At, Zone: f.Zone}
+	q := wire.NextRequest{Skills: textsOf(f.Skills), Target: f.Target, Mastered: f.Mastered, At: f.At, Zone: f.Zone, MaxConsecutive: f.MaxConsecutive}
 	for _, i := range f.Items {
 		q.Items = append(q.Items, wire.Question{Item: string(i.Item), Skill: string(i.Skill)})
 	}
@@ -83,7 +87,7 @@ func decodeNextInto(body []byte, to any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(to); err != nil {
-		return fieldFault("", "a request", "skills, items, target, after, mastered, at, zone", err)
+		return fieldFault("", "a request", "skills, items, target, after, mastered, max_consecutive, at, zone", err)
 	}
 	if _, err := d.Token(); err != io.EOF { //nolint:errorlint // as documented
 		return invalidRequest("the body goes on after the JSON object")
@@ -113,6 +117,8 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 		return q, invalidRequest("target is %g, want a probability between 0 and 1", q.Target)
 	case q.Mastered < 0 || q.Mastered > 1:
 		return q, invalidRequest("mastered is %g, want a probability from 0 to 1", q.Mastered)
+	case q.MaxConsecutive < 0:
+		return q, invalidRequest("max_consecutive is %d, want a number of answers of 1 or more", q.MaxConsecutive)
 	}
 	if q.At == "" {
 		q.Target = cmp.Or(q.Target, defaultTarget)

@@ -16,16 +16,22 @@ func reasonOf(r *wire.NextReply, c *choice, isNew bool) string {
 		all = append(all, "None of the questions may be asked now.")
 	} else if r.At != "" && r.Target == 0 {
 		all = append(all, fmt.Sprintf("A right answer is expected with P = %.2f on %s, the least of %s that may be asked.",
-			r.Next.P, r.At[:len(time.DateOnly)], countOf(r.Considered, "question")))
+			r.Next.P, r.At[:len(time.DateOnly)], countOf(c.compared, "question")))
 	} else {
 		all = append(all, fmt.Sprintf("A right answer is expected with P = %.2f, the nearest to the wanted %.2f of %s that may be asked now.",
-			r.Next.P, r.Target, countOf(r.Considered, "question")))
+			r.Next.P, r.Target, countOf(c.compared, "question")))
 	}
 	if c.equals > 0 {
 		all = append(all, fmt.Sprintf("About as near: %s. Which of them comes first varies with the student.", countOf(c.equals, "other question")))
 	}
 	if r.Recent > 0 {
 		all = append(all, fmt.Sprintf("Left out, since the student was asked lately: %s.", countOf(r.Recent, "question")))
+	}
+	if c.skippedRun > 0 {
+		all = append(all, fmt.Sprintf("Skill %s is left out after %s in a row (max_consecutive).", c.overused, countOf(c.MaxConsecutive, "answer")))
+	}
+	if c.skippedMastered > 0 {
+		all = append(all, fmt.Sprintf("Left out because the skill is mastered: %s.", countOf(c.skippedMastered, "question")))
 	}
 	if r.Next != nil && isNew {
 		all = append(all, "The student has not answered anything yet: this is what the model expects of anybody.")

@@ -88,6 +88,8 @@ type NextRequest struct {
 	// comes first, unless Target says otherwise.
 	At   string `json:"at,omitempty"`
 	Zone string `json:"zone,omitempty"` // time zone in which the date begins, such as Europe/Berlin; UTC without it
+	// MaxConsecutive is the maximum number of consecutive answers on one skill while other skills may be asked; 5 without it.
+	MaxConsecutive int `json:"max_consecutive,omitempty"`
 }
 
 // NextReply is the question that a student should get next, and why.

@@ -78,6 +78,8 @@ class ClusterTest(unittest.TestCase):
         self.assertLess(now["p"]["1"], first["p"]["1"])
         self.assertEqual([s["answers"] for s in client.students(["ada", "bob"])], [3, 0])
         self.assertIn((client.next_question("ada", ["1", "2"])["next"] or {})["skill"], ("1", "2"))
+        with self.assertRaisesRegex(cohort.InvalidRequest, "max_consecutive is -1"):
+            client.next_question("ada", ["1", "2"], max_consecutive=-1)
 
     def test_wrong_arguments_are_named(self) -> None:
         client = self.model.client

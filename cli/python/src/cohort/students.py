@@ -83,6 +83,7 @@ class Students:
         target: float | None = None,
         after: Mapping[str, Sequence[str]] | None = None,
         mastered: float | None = None,
+        max_consecutive: int | None = None,
         at: date | str | None = None,
         zone: str | None = None,
         model: str | None = None,
@@ -90,12 +91,13 @@ class Students:
         """Choose the question that a student should get next, among skills or items, each with its skill.
 
         target is the wanted probability of a right answer, and after names the skills that must be mastered before one.
+        max_consecutive limits the consecutive answers on one skill while other skills may be asked; the default is 5.
         """
         if (skills is None) == (items is None):
             raise ValueError("want either skills or items: those that may be asked")
         wanted = {
             "skills": skills, "items": items, "target": target, "after": after, "mastered": mastered,
-            "at": _date_as_sent(at), "zone": zone,
+            "max_consecutive": max_consecutive, "at": _date_as_sent(at), "zone": zone,
         }  # fmt: skip
         sent = {key: value for key, value in wanted.items() if value is not None}
         path = f"/v1/students/{escape(student)}/next"
