@@ -17,7 +17,12 @@ func (c *Client) Student(ctx context.Context, model, student string) (r wire.Stu
 
 // Standings reads where each student of a class stands.
 func (c *Client) Standings(ctx context.Context, model string, students ...string) (r wire.StandingsReply, err error) {
-	_, err = c.do(ctx, http.MethodPost, studentsPath("standing", "", model), wire.StandingsRequest{Students: students}, &r)
+	return c.StandingsAt(ctx, model, wire.StandingsRequest{Students: students})
+}
+
+// StandingsAt is like Standings, for the date that the request names.
+func (c *Client) StandingsAt(ctx context.Context, model string, q wire.StandingsRequest) (r wire.StandingsReply, err error) {
+	_, err = c.do(ctx, http.MethodPost, studentsPath("standing", "", model), q, &r)
 	return r, err
 }
 

@@ -238,7 +238,11 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		{"cut", 0, "only from events before then, in microseconds since 1970"}, {"events", 0, "how many of the last events, too"},
 	}, nil, wire.StudentFeatures{}},
 
-	"/invocations": {operators | app, large | readsStudents | shared, "Predictions for sequences of answers, in MLflow's scoring protocol; CSV is taken, too", []parameter{model}, anyJSON, anyJSON},
+	"/invocations": {operators | app, large | readsStudents | shared, "Predictions for sequences of answers, in MLflow's scoring protocol; CSV is taken, too", []parameter{
+		model,
+		{"at", "", "date of the next question, such as 2027-06-14; the default is right after each student's last answer"},
+		{"zone", "", "time zone of that date and of times without an offset, such as Europe/Berlin; the default is UTC"},
+	}, anyJSON, anyJSON},
 	// one that goes back to its cluster sends those that it took meanwhile
 	"POST /v1/students/{student}/attempts": {
 		operators | app | coordinator, large | writesStudents | shared, "Record answers of a student, and get the model's prediction after the last; 202: they are recorded, and no model answered",
@@ -263,7 +267,11 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		{"zone", "", "time zone in which that date begins, such as Europe/Berlin; without it UTC"},
 	}, nil, wire.StudentView{}},
 	"POST /v1/students/{student}/next": {operators | app, readsStudents | shared, "Which of some questions a student should get next, and why", []parameter{model}, wire.NextRequest{}, wire.NextReply{}},
-	"POST /v1/students/standing":       {operators | app, readsStudents | shared, "Where each student of a class stands", []parameter{model}, wire.StandingsRequest{}, wire.StandingsReply{}},
+	"POST /v1/students/standing": {operators | app, readsStudents | shared, "Where each student of a class stands", []parameter{
+		model,
+		{"at", "", "the same as at in the body"},
+		{"zone", "", "the same as zone in the body"},
+	}, wire.StandingsRequest{}, wire.StandingsReply{}},
 	"GET /v1/models/{model}/live": {readers, 0, "How a model has predicted the answers that came in", []parameter{
 		{"version", 0, "a version; without it that with most of the traffic"}, {"days", 0, "how many of the last days; without it 28"},
 	}, nil, wire.LiveReport{}},

@@ -85,7 +85,9 @@ func (s *Service) Declare() service.Service {
 
 func (s *server) invokeEndpoint(w http.ResponseWriter, r *http.Request) error {
 	scored := r.Clone(r.Context())
-	scored.URL = &url.URL{Path: "/invocations", RawQuery: url.Values{"model": {r.PathValue("model")}}.Encode()}
+	query := r.URL.Query()
+	query.Set("model", r.PathValue("model"))
+	scored.URL = &url.URL{Path: "/invocations", RawQuery: query.Encode()}
 	return s.Score(w, scored)
 }
 

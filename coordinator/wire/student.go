@@ -59,11 +59,15 @@ const SourceData = "data"
 // StandingsRequest asks where each student of a class stands.
 type StandingsRequest struct {
 	Students []string `json:"students"` // up to 100 ids
+	// At is the date that P is for, such as 2027-06-14, if nothing is practised until then. The default is now.
+	At   string `json:"at,omitempty"`
+	Zone string `json:"zone,omitempty"` // time zone in which the date begins, such as Europe/Berlin; the default is UTC
 }
 
 // StandingsReply has the students in the order of the request.
 type StandingsReply struct {
 	Students []StudentStanding `json:"students"`
+	At       string            `json:"at,omitempty"` // the time that P is for
 }
 
 // StudentStanding is where a student stands.
@@ -75,6 +79,7 @@ type StudentStanding struct {
 	Next    *Advice            `json:"next,omitempty"`
 	Mastery map[string]Mastery `json:"mastery,omitempty"`
 	Why     string             `json:"why,omitempty"`
+	Beyond  bool               `json:"beyond_data,omitempty"` // the training data have too few pauses as long as this student's: P is only a guess
 }
 
 // NextRequest asks which question a student should get next. Exactly one of Skills and Items is needed.

@@ -73,7 +73,7 @@ func (n *dktNetwork) codes(answers []answer) (codes []int32, unknown int) {
 	return codes, unknown
 }
 
-func (n *dktNetwork) afterEach(ctx context.Context, sequences [][]answer, large bool) ([][]float32, error) {
+func (n *dktNetwork) afterEach(ctx context.Context, sequences [][]answer, _ int64, large bool) ([][]float32, error) {
 	runs := make([]*cpu.Run, len(sequences))
 	for k, s := range sequences {
 		codes, _ := n.codes(s)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 
@@ -15,28 +16,33 @@ import (
 )
 
 // frameColumns lists the columns that are read from a data frame; it may have others. Each row is one
-// answer, and the rows of a student are in the order of the answers.
-func frameColumns() []string { return []string{"student", "skill", "correct", "item"} }
+// answer. Without times, the rows of a student are in the order of the answers.
+func frameColumns() []string {
+	return append(append(make([]string, 0, len(jsonRow{})), "student", "skill", "correct", "item"), timeColumns()...)
+}
+
+// answerColumns is the number of frameColumns before the timeColumns.
+const answerColumns = 4
 
 // requiredColumns lists the frameColumns that a data frame must have.
 func requiredColumns() []string { return frameColumns()[:3] }
 
 // jsonRow has the JSON text of one row's frameColumns. An absent column is nil.
-type jsonRow [4][]byte
+type jsonRow [answerColumns + 6][]byte
 
 // frame collects the rows of a data frame by student. The students are in the order in which they
 // first appear.
 type frame struct {
 	m     *model
 	index map[string]int // student ID → index in rows
-	rows  [][]answer     // of each student
+	rows  []history      // of each student
 }
 
 func (m *model) newFrame() *frame { return &frame{m: m, index: map[string]int{}} }
 
 // add adds a row. item is nil if it is not known. where names the row for errors; these never contain
 // the student's ID.
-func (f *frame) add(where func() string, student, skill, correct, item any) error {
+func (f *frame) add(where func() string, student, skill, correct, item any, t timeCells) error {
 	name, ok := asWritten(student)
 	if !ok || name == "" {
 		return badRequest("%s, column student: want the student's id", where())
@@ -49,30 +55,30 @@ func (f *frame) add(where func() string, student, skill, correct, item any) erro
 	k, known := f.index[name]
 	if !known {
 		k = len(f.rows)
-		f.index[name], f.rows = k, append(f.rows, nil)
+		f.index[name], f.rows = k, append(f.rows, history{})
 	}
-	f.rows[k] = append(f.rows[k], a)
+	f.rows[k].add(a, t)
 	return nil
 }
 
 // addJSON decodes a row and adds it.
 func (f *frame) addJSON(where func() string, row jsonRow) (err error) {
-	var v [len(row)]any
-	for c, cell := range row {
+	var v [answerColumns]any
+	for c, cell := range row[:answerColumns] {
 		if v[c], err = decodeCell(func() string { return where() + ", column " + frameColumns()[c] }, cell); err != nil {
 			return err
 		}
 	}
-	return f.add(where, v[0], v[1], v[2], v[3])
+	return f.add(where, v[0], v[1], v[2], v[3], jsonTimeCells(row[answerColumns:]))
 }
 
 // sequences returns each student's answers, or an error if there are no students.
-func (f *frame) sequences(field string) ([][]answer, error) {
+func (f *frame) sequences(field string) ([]history, error) {
 	return f.rows, checkNotEmpty(field, f.rows)
 }
 
 // parseSplit reads {"columns": [names], "data": [[values], …]}. It ignores "index".
-func (m *model) parseSplit(text []byte) ([][]answer, error) {
+func (m *model) parseSplit(text []byte) ([]history, error) {
 	columns, data := scoring.SplitFrame(text)
 	if !jsonscan.IsObject(text) || !isList(columns) || !isList(data) {
 		return nil, badRequest("dataframe_split: want {\"columns\": [names], \"data\": [[values], …]}")
@@ -109,7 +115,7 @@ func (m *model) parseSplit(text []byte) ([][]answer, error) {
 }
 
 // locateColumns returns the index of each of the frameColumns in a header, or -1 for an absent optional column.
-func locateColumns(what string, indexOf func(column string) int) (places [4]int, err error) {
+func locateColumns(what string, indexOf func(column string) int) (places [len(jsonRow{})]int, err error) {
 	for k, want := range frameColumns() {
 		if places[k] = indexOf(want); places[k] < 0 && k < len(requiredColumns()) {
 			return places, badRequest("%s: column %q is missing, want %s", what, want, strings.Join(requiredColumns(), ", "))
@@ -137,7 +143,7 @@ func isRecord(object []byte) bool {
 }
 
 // parseRecords reads [{"student": …, "skill": …, "correct": …}, …].
-func (m *model) parseRecords(field string, text []byte) ([][]answer, error) {
+func (m *model) parseRecords(field string, text []byte) ([]history, error) {
 	notRecords := func() error {
 		return badRequest("%s: want a list of objects with %s", field, strings.Join(requiredColumns(), ", "))
 	}
@@ -162,7 +168,7 @@ func (m *model) parseRecords(field string, text []byte) ([][]answer, error) {
 }
 
 // parseColumns reads {"student": [values], "skill": [values], "correct": [values]}.
-func (m *model) parseColumns(field string, text []byte) ([][]answer, error) {
+func (m *model) parseColumns(field string, text []byte) ([]history, error) {
 	for _, column := range jsonscan.Fields(text) {
 		if !isList(column) {
 			return nil, badRequest("%s: want a list of sequences, or an object with lists of %s", field, strings.Join(requiredColumns(), ", "))
@@ -173,22 +179,42 @@ func (m *model) parseColumns(field string, text []byte) ([][]answer, error) {
 		return nil, err
 	}
 	count := jsonscan.Len(columns[0])
-	if jsonscan.Len(columns[1]) != count || jsonscan.Len(columns[2]) != count || !isAbsent(columns[3]) && jsonscan.Len(columns[3]) != count {
-		return nil, badRequest("%s: the columns are not of the same length", field)
+	for c, column := range columns {
+		if (c < len(requiredColumns()) || !isAbsent(column)) && jsonscan.Len(column) != count {
+			return nil, badRequest("%s: the columns are not of the same length", field)
+		}
 	}
 	f := m.newFrame()
-	skills, correct, items := jsonscan.Open(columns[1]), jsonscan.Open(columns[2]), jsonscan.Open(columns[3])
-	for k, student := range jsonscan.Elements(columns[0]) {
+	for k, row := range zipColumns(columns, count) {
 		where := func() string { return fmt.Sprintf("%s, row %d", field, k) }
-		if err := f.addJSON(where, jsonRow{student, skills.Next(), correct.Next(), items.Next()}); err != nil {
+		if err := f.addJSON(where, row); err != nil {
 			return nil, err
 		}
 	}
 	return f.sequences(field)
 }
 
+// zipColumns yields the first count rows of a data frame that has a list for each column.
+func zipColumns(columns jsonRow, count int) iter.Seq2[int, jsonRow] {
+	return func(yield func(int, jsonRow) bool) {
+		var cursors [len(columns)]jsonscan.Cursor
+		for c, column := range columns {
+			cursors[c] = jsonscan.Open(column)
+		}
+		for k := range count {
+			var row jsonRow
+			for c := range row {
+				row[c] = cursors[c].Next()
+			}
+			if !yield(k, row) {
+				return
+			}
+		}
+	}
+}
+
 // parseCSV reads a data frame as CSV with a header.
-func (m *model) parseCSV(text []byte) ([][]answer, error) {
+func (m *model) parseCSV(text []byte) ([]history, error) {
 	r := csv.NewReader(bytes.NewReader(text))
 	r.ReuseRecord = true
 	header, err := r.Read()
@@ -212,7 +238,7 @@ func (m *model) parseCSV(text []byte) ([][]answer, error) {
 		if err != nil {
 			return nil, badRequest("%s: %v", where(), err)
 		}
-		for c, at := range places {
+		for c, at := range places[:answerColumns] {
 			if at >= 0 && len(v[at]) > maxCell {
 				return nil, cellTooLong(where() + ", column " + frameColumns()[c])
 			}
@@ -221,7 +247,13 @@ func (m *model) parseCSV(text []byte) ([][]answer, error) {
 		if places[3] >= 0 {
 			item = v[places[3]]
 		}
-		if err := f.add(where, v[places[0]], v[places[1]], v[places[2]], item); err != nil {
+		times := newTimeCells(func(c int) (string, bool) {
+			if at := places[answerColumns+c]; at >= 0 {
+				return v[at], true
+			}
+			return "", false
+		})
+		if err := f.add(where, v[places[0]], v[places[1]], v[places[2]], item, times); err != nil {
 			return nil, err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"time"
 
 	"cohort/coordinator/scoring"
 )
@@ -51,7 +52,12 @@ func (r *Replica) predict(ctx context.Context, w http.ResponseWriter, req *http.
 		return nil, err
 	}
 	q.unknown = append(q.unknown, unknown...)
-	p, err := m.afterEach(ctx, q.rows, len(text) > largeBody)
+	zone, err := q.readDate(req.URL.Query(), time.Now())
+	if err != nil {
+		return nil, err
+	}
+	sequences := m.orderedSequences(&q, zone)
+	p, err := m.afterEach(ctx, sequences, q.at, len(text) > largeBody)
 	if err != nil {
 		return nil, err
 	}
@@ -60,22 +66,26 @@ func (r *Replica) predict(ctx context.Context, w http.ResponseWriter, req *http.
 
 // query is a parsed request of MLflow's scoring protocol.
 type query struct {
-	rows   [][]answer // of each sequence
-	skills []int      // indices of the skills in the reply, or unknownSkill; nil: all
-	named  bool       // the reply has an object by skill name for each sequence, not a list
+	rows   []history
+	skills []int // indices of the skills in the reply, or unknownSkill; nil: all
+	named  bool  // the reply has an object by skill name for each sequence, not a list
 
-	unknown []string // names of skills that the model does not know
+	date, zone string // params.at and params.zone
+	at         int64  // when the next question is asked, Unix milliseconds; 0: right after each sequence
+
+	unknown  []string // names of skills that the model does not know
+	warnings warnings
 }
 
 // unknownSkill stands for a skill that the model does not know. Lists have null in its place, and objects leave it out.
 const unknownSkill = -1
 
 // unknownSkills returns the names of the skills that the model does not know. It is an error if it knows none at all.
-func (m *model) unknownSkills(rows [][]answer) (names []string, err error) {
+func (m *model) unknownSkills(rows []history) (names []string, err error) {
 	const most = 100
 	known, seen := false, map[string]bool{}
 	for _, row := range rows {
-		for _, a := range row {
+		for _, a := range row.answers {
 			if known = known || a.skill >= 0; a.skill < 0 && !seen[a.name] && len(names) < most {
 				seen[a.name], names = true, append(names, a.name)
 			}
@@ -123,13 +133,21 @@ func (m *model) predictions(rows [][]float32, q query) []byte {
 		b = append(b, end)
 	}
 	b = append(b, ']')
-	for k, name := range q.unknown {
-		b = append(append(b, [2]string{`, "unknown": [`, ", "}[min(k, 1)]...), quoteJSON(name)...)
-	}
-	if len(q.unknown) > 0 {
-		b = append(b, ']')
-	}
+	b = appendStrings(b, "unknown", q.unknown)
+	b = appendStrings(b, "warnings", q.warnings.messages(len(rows)))
 	return append(b, "}\n"...)
+}
+
+// appendStrings appends a field with a list of strings to an object, unless the list is empty.
+func appendStrings(b []byte, field string, list []string) []byte {
+	if len(list) == 0 {
+		return b
+	}
+	before := `, "` + field + `": [`
+	for _, text := range list {
+		b, before = append(append(b, before...), quoteJSON(text)...), ", "
+	}
+	return append(b, ']')
 }
 
 // appendP appends a probability, with as many digits as it takes to read back the same float32.

@@ -52,6 +52,14 @@ func replaceNaN(text []byte) []byte {
 // isAbsent reports whether a field is missing or null.
 func isAbsent(text []byte) bool { return text == nil || string(text) == "null" }
 
+// textOrEmpty returns a value as jsonscan.Text does, or an empty string if it is absent.
+func textOrEmpty(text []byte) string {
+	if isAbsent(text) {
+		return ""
+	}
+	return string(jsonscan.Text(text))
+}
+
 // isList reports whether a value is an array, or absent, which counts as an empty array.
 func isList(text []byte) bool { return isAbsent(text) || jsonscan.IsArray(text) }
 

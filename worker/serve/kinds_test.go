@@ -177,7 +177,7 @@ func TestBothWaysToAskAgree(t *testing.T) {
 		r := startReplica(t, k.config(t))
 		log := randomLog(1100, 3)
 		for j := range log {
-			log[j].Elapsed = 0 // which /invocations does not take
+			log[j].Elapsed = 0 // the requests below have no response times
 		}
 		skills, correct, items := []string{}, []bool{}, []any{}
 		frame := bytes.Buffer{}

@@ -27,6 +27,8 @@ type model struct {
 	ids     *value.Vocabulary // finds a skill's number by its name
 	quoted  [][]byte          // the names as JSON strings
 
+	readsPauses bool // predictions depend on the time between answers
+
 	unknownAt *string // of one request: its first place with a skill that the model does not know; nil: nobody asks
 }
 
@@ -102,7 +104,7 @@ func readModel(
 	}
 	out := &model{
 		network: made, name: s.Model, version: s.Version, window: m.Window,
-		skills: m.Skills, ids: value.NewVocabulary(m.Skills),
+		skills: m.Skills, ids: value.NewVocabulary(m.Skills), readsPauses: p.Shape.Clocks > 0,
 	}
 	for _, name := range m.Skills {
 		out.quoted = append(out.quoted, quoteJSON(name))

@@ -16,8 +16,9 @@ import (
 // called from any goroutine.
 type network interface {
 	// afterEach returns P(correct) of each skill after each sequence of answers. Those of a large
-	// request are computed when nothing else waits.
-	afterEach(ctx context.Context, sequences [][]answer, large bool) ([][]float32, error)
+	// request are computed when nothing else waits. at is the planned time of the questions in Unix milliseconds; 0: right
+	// after the last answer.
+	afterEach(ctx context.Context, sequences [][]answer, at int64, large bool) ([][]float32, error)
 	// step adds a student's answers from a position on to his state, and then answers questions. had is a
 	// state of him, from any position, or nil.
 	step(ctx context.Context, had state, from uint64, answers []answer, q questions) (outcome, error)

@@ -319,10 +319,16 @@ func (n *rektNetwork) readAtOnce(answers []answer) []rekt.Answer {
 	return all
 }
 
-func (n *rektNetwork) afterEach(ctx context.Context, sequences [][]answer, large bool) ([][]float32, error) {
+func (n *rektNetwork) afterEach(ctx context.Context, sequences [][]answer, at int64, large bool) ([][]float32, error) {
 	runs, p := make([]*rektRun, len(sequences)), make([][]float32, len(sequences))
 	for k, s := range sequences {
-		r := &rektRun{most: n.most, answers: n.readAtOnce(s[(len(s)-1)/n.most*n.most:]), p: make([]float32, n.p.Skills()), state: rektState{memory: &rekt.Memory{}}}
+		r := &rektRun{most: n.most, p: make([]float32, n.p.Skills()), state: rektState{memory: &rekt.Memory{}}}
+		remembered, last := s[(len(s)-1)/n.most*n.most:], s[len(s)-1].answered
+		if last == 0 {
+			r.answers = n.readAtOnce(remembered)
+		} else if r.answers = n.readAll(remembered); at != 0 {
+			r.at = rekt.Answer{Asked: max(at, last), Planned: true}
+		}
 		runs[k], p[k] = r, r.p
 	}
 	if err := n.run(ctx, large, runs...); err != nil {

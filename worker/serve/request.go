@@ -49,7 +49,7 @@ func (m *model) parseJSON(text []byte) (q query, err error) {
 }
 
 // parseRows reads the value of inputs or instances: a list of sequences, or a data frame.
-func (m *model) parseRows(field string, text []byte) (all [][]answer, err error) {
+func (m *model) parseRows(field string, text []byte) (all []history, err error) {
 	if jsonscan.IsObject(text) {
 		return m.parseColumns(field, text)
 	}
@@ -64,20 +64,20 @@ func (m *model) parseRows(field string, text []byte) (all [][]answer, err error)
 		if jsonscan.IsObject(row) {
 			parse = m.parseNamed
 		}
-		answers, err := parse(at, row)
+		h, err := parse(at, row)
 		if err != nil {
 			return nil, err
 		}
-		if len(answers) == 0 {
+		if len(h.answers) == 0 {
 			return nil, badRequest("%s is empty: a sequence has one answer at least", at)
 		}
-		all = append(all, answers)
+		all = append(all, h)
 	}
 	return all, checkNotEmpty(field, all)
 }
 
 // checkNotEmpty returns an error if there are no sequences.
-func checkNotEmpty(field string, rows [][]answer) error {
+func checkNotEmpty(field string, rows []history) error {
 	if len(rows) == 0 {
 		return badRequest("%s is empty", field)
 	}
@@ -85,49 +85,35 @@ func checkNotEmpty(field string, rows [][]answer) error {
 }
 
 // parseCodes reads a list of interaction codes, which may be written as 3.0.
-func (m *model) parseCodes(at string, text []byte) ([]answer, error) {
+func (m *model) parseCodes(at string, text []byte) (history, error) {
 	if !jsonscan.IsArray(text) {
-		return nil, badRequest("%s is %s, want a list of interaction codes", at, shortenValue(text))
+		return history{}, badRequest("%s is %s, want a list of interaction codes", at, shortenValue(text))
 	}
 	answers := make([]answer, jsonscan.Len(text))
 	for k, v := range jsonscan.Elements(text) {
 		f, err := strconv.ParseFloat(string(v), 64)
 		c := int32(f)
 		if err != nil || f != float64(c) {
-			return nil, badRequest("%s[%d] is %s, want an interaction code, a whole number", at, k, shortenValue(v))
+			return history{}, badRequest("%s[%d] is %s, want an interaction code, a whole number", at, k, shortenValue(v))
 		}
 		if c < 0 || int(c) >= 2*len(m.skills) {
-			return nil, badRequest("%s[%d]: code %d is not from 0 to %d: skill k of %d is 2k wrong, 2k+1 right", at, k, c,
+			return history{}, badRequest("%s[%d]: code %d is not from 0 to %d: skill k of %d is 2k wrong, 2k+1 right", at, k, c,
 				2*len(m.skills)-1, len(m.skills))
 		}
 		answers[k] = answer{skill: int64(c / 2), right: c%2 == 1}
 	}
-	return answers, nil
+	return history{answers: answers}, nil
 }
 
-// parseNamed reads {"skills": [names], "correct": [0 or 1]}, and "items" where there are some.
-func (m *model) parseNamed(at string, text []byte) ([]answer, error) {
-	names, lists := []string{"skills", "correct", "items"}, make([][]byte, 3)
-	for name, list := range jsonscan.Fields(text) {
-		if !isList(list) {
-			return nil, badRequest("%s is %s, want {\"skills\": [names], \"correct\": [0 or 1]}", at, shortenValue(text))
-		}
-		k := slices.Index(names, string(name))
-		if k < 0 {
-			return nil, badRequest("%s: field %.40q is unknown, want skills and correct, and items if they are known", at, name)
-		}
-		lists[k] = list
+// parseNamed reads {"skills": [names], "correct": [0 or 1]}. It may have further lists: items, times, elapsed, order and together.
+func (m *model) parseNamed(at string, text []byte) (h history, err error) {
+	lists, err := namedLists(at, text)
+	if err != nil {
+		return h, err
 	}
-	count := jsonscan.Len(lists[0])
-	if n := jsonscan.Len(lists[1]); n != count {
-		return nil, badRequest("%s has %d skills and %d of correct", at, count, n)
-	}
-	if n := jsonscan.Len(lists[2]); !isAbsent(lists[2]) && n != count {
-		return nil, badRequest("%s has %d skills and %d items; write null for an item that is not known", at, count, n)
-	}
-	answers := make([]answer, count)
-	skills, correct, items := jsonscan.Open(lists[0]), jsonscan.Open(lists[1]), jsonscan.Open(lists[2])
-	for k := range answers {
+	count := jsonscan.Len(lists[1])
+	h.answers = make([]answer, 0, count)
+	for k, row := range zipColumns(lists, count) {
 		place := func(field string) string {
 			if field != "correct" {
 				field += "s"
@@ -135,17 +121,50 @@ func (m *model) parseNamed(at string, text []byte) ([]answer, error) {
 			return fmt.Sprintf("%s.%s[%d]", at, field, k)
 		}
 		var v [3]any
-		var err error
-		for c, cell := range [3][]byte{skills.Next(), correct.Next(), items.Next()} {
+		for c, cell := range row[1:answerColumns] {
 			if v[c], err = decodeCell(func() string { return place(frameColumns()[1+c]) }, cell); err != nil {
-				return nil, err
+				return h, err
 			}
 		}
-		if answers[k], err = m.answer(place, v[0], v[1], v[2]); err != nil {
-			return nil, err
+		a, err := m.answer(place, v[0], v[1], v[2])
+		if err != nil {
+			return h, err
+		}
+		h.add(a, jsonTimeCells(row[answerColumns:]))
+	}
+	return h, nil
+}
+
+// namedLists returns the lists of a sequence as the columns of a data frame without students, and checks their lengths.
+func namedLists(at string, text []byte) (lists jsonRow, err error) {
+	// See orderedSequences for why together is accepted and not read.
+	names := append(append([]string{"together", "skills", "correct", "items"}, timeColumns()...), "times")
+	for name, list := range jsonscan.Fields(text) {
+		if !isList(list) {
+			return lists, badRequest("%s is %s, want {\"skills\": [names], \"correct\": [0 or 1]}", at, shortenValue(text))
+		}
+		switch k := slices.Index(names, string(name)); {
+		case k < 0:
+			return lists, badRequest("%s: field %.40q is unknown, want skills and correct, and optionally items, times, elapsed, order and together", at, name)
+		case names[k] == "times":
+			lists[answerColumns] = list
+		case names[k] != "together":
+			lists[k] = list
 		}
 	}
-	return answers, nil
+	count := jsonscan.Len(lists[1])
+	if n := jsonscan.Len(lists[2]); n != count {
+		return lists, badRequest("%s has %d skills and %d of correct", at, count, n)
+	}
+	if n := jsonscan.Len(lists[3]); !isAbsent(lists[3]) && n != count {
+		return lists, badRequest("%s has %d skills and %d items; write null for an item that is not known", at, count, n)
+	}
+	for c, list := range lists[answerColumns:] {
+		if n := jsonscan.Len(list); !isAbsent(list) && n != count {
+			return lists, badRequest("%s has %d skills and %d values of %s, want one for each skill", at, count, n, timeColumns()[c])
+		}
+	}
+	return lists, nil
 }
 
 // answer reads one answer. item is nil if it is not known. place returns where the request has the
@@ -221,7 +240,7 @@ func readCorrect(at func() string, v any) (bool, error) {
 	return right, nil
 }
 
-// parseParams reads {"skills": [names], "output": "list" or "named"}.
+// parseParams reads {"skills": [names], "output": "list" or "named", "at": date, "zone": name}.
 func (m *model) parseParams(text []byte, q *query) error {
 	if !jsonscan.IsObject(text) {
 		return badRequest("params is no object")
@@ -236,8 +255,12 @@ func (m *model) parseParams(text []byte, q *query) error {
 			if q.named = string(output) == "named"; !q.named && string(output) != "list" {
 				return badRequest("params.output is %s, want \"list\" or \"named\"", shortenValue(output))
 			}
+		case "at":
+			q.date = textOrEmpty(v)
+		case "zone":
+			q.zone = textOrEmpty(v)
 		default:
-			return badRequest("params.%.40s is unknown, want skills or output", name)
+			return badRequest("params.%.40s is unknown, want skills, output, at or zone", name)
 		}
 	}
 	if skills == nil {

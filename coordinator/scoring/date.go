@@ -1,0 +1,38 @@
+package scoring
+
+import (
+	"fmt"
+	"time"
+	_ "time/tzdata" // for machines that have no zone files
+)
+
+// ParseDate parses the parameters at and zone, which say when the next question is asked. at is a date, which begins at
+// midnight in zone, or a date and time. An empty at means now, and so does today's date. An empty zone means UTC.
+func ParseDate(at, zone string, now time.Time) (time.Time, *time.Location, error) {
+	location, err := time.LoadLocation(zone)
+	if err != nil {
+		return now, nil, fmt.Errorf("zone %.60q is no time zone such as Europe/Berlin", zone)
+	}
+	now = now.In(location).Truncate(time.Second)
+	if at == "" || at == now.Format(time.DateOnly) {
+		return now, location, nil
+	}
+	for _, layout := range []string{time.RFC3339, time.DateOnly, "2006-01-02T15:04:05", time.DateTime, time.DateTime + "Z07:00"} {
+		if t, err := time.ParseInLocation(layout, at, location); err == nil {
+			return t, location, nil
+		}
+	}
+	return now, nil, fmt.Errorf("at is %.60q; want a date such as 2027-06-14, or a time such as 2027-06-14T08:00:00+02:00", at)
+}
+
+// FromQueryOrBody returns the value of a parameter that may be in a request's query or in its body. It returns an error if
+// the two differ.
+func FromQueryOrBody(name, query, body string) (string, error) {
+	switch {
+	case body == "":
+		return query, nil
+	case query != "" && query != body:
+		return "", fmt.Errorf("%s is %.60q in the query and %.60q in the body: send only one of them", name, query, body)
+	}
+	return body, nil
+}

@@ -1,0 +1,52 @@
+package table
+
+import (
+	"iter"
+	"strings"
+	"time"
+
+	"cohort/dataplane/settings"
+	"cohort/dataplane/value"
+)
+
+// TimeParser parses the times, response times and order numbers of rows that do not come from a file, by the rules of an
+// import. It is for one goroutine.
+type TimeParser struct{ m *Mapper }
+
+// NewTimeParser returns a parser for the rows of one table. Times without an offset are in zone. times yields the whole time
+// column, possibly several times: only the column as a whole says what a value such as 01/02/2024 means.
+func NewTimeParser(times iter.Seq[string], zone *time.Location) TimeParser {
+	const column = "time"
+	m := NewMapper(settings.Columns{Time: column}, nil, Bounds{})
+	m.zone = zone
+	m.beginColumns(func(name string, visit func(string) bool) error {
+		if name == column {
+			times(visit)
+		}
+		return nil
+	}, false)
+	return TimeParser{m}
+}
+
+// Time returns a time in Unix microseconds. If value.Clock is false for the result, the number only gives an order.
+func (p TimeParser) Time(text string) (int64, *Fault) { return p.m.timeOf(cellValue(text)) }
+
+// Elapsed returns a response time in milliseconds, or 0 if it is missing or implausible.
+func (p TimeParser) Elapsed(text string) (int64, *Fault) { return p.m.elapsedOf(cellValue(text)) }
+
+// Order returns the number that orders answers with the same time, or 0 if it is missing.
+func (p TimeParser) Order(text string) (int64, *Fault) {
+	order, ok := parseOrder(cellValue(text))
+	if !ok {
+		return 0, p.m.fault(FieldOrder, "the value is not a whole number")
+	}
+	return order, nil
+}
+
+// cellValue trims a cell, and returns an empty string for a marker of a missing value.
+func cellValue(text string) string {
+	if text = strings.TrimSpace(text); value.Missing(text) {
+		return ""
+	}
+	return text
+}
