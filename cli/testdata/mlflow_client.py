@@ -97,7 +97,34 @@ def models_predict_as_their_replicas():
         np.testing.assert_allclose(got, pd.DataFrame(want)[got.columns], rtol=0, atol=1e-5, err_msg=uri)
 
 
+def loaded_models_read_times_as_their_replicas():
+    """Each form of a time column gives the same predictions, and a warning in the same cases."""
+    answers = pd.DataFrame(job["answers"])[:102]
+    minutes = pd.Series(np.arange(len(answers))[::-1] // 2 * 700)  # newest first, in pairs of the same time
+    times = pd.Timestamp("2026-03-10") + pd.to_timedelta(minutes, unit="min")
+    seconds = (times - pd.Timestamp(0)) // pd.Timedelta(seconds=1)
+    forms = {
+        "datetime": times, "with a zone": times.dt.tz_localize("Asia/Tokyo"), "text": times.astype(str), "date": times.dt.date,
+        "seconds": seconds + 0.5, "milliseconds": seconds * 1000, "nanoseconds": seconds * 10**9, "spreadsheet": seconds / 86400 + 25569,
+        "compact": times.dt.strftime("%Y%m%d").astype(int), "order": minutes, "words": "soon", "a gap": times.mask(times.index == 7),
+    }
+    for name in ("algebra", "classic"):
+        model = mlflow.pyfunc.load_model(f"models:/{name}/1")
+        for form, column in forms.items():
+            for params in ({}, {"at": "2026-04-28T23:00:00", "zone": "Pacific/Auckland"}, {"at": "2026-03-20"}):
+                frame, case = answers.assign(time=column), f"{name}, {form}, {params}"
+                url = f"{job['url']}/endpoints/{name}/invocations"
+                want = requests.post(url, frame.to_csv(), params=params, headers={"Content-Type": "text/csv"}).json()
+                with warnings.catch_warnings(record=True) as caught:
+                    warnings.simplefilter("always")
+                    got = model.predict(frame, params=params)
+                np.testing.assert_allclose(got, want["predictions"], rtol=0, atol=1e-5, err_msg=case)
+                for said in (str([w.message for w in caught]), str(want.get("warnings"))):
+                    assert ("time is ignored" in said) == (form in ("words", "a gap")), f"{case}: {said}"
+
+
 trainings_are_runs()
 models_are_registered()
 models_predict_as_their_replicas()
+loaded_models_read_times_as_their_replicas()
 json.dump(mlflow.__version__, out)

@@ -27,6 +27,13 @@ const (
 //go:embed cohort_model.py
 var loader []byte
 
+// signature declares the params of predict in MLmodel. MLflow drops params that a model does not declare.
+const signature = `signature:
+  inputs: null
+  outputs: null
+  params: '[{"name": "at", "type": "string", "default": "", "shape": null}, {"name": "zone", "type": "string", "default": "", "shape": null}]'
+`
+
 // modelFiles are those of a version's folder, which is a model of the flavour python_function.
 var modelFiles = []string{"MLmodel", "code/cohort_model.py", "model.onnx", "python_env.yaml", "requirements.txt"} //nolint:gochecknoglobals // only read
 
@@ -84,6 +91,7 @@ func (s *server) downloadModelFile(w http.ResponseWriter, r *http.Request, versi
 	case "MLmodel":
 		fmt.Fprintf(&content, "run_id: %q\nflavors:\n  python_function:\n    loader_module: cohort_model\n    code: code\n"+
 			"    data: model.onnx\n    env: {virtualenv: python_env.yaml}\n", version.Job)
+		content.WriteString(signature)
 	case "python_env.yaml":
 		content.WriteString("build_dependencies: [pip]\ndependencies: [-r requirements.txt]\n")
 	case "requirements.txt":

@@ -59,6 +59,12 @@ class ClusterTest(unittest.TestCase):
         right = self.answers.groupby("Pupil")["correct"].mean()
         self.assertGreater(p.mean(axis=1).corr(right), 0.5)
 
+    def test_unreadable_times_are_ignored_with_a_warning(self) -> None:
+        untimed = self.answers.drop(columns="order_id")
+        with self.assertWarnsRegex(UserWarning, "the column time is ignored"):
+            p = self.model.predict(untimed.assign(order_id="soon"))
+        pd.testing.assert_frame_equal(p, self.model.predict(untimed))
+
     def test_a_job_has_frames_of_epochs_results_and_predictions(self) -> None:
         self.assertEqual(list(self.model.metrics()["epoch"]), [1, 2, 3, 4, 5, 6])
         results, held_out = self.model.results(), self.model.predictions()
@@ -77,6 +83,9 @@ class ClusterTest(unittest.TestCase):
         self.assertEqual((now["answers"], now["at"]), (3, "2030-01-01T00:00:00Z"))
         self.assertLess(now["p"]["1"], first["p"]["1"])
         self.assertEqual([s["answers"] for s in client.students(["ada", "bob"])], [3, 0])
+        with self.assertRaisesRegex(cohort.InvalidRequest, "2020-01-01"):
+            client.students(["ada"], at=date(2020, 1, 1))
+        self.assertEqual(client.students(["ada"], at=date(2030, 1, 1), zone="UTC")[0]["p"], now["p"])
         self.assertIn((client.next_question("ada", ["1", "2"])["next"] or {})["skill"], ("1", "2"))
         with self.assertRaisesRegex(cohort.InvalidRequest, "max_consecutive is -1"):
             client.next_question("ada", ["1", "2"], max_consecutive=-1)

@@ -32,7 +32,10 @@ class FramesTest(unittest.TestCase):
             [
                 (
                     ["b", "a"],
-                    {"columns": ["student", "skill", "correct"], "data": [["b", 3, 1], ["a", 2, 0], ["b", 1, 1]]},
+                    {
+                        "columns": ["student", "skill", "correct", "time"],
+                        "data": [["b", 3, 1, "2026-01-01"], ["a", 2, 0, "2026-01-02"], ["b", 1, 1, "2026-01-03"]],
+                    },
                 )
             ],
         )
@@ -46,10 +49,15 @@ class FramesTest(unittest.TestCase):
             students += some
         self.assertEqual(students, list(range(12_000)))
 
-    def test_a_time_that_may_mean_two_days_is_refused(self) -> None:
-        frame = pd.DataFrame({"who": ["a"], "what": [1], "right": [1], "when": ["01/02/26"]})
-        with self.assertRaisesRegex(ValueError, "time='when'.*pandas.to_datetime"):
-            list(split_by_student(frame, COLUMNS))
+    def test_times_are_sent_as_training_reads_them(self) -> None:
+        for when, want in [
+            (["02/01/26", "01/01/26"], ["02/01/26", "01/01/26"]),
+            ([1767225600001, 1767225600000], [1767225600000, 1767225600001]),
+            (pd.to_datetime(pd.Series(["2026-01-02 10:00+01:00", None])), ["2026-01-02 10:00:00+01:00", None]),
+        ]:
+            frame = pd.DataFrame({"who": "a", "what": 1, "right": 1, "when": when})
+            [(_, sent)] = split_by_student(frame, COLUMNS)
+            self.assertEqual([row[-1] for row in sent["data"]], want)
 
     def test_equal_frames_give_equal_bytes(self) -> None:
         self.assertEqual(*(pack_frame(pd.DataFrame({"a": [1, 2]})).read() for _ in range(2)))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from cohort.errors import JobFailed, Unavailable
 from cohort.frames import pack_frame
@@ -84,7 +84,9 @@ class Client(Jobs, Students, Models):
         if not done["result"].get("promoted", True):
             raise JobFailed(f"{name}@{version} is trained but not deployed: {done['result'].get('why')}")
         self._await_version(name, version)
-        return Model(self, name, version, done["id"], form["columns"])
+        overrides = cast("Mapping[str, Any]", settings or {}).get("data", {}).get("columns", {})
+        columns = {key: value for key, value in overrides.items() if isinstance(value, str)}
+        return Model(self, name, version, done["id"], form["columns"] | columns)
 
     def _await_version(self, model: str, version: int) -> None:
         """Wait until a version answers all requests for its model."""

@@ -13,6 +13,9 @@ if TYPE_CHECKING:
 # What an answer consists of, in the words of a job file.
 FIELDS = ("student", "item", "skill", "correct", "time")
 
+# Optional columns of a prediction: the response time in milliseconds, and the order of answers with the same time.
+TIME_FIELDS = ("elapsed", "order")
+
 # The cluster's CSV has an apostrophe before text that a spreadsheet would evaluate as a formula.
 _ESCAPED_FORMULA = r"^'([' ]*[=+@\t\r\n-])"
 
@@ -49,13 +52,17 @@ def read_predictions(text: bytes) -> DataFrame:
 
 def split_by_student(data: DataFrame, columns: Mapping[str, str]) -> Iterator[tuple[list[Any], dict[str, Any]]]:
     """Yield the students of a data frame and their answers as requests take them, some thousand students each."""
-    if columns.get("time"):
-        data = data.iloc[_times_of(data, columns["time"]).reset_index(drop=True).sort_values(kind="stable").index]
-    used = {columns[field]: field for field in ("student", "skill", "correct", "item") if columns.get(field)}
-    data = data[list(used)].rename(columns=used).dropna(subset=["student", "skill", "correct"])
+    data = data.reset_index(drop=True)
+    sent = {field: _column(data, columns[field]) for field in (*FIELDS, *TIME_FIELDS) if columns.get(field)}
+    data = _pandas().DataFrame(sent).dropna(subset=["student", "skill", "correct"])
+    if "time" in data:
+        data = _sort_by_time(data)
+    for field in ("time", *TIME_FIELDS):
+        if field in data and not _pandas().api.types.is_numeric_dtype(data[field]):
+            data[field] = data[field].astype(str).where(data[field].notna())  # as in the CSV that training reads
     number, students = _pandas().factorize(data["student"])
     count = _pandas().Series(number).value_counts().sort_index()
-    part = count.cumsum() // 200_000 + count.index // 5_000  # both only grow, and so does their sum
+    part = count.cumsum() // 150_000 + count.index // 5_000  # both only grow, and so does their sum
     for k in part.unique():
         members = part.index[part == k]
         rows = data[(number >= members[0]) & (number <= members[-1])]
@@ -63,19 +70,26 @@ def split_by_student(data: DataFrame, columns: Mapping[str, str]) -> Iterator[tu
         yield list(students[members]), {"columns": list(cells.columns), "data": cells.to_numpy().tolist()}
 
 
-def _times_of(data: DataFrame, name: str) -> Any:
-    """Return the column that orders answers; date and time of day may stand in two."""
-    parts = [name] if name in data.columns else name.split(" + ")
-    times = data[parts[0]] if len(parts) == 1 else data[parts].astype(str).agg(" ".join, axis=1)
-    types = _pandas().api.types
-    if types.is_numeric_dtype(times) or types.is_datetime64_any_dtype(times):
-        return times
-    try:
-        return _pandas().to_datetime(times, format="ISO8601", utc=True)
-    except ValueError as e:
-        raise ValueError(
-            f"time={name!r} is no number and no ISO 8601 time: pandas.to_datetime makes times of it"
-        ) from e
+def seconds_as_milliseconds(data: DataFrame, column: str) -> DataFrame:
+    """Return a data frame in which the numbers of a column are multiplied by 1000. Durations stay as they are."""
+    if not _pandas().api.types.is_numeric_dtype(data[column]):
+        return data
+    return data.assign(**{column: (data[column].astype(float) * 1000).round(3)})
+
+
+def _column(data: DataFrame, name: str) -> Any:
+    """Return a column. "A + B" joins two, such as a date and a time of day."""
+    if name in data.columns:
+        return data[name]
+    return data[name.split(" + ")].astype(str).fillna("").agg(" ".join, axis=1)
+
+
+def _sort_by_time(data: DataFrame) -> DataFrame:
+    """Sort rows by time if pandas can read all times. Servers of earlier releases read rows in the given order."""
+    times = data["time"]
+    if not _pandas().api.types.is_numeric_dtype(times):
+        times = _pandas().to_datetime(times, format="ISO8601", utc=True, errors="coerce")
+    return data if times.isna().any() else data.loc[times.sort_values(kind="stable").index]
 
 
 def _pandas() -> Any:

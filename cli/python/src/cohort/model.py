@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from cohort.frames import TIME_FIELDS, seconds_as_milliseconds
+
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
+    from datetime import date
 
     from pandas import DataFrame
 
@@ -23,16 +26,29 @@ class Model:
         """Return the name and the version."""
         return f"<cohort model {self.name}@{self.version}>"
 
-    def predict(self, data: DataFrame, skills: Sequence[str] | None = None) -> DataFrame:
+    def predict(
+        self,
+        data: DataFrame,
+        skills: Sequence[str] | None = None,
+        *,
+        at: date | str | None = None,
+        zone: str | None = None,
+    ) -> DataFrame:
         """Return the probability that each student answers the next question on each skill right.
 
-        data has a row for each answer so far, and the same columns as what the model was trained on.
+        data has a row for each answer so far, and the same columns as what the model was trained on. at is the
+        date of the next question; the default is right after each student's last answer. zone is the time zone of at
+        and of times without an offset; the default is the time_zone of the training data, or else UTC.
         """
         needed = {field: self._columns[field] for field in ("student", "skill", "correct")}
         # Names such as $question are those of no column.
         named = {field: column for field, column in needed.items() if not column.startswith("$")}
-        named |= {field: self._columns[field] for field in ("item", "time") if self._columns.get(field) in data.columns}
-        return self.client.predict(data, skills, columns=named, model=self.name)
+        optional = ("item", "time", *TIME_FIELDS)
+        named |= {field: self._columns[field] for field in optional if self._columns.get(field) in data.columns}
+        if self._columns.get("elapsed_unit") == "s" and "elapsed" in named:
+            data = seconds_as_milliseconds(data, named["elapsed"])
+        zone = zone or self._columns.get("time_zone")
+        return self.client.predict(data, skills, at=at, zone=zone, columns=named, model=self.name)
 
     def metrics(self) -> DataFrame:
         """Return the metrics of each epoch."""

@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import warnings
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, cast
 
 from cohort.errors import NotFound
-from cohort.frames import FIELDS, check_frame, new_frame, split_by_student
+from cohort.frames import FIELDS, TIME_FIELDS, check_frame, new_frame, split_by_student
+from cohort.students import date_as_sent
 from cohort.transport import Transport, escape
 from cohort.types import LiveItem, LiveReport, RegisteredModel
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
+    from datetime import date
 
     from pandas import DataFrame
+
+# Columns that /invocations reads by their names, with the field of each.
+_USUAL_NAMES = {"time_us": "time", "elapsed_ms": "elapsed", "elapsed": "elapsed", "order": "order"}
 
 
 class Models:
@@ -40,25 +46,34 @@ class Models:
         data: DataFrame,
         skills: Sequence[str] | None = None,
         *,
+        at: date | str | None = None,
+        zone: str | None = None,
         columns: Mapping[str, str] | None = None,
         model: str | None = None,
     ) -> DataFrame:
         """Return the probability that each student answers the next question on each skill right.
 
-        data has a row for each answer so far. columns says which columns are the student, skill, correct, item and
-        time; those that it leaves out are recognised by their names. The result has a row for each student.
+        data has a row for each answer so far. columns says which columns are the student, skill, correct, item, time,
+        elapsed and order; those that it leaves out are recognised by their names. The result has a row per student.
+
+        at is the date of the next question; the default is right after each student's last answer. zone is the time
+        zone of at and of times without an offset; the default is UTC. Unreadable times are ignored with a warning.
         """
         found = self._recognize_columns(data, columns or {}, needed=("student", "skill", "correct"))
         if found.get("layout"):
             raise ValueError("data has a row for each student: want one for each answer, as DataFrame.melt makes it")
-        names = {field: found["columns"][field] for field in FIELDS if found["columns"].get(field)}
-        params: dict[str, Any] = {"output": "named"}
+        names = {field: column for column, field in _USUAL_NAMES.items() if column in data.columns}
+        names |= {field: found["columns"][field] for field in (*FIELDS, *TIME_FIELDS) if found["columns"].get(field)}
+        given = {"output": "named", "at": date_as_sent(at), "zone": zone}
+        params: dict[str, Any] = {key: value for key, value in given.items() if value is not None}
         if skills is not None:
             params["skills"] = [str(s) for s in skills]
         rows: list[dict[str, object]] = []
         for students, frame in split_by_student(data, names):
             sent = {"dataframe_split": frame, "params": params}
             answer = self._transport.request("POST", "/invocations", sent, query={"model": model}).json()
+            for warning in answer.get("warnings", []):
+                warnings.warn(warning, stacklevel=2)
             rows += [{"student": s, **p} for s, p in zip(students, answer["predictions"], strict=True)]
         return new_frame(rows).set_index("student")
 
@@ -68,8 +83,8 @@ class Models:
         """Return the keys ``columns`` and ``layout`` of a job file for a data frame. Names that are given count."""
         header = check_frame(data)
         for field, name in named.items():
-            if field not in FIELDS:
-                raise ValueError(f"columns has the key {field!r}: want {', '.join(FIELDS)}")
+            if field not in (*FIELDS, *TIME_FIELDS):
+                raise ValueError(f"columns has the key {field!r}: want {', '.join((*FIELDS, *TIME_FIELDS))}")
             if name not in header:
                 raise ValueError(f"{field}={name!r}: data has no such column; it has {', '.join(header)}")
         found: dict[str, Any] = {"columns": {}}

@@ -59,19 +59,25 @@ class Students:
 
         limit says how many answers; before is the field ``older`` of the page of answers that came before.
         """
-        query = {"at": _date_as_sent(at), "zone": zone, "limit": limit, "before": before, "model": model}
+        query = {"at": date_as_sent(at), "zone": zone, "limit": limit, "before": before, "model": model}
         return cast(Standing, self._transport.request("GET", f"/v1/students/{escape(student)}", query=query).json())
 
-    def students(self, students: Sequence[str], *, model: str | None = None) -> list[Standing]:
-        """Return where each student of a class stands."""
+    def students(
+        self,
+        students: Sequence[str],
+        *,
+        at: date | str | None = None,
+        zone: str | None = None,
+        model: str | None = None,
+    ) -> list[Standing]:
+        """Return the knowledge state of each student of a class, now or at a date."""
         if isinstance(students, str):
             raise TypeError("students is a text: want a list of ids")
         found: list[Standing] = []
+        query = {"at": date_as_sent(at), "zone": zone, "model": model}
         for k in range(0, len(students), _CLASS):
             ids = {"students": list(students[k : k + _CLASS])}
-            found += self._transport.request("POST", "/v1/students/standing", ids, query={"model": model}).json()[
-                "students"
-            ]
+            found += self._transport.request("POST", "/v1/students/standing", ids, query=query).json()["students"]
         return found
 
     def next_question(
@@ -97,7 +103,7 @@ class Students:
             raise ValueError("want either skills or items: those that may be asked")
         wanted = {
             "skills": skills, "items": items, "target": target, "after": after, "mastered": mastered,
-            "max_consecutive": max_consecutive, "at": _date_as_sent(at), "zone": zone,
+            "max_consecutive": max_consecutive, "at": date_as_sent(at), "zone": zone,
         }  # fmt: skip
         sent = {key: value for key, value in wanted.items() if value is not None}
         path = f"/v1/students/{escape(student)}/next"
@@ -115,5 +121,6 @@ def _attempt_as_sent(attempt: Attempt | Mapping[Hashable, Any]) -> dict[str, obj
     return sent
 
 
-def _date_as_sent(at: date | str | None) -> str | None:
+def date_as_sent(at: date | str | None) -> str | None:
+    """Return the parameter at of a request."""
     return at.isoformat() if isinstance(at, date) else at
