@@ -63,6 +63,18 @@ test('a teacher finds the weakest skill of a class, and who is weakest in it', a
   await page.getByRole('heading', { name: new RegExp(`Repeat now.*${skill}`) }).waitFor()
 })
 
+test('a class has a forecast for the day of a test', async () => {
+  const at = new Date(Date.now() + 300 * 86_400_000).toISOString().slice(0, 10)
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
+  await show(classHash(['amara']), 'Class')
+  await page.getByLabel('Plan for a test on').fill(at)
+  await page.getByText('Only a guess for amara').waitFor()
+  const { p, mastery } = await readStudent('amara', `?${new URLSearchParams({ at, zone })}`)
+  const least = Math.min(...Object.keys(mastery).map((skill) => p[skill]))
+  await page.getByText(`Its average chance is ${(100 * least).toFixed()} %`).waitFor()
+  await expectAccessible(page)
+})
+
 test('a link shows a class that is larger than one request, on a phone', async () => {
   const more = Array.from({ length: 90 }, (_, k) => `pupil-${k}`)
   await sendClass(cluster, { skills: topics, ids: more, answers: 5 })

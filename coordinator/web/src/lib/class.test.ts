@@ -48,3 +48,8 @@ test('a model without masteries gives chances', () => {
   expect(gridOf([bob])).toMatchObject({ ofMastery: false, skills: [{ name: 'carry' }, { name: 'add' }] })
   expect(gridOf([bob, standing('ada', { add: 0.9 })]).skills).toMatchObject([{ name: 'add', mean: 0.8 }])
 })
+
+test('a forecast has the chances in the practised skills', () => {
+  const ada = { ...standing('ada', { add: 0.9 }), p: { add: 0.4, carry: 0.2 } }
+  expect(gridOf([ada], true)).toMatchObject({ ofMastery: false, skills: [{ name: 'add', mean: 0.4 }] })
+})

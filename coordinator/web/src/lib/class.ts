@@ -4,7 +4,10 @@ import { write } from './api'
 import { sortRows } from './sort'
 import type { Student } from './types'
 
-export type Standing = Pick<Student, 'student' | 'answers' | 'model' | 'why' | 'p' | 'mastery'>
+export type Standing = Pick<
+  Student,
+  'student' | 'answers' | 'model' | 'why' | 'p' | 'mastery' | 'beyond_data'
+>
 
 // Limits of POST /v1/students/standing.
 const mostStudents = 100
@@ -39,13 +42,18 @@ export function formatIds(ids: string[]): string {
 }
 
 // readStandings reads where the students stand. What can't be an id is a student without answers, and fails no request.
-export async function readStandings(ids: string[], model: string): Promise<Standing[]> {
+// at is a date in the browser's time zone, such as 2027-06-14; empty: now.
+export async function readStandings(ids: string[], model: string, at: string): Promise<Standing[]> {
+  const date = at ? { at, zone: Intl.DateTimeFormat().resolvedOptions().timeZone } : {}
   const valid = (id: string) => new Blob([id]).size <= mostBytes && !id.includes('\0')
   const asked = ids.filter(valid)
   const all: Standing[] = []
   for (let k = 0; k < asked.length; k += mostStudents) {
     const path = `/v1/students/standing?${new URLSearchParams({ model })}`
-    const reply = await write<{ students: Standing[] }>(path, { students: asked.slice(k, k + mostStudents) })
+    const reply = await write<{ students: Standing[] }>(path, {
+      students: asked.slice(k, k + mostStudents),
+      ...date,
+    })
     all.push(...reply.students)
   }
   return [...all, ...ids.filter((id) => !valid(id)).map((student) => ({ student, answers: 0, model: null }))]
@@ -77,13 +85,14 @@ export interface ClassGrid {
 
 // gridOf returns a class by students and skills. A model without masteries gives its chances instead. Where only some
 // students have such a model, as during a canary, their chances count in the skills that the others have practised.
-export function gridOf(standings: Standing[]): ClassGrid {
+// Mastery does not depend on the date, so a forecast has the chances in the skills that each student has practised.
+export function gridOf(standings: Standing[], forecast = false): ClassGrid {
   const practised = new Set(standings.flatMap((s) => Object.keys(s.mastery ?? {})))
-  const ofMastery = practised.size > 0
+  const ofMastery = practised.size > 0 && !forecast
   const sharesOf = (s: Standing): [string, number][] =>
     s.mastery
-      ? Object.entries(s.mastery).map(([skill, m]) => [skill, m.p])
-      : Object.entries(s.p ?? {}).filter(([skill]) => !ofMastery || practised.has(skill))
+      ? Object.entries(s.mastery).map(([skill, m]) => [skill, forecast ? (s.p?.[skill] ?? m.p) : m.p])
+      : Object.entries(s.p ?? {}).filter(([skill]) => practised.size === 0 || practised.has(skill))
   const students = standings
     .filter((s) => s.answers > 0)
     .map((s) => summarize(s.student, sharesOf(s)))

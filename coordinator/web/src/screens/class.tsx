@@ -16,12 +16,14 @@ import { link, type Route } from '../lib/route'
 import { Hint, Loaded } from '../ui/hint'
 import { type Column, Table } from '../ui/table'
 import { Heatmap, StudentLink } from './class-heatmap'
-import { EstimatedBy, ModelChoice, Share } from './student-parts'
+import { DateChoice, EstimatedBy, futureDay, ModelChoice, Share } from './student-parts'
 
 // ClassScreen shows the students whom the address lists. The cluster knows no classes.
 export function ClassScreen({ route }: { route: Route }) {
   const ids = cleanIds(route.query.getAll('student'))
   const model = route.query.get('model') ?? ''
+  const date = route.query.get('at') ?? ''
+  const at = futureDay(date) ? date : ''
   const list = formatIds(ids)
   const [editing, setEditing] = useState(false)
   const [looks, setLooks] = useState(0)
@@ -30,7 +32,7 @@ export function ClassScreen({ route }: { route: Route }) {
     const typed = parseIds(String(new FormData(event.currentTarget as HTMLFormElement).get('ids')))
     location.hash = link(
       ['class'],
-      [...typed.map((id) => ['student', id]), ...(model ? [['model', model]] : [])],
+      [...typed.map((id) => ['student', id]), ...[...route.query].filter(([name]) => name !== 'student')],
     )
     setEditing(false)
   }
@@ -41,6 +43,7 @@ export function ClassScreen({ route }: { route: Route }) {
         {ids.length > 0 && (
           <div class="actions filter">
             <ModelChoice model={model} />
+            <DateChoice date={date} />
             <button type="button" aria-expanded={editing} onClick={() => setEditing(!editing)}>
               Change the list
             </button>
@@ -62,7 +65,7 @@ export function ClassScreen({ route }: { route: Route }) {
         </form>
       )}
       {ids.length > 0 ? (
-        <Standings key={`${looks} ${model} ${list}`} ids={ids} model={model} />
+        <Standings key={`${looks} ${model} ${at} ${list}`} ids={ids} model={model} at={at} />
       ) : (
         <Hint title="Paste a column from your spreadsheet">
           You see which skills to teach again, and who needs help. A bookmark keeps the class. Each look is
@@ -74,15 +77,15 @@ export function ClassScreen({ route }: { route: Route }) {
 }
 
 // A look at a class is recorded, so the page looks again only when asked to.
-function Standings({ ids, model }: { ids: string[]; model: string }) {
+function Standings({ ids, model, at }: { ids: string[]; model: string; at: string }) {
   const [read, setRead] = useState<Live<Standing[]>>({})
   useEffect(() => {
-    readStandings(ids, model).then(
+    readStandings(ids, model, at).then(
       (value) => setRead({ value }),
       (error: ApiError) => setRead({ error }),
     )
   }, [])
-  return <Loaded live={read}>{(all) => <Overview all={all} model={model} />}</Loaded>
+  return <Loaded live={read}>{(all) => <Overview all={all} model={model} day={futureDay(at)} />}</Loaded>
 }
 
 // few is how many names a sentence or a short list has.
@@ -100,10 +103,12 @@ function weakOf(s: Summary, noun: string): string {
   return `${count(s.weak.length)} of ${plural(s.shares.size, noun)} ${below}`
 }
 
-function Overview({ all, model }: { all: Standing[]; model: string }) {
-  const grid = useMemo(() => gridOf(all), [all])
+// Overview shows a class on a future day; without a day, today.
+function Overview({ all, model, day }: { all: Standing[]; model: string; day: string }) {
+  const grid = useMemo(() => gridOf(all, day !== ''), [all, day])
   const unknown = all.filter((s) => s.answers === 0).map((s) => s.student)
   const failed = all.filter((s) => s.answers > 0 && !s.model)
+  const guessed = grid.ofMastery ? [] : all.filter((s) => s.beyond_data).map((s) => s.student)
   const weakest = grid.skills[0]
   const measure = grid.ofMastery ? 'mastery' : 'chance'
   const shortList = (title: string, rows: Summary[], head: string, name: Column<Summary>['cell']) => (
@@ -125,11 +130,12 @@ function Overview({ all, model }: { all: Standing[]; model: string }) {
       {weakest && (
         <section class="takeaway">
           <h2>
-            The weakest skill is <strong>{weakest.name}</strong>
+            The weakest skill {day && `on ${day} `}is <strong>{weakest.name}</strong>
           </h2>
           <p>
             Its average {measure} is {percent(weakest.mean)}, with {weakOf(weakest, 'student')}
             {weakest.weak.length > 0 && `: ${listOf(weakest.weak)}`}.
+            {day && ' This assumes that nothing is practised until then.'}
           </p>
           <p class="dim">
             {plural(grid.students.length, 'student')} · {plural(grid.skills.length, 'skill')}
@@ -141,6 +147,12 @@ function Overview({ all, model }: { all: Standing[]; model: string }) {
         <p class="note wait">
           <strong>No answers from {plural(unknown.length, 'id')}:</strong> {unknown.join(', ')}. Check the
           spelling, capitals too.
+        </p>
+      )}
+      {guessed.length > 0 && (
+        <p class="note wait">
+          <strong>Only a guess for {listOf(guessed)}:</strong> the model has seen too few breaks as long as
+          theirs.
         </p>
       )}
       {failed.length > 0 && (

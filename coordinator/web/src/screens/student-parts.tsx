@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { levelOf } from '../lib/class'
-import { count, percent } from '../lib/format'
+import { count, moment, percent } from '../lib/format'
 import { useLive } from '../lib/live'
 import { link, setQuery } from '../lib/route'
 import type { Deployment, Student } from '../lib/types'
@@ -29,6 +29,31 @@ export function ModelChoice({ model }: { model: string }) {
           <option key={name}>{name}</option>
         ))}
       </select>
+    </label>
+  )
+}
+
+// today returns the browser's date, such as 2027-06-14.
+const today = () => moment(Date.now()).slice(0, 10)
+
+// futureDay returns a date such as 2027-06-14 as "14 Jun 2027", or an empty string unless it is after today.
+export function futureDay(date: string): string {
+  const noon = Date.parse(`${date}T12:00`)
+  return date > today() && noon > 0 ? calendarDay(noon) : ''
+}
+
+// DateChoice sets the parameter "at" of the address.
+export function DateChoice({ date }: { date: string }) {
+  return (
+    <label>
+      Plan for a test on
+      <input
+        type="date"
+        min={today()}
+        defaultValue={date}
+        onChange={(e) => setQuery('at', e.currentTarget.value)}
+      />
+      {date && !futureDay(date) && date !== today() && 'Choose a day from today on.'}
     </label>
   )
 }

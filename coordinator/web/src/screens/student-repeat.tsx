@@ -1,12 +1,11 @@
 import { levelOf, strongFrom } from '../lib/class'
-import { moment, percent, plural } from '../lib/format'
+import { percent, plural } from '../lib/format'
 import { useOnce } from '../lib/live'
-import { setQuery } from '../lib/route'
 import { sortRows } from '../lib/sort'
 import type { Student } from '../lib/types'
 import { Loaded } from '../ui/hint'
 import { type Column, Table } from '../ui/table'
-import { calendarDay, EstimatedBy, FirstRows, Share } from './student-parts'
+import { DateChoice, EstimatedBy, FirstRows, futureDay, Share } from './student-parts'
 import type { Skill } from './student-skills'
 
 // toRepeat returns the skills that are not strong at a date, with their chances then, the lowest first.
@@ -29,23 +28,12 @@ interface Props {
 
 // Repeat says which of the skills that a student has practised should be repeated before a date.
 export function Repeat({ student: s, skills, path, date }: Props) {
-  const today = moment(Date.now()).slice(0, 10)
-  const noon = Date.parse(`${date}T12:00`)
-  const day = date > today && noon > 0 ? calendarDay(noon) : ''
+  const day = futureDay(date)
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
   const forecast = useOnce<Student>(day ? `${path}&${new URLSearchParams({ at: date, zone })}` : undefined)
   return (
     <section class="takeaway dated">
-      <label>
-        Plan for a test on
-        <input
-          type="date"
-          min={today}
-          defaultValue={date}
-          onChange={(e) => setQuery('at', e.currentTarget.value)}
-        />
-        {date && !day && date !== today && 'Choose a day from today on.'}
-      </label>
+      <DateChoice date={date} />
       <div>
         <Loaded live={day ? forecast : { value: s }}>
           {(then) =>
