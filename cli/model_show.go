@@ -134,6 +134,11 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 		{"evaluation", valueOrDash(v.Evaluation)},
 		{"notes", valueOrDash(oneLine(v.Notes))},
 	}
+	if v.KeepHistory {
+		rows = append(rows, []string{"course", v.Course + ", with the model's earlier history"})
+	} else if v.Course != "" {
+		rows = append(rows, []string{"course", v.Course})
+	}
 	if m.Mastered != nil {
 		rows = append(rows, []string{"mastered", describePromise(m.Mastered)})
 	}

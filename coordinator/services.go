@@ -72,7 +72,7 @@ func (n *Node) openServices() {
 			},
 		}).Named("scrub"),
 		questions.New(questions.Config{
-			Core: core, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
+			Core: core, ScopeOf: n.gateway.Attempts.ScopeOf, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
 		}).Declare().Named("questions"),
 		watch.New(watch.Config{
 			Core: core, Term: n.consensus.Term, Leads: n.leader.Leads, Coordinators: n.members.List, Machine: n.leader.Machine,
@@ -117,12 +117,12 @@ func (n *Node) serviceMetrics() (all []prometheus.Collector) {
 	return all
 }
 
-// countAttempts returns how many attempts of a student are in the log. None are of one who is forgotten.
+// countAttempts returns how many attempts of a student are in the log, in all courses. None are of one who is forgotten.
 func (n *Node) countAttempts(ctx context.Context, student string) (uint64, error) {
 	if n.core.State.Read().IsForgotten(student) {
 		return 0, nil
 	}
-	history, err := n.gateway.Attempts.HistoryOf(ctx, student)
+	history, err := n.gateway.Attempts.HistoryOf(ctx, nil, student)
 	if err != nil {
 		return 0, err
 	}

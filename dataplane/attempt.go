@@ -16,7 +16,29 @@ type Attempt struct {
 	Sent int64 `json:"sent_us,omitempty"`
 	// Together identifies the submission that the attempt was a part of; empty: nothing names it.
 	Together string `json:"together,omitempty"`
+	// Model is the model that the attempt was sent to. It is empty below feature level 16, and if the request named no
+	// model while none was deployed.
+	Model string `json:"model,omitempty"`
+	// Course is that model's course. Empty means the shared log.
+	Course string `json:"course,omitempty"`
 }
+
+// CourseFilter selects the attempts of one course. The zero value selects the shared log.
+type CourseFilter struct {
+	Course string `json:"course,omitempty"`
+	// HistoryOf names a model that keeps its history. The filter then also selects the attempts that were sent to this
+	// model outside the course, and the attempts that name no model.
+	HistoryOf string `json:"history_of,omitempty"`
+}
+
+// Includes reports whether the filter selects an attempt.
+func (f CourseFilter) Includes(a *Attempt) bool {
+	return a.Course == f.Course || f.HistoryOf != "" && (a.Model == f.HistoryOf || a.Model == "")
+}
+
+// ForeignIDSuffix returns the suffix that a dataset adds to the ID of an attempt from outside its own course. IDs are
+// unique only within a course, and an event would otherwise correct an unrelated event with the same ID.
+func ForeignIDSuffix(course string) string { return "@" + course }
 
 // Segment is a part of the attempt log in a blob.
 type Segment struct {

@@ -21,8 +21,12 @@ type entry struct {
 	Answer
 	Seq      uint64
 	Corrects uint64 // Seq of the entry that this one replaces; 0: it is an answer of its own
+	destination
 	progress
 }
+
+// destination is the model that an attempt was sent to, and that model's course.
+type destination struct{ model, course string }
 
 // progress sums up a student's entries up to and with one.
 type progress struct {
@@ -35,17 +39,23 @@ type progress struct {
 
 // entryOf returns an attempt as an entry that follows others of its student.
 func entryOf(a *wire.Attempt, before progress) entry {
-	p := before
-	if a.Corrects != 0 {
+	e := entry{Answer: answerOf(a), Seq: a.Seq, Corrects: a.Corrects, destination: destination{a.Model, a.Course}}
+	e.progress = before.after(&e)
+	return e
+}
+
+// after returns the progress with one more entry.
+func (p progress) after(e *entry) progress {
+	if e.Corrects != 0 {
 		p.Corrections++
 	}
-	if a.Corrects != 0 || value.Clock(a.Time) && a.Time < p.Newest {
-		p.Disorder = a.Seq
+	if e.Corrects != 0 || value.Clock(e.Time) && e.Time < p.Newest {
+		p.Disorder = e.Seq
 	}
-	if value.Clock(a.Time) {
-		p.Newest = max(p.Newest, a.Time)
+	if value.Clock(e.Time) {
+		p.Newest = max(p.Newest, e.Time)
 	}
-	return entry{answerOf(a), a.Seq, a.Corrects, p}
+	return p
 }
 
 // sortTime returns the time by which an entry is sorted. A time that can't be right counts as that of the newest

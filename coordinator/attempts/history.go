@@ -70,13 +70,19 @@ type history struct {
 	count   uint64         // number of the student's entries in the index
 	through uint64         // Seq of the last entry in the index, of any student
 	tail    []entry        // the student's entries with a Seq above through
-	ids     map[string]int // last entry of tail with an id
+	ids     map[string]int // last entry of tail with a wire.AttemptKey
 	sum     progress       // of all entries
+
+	scope      *Scope
+	selected   selection // the entries in the scope
+	selections *selectionCache
+	// unreadable says why selected is incomplete. New attempts are stored all the same, but nothing is predicted.
+	unreadable error
 }
 
 // historyOf returns a student's history at the time of v. It brings the index up to date where that is needed.
-func (l *Log) historyOf(ctx context.Context, v *state.View, student string) (h *history, err error) {
-	h = &history{index: l.index, Student: student, Lost: l.lost.Load(), ids: map[string]int{}}
+func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, student string) (h *history, err error) {
+	h = &history{index: l.index, Student: student, Lost: l.lost.Load(), ids: map[string]int{}, selections: l.selections}
 	if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
 		return nil, err
 	}
@@ -93,17 +99,18 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, student string) (h *
 	for k := range tail {
 		if a := &tail[k]; a.Seq > h.through {
 			if a.Corrects != 0 && v.AttemptLog().Lost > 0 { // as in addToIndex
-				corrected, _, err := h.newestOf(a.ID)
+				corrected, _, err := h.newestOf(a.Key())
 				if err != nil {
 					return nil, err
 				}
 				a.Corrects = corrected.Seq
 			}
 			e := entryOf(a, h.sum)
-			h.sum, h.ids[a.ID] = e.progress, len(h.tail)
+			h.sum, h.ids[a.Key()] = e.progress, len(h.tail)
 			h.tail = append(h.tail, e)
 		}
 	}
+	h.unreadable = h.setScope(scope)
 	return h, nil
 }
 
@@ -121,25 +128,25 @@ func (h *history) position(seq uint64) (uint64, error) {
 
 // entries returns the entries at the positions from ≤ position < to.
 func (h *history) entries(from, to uint64) ([]entry, error) {
-	return collect(h, from, to, func(e entry) entry { return e })
+	found := make([]entry, 0, to-min(from, to))
+	err := h.visit(from, to, func(e entry) { found = append(found, e) })
+	return found, err
 }
 
-// collect returns a part of each entry at the positions from ≤ position < to.
-func collect[T any](h *history, from, to uint64, part func(entry) T) ([]T, error) {
+// visit calls add with each entry at the positions from ≤ position < to. add must not use the index.
+func (h *history) visit(from, to uint64, add func(entry)) error {
 	if from > to || to > h.total() {
-		return nil, missingAttempts(from, to)
+		return missingAttempts(from, to)
 	}
-	found := make([]T, 0, to-from)
-	add := func(e entry) { found = append(found, part(e)) }
 	if from < h.count {
 		if err := h.index.window(h.Student, from, min(to, h.count), add); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	for at := max(from, h.count); at < to; at++ {
 		add(h.tail[at-h.count])
 	}
-	return found, nil
+	return nil
 }
 
 // entryAt returns the student's entry with a Seq.
@@ -155,12 +162,12 @@ func (h *history) entryAt(seq uint64) (e entry, err error) {
 	return found[0], nil
 }
 
-// newestOf returns the newest entry with an id. ok is false if there is none.
-func (h *history) newestOf(id string) (e entry, ok bool, err error) {
-	if k, ok := h.ids[id]; ok {
+// newestOf returns the newest entry with a wire.AttemptKey. ok is false if there is none.
+func (h *history) newestOf(key string) (e entry, ok bool, err error) {
+	if k, ok := h.ids[key]; ok {
 		return h.tail[k], true, nil
 	}
-	seq, ok, err := h.index.seqOf(h.Student, id)
+	seq, ok, err := h.index.seqOf(h.Student, key)
 	if err != nil || !ok || seq > h.through { // the index has grown since, by entries that tail would have
 		return e, false, err
 	}
@@ -168,9 +175,27 @@ func (h *history) newestOf(id string) (e entry, ok bool, err error) {
 	return e, err == nil, err
 }
 
+// lookUp returns the newest entry that an ID means in a request to the scope's model. An attempt that the scope includes
+// from another course counts too, so that a retry or a correction finds it after the model's course has changed.
+func (h *history) lookUp(id string) (e entry, ok bool, err error) {
+	own := h.scope.course()
+	if e, ok, err = h.newestOf(wire.AttemptKey(id, own)); err != nil || ok && h.scope.includesEntry(&e) {
+		return e, ok, err
+	}
+	for _, course := range h.selected.courses {
+		if course == own {
+			continue
+		}
+		if other, found, err := h.newestOf(wire.AttemptKey(id, course)); err != nil || found && h.scope.includesEntry(&other) {
+			return other, found, err
+		}
+	}
+	return e, ok, nil
+}
+
 // versionsOf returns the entries with an id, the newest first: the attempt, and what corrects it.
 func (h *history) versionsOf(id string) (all []entry, err error) {
-	e, ok, err := h.newestOf(id)
+	e, ok, err := h.lookUp(id)
 	for ok && err == nil {
 		all = append(all, e)
 		if ok = e.Corrects != 0; ok {
@@ -193,12 +218,12 @@ func (h *history) Newest() (uint64, error) {
 	return last[0].Seq, nil
 }
 
-// Begin returns the time of the first attempt that came in, in Unix microseconds. ok is false if there is none whose
-// time can be right.
+// Begin returns the time of the first attempt in the scope that came in, in Unix microseconds. ok is false if there is none
+// whose time can be right.
 func (h *history) Begin() (at int64, ok bool, err error) {
 	const page = 100
-	for from, n := uint64(0), h.total(); from < n; from += page {
-		found, err := h.entries(from, min(from+page, n))
+	for from, n := uint64(0), h.selected.count; from < n; from += page {
+		found, err := h.selectedEntries(from, min(from+page, n))
 		if err != nil {
 			return 0, false, err
 		}

@@ -19,8 +19,8 @@ type index interface {
 	// add adds attempts in the order of the log. It skips those that the index has already, and
 	// fails if there is a gap. Attempts without a student, who is forgotten, only count for through.
 	add(attempts []wire.Attempt) error
-	// seqOf returns the Seq of the newest attempt with an id.
-	seqOf(student, id string) (seq uint64, ok bool, err error)
+	// seqOf returns the Seq of the newest attempt with a wire.AttemptKey.
+	seqOf(student, key string) (seq uint64, ok bool, err error)
 	// last returns how many entries of a student are in the index, what they came to, and through, all of
 	// the same moment.
 	last(student string) (count uint64, p progress, through uint64, err error)

@@ -36,8 +36,8 @@ type fileIndex struct {
 // bucketAttempts. A change of the format needs other names of the files.
 const (
 	bucketMeta     = "meta"     // "through" → Seq, "key" → that of indexCipher, encrypted, "mask" → key of the masks
-	bucketIDs      = "ids"      // student, 0, id → Seq
-	bucketAttempts = "attempts" // student, 0, position → numbers, see encodeEntry, 1 if correct or else 0, skill, 0, item, 0, submission
+	bucketIDs      = "ids"      // student, 0, wire.AttemptKey → Seq
+	bucketAttempts = "attempts" // student, 0, position → numbers, see encodeEntry, 1 if correct or else 0, skill, 0, item, 0, submission[, 0, model, 0, course]
 	bucketStudents = "students" // mask → number of attempts, time of the last one, student
 )
 
@@ -159,7 +159,7 @@ func (f *fileIndex) add(attempts []wire.Attempt) error {
 			}
 			e, at := entryOf(&a, end.progress), placeKey(student, end.count)
 			students[a.Student] = studentEnd{end.count + 1, e.progress}
-			if err := errors.Join(ids.Put(c.id(student, a.ID), encodeNumber(a.Seq)), places.Put(at, c.seal(at, encodeEntry(&e)))); err != nil {
+			if err := errors.Join(ids.Put(c.id(student, a.Key()), encodeNumber(a.Seq)), places.Put(at, c.seal(at, encodeEntry(&e)))); err != nil {
 				return err
 			}
 		}
@@ -189,7 +189,11 @@ func encodeEntry(e *entry) []byte {
 		correct = 1
 	}
 	v = append(append(append(append(v, correct), e.Skill...), 0), e.Item...)
-	return append(append(v, 0), e.Together...)
+	v = append(append(v, 0), e.Together...)
+	if e.model == "" { // always so below wire.LevelCourses, when the previous release must be able to read the file
+		return v
+	}
+	return append(append(append(append(v, 0), e.model...), 0), e.course...)
 }
 
 // decodeEntry is the inverse of encodeEntry. ok is false if the value is damaged.
@@ -199,13 +203,16 @@ func decodeEntry(v []byte) (e entry, ok bool) {
 	}
 	number := func(k int) uint64 { return binary.BigEndian.Uint64(v[8*k:]) }
 	skill, rest, _ := strings.Cut(string(v[skillOffset:]), "\x00")
-	item, together, _ := strings.Cut(rest, "\x00")
+	item, rest, _ := strings.Cut(rest, "\x00")
+	together, rest, _ := strings.Cut(rest, "\x00")
+	model, course, _ := strings.Cut(rest, "\x00")
 	return entry{
 		Answer{
 			wire.StepAttempt{Skill: skill, Item: item, Correct: v[skillOffset-1] == 1, Elapsed: int64(number(5))},
 			dataplane.Moment{Time: int64(number(6)), Together: together},
 		},
 		number(0), number(1),
+		destination{model, course},
 		progress{Disorder: number(2), Newest: int64(number(3)), Corrections: number(4)},
 	}, true
 }

@@ -43,7 +43,7 @@ func (m *memoryIndex) add(attempts []wire.Attempt) error {
 		if a.Student == "" {
 			continue
 		}
-		m.ids[[2]string{a.Student, a.ID}] = a.Seq
+		m.ids[[2]string{a.Student, a.Key()}] = a.Seq
 		all := m.entries[a.Student]
 		m.entries[a.Student] = append(all, entryOf(&a, lastProgress(all)))
 	}

@@ -150,7 +150,7 @@ func (c *cluster) propose(_ context.Context, env wire.Envelope) (wire.Outcome, e
 // record records one attempt, and returns the student's history up to it.
 func (c *cluster) record(student, id string, right bool) (steps []wire.StepAttempt) {
 	c.t.Helper()
-	r, err := c.Record(c.t.Context(), student, []wire.Attempt{{Student: student, ID: id, Skill: "s1", Correct: right}})
+	r, err := c.Record(c.t.Context(), nil, student, []wire.Attempt{{Student: student, ID: id, Skill: "s1", Correct: right}})
 	if err != nil {
 		c.t.Fatal(err)
 	}

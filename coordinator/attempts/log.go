@@ -2,6 +2,8 @@
 // through Raft before the request is answered. The newest attempts are part of the coordinators'
 // state. Older ones are sealed into segments, which are blobs, and each coordinator finds them with
 // an index of its own.
+//
+// All courses share one log and one index. A model version reads the attempts in its Scope.
 package attempts
 
 import (
@@ -18,6 +20,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/lru"
 	"cohort/dataplane/panics"
 )
 
@@ -46,6 +49,9 @@ type Log struct {
 
 	rebuilding sync.Mutex    // held by RebuildIndex
 	lost       atomic.Uint64 // the index's lostCount
+
+	scopes     *lru.Cache[string, *loadedScope] // by the hash of the version's manifest
+	selections *selectionCache
 }
 
 // Open opens the index of sealed attempts. The caller starts Run and, after it has returned, calls
@@ -62,7 +68,7 @@ func Open(c Config) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("attempts: %w", errors.Join(err, i.close()))
 	}
-	l := &Log{Config: c, requests: make(chan *request), index: i}
+	l := &Log{Config: c, requests: make(chan *request), index: i, scopes: newScopeCache(), selections: newSelectionCache()}
 	l.lost.Store(lost)
 	return l, nil
 }

@@ -31,11 +31,11 @@ func (l *Log) addToIndex(to index, all []wire.Attempt) (err error) {
 	newest := map[[2]string]uint64{}
 	for k := range all {
 		a := &all[k]
-		key := [2]string{a.Student, a.ID}
+		key := [2]string{a.Student, a.Key()}
 		if seq, ok := newest[key]; a.Corrects != 0 && ok {
 			a.Corrects = seq
 		} else if a.Corrects != 0 {
-			if a.Corrects, _, err = to.seqOf(a.Student, a.ID); err != nil {
+			if a.Corrects, _, err = to.seqOf(a.Student, a.Key()); err != nil {
 				return err
 			}
 		}

@@ -41,14 +41,14 @@ func TestWriteOff_KeepsCorrectionsOfLostAttempts(t *testing.T) {
 		placeholder, err := WritePlaceholder(t.Context(), c.Blobs, lost)
 		must(err)
 		c.apply(wire.CmdWriteOffBlob, wire.WriteOffBlob{Hash: lost.Hash, Reason: "test", Placeholder: &placeholder})
-		if _, err := c.HistoryThrough(t.Context(), "ann", 1); !errors.Is(err, errStaleIndex) {
+		if _, err := c.HistoryThrough(t.Context(), nil, "ann", 1); !errors.Is(err, errStaleIndex) {
 			t.Errorf("before the rebuild: got %v, want %v", err, errStaleIndex)
 		}
 		must(c.RebuildIndex(t.Context()))
 
 		send(true, "sealed", true)
 		send(false, "lost", false) // its ID is free again
-		h, err := c.HistoryOf(t.Context(), "ann")
+		h, err := c.HistoryOf(t.Context(), nil, "ann")
 		must(err)
 		answers, err := h.Answers(0, h.End)
 		must(err)

@@ -83,7 +83,7 @@ func TestARebuiltIndexHasNothingOfAForgottenStudent(t *testing.T) {
 		for range 3 {
 			readers.Go(func() {
 				for range 50 {
-					if h, err := c.HistoryOf(t.Context(), "bob"); err != nil || h.total() != uint64(len(want)) {
+					if h, err := c.HistoryOf(t.Context(), nil, "bob"); err != nil || h.total() != uint64(len(want)) {
 						t.Errorf("meanwhile: %v", err)
 					}
 				}
@@ -108,11 +108,11 @@ func TestARebuiltIndexHasNothingOfAForgottenStudent(t *testing.T) {
 		if d := cmp.Diff(others, c.pages(3)); d != "" || len(others) != 6 {
 			t.Errorf("students: %s", d)
 		}
-		if h, err := c.HistoryOf(t.Context(), student); err != nil || h.total() != 0 {
+		if h, err := c.HistoryOf(t.Context(), nil, student); err != nil || h.total() != 0 {
 			t.Errorf("the student has %d attempts: %v", h.total(), err)
 		}
 		commands := c.commands
-		if _, err := c.Record(t.Context(), student, []wire.Attempt{{Student: student, ID: "new", Skill: "s1"}}); err == nil || c.commands != commands {
+		if _, err := c.Record(t.Context(), nil, student, []wire.Attempt{{Student: student, ID: "new", Skill: "s1"}}); err == nil || c.commands != commands {
 			t.Errorf("an attempt of a forgotten student: %v, %d commands", err, c.commands-commands)
 		}
 		longer := c.record("bob", "last", true)

@@ -25,18 +25,18 @@ func forgottenError() error {
 // Record commits a student's attempts to the log, except those that are in it already, and returns her history up to
 // the last of them. All are recorded, or none. It returns an error with wire.CodeConflict if an id was used for a
 // different attempt before, or the student is forgotten. It blocks until the attempts are committed, and works on the
-// leader only.
-func (l *Log) Record(ctx context.Context, student string, all []wire.Attempt) (*Recorded, error) {
-	return l.record(ctx, student, all, (*history).selectNew)
+// leader only. From wire.LevelCourses on, the attempts are stored with the scope's model and course.
+func (l *Log) Record(ctx context.Context, scope *Scope, student string, all []wire.Attempt) (*Recorded, error) {
+	return l.record(ctx, scope, student, all, (*history).selectNew)
 }
 
 // Correct commits an attempt that takes the place of the one with its ID, as Record does. Without a time it keeps that
 // of the first one. It returns an error with wire.CodeConflict if that one was about another question.
-func (l *Log) Correct(ctx context.Context, student string, a wire.Attempt) (*Recorded, error) {
+func (l *Log) Correct(ctx context.Context, scope *Scope, student string, a wire.Attempt) (*Recorded, error) {
 	if l.State.Read().Level() < wire.LevelCorrections {
 		return nil, apiError(wire.CodeConflict, "attempts can be corrected once the upgrade is finished: see \"cohort operator upgrade status\"")
 	}
-	return l.record(ctx, student, []wire.Attempt{a}, (*history).selectCorrections)
+	return l.record(ctx, scope, student, []wire.Attempt{a}, (*history).selectCorrections)
 }
 
 // mostTries is how often attempts are compared with the log anew, because others have changed it meanwhile.
@@ -44,11 +44,17 @@ const mostTries = 5
 
 // record commits those attempts that choose returns.
 func (l *Log) record(
-	ctx context.Context, student string, all []wire.Attempt, choose func(*history, []wire.Attempt) ([]wire.Attempt, error),
+	ctx context.Context, scope *Scope, student string, all []wire.Attempt,
+	choose func(*history, []wire.Attempt) ([]wire.Attempt, error),
 ) (*Recorded, error) {
 	all = l.withoutWrongClocks(all)
+	if scope != nil && l.State.Read().Level() >= wire.LevelCourses {
+		for k := range all {
+			all[k].Model, all[k].Course = scope.model, scope.Course
+		}
+	}
 	for range mostTries {
-		h, err := l.readHistory(ctx, student)
+		h, err := l.readHistory(ctx, scope, student)
 		if err != nil {
 			return nil, err
 		}
@@ -65,7 +71,7 @@ func (l *Log) record(
 			if index, err = l.append(ctx, chosen); err != nil {
 				return nil, err
 			}
-			if h, err = l.readHistory(ctx, student); err != nil {
+			if h, err = l.readHistory(ctx, scope, student); err != nil {
 				return nil, err
 			}
 		}
@@ -80,12 +86,12 @@ func (l *Log) record(
 }
 
 // readHistory returns a student's history as of now.
-func (l *Log) readHistory(ctx context.Context, student string) (*history, error) {
+func (l *Log) readHistory(ctx context.Context, scope *Scope, student string) (*history, error) {
 	v := l.State.Read()
 	if v.IsForgotten(student) { // a command would name the student in Raft's log
 		return nil, forgottenError()
 	}
-	return l.historyOf(ctx, v, student)
+	return l.historyOf(ctx, v, scope, student)
 }
 
 // selectNew returns the attempts that the log does not have.
@@ -116,7 +122,7 @@ func (h *history) selectNew(all []wire.Attempt) (chosen []wire.Attempt, err erro
 // have.
 func (h *history) selectCorrections(all []wire.Attempt) (chosen []wire.Attempt, err error) {
 	for k, a := range all {
-		e, ok, err := h.newestOf(a.ID)
+		e, ok, err := h.lookUp(a.ID)
 		switch {
 		case err != nil:
 			return nil, err
@@ -125,7 +131,7 @@ func (h *history) selectCorrections(all []wire.Attempt) (chosen []wire.Attempt, 
 		case ok && e.isSame(&a):
 			continue
 		case ok:
-			a.Corrects = e.Seq
+			a.Corrects, a.Model, a.Course = e.Seq, e.model, e.course // whoever sees the answer must see its correction
 			if a.Time == 0 {
 				a.Time = e.Time
 			}
@@ -148,35 +154,20 @@ func conflictError(k int, e *entry) error {
 // locate returns the history up to the last of the given attempts. It returns nil if the log does not have all of them
 // as they are. index is the Raft index of the command that added new ones.
 func (h *history) locate(v *state.View, all []wire.Attempt, index uint64) (*Recorded, error) {
-	found, last := make([]entry, len(all)), uint64(0)
+	sent, last := make([]sentAttempt, len(all)), uint64(0)
 	for k := range all {
 		versions, err := h.versionsOf(all[k].ID)
 		if err != nil || !slices.ContainsFunc(versions, func(e entry) bool { return e.isSame(&all[k]) }) {
 			return nil, err
 		}
-		found[k] = versions[0]
-		last = max(last, found[k].Seq)
-	}
-	r, err := h.upTo(last)
-	if err != nil {
-		return nil, err
-	}
-	r.From = r.End
-	for k := range found {
-		place, err := r.placeOf(found[k].Seq)
-		if err != nil {
-			return nil, err
-		}
-		r.From = min(r.From, place)
-		r.Skills = append(r.Skills, all[k].Skill)
-		if index == 0 || found[k].Corrects != 0 {
-			continue
-		}
-		if at, ok := v.FindAttempt(h.Student, all[k].ID); ok && at.Index == index {
-			r.Fresh[place] = all[k].Correct
+		e := versions[0]
+		sent[k], last = sentAttempt{entry: e, skill: all[k].Skill}, max(last, e.Seq)
+		if index != 0 && e.Corrects == 0 {
+			at, ok := v.FindAttempt(h.Student, wire.AttemptKey(all[k].ID, e.course))
+			sent[k].fresh = ok && at.Index == index
 		}
 	}
-	return r, nil
+	return h.withRequest(last, sent)
 }
 
 // clockTolerance is how far the clock of whoever sends attempts may be ahead.

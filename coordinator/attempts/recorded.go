@@ -2,12 +2,14 @@ package attempts
 
 import (
 	"math"
+	"strings"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane"
 	"cohort/dataplane/value"
 )
 
-// Recorded is a student's history up to an entry of the log, and tells where the attempts of a request are in it. The
+// Recorded is a student's history in a scope up to an entry of the log, and tells where the attempts of a request are in it. The
 // answers are in order of time, as in an extraction of the log; those of equal time are as they came in. A place is the
 // number of answers that come before one.
 type Recorded struct {
@@ -21,45 +23,84 @@ type Recorded struct {
 	Disorder uint64
 	// NamesSender reports whether the command that added the attempts says who sent them.
 	NamesSender bool
-	order       *ordered // nil: places are positions in the log
+	order       *ordered // nil: the answers are in the order of the log
+	sent        []sentAttempt
+}
+
+// sentAttempt is an attempt of a request.
+type sentAttempt struct {
+	entry
+	skill string // as the request spells it
+	fresh bool   // the request has added the attempt
 }
 
 // upTo returns the history up to an entry.
 func (h *history) upTo(seq uint64) (*Recorded, error) {
-	r := &Recorded{history: h, Seq: seq, Fresh: map[uint64]bool{}}
 	end, err := h.position(seq + 1)
-	if r.End = end; err != nil || end == 0 || h.sum.Disorder == 0 {
-		return r, err
-	}
-	last, err := h.entries(end-1, end)
-	if err != nil || last[0].Disorder == 0 {
-		return r, err
-	}
-	all, err := h.entries(0, end)
 	if err != nil {
 		return nil, err
 	}
-	r.Disorder, r.order = last[0].Disorder, orderEntries(all)
+	r := &Recorded{history: h, Seq: seq, Fresh: map[uint64]bool{}, End: h.selected.countBefore(end), Disorder: h.selected.disorderUpTo(seq)}
+	if r.Disorder == 0 {
+		return r, nil
+	}
+	all, err := h.selectedEntries(0, r.End)
+	if err != nil {
+		return nil, err
+	}
+	r.order = orderEntries(all)
 	r.End = uint64(len(r.order.answers))
 	return r, nil
 }
 
-// all returns the whole history. It covers no request: From and End are the place of the student's next attempt.
-func (h *history) all() (*Recorded, error) {
-	r, err := h.upTo(math.MaxUint64 - 1)
+// withRequest returns the history up to an entry, with the places of a request's attempts.
+func (h *history) withRequest(seq uint64, sent []sentAttempt) (*Recorded, error) {
+	r, err := h.upTo(seq)
 	if err != nil {
 		return nil, err
 	}
-	r.From = r.End
+	r.From, r.sent = r.End, sent
+	for k := range sent {
+		a := &sent[k]
+		if r.Skills = append(r.Skills, a.skill); !h.scope.includesEntry(&a.entry) {
+			continue
+		}
+		place, err := r.placeOf(a.Seq)
+		if err != nil {
+			return nil, err
+		}
+		if r.From = min(r.From, place); a.fresh {
+			r.Fresh[place] = a.Correct
+		}
+	}
 	return r, nil
 }
 
-// placeOf returns the place of the answer that an entry has or corrects.
+// In returns the same part of the log as another scope sees it.
+func (r *Recorded) In(scope *Scope) (*Recorded, error) {
+	if scope.Key() == r.scope.Key() {
+		return r, r.unreadable
+	}
+	h := *r.history
+	if h.unreadable = h.setScope(scope); h.unreadable != nil {
+		return nil, h.unreadable
+	}
+	return h.withRequest(r.Seq, r.sent)
+}
+
+// Scope returns the scope of the history.
+func (r *Recorded) Scope() *Scope { return r.scope }
+
+// all returns the whole history. It covers no request: From and End are the place of the student's next attempt.
+func (h *history) all() (*Recorded, error) { return h.withRequest(math.MaxUint64-1, nil) }
+
+// placeOf returns the place of the answer that an entry in the scope has or corrects.
 func (r *Recorded) placeOf(seq uint64) (uint64, error) {
 	if r.order != nil {
 		return r.order.places[seq], nil
 	}
-	return r.position(seq)
+	at, err := r.position(seq)
+	return r.selected.countBefore(at), err
 }
 
 // Answers returns the answers at the places from ≤ place < to.
@@ -70,7 +111,7 @@ func (r *Recorded) Answers(from, to uint64) ([]Answer, error) {
 	if r.order != nil {
 		return r.order.answers[from:to:to], nil
 	}
-	return collect(r.history, from, to, func(e entry) Answer { return e.Answer })
+	return collectSelected(r.history, from, to, func(e entry) Answer { return e.Answer })
 }
 
 // Logged is an attempt with an id that was looked for.
@@ -80,28 +121,28 @@ type Logged struct {
 	Corrected bool // it has corrected another one
 }
 
-// Find returns the student's attempts with one of the given ids, by id, wherever they are in the log. Those up to the
-// Seq after may be left out.
+// Find returns the student's attempts in the scope that have one of a dataset's ids, by id, wherever they are in the log.
+// Those up to the Seq after may be left out.
 func (r *Recorded) Find(ids []string, after uint64) (map[string]Logged, error) {
 	found := map[string]Logged{}
-	add := func(id string, e *entry) { found[id] = Logged{e.Answer, e.Seq, e.Corrects != 0} }
-	for _, id := range ids {
-		if id == "" {
-			continue // attempts have ids
-		}
-		if k, ok := r.ids[id]; ok {
-			add(id, &r.tail[k])
-			continue
-		}
-		if after >= r.through {
-			continue
-		}
-		e, ok, err := r.newestOf(id)
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			add(id, &e)
+	for _, course := range r.selected.courses {
+		own, suffix := course == r.scope.course(), dataplane.ForeignIDSuffix(course)
+		for _, id := range ids {
+			logged := id
+			if !own {
+				logged = strings.TrimSuffix(id, suffix)
+			}
+			key := wire.AttemptKey(logged, course)
+			if _, inTail := r.ids[key]; id == "" || !inTail && after >= r.through { // attempts have ids
+				continue
+			}
+			e, ok, err := r.newestOf(key)
+			if err != nil {
+				return nil, err
+			}
+			if _, taken := found[id]; ok && (own || !taken) && r.scope.includesEntry(&e) {
+				found[id] = Logged{e.Answer, e.Seq, e.Corrects != 0}
+			}
 		}
 	}
 	return found, nil

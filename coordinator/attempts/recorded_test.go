@@ -22,9 +22,9 @@ func (c *cluster) raise() {
 // send records attempts, or corrects the first one.
 func (c *cluster) send(corrects bool, all ...wire.Attempt) (*Recorded, error) {
 	if corrects {
-		return c.Correct(c.t.Context(), all[0].Student, all[0])
+		return c.Correct(c.t.Context(), nil, all[0].Student, all[0])
 	}
-	return c.Record(c.t.Context(), all[0].Student, all)
+	return c.Record(c.t.Context(), nil, all[0].Student, all)
 }
 
 // In whatever order attempts and corrections come in, and whatever is sealed by then, the history is that of a student
@@ -153,7 +153,7 @@ func TestOneOfTwoDifferentAttemptsIsRecorded(t *testing.T) {
 			all[0].Correct = right
 			all[1].ID += fmt.Sprint(right)
 			go func() {
-				_, err := c.Record(t.Context(), "ann", all)
+				_, err := c.Record(t.Context(), nil, "ann", all)
 				results <- err
 			}()
 		}
@@ -205,7 +205,7 @@ func TestARequestIsASubmission(t *testing.T) {
 		}
 	}
 	for range 2 { // before and after it is sealed
-		r, err := c.HistoryOf(t.Context(), "ann")
+		r, err := c.HistoryOf(t.Context(), nil, "ann")
 		if err != nil {
 			t.Fatal(err)
 		}

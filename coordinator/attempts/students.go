@@ -11,12 +11,15 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// HistoryOf returns all attempts of a student. The Recorded covers none of them: From and End are the
+// HistoryOf returns all attempts of a student in a scope. The Recorded covers none of them: From and End are the
 // place of the student's next attempt.
-func (l *Log) HistoryOf(ctx context.Context, student string) (*Recorded, error) {
-	h, err := l.historyOf(ctx, l.State.Read(), student)
+func (l *Log) HistoryOf(ctx context.Context, scope *Scope, student string) (*Recorded, error) {
+	h, err := l.historyOf(ctx, l.State.Read(), scope, student)
 	if err != nil {
 		return nil, err
+	}
+	if h.unreadable != nil {
+		return nil, h.unreadable
 	}
 	return h.all()
 }

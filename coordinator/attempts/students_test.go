@@ -53,7 +53,7 @@ func TestPagesListEachStudentOnce(t *testing.T) {
 		want := map[string]wire.StudentSummary{}
 		for k := range 200 {
 			student := fmt.Sprint("student", draw.IntN(30))
-			r, err := c.Record(t.Context(), student, []wire.Attempt{{Student: student, ID: fmt.Sprint(k), Skill: "s1", Time: may2026 + int64(k)}})
+			r, err := c.Record(t.Context(), nil, student, []wire.Attempt{{Student: student, ID: fmt.Sprint(k), Skill: "s1", Time: may2026 + int64(k)}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -100,7 +100,7 @@ func TestAHistoryHasTimes(t *testing.T) {
 	var want []Answer
 	for k := range 6 {
 		a := wire.Attempt{Student: "ann", ID: fmt.Sprint(k), Skill: "s1", Item: "i", Correct: k%2 == 0, Time: may2026 + int64(k), Elapsed: 7}
-		if _, err := c.Record(t.Context(), "ann", []wire.Attempt{a}); err != nil {
+		if _, err := c.Record(t.Context(), nil, "ann", []wire.Attempt{a}); err != nil {
 			t.Fatal(err)
 		}
 		if want = append(want, answerOf(&a)); k == 3 {
@@ -109,7 +109,7 @@ func TestAHistoryHasTimes(t *testing.T) {
 			}
 		}
 	}
-	h, err := c.HistoryOf(t.Context(), "ann")
+	h, err := c.HistoryOf(t.Context(), nil, "ann")
 	if err != nil || h.From != 6 || h.End != 6 {
 		t.Fatalf("%+v, %v", h, err)
 	}

@@ -2,14 +2,17 @@ package attempts
 
 import "context"
 
-// HistoryThrough returns a student's history up to an entry of the log.
-func (l *Log) HistoryThrough(ctx context.Context, student string, seq uint64) (*Recorded, error) {
+// HistoryThrough returns a student's history in a scope up to an entry of the log.
+func (l *Log) HistoryThrough(ctx context.Context, scope *Scope, student string, seq uint64) (*Recorded, error) {
 	if l.isStale() {
 		return nil, errStaleIndex
 	}
-	h, err := l.historyOf(ctx, l.State.Read(), student)
+	h, err := l.historyOf(ctx, l.State.Read(), scope, student)
 	if err != nil {
 		return nil, err
+	}
+	if h.unreadable != nil {
+		return nil, h.unreadable
 	}
 	return h.upTo(seq)
 }

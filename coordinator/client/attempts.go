@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"cohort/coordinator/wire"
@@ -26,13 +27,17 @@ func (c *Client) AttemptLog(ctx context.Context) (r wire.AttemptLog, err error) 
 // the default one where it is empty, says after the last. An attempt
 // counts once, however often it is sent under its ID.
 func (c *Client) SendAttempts(ctx context.Context, model, student string, attempts []wire.Attempt) (r wire.AttemptsReply, err error) {
+	attempts = slices.Clone(attempts)
+	for k := range attempts {
+		attempts[k].Model, attempts[k].Course = "", "" // the coordinator sets them
+	}
 	_, err = c.do(ctx, http.MethodPost, studentsPath(student, "/attempts", model), wire.AppendAttempts{Attempts: attempts}, &r)
 	return r, err
 }
 
 // CorrectAttempt puts an attempt in the place of the one with its ID, and answers as SendAttempts does.
 func (c *Client) CorrectAttempt(ctx context.Context, model, student string, a wire.Attempt) (r wire.AttemptsReply, err error) {
-	a.Seq, a.Corrects, a.Sent = 0, 0, 0
+	a.Seq, a.Corrects, a.Sent, a.Model, a.Course = 0, 0, 0, "", ""
 	_, err = c.do(ctx, http.MethodPut, studentsPath(student, "/attempts/"+escapePath(a.ID), model), a, &r)
 	return r, err
 }

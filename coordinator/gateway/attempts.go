@@ -19,7 +19,7 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	recorded, err := g.Attempts.Record(r.Context(), student, all)
+	recorded, err := g.Attempts.Record(r.Context(), g.scopeFor(r.Context(), modelOf(r), student), student, all)
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	recorded, err := g.Attempts.Correct(r.Context(), a.Student, a)
+	recorded, err := g.Attempts.Correct(r.Context(), g.scopeFor(r.Context(), modelOf(r), a.Student), a.Student, a)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 
 	"cohort/coordinator/attempts"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/value"
 )
 
 // maxFirstAttempts is the most attempts that a replica is sent at first. If a request has more,
@@ -24,24 +23,23 @@ const maxFirstAttempts = 1000
 // attempt, so that a client that sends the same attempts again gets the same one.
 func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.Recorded, reply *wire.AttemptsReply) (*stepReply, error) {
 	from := func(t *timeline) uint64 {
-		if recorded.End-recorded.From > maxFirstAttempts {
+		if t.End-t.From > maxFirstAttempts {
 			return t.end() - 1
 		}
-		return t.placeOf(recorded.From)
+		return t.placeOf(t.From)
 	}
 	a, err := g.askModel(ctx, name, recorded, from, questions{})
 	if err != nil {
 		return nil, err
 	}
-	if a.Unknown > 0 {
-		p, err := bySkill[float64](a.P)
-		if err != nil {
-			return nil, err
-		}
-		reply.Why = unknownSkill(recorded.Skills, p)
+	if reply.Unknown, err = a.unknownSkills(recorded.Skills); err != nil {
+		return nil, err
+	}
+	if a.Unknown > 0 && len(reply.Unknown) > 0 {
+		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is kept, and changes no prediction", reply.Unknown[0])
 	}
 	reply.Model, reply.Next = &a.model, a.advice()
-	g.countOutcomes(recorded, a)
+	g.countOutcomes(a)
 	return &a.stepReply, nil
 }
 
@@ -98,7 +96,7 @@ func (g *Gateway) askAbout(
 	if !errors.Is(err, errOvertaken) {
 		return a, err
 	}
-	if history, err = g.Attempts.HistoryOf(ctx, history.Student); err != nil {
+	if history, err = g.Attempts.HistoryOf(ctx, history.Scope(), history.Student); err != nil {
 		return nil, &finalError{err}
 	}
 	ask.newest = false
@@ -153,25 +151,31 @@ func errorMessage(a *replicaResponse) string {
 	return http.StatusText(a.status)
 }
 
-// unknownSkill returns a text that names the first skill of a request that the model does not know;
-// empty if it knows them all.
-func unknownSkill(skills []string, known map[string]float64) string {
-	vocabulary := value.NewVocabulary(slices.Collect(maps.Keys(known)))
+// unknownSkills returns the skills that the model does not know, each once.
+func (a *modelAnswer) unknownSkills(skills []string) (unknown []string, err error) {
+	known := a.seen.Scope().Skills()
+	if known == nil { // the version's manifest is missing, but the replica's reply names every skill too
+		p, err := bySkill[float64](a.P)
+		if err != nil || len(p) == 0 {
+			return nil, err
+		}
+		known = attempts.NewSkills(slices.Collect(maps.Keys(p)))
+	}
 	for _, skill := range skills {
-		if _, ok := vocabulary.Find(skill); !ok {
-			return fmt.Sprintf("the model does not know skill %q: the attempt is kept, and changes no prediction", skill)
+		if !known.Has(skill) && !slices.Contains(unknown, skill) {
+			unknown = append(unknown, skill)
 		}
 	}
-	return ""
+	return unknown, nil
 }
 
 // countOutcomes counts, for the attempts that are new, what was predicted before each and whether
 // it was correct.
-func (g *Gateway) countOutcomes(t *attempts.Recorded, a *modelAnswer) {
+func (g *Gateway) countOutcomes(a *modelAnswer) {
 	for k := range uint64(len(a.Before)) {
 		attempt, ok := a.seen.attemptAt(a.from + k)
 		p := a.Before.value(k)
-		if right, fresh := t.Fresh[attempt]; ok && fresh && p >= 0 {
+		if right, fresh := a.seen.Fresh[attempt]; ok && fresh && p >= 0 {
 			g.meters.get(a.model.Name, a.model.Version).addAnswer(p, right)
 		}
 	}

@@ -41,7 +41,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	group.SetLimit(classRequests)
 	for k, student := range students {
 		group.Go(func() error {
-			history, err := g.Attempts.HistoryOf(ctx, student)
+			history, err := g.historyOf(ctx, modelOf(r), student)
 			if err != nil {
 				return err
 			}

@@ -21,6 +21,10 @@ type timeline struct {
 
 // timelineOf returns a student's answers as a version of a model sees them.
 func (g *Gateway) timelineOf(ctx context.Context, model string, version int, recorded *attempts.Recorded) (*timeline, error) {
+	recorded, err := recorded.In(g.scopeOf(ctx, model, version))
+	if err != nil {
+		return nil, err
+	}
 	t := &timeline{Recorded: recorded}
 	if g.TrainingData == nil {
 		return t, nil
@@ -151,6 +155,9 @@ func (t *timeline) stateKey() string {
 	}
 	if t.Lost != 0 { // a write-off has removed attempts from the log
 		key += "\x00lost" + strconv.FormatUint(t.Lost, 10)
+	}
+	if t.Scope().Skills() == nil { // the version's scope is wider until its manifest has been read
+		key += "\x00all skills"
 	}
 	return key
 }

@@ -257,7 +257,7 @@ func TestStepsSayWhatWasGivenTogether(t *testing.T) {
 	if status, text, _ := o.send("/v1/students/ann/attempts", `{"id":"5","skill":"s1","correct":true,"together":"7"}`); status != http.StatusAccepted {
 		t.Fatalf("%d %s", status, text)
 	}
-	history, err := o.Attempts.HistoryOf(t.Context(), "ann")
+	history, err := o.Attempts.HistoryOf(t.Context(), nil, "ann")
 	if err != nil {
 		t.Fatal(err)
 	}

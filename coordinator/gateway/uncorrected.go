@@ -27,9 +27,12 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 	if err != nil {
 		return nil, err
 	}
+	if seen.Scope().Key() != history.Scope().Key() {
+		return nil, fmt.Errorf("the history is not in the scope of %s@%d, whose manifest may be unreadable", name, version)
+	}
 	places, from := make([]uint64, len(seqs)), uint64(math.MaxUint64)
 	for k, seq := range seqs {
-		attempt, err := history.PlaceOf(seq)
+		attempt, err := seen.PlaceOf(seq)
 		if err != nil {
 			return nil, err
 		}

@@ -19,7 +19,7 @@ func TestWhatWasPredictedStays(t *testing.T) {
 	draw := rand.New(rand.NewPCG(seed, 1))
 	predict := func(through int) []attempts.Prediction {
 		t.Helper()
-		history, err := o.Attempts.HistoryThrough(t.Context(), "ann", uint64(through))
+		history, err := o.Attempts.HistoryThrough(t.Context(), o.scopeOf(t.Context(), "m", 1+through%2), "ann", uint64(through))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,7 +43,7 @@ func TestWhatWasPredictedStays(t *testing.T) {
 			a.Time -= int64(draw.IntN(10_000)) // it comes late
 		}
 		sent[a.ID] = a
-		if _, err := o.Attempts.Correct(t.Context(), "ann", a); err != nil {
+		if _, err := o.Attempts.Correct(t.Context(), nil, "ann", a); err != nil {
 			t.Fatal(err)
 		}
 		if draw.IntN(10) == 0 {

@@ -48,7 +48,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	history, err := g.Attempts.HistoryOf(r.Context(), student)
+	history, err := g.historyOf(r.Context(), modelOf(r), student)
 	if err != nil {
 		return err
 	}

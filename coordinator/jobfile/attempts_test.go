@@ -26,3 +26,17 @@ func TestTheAttemptLogHasColumnsOfItsOwn(t *testing.T) {
 		t.Errorf("another column: %v", err)
 	}
 }
+
+func TestParseSpec_ChecksCourse(t *testing.T) {
+	const pipeline = "name: school\nkind: pipeline\nsource: {kind: attempts}\n"
+	for text, key := range map[string]string{
+		pipeline + "course: a b\n":                                 "course",
+		pipeline + "keep_history: true\nregister: {model: m}\n":    "keep_history",
+		pipeline + "course: algebra\nkeep_history: true\n":         "keep_history",
+		"name: school\ndata: {events: log.csv}\ncourse: algebra\n": "course",
+	} {
+		if _, err := ParseSpec("job.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), key) {
+			t.Errorf("%q: got %v, want an error about %s", text, err, key)
+		}
+	}
+}

@@ -34,6 +34,8 @@ func (f *ignoredFinder) checkJob() {
 		f.warnIf(f.spec.Gates.FoldSpread > 0 && f.spec.CrossValidate.Folds == 0,
 			"without cross_validate.folds: the gate always passes", "gates.fold_spread")
 		f.checkDeploy()
+		f.warnIf(f.spec.Register.Model == "" && f.spec.Source.Kind != settings.Attempts,
+			"without register.model or source.kind attempts: the job neither receives nor reads attempts", "course")
 	}
 }
 

@@ -99,3 +99,17 @@ func (s *Spec) PromoteStage() string {
 
 // Deploys reports whether a pipeline also starts replicas of the model that it promotes.
 func (s *Spec) Deploys() bool { return s.Deploy.Replicas > 0 }
+
+// checkCourse checks the keys course and keep_history.
+func (d *decoder) checkCourse(s *Spec) {
+	if s.Course != "" {
+		d.checkName("course", s.Course)
+	}
+	switch {
+	case !s.KeepHistory || d.bad["course"]:
+	case s.Course == "":
+		d.at("keep_history", "requires course: a model without a course keeps its history anyway")
+	case s.Register.Model == "":
+		d.at("keep_history", "requires register.model: name the model whose history is kept")
+	}
+}

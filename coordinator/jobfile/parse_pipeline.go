@@ -23,12 +23,13 @@ func (d *decoder) checkPipeline(s *Spec) {
 	d.checkTune(s)
 	d.checkCrossValidate(s)
 	d.checkModelStages(s)
+	d.checkCourse(s)
 	d.checkStages(s)
 }
 
 // refusePipelineSections refuses sections that only a job of kind pipeline may have.
 func (d *decoder) refusePipelineSections(s *Spec) {
-	for _, path := range []string{"source", "tune", "cross_validate", "gates", "register", "deploy"} {
+	for _, path := range []string{"source", "tune", "cross_validate", "gates", "register", "deploy", "course", "keep_history"} {
 		if d.has(path) {
 			d.at(path, "is for kind pipeline, this job is of kind %s", s.Kind)
 		}

@@ -17,6 +17,10 @@ type Spec struct {
 	Priority int    `yaml:"priority" json:"priority,omitempty"`
 	// Run all stages and extract all events again, even if nothing has changed.
 	Fresh bool `yaml:"fresh,omitempty" json:"fresh,omitempty"`
+	// Course separates the attempts sent to this pipeline's model from those of other courses. Empty means the shared log.
+	Course string `yaml:"course,omitempty" json:"course,omitempty"`
+	// KeepHistory makes the model also read the attempts that it received before it had this course.
+	KeepHistory bool `yaml:"keep_history,omitempty" json:"keep_history,omitempty"`
 	// Schedule, of any kind but import: a cron line alone, or a section.
 	Schedule ScheduleSpec `yaml:"schedule,omitempty" json:"schedule"`
 	Source   SourceSpec   `yaml:"source,omitempty" json:"source"` // kind pipeline only, if data.events names no file

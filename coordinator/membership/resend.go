@@ -110,9 +110,9 @@ func (n *Node) sendAttempts(ctx context.Context, student string, all []wire.Atte
 	defer cancel()
 	api := n.ClientFor(addr)
 	if a := all[0]; a.Corrects != 0 {
-		_, err := api.CorrectAttempt(ctx, "", student, a)
+		_, err := api.CorrectAttempt(ctx, a.Model, student, a)
 		return err
 	}
-	_, err := api.SendAttempts(ctx, "", student, all)
+	_, err := api.SendAttempts(ctx, all[0].Model, student, all)
 	return err
 }

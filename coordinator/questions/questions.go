@@ -25,8 +25,10 @@ import (
 // Config is what the service uses of its coordinator.
 type Config struct {
 	service.Core
-	// HistoryThrough returns a student's history up to an entry of the attempt log.
-	HistoryThrough func(ctx context.Context, student string, seq uint64) (*attempts.Recorded, error)
+	// ScopeOf returns the attempts that a version of a model sees.
+	ScopeOf func(ctx context.Context, model string, version int) (*attempts.Scope, error)
+	// HistoryThrough returns a student's history in a scope up to an entry of the attempt log.
+	HistoryThrough func(ctx context.Context, scope *attempts.Scope, student string, seq uint64) (*attempts.Recorded, error)
 	// PredictedBefore returns what a version of a model said before answers of a student, without its corrections.
 	PredictedBefore func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Prediction, error)
 }

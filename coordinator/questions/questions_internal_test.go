@@ -61,7 +61,7 @@ func newCluster(t *testing.T) *cluster {
 	})
 	c.log, err = attempts.Open(attempts.Config{State: c.State, Blobs: blobs, Propose: core.Propose, Logger: core.Log})
 	c.check(err)
-	c.HistoryThrough = c.log.HistoryThrough
+	c.ScopeOf, c.HistoryThrough = c.log.ScopeOf, c.log.HistoryThrough
 	c.learnNow()
 	return c
 }

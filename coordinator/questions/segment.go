@@ -33,15 +33,20 @@ type group struct {
 	through uint64 // last attempt of the segment that the answers are in
 }
 
-// predictSegment returns the answers of a segment with what the model said before them. Each answer is predicted by the
+// predictSegment returns the answers of a segment that are in the version's scope, with what the model said before them. Each answer is predicted by the
 // student's history up to the end of its segment, so that late answers before it count if they came in by then. A correction
 // has the prediction of what it corrects.
 func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.QuestionSums, segment wire.AttemptSegment) (map[group][]entry, error) {
+	scope, err := s.ScopeOf(ctx, of.Model, of.Version)
+	if err != nil {
+		return nil, err
+	}
 	groups := map[group][]entry{}
 	var corrections []wire.Attempt
-	err := attempts.ReadSegment(ctx, s.Blobs, segment, func(a wire.Attempt) error {
+	err = attempts.ReadSegment(ctx, s.Blobs, segment, func(a wire.Attempt) error {
 		switch {
 		case a.Seq <= of.Began || a.Student == "": // a forgotten student has none
+		case !scope.Includes(&a):
 		case a.Corrects != 0:
 			corrections = append(corrections, a)
 		default:
@@ -54,7 +59,7 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.Qu
 		return nil, err //nolint:wrapcheck // it names the segment
 	}
 	for _, a := range corrections {
-		history, err := s.HistoryThrough(ctx, a.Student, a.Seq)
+		history, err := s.HistoryThrough(ctx, scope, a.Student, a.Seq)
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +80,7 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.Qu
 			groups[g] = append(groups[g], entry{first: first, item: a.Item, right: a.Correct, time: a.Time, corrects: true, wasRight: wasRight})
 		}
 	}
-	return groups, s.predictAll(ctx, of, groups)
+	return groups, s.predictAll(ctx, of, scope, groups)
 }
 
 // addTo adds the answers to sums. A correction takes back what it corrects.
@@ -94,20 +99,20 @@ func addTo(sums checkpoint.LearnedSums, groups map[group][]entry) {
 }
 
 // predictAll sets the predictions of all entries.
-func (s *Service) predictAll(ctx context.Context, of *wire.QuestionSums, groups map[group][]entry) error {
+func (s *Service) predictAll(ctx context.Context, of *wire.QuestionSums, scope *attempts.Scope, groups map[group][]entry) error {
 	requests, ctx := errgroup.WithContext(ctx)
 	requests.SetLimit(studentRequests)
 	for g, entries := range groups {
 		requests.Go(func() error {
-			return panics.Catch(ctx, func() error { return s.predictGroup(ctx, of, g, entries) })
+			return panics.Catch(ctx, func() error { return s.predictGroup(ctx, of, scope, g, entries) })
 		})
 	}
 	return requests.Wait() //nolint:wrapcheck // each says what was asked for
 }
 
 // predictGroup sets the predictions of the entries of a group.
-func (s *Service) predictGroup(ctx context.Context, of *wire.QuestionSums, g group, entries []entry) error {
-	history, err := s.HistoryThrough(ctx, g.student, g.through)
+func (s *Service) predictGroup(ctx context.Context, of *wire.QuestionSums, scope *attempts.Scope, g group, entries []entry) error {
+	history, err := s.HistoryThrough(ctx, scope, g.student, g.through)
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func (p *Plan) readState() (*state.View, error) {
 	return s.Read(), nil
 }
 
-// batchesByStudent splits attempts into batches of one student each, no longer than batchSize and
+// batchesByStudent splits attempts into batches of one student and one model each, no longer than batchSize and
 // in the order of all. A correction is a batch of its own, whose Corrects is set. Seq is 0, since that is a position in
 // the provisional cluster's log.
 func batchesByStudent(all []wire.Attempt) (batches [][]wire.Attempt) {
@@ -83,7 +83,7 @@ func batchesByStudent(all []wire.Attempt) (batches [][]wire.Attempt) {
 		}
 		a.Seq, a.Sent = 0, 0
 		k, ok := last[a.Student]
-		if !ok || len(batches[k]) == batchSize || a.Corrects != 0 || batches[k][0].Corrects != 0 {
+		if !ok || len(batches[k]) == batchSize || a.Corrects != 0 || batches[k][0].Corrects != 0 || batches[k][0].Model != a.Model {
 			k = len(batches)
 			last[a.Student] = k
 			batches = append(batches, nil)

@@ -204,3 +204,10 @@ func TestAnErasureLeavesTheListOfWrites(t *testing.T) {
 		t.Error("a plan has ended that is still there")
 	}
 }
+
+func TestBatchesByStudent_SeparatesModels(t *testing.T) {
+	batches := batchesByStudent([]wire.Attempt{{Student: "ann", Model: "a"}, {Student: "ann", Model: "a"}, {Student: "ann", Model: "b"}})
+	if len(batches) != 2 || len(batches[0]) != 2 || batches[1][0].Model != "b" {
+		t.Errorf("got %+v, want one batch for each model", batches)
+	}
+}

@@ -63,6 +63,9 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if rules := spec.NamedRules(); len(rules) > 0 && run.Level < stagekind.ReliablePredictions {
 		return nil, fmt.Errorf("%s requires a finished cluster upgrade; run cohort operator upgrade", rules[0])
 	}
+	if spec.Course != "" && run.Level < wire.LevelCourses {
+		return nil, errors.New("course requires a finished cluster upgrade; run cohort operator upgrade")
+	}
 	switch spec.Kind {
 	case "train":
 		return expandTrain(spec)

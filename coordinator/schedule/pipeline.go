@@ -83,6 +83,12 @@ func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	if _, moves := jobfile.ParseWindow(set.Source.From); moves {
 		set.Source.From = ""
 	}
+	if spec.Source.Kind == settings.Attempts {
+		set.Attempts.Course = spec.Course
+		if spec.KeepHistory {
+			set.Attempts.HistoryOf = spec.Register.Model
+		}
+	}
 	s.Settings = b.settings(set)
 	if spec.Source.Kind == "" {
 		return s

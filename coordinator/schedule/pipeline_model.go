@@ -78,8 +78,9 @@ func registerStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[s
 	return wire.Stage{
 		Name: register, Kind: stagekind.Register, Inputs: from,
 		Settings: b.settings(wire.RegisterSettings{
-			TrainSettings: trainSettings(spec, split),
-			Name:          spec.Register.Model, MultiSkill: spec.Data.MultiSkill, JobSpec: hex.EncodeToString(sum[:]), Evaluation: evaluate,
+			TrainSettings:  trainSettings(spec, split),
+			CourseSettings: wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory},
+			Name:           spec.Register.Model, MultiSkill: spec.Data.MultiSkill, JobSpec: hex.EncodeToString(sum[:]), Evaluation: evaluate,
 		}),
 	}
 }

@@ -63,3 +63,13 @@ func TestRunOf_GivesAScheduledRunTheCurrentRules(t *testing.T) {
 		t.Errorf("got train.first_answers %q, %v; want %q", stored.Train.FirstAnswers, err, jobfile.FirstAnswersIncluded)
 	}
 }
+
+func TestSubmit_AcceptsCourseAfterTheUpgrade(t *testing.T) {
+	const file = "name: j\nkind: pipeline\nsource: {kind: attempts}\ncourse: algebra\n"
+	if _, err := schedule.Submit(file, schedule.Run{Level: wire.LevelCourses - 1}); err == nil {
+		t.Error("a course was accepted before the upgrade was finished")
+	}
+	if _, err := schedule.Submit(file, schedule.Run{Level: wire.LevelCourses}); err != nil {
+		t.Error(err)
+	}
+}

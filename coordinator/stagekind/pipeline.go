@@ -74,6 +74,10 @@ const GuardedPromotions = 15
 // because an earlier worker would ignore these settings.
 const ReliablePredictions = 16
 
+// Courses is the first feature level at which an extraction of the attempt log reads one course. An earlier worker
+// would read all courses.
+const Courses = 16
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes},
@@ -81,7 +85,7 @@ var (
 		Outputs: contents{"dataset": ContentDataset, "folds": ContentFolds},
 	})
 	_ = define(Extract, Definition{
-		Levels: []int{1, 5, DataForms, LocalTimes}, Reusable: true,
+		Levels: []int{1, 5, DataForms, LocalTimes, Courses}, Reusable: true,
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral, "base": ContentExtraction, "recorded": ContentExtraction,
 		},

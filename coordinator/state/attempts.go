@@ -9,7 +9,7 @@ import (
 )
 
 // The attempt log has a tail of recent attempts, which is stored here, and segments with the
-// older, sealed ones, which are blobs. An attempt is identified by its student and ID, and one
+// older, sealed ones, which are blobs. An attempt is identified by its student, course and ID, and one
 // that is sent again is ignored. This works for the tail and the newest KeepKnown sealed
 // attempts. (A gateway that has indexed the segments recognizes all of them, and does not send
 // them here again.)
@@ -64,7 +64,7 @@ func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 // appendRequest appends those attempts of a request that the log does not have yet.
 func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.Attempt) {
 	for _, a := range request {
-		if _, logged := findAttempt(t.Txn, a.Student, a.ID); logged && a.Corrects == 0 || isForgotten(t.Txn, salts, a.Student) {
+		if _, logged := findAttempt(t.Txn, a.Student, a.Key()); logged && a.Corrects == 0 || isForgotten(t.Txn, salts, a.Student) {
 			continue
 		}
 		l.Last++
@@ -86,9 +86,9 @@ func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.At
 // what else counts as equal may differ between releases.
 func (t *tx) contradictsLog(request []wire.Attempt) bool {
 	for _, a := range request {
-		versions := listRecords[attempt](nil, t.Txn, tableAttempts, "name", a.Student, a.ID)
+		versions := listRecords[attempt](nil, t.Txn, tableAttempts, "name", a.Student, a.Key())
 		isSame := func(b *attempt) bool { return a.Skill == b.Skill && a.Item == b.Item && a.Correct == b.Correct }
-		now, logged := findAttempt(t.Txn, a.Student, a.ID)
+		now, logged := findAttempt(t.Txn, a.Student, a.Key())
 		switch {
 		case !logged: // or sealed so long ago that only the leader's index has it
 		case a.Corrects != 0 && now.Seq != a.Corrects:
@@ -100,13 +100,13 @@ func (t *tx) contradictsLog(request []wire.Attempt) bool {
 	return false
 }
 
-// findAttempt finds the newest attempt with an ID, in the tail or among the sealed ones that are still known.
-func findAttempt(txn *memdb.Txn, student, id string) (wire.AttemptPosition, bool) {
-	if versions := listRecords[attempt](nil, txn, tableAttempts, "name", student, id); len(versions) > 0 {
+// findAttempt finds the newest attempt with a wire.AttemptKey, in the tail or among the sealed ones that are still known.
+func findAttempt(txn *memdb.Txn, student, key string) (wire.AttemptPosition, bool) {
+	if versions := listRecords[attempt](nil, txn, tableAttempts, "name", student, key); len(versions) > 0 {
 		a := versions[len(versions)-1]
 		return wire.AttemptPosition{Seq: a.Seq, Index: a.Index}, true
 	}
-	seq, ok := findSealed(txn, student, id)
+	seq, ok := findSealed(txn, student, key)
 	return wire.AttemptPosition{Seq: seq}, ok
 }
 

@@ -31,9 +31,9 @@ const (
 	entrySize  = digestSize + 4
 )
 
-// attemptDigest returns the digest of a student and an attempt's ID.
-func attemptDigest(student, id string) []byte {
-	sum := sha256.Sum256(textKey(student, id))
+// attemptDigest returns the digest of a student and an attempt's wire.AttemptKey.
+func attemptDigest(student, key string) []byte {
+	sum := sha256.Sum256(textKey(student, key))
 	return sum[:digestSize]
 }
 
@@ -56,7 +56,7 @@ func (b *block) withAttempts(more []*attempt) *block {
 		entries = append(entries, b.entry(k))
 	}
 	for _, a := range more {
-		entries = append(entries, binary.BigEndian.AppendUint32(attemptDigest(a.Student, a.ID), uint32(a.Seq-b.First)))
+		entries = append(entries, binary.BigEndian.AppendUint32(attemptDigest(a.Student, a.Key()), uint32(a.Seq-b.First)))
 	}
 	slices.SortFunc(entries, bytes.Compare)
 	return &block{b.First, len(entries), bytes.Join(entries, nil)}
@@ -103,8 +103,8 @@ func (t *tx) dropKnown(first, last uint64) (dropped int) {
 }
 
 // findSealed returns the position in the log of a sealed attempt that is still known.
-func findSealed(txn *memdb.Txn, student, id string) (uint64, bool) {
-	d := attemptDigest(student, id)
+func findSealed(txn *memdb.Txn, student, key string) (uint64, bool) {
+	d := attemptDigest(student, key)
 	it := must(txn.GetReverse(tableKnown, "id"))
 	for b := it.Next(); b != nil; b = it.Next() {
 		if seq, ok := b.(*block).find(d); ok {

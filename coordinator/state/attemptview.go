@@ -5,10 +5,10 @@ import "cohort/coordinator/wire"
 // AttemptLog returns the positions of the attempt log.
 func (v *View) AttemptLog() wire.AttemptLog { return attemptLog(v.txn) }
 
-// FindAttempt finds an attempt by its student and ID, in the tail or among the newest KeepKnown
+// FindAttempt finds an attempt by its student and wire.AttemptKey, in the tail or among the newest KeepKnown
 // sealed ones.
-func (v *View) FindAttempt(student, id string) (wire.AttemptPosition, bool) {
-	return findAttempt(v.txn, student, id)
+func (v *View) FindAttempt(student, key string) (wire.AttemptPosition, bool) {
+	return findAttempt(v.txn, student, key)
 }
 
 // AttemptsOf returns a student's attempts that are not sealed yet, in order.

@@ -97,7 +97,7 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 		m = *old
 	}
 	v.Version, v.Stage, v.Created, v.Notes, v.Meta = m.Versions+1, wire.Development, t.now, "", wire.Meta{}
-	v.Tags, v.External = nil, nil
+	v.Tags, v.External, v.CourseSettings = nil, nil, settings.CourseSettings
 	t.putModel(m, func(m *wire.Model) {
 		if m.Versions = v.Version; m.External != nil {
 			editExternal(m, func(e *wire.ExternalVersions) { e.LastTrained = v.Version })

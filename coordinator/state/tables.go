@@ -114,7 +114,7 @@ func tables() []table {
 		newTable[block](tableKnown, newIndex("id", true, func(b *block) []byte { return numberKey(b.First) })),
 		newTable[attempt](tableAttempts,
 			newIndex("id", true, func(a *attempt) []byte { return numberKey(a.Seq) }),
-			newIndex("name", false, func(a *attempt) []byte { return a.key(textKey(a.ID)) }),
+			newIndex("name", false, func(a *attempt) []byte { return a.key(textKey(a.Key())) }),
 			newIndex("student", false, func(a *attempt) []byte { return a.key(numberKey(a.Seq)) })),
 		newTable[wire.Alert](tableAlerts,
 			newIndex("id", true, func(a *wire.Alert) []byte { return textKey(a.ID) }),

@@ -18,7 +18,13 @@ type Past struct {
 	ids     []string          // of the answers; empty: the data have none
 	bytes   int64             // about what it takes in memory
 
-	mu       sync.Mutex     // guards below
+	mu sync.Mutex // guards below
+	// comparisons are by the key of a scope: models that share a dataset may see different attempts.
+	comparisons map[string]*comparison
+}
+
+// comparison says which answers of a Past are among the attempts of a scope.
+type comparison struct {
 	compared uint64         // Seq of the student's newest attempt that was compared with the answers
 	older    int            // number of answers that are older than the first attempt; valid if compared > 0
 	logged   map[int]uint64 // Seq of the attempts that are answers, too, by index in answers
@@ -26,7 +32,7 @@ type Past struct {
 
 // newPast returns the past of a student with the given steps, see lake.Steps.
 func newPast(steps []dataplane.Event) *Past {
-	p := &Past{bytes: 512, answers: make([]attempts.Answer, len(steps)), ids: make([]string, len(steps))}
+	p := &Past{bytes: 512, answers: make([]attempts.Answer, len(steps)), ids: make([]string, len(steps)), comparisons: map[string]*comparison{}}
 	for k, e := range steps {
 		// The texts are parts of a whole batch of events, which would stay in memory.
 		p.answers[k] = attempts.Answer{
@@ -48,17 +54,22 @@ func (p *Past) Before(log *attempts.Recorded) ([]attempts.Answer, error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if newest > p.compared {
-		if err := p.compare(log, newest); err != nil {
+	c := p.comparisons[log.Scope().Key()]
+	if c == nil {
+		c = &comparison{}
+		p.comparisons[log.Scope().Key()] = c
+	}
+	if newest > c.compared {
+		if err := p.compare(c, log, newest); err != nil {
 			return nil, err
 		}
 	}
-	if len(p.logged) == 0 {
-		return p.answers[:p.older:p.older], nil
+	if len(c.logged) == 0 {
+		return p.answers[:c.older:c.older], nil
 	}
-	before := make([]attempts.Answer, 0, p.older)
-	for k, a := range p.answers[:p.older] {
-		if seq, ok := p.logged[k]; !ok || seq > log.Seq {
+	before := make([]attempts.Answer, 0, c.older)
+	for k, a := range p.answers[:c.older] {
+		if seq, ok := c.logged[k]; !ok || seq > log.Seq {
 			before = append(before, a)
 		}
 	}
@@ -66,27 +77,27 @@ func (p *Past) Before(log *attempts.Recorded) ([]attempts.Answer, error) {
 }
 
 // compare finds the answers that are among the student's attempts, of which the last one is newest.
-func (p *Past) compare(log *attempts.Recorded, newest uint64) error {
+func (p *Past) compare(c *comparison, log *attempts.Recorded, newest uint64) error {
 	begin, ok, err := log.Begin()
 	if err != nil {
 		return err
 	}
-	if p.older = len(p.answers); ok {
-		p.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= begin })
+	if c.older = len(p.answers); ok {
+		c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= begin })
 	}
-	found, err := log.Find(p.ids[:p.older], p.compared)
+	found, err := log.Find(p.ids[:c.older], c.compared)
 	if err != nil {
 		return err
 	}
-	for k, id := range p.ids[:p.older] {
+	for k, id := range p.ids[:c.older] {
 		if a, ok := found[id]; ok && isSame(&p.answers[k], &a) {
-			if p.logged == nil {
-				p.logged = map[int]uint64{}
+			if c.logged == nil {
+				c.logged = map[int]uint64{}
 			}
-			p.logged[k] = a.Seq
+			c.logged[k] = a.Seq
 		}
 	}
-	p.compared = newest
+	c.compared = newest
 	return nil
 }
 

@@ -47,6 +47,8 @@ type AttemptsReply struct {
 	Next     *Advice            `json:"next,omitempty"`
 	Mastery  map[string]Mastery `json:"mastery,omitempty"` // of the skills that the student has met
 	Why      string             `json:"why,omitempty"`
+	// Unknown lists the skills of the request that the model does not know. Their attempts are stored too.
+	Unknown []string `json:"unknown,omitempty"`
 	// WrongClock has the ids of attempts whose time_us can't be right: before 1990, or in the future. They count as
 	// answered when they came in.
 	WrongClock []string `json:"wrong_clock,omitempty"`

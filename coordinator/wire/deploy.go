@@ -148,6 +148,11 @@ type Attempt struct {
 	Sent int64 `json:"sent_us,omitempty"`
 	// Together identifies the submission that the attempt was a part of; empty: nothing names it.
 	Together string `json:"together,omitempty"`
+	// Model is the model that the attempt was sent to. It is empty below feature level 16, and if the request named no
+	// model while none was deployed.
+	Model string `json:"model,omitempty"`
+	// Course is that model's course. Empty means the shared log.
+	Course string `json:"course,omitempty"`
 }
 
 // AppendAttempts adds to the attempt log. Those whose ID the log knows are left out.

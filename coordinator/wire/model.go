@@ -55,6 +55,7 @@ type ModelVersion struct {
 	Tags      map[string]string `json:"tags,omitempty"`
 	// External is set for a version that no pipeline has registered. The fields from Manifest to Key are then empty.
 	External *External `json:"external,omitempty"`
+	CourseSettings
 	Meta
 }
 
@@ -88,6 +89,7 @@ type ModelManifest struct {
 	JobSpec       string            `json:"job_spec"` // content hash of the job file with every field written out
 	Binary        string            `json:"binary"`   // version of the binary that registered it
 	Mastered      *MasteryPromise   `json:"mastered,omitempty"`
+	CourseSettings
 }
 
 // ModelChange is an entry of a model's history, which is never rewritten.
@@ -237,6 +239,7 @@ type EvaluateSettings struct {
 // Result: {"model":…,"version":…}: the version is the leader's to give.
 type RegisterSettings struct {
 	TrainSettings
+	CourseSettings
 	Name       string `json:"name"`
 	MultiSkill string `json:"multi_skill"`
 	JobSpec    string `json:"job_spec"`   // content hash

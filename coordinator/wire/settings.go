@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane"
 )
 
 // Settings of the built-in stages, stored as JSON in Stage.Settings. They name
@@ -92,6 +93,8 @@ type TestSettings struct {
 type ExtractSettings struct {
 	ImportSettings
 	Source jobfile.SourceSpec `json:"source"`
+	// Attempts selects the course that a source of kind attempts reads; from LevelCourses on.
+	Attempts dataplane.CourseFilter `json:"attempts,omitzero"`
 }
 
 // ValidateSettings are of the stage dataset → checked dataset. Inputs:

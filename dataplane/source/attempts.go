@@ -21,12 +21,15 @@ type Sealer func(ctx context.Context, after uint64) ([]dataplane.Segment, error)
 // never change, so a plan is the list of the segments that no earlier plan had. The log has each
 // attempt once, even if it was sent several times.
 type attemptLog struct {
-	blobs lake.Blobs
-	seal  Sealer
+	blobs  lake.Blobs
+	seal   Sealer
+	course dataplane.CourseFilter
 }
 
-// OpenAttempts returns the attempt log as a Source.
-func OpenAttempts(blobs lake.Blobs, seal Sealer) Source { return &attemptLog{blobs, seal} }
+// OpenAttempts returns one course of the attempt log as a Source.
+func OpenAttempts(blobs lake.Blobs, seal Sealer, course dataplane.CourseFilter) Source {
+	return &attemptLog{blobs, seal, course}
+}
 
 const attemptPlanVersion = 1
 
@@ -108,8 +111,11 @@ func (a *attemptLog) Read(ctx context.Context, plan json.RawMessage, r *table.Re
 	}
 	for _, s := range p.Segments {
 		err := a.readSegment(ctx, dataplane.Segment{First: s.First, Last: s.Last, Hash: s.Hash}, func(t dataplane.Attempt) error {
-			if t.Student == "" {
-				return nil // forgotten
+			if t.Student == "" || !a.course.Includes(&t) { // an erased student's attempts are empty
+				return nil
+			}
+			if t.Course != a.course.Course {
+				t.ID += dataplane.ForeignIDSuffix(t.Course)
 			}
 			return r.Row(func() string { return fmt.Sprintf("%s, attempt %d", attemptsName, t.Seq) }, attemptValues(t))
 		})

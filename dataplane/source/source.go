@@ -39,6 +39,8 @@ type Source interface {
 type Cluster struct {
 	Blobs    lake.Blobs
 	Attempts Sealer // nil: this worker cannot read the attempt log
+	// Course selects the attempts that are read from the log.
+	Course dataplane.CourseFilter
 	// Earlier makes plans that releases below feature level 5 can read. They do not list the files that were
 	// skipped.
 	Earlier bool
@@ -64,7 +66,7 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 		if c.Attempts == nil {
 			return nil, attemptFault("this worker does not reach it")
 		}
-		return OpenAttempts(c.Blobs, c.Attempts), nil
+		return OpenAttempts(c.Blobs, c.Attempts, c.Course), nil
 	}
 	return nil, &dataplane.InputError{File: "job file", Text: fmt.Sprintf("source.kind %q is unknown to this worker", s.Kind)}
 }

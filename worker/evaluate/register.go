@@ -39,7 +39,7 @@ func Register(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 		Engine: cmp.Or(s.Model.Engine, fusedKernels),
 		Skills: m.Skills, Window: s.Window, MultiSkill: s.MultiSkill, Spec: s.Model, Train: s.Train, Split: s.Split,
 		Extraction: in["extraction"], Dataset: in["dataset"], Shards: in["shards"], Features: in["features"],
-		Folds: in["folds"], JobSpec: s.JobSpec, Binary: env.Version, Mastered: m.Mastered,
+		Folds: in["folds"], JobSpec: s.JobSpec, Binary: env.Version, Mastered: m.Mastered, CourseSettings: s.CourseSettings,
 	}
 	text, err := json.Marshal(made)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // Names and the order of answers always follow the current rules.
 func (x *extractor) resolveRules(ctx context.Context) error {
 	if !x.unplaced {
-		x.made.Rules = x.a.Stage.CodeVersion()
+		x.made.Rules = min(x.a.Stage.CodeVersion(), timeRules) // later versions convert rows in the same way
 	}
 	for _, earlier := range []string{x.in["base"], x.in["recorded"]} {
 		if earlier == "" {

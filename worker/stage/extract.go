@@ -30,6 +30,7 @@ type extractor struct {
 	importer
 	a       wire.Assignment
 	source  jobfile.SourceSpec
+	course  dataplane.CourseFilter
 	events  *lake.Events
 	rejects []lake.Reject
 	read    *table.Reader
@@ -56,7 +57,7 @@ func runExtract(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 		importer: importer{
 			env: env, s: s.ImportSettings, in: a.Stage.Inputs, unplaced: a.Stage.CodeVersion() < orderedRules,
 		},
-		a: a, source: s.Source, events: lake.NewEvents(),
+		a: a, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
 	}
 	x.events.SpillTo(env.TempDir)
 	defer x.events.Close()
@@ -129,6 +130,9 @@ func (x *extractor) name() string {
 	if x.source.Kind == "" {
 		return x.s.File
 	}
+	if x.course.Course != "" {
+		return x.source.String() + " of course " + x.course.Course
+	}
 	return x.source.String()
 }
 
@@ -142,7 +146,9 @@ func (x *extractor) readAll(ctx context.Context) error {
 	if x.source.Kind == "" {
 		return x.readFile(ctx)
 	}
-	src, err := source.Open(ctx, x.source, source.Cluster{Blobs: x.env.Blobs, Attempts: x.env.Attempts, Earlier: x.unplaced, Redactor: x.redactor})
+	src, err := source.Open(ctx, x.source, source.Cluster{
+		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.unplaced, Redactor: x.redactor,
+	})
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
@@ -108,5 +109,35 @@ func TestAnExtractionOfTheAttemptLogReadsEachAttemptOnce(t *testing.T) {
 	b.env.Attempts = nil
 	if _, _, err := b.extractFolder(s, "", "", ""); !errors.As(err, &fault) {
 		t.Errorf("a worker without the log: %v", err)
+	}
+}
+
+func TestExtract_ReadsOneCourseOfTheAttemptLog(t *testing.T) {
+	t.Parallel()
+	b := newStageRunner(t)
+	l := &attemptLog{t: t, blobs: b.env.Blobs}
+	b.env.Attempts = l.seal
+	for _, a := range [][3]string{
+		{"old", "", ""}, {"1", "tutor", ""}, {"2", "other", ""}, {"1", "tutor", "algebra"}, {"1", "lingo", "french"}, {"3", "lingo", "french"},
+	} {
+		l.add("ann", a[0], "s1", true)
+		l.waits[len(l.waits)-1].Model, l.waits[len(l.waits)-1].Course = a[1], a[2]
+	}
+	for filter, want := range map[dataplane.CourseFilter]map[string]int{
+		{}:                                      {"old": 1, "1": 1, "2": 1},
+		{Course: "french"}:                      {"1": 1, "3": 1},
+		{Course: "algebra"}:                     {"1": 1},
+		{Course: "algebra", HistoryOf: "tutor"}: {"old@": 1, "1@": 1, "1": 1},
+	} {
+		r, _, err := b.extractFolder(wire.ExtractSettings{
+			ImportSettings: wire.ImportSettings{Name: "school", Columns: settings.AttemptColumns()},
+			Source:         jobfile.SourceSpec{Kind: settings.Attempts}, Attempts: filter,
+		}, "", "", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := b.ids(r.Outputs["dataset"]); !maps.Equal(got, want) {
+			t.Errorf("%+v: got IDs %v, want %v", filter, got, want)
+		}
 	}
 }

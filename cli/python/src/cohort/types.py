@@ -49,6 +49,7 @@ class Standing(TypedDict, total=False):
     answers: int
     accepted: int  # of the answers that were sent
     wrong_clock: list[str]
+    unknown: list[str]  # skills of the sent answers that the model does not know
     model: ServedModel | None
     why: str
     p: dict[str, float]

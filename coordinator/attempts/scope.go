@@ -1,0 +1,149 @@
+package attempts
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/lru"
+	"cohort/dataplane/value"
+)
+
+// Scope is the part of the attempt log that a model version sees. It never changes. A nil Scope includes every attempt.
+type Scope struct {
+	wire.CourseSettings
+	model  string
+	skills *Skills // nil if they are not available; every skill then counts as known
+	key    string
+}
+
+// NewScope returns the scope of a model whose skills are not available. The name may be empty.
+func NewScope(model string, c wire.CourseSettings) *Scope {
+	return &Scope{CourseSettings: c, model: model, key: fmt.Sprintf("%s\x00%s\x00%t", model, c.Course, c.KeepHistory)}
+}
+
+// withSkills returns the scope with a version's skills. manifest is the hash of the manifest that lists them.
+func (s Scope) withSkills(names []string, manifest string) *Scope {
+	s.skills, s.key = NewSkills(names), s.key+"\x00"+manifest
+	return &s
+}
+
+// Key identifies the scope: scopes with the same key include the same attempts.
+func (s *Scope) Key() string {
+	if s == nil {
+		return ""
+	}
+	return s.key
+}
+
+// Skills returns the skills that the version knows, or nil if they are not available.
+func (s *Scope) Skills() *Skills {
+	if s == nil {
+		return nil
+	}
+	return s.skills
+}
+
+func (s *Scope) course() string {
+	if s == nil {
+		return ""
+	}
+	return s.Course
+}
+
+// Includes reports whether the version sees an attempt.
+func (s *Scope) Includes(a *wire.Attempt) bool {
+	return s.includes(destination{a.Model, a.Course}, a.Skill)
+}
+
+func (s *Scope) includesEntry(e *entry) bool { return s.includes(e.destination, e.Skill) }
+
+func (s *Scope) includes(to destination, skill string) bool {
+	switch {
+	case s == nil:
+		return true
+	case s.Course == "":
+		// The model's own attempts count in any course, so that a rollback of its first course hides no answer.
+		return to.model == "" || to.model == s.model || to.course == "" && s.knows(skill)
+	case to.course == s.Course:
+		return true
+	}
+	return s.KeepHistory && (to.model == s.model || to.model == "" && s.knows(skill))
+}
+
+func (s *Scope) knows(skill string) bool { return s.skills == nil || s.skills.Has(skill) }
+
+// Skills is the set of skills that a model knows.
+type Skills struct{ names *value.Vocabulary }
+
+// NewSkills returns the set of the given skills.
+func NewSkills(names []string) *Skills { return &Skills{value.NewVocabulary(names)} }
+
+// Has reports whether the model knows a skill. It accepts the same spellings as a replica.
+func (s *Skills) Has(name string) bool {
+	has := func(name string) bool {
+		_, ok := s.names.Find(name)
+		return ok
+	}
+	return has(name) || value.WithoutDecimals(name+".0") == name && has(name+".0") ||
+		strings.Contains(name, dataplane.SkillsBetween) && has(dataplane.CombineSkills(strings.Split(name, dataplane.SkillsBetween)))
+}
+
+const (
+	cachedSkills    = 1_000_000        // in all cached scopes
+	manifestTimeout = 2 * time.Second  // for reading a manifest
+	manifestRetry   = 10 * time.Second // after which a failed read is repeated
+)
+
+// loadedScope is the result of reading a version's manifest.
+type loadedScope struct {
+	scope  *Scope
+	skills int
+	err    error
+	at     time.Time
+}
+
+func newScopeCache() *lru.Cache[string, *loadedScope] {
+	return lru.New(cachedSkills, func(_ string, s *loadedScope) int64 { return int64(100 + s.skills) })
+}
+
+// ScopeOf returns the scope of a model version. A version that does not exist has no course. If the version's manifest
+// cannot be read, ScopeOf returns the error together with a scope that lacks the skills, so that attempts can still be
+// stored in the right course.
+func (l *Log) ScopeOf(ctx context.Context, model string, version int) (*Scope, error) {
+	view := l.State.Read()
+	v, ok := view.Version(nil, model, version)
+	if !ok {
+		return NewScope(model, wire.CourseSettings{}), nil
+	}
+	if !v.HasWeights() || v.Manifest == "" || view.IsWrittenOff(v.Manifest) {
+		return NewScope(model, v.CourseSettings), nil
+	}
+	s := l.scopes.Get(v.Manifest)
+	if s == nil || s.err != nil && time.Since(s.at) > manifestRetry {
+		s = l.loadScope(ctx, v)
+		l.scopes.Put(v.Manifest, s)
+	}
+	return s.scope, s.err
+}
+
+func (l *Log) loadScope(ctx context.Context, v *wire.ModelVersion) *loadedScope {
+	// The result is shared, so a client that disconnects must not cancel the read.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), manifestTimeout)
+	defer cancel()
+	var m wire.ModelManifest
+	text, err := lake.Read(ctx, l.Blobs, v.Manifest)
+	if err == nil {
+		err = json.Unmarshal(text, &m)
+	}
+	scope := NewScope(v.Model, v.CourseSettings)
+	if err != nil {
+		return &loadedScope{scope: scope, err: fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err), at: time.Now()}
+	}
+	return &loadedScope{scope: scope.withSkills(m.Skills, v.Manifest), skills: len(m.Skills)}
+}

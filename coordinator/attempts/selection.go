@@ -1,0 +1,154 @@
+package attempts
+
+import (
+	"slices"
+	"sort"
+	"strings"
+	"sync"
+
+	"cohort/dataplane/lru"
+)
+
+// selection says which of a student's entries a scope includes. The rank of an entry is the number of included entries
+// before it. A selection only grows at its end, so a copy stays valid.
+type selection struct {
+	runs      []run    // of consecutive included entries, in order
+	count     uint64   // included entries
+	sum       progress // of the included entries
+	disorders []uint64 // every value that sum.Disorder has had, in ascending order
+	courses   []string // of the included entries
+
+	scanned uint64 // entries that were examined
+	lastSeq uint64 // of the last examined entry
+}
+
+// run has the position and the rank of its first entry. It ends where the ranks of the next run begin.
+type run struct{ position, rank uint64 }
+
+// add examines the student's next entry.
+func (s *selection) add(scope *Scope, e *entry) {
+	position := s.scanned
+	if s.scanned, s.lastSeq = position+1, e.Seq; !scope.includesEntry(e) {
+		return
+	}
+	if n := len(s.runs); n == 0 || s.runs[n-1].position+s.count-s.runs[n-1].rank != position {
+		s.runs = append(s.runs, run{position, s.count})
+	}
+	s.count++
+	if s.sum = s.sum.after(e); s.sum.Disorder == e.Seq {
+		s.disorders = append(s.disorders, e.Seq)
+	}
+	if !slices.Contains(s.courses, e.course) {
+		s.courses = append(s.courses, strings.Clone(e.course))
+	}
+}
+
+// endOfRun returns the rank after the last entry of run k.
+func (s *selection) endOfRun(k int) uint64 {
+	if k+1 < len(s.runs) {
+		return s.runs[k+1].rank
+	}
+	return s.count
+}
+
+// countBefore returns the number of included entries before a position.
+func (s *selection) countBefore(position uint64) uint64 {
+	k := sort.Search(len(s.runs), func(k int) bool { return s.runs[k].position > position }) - 1
+	if k < 0 {
+		return 0
+	}
+	return min(s.runs[k].rank+position-s.runs[k].position, s.endOfRun(k))
+}
+
+// disorderUpTo returns progress.Disorder of the included entries up to a Seq.
+func (s *selection) disorderUpTo(seq uint64) uint64 {
+	if k := sort.Search(len(s.disorders), func(k int) bool { return s.disorders[k] > seq }); k > 0 {
+		return s.disorders[k-1]
+	}
+	return 0
+}
+
+// selectedEntries returns the entries in the scope with from ≤ rank < to.
+func (h *history) selectedEntries(from, to uint64) ([]entry, error) {
+	return collectSelected(h, from, to, func(e entry) entry { return e })
+}
+
+// collectSelected returns a part of each entry in the scope with from ≤ rank < to.
+func collectSelected[T any](h *history, from, to uint64, part func(entry) T) ([]T, error) {
+	s := &h.selected
+	if from > to || to > s.count {
+		return nil, missingAttempts(from, to)
+	}
+	found := make([]T, 0, to-from)
+	add := func(e entry) { found = append(found, part(e)) }
+	for k := sort.Search(len(s.runs), func(k int) bool { return s.runs[k].rank > from }) - 1; from < to; k++ {
+		end, offset := min(to, s.endOfRun(k)), s.runs[k].position-s.runs[k].rank
+		if err := h.visit(from+offset, end+offset, add); err != nil {
+			return nil, err
+		}
+		from = end
+	}
+	return found, nil
+}
+
+// selectionBytes bounds the cached selections. A typical one takes 400 bytes.
+const selectionBytes = 128 << 20
+
+// selectionCache keeps selections between requests, so that a request examines only the entries that are new.
+type selectionCache = lru.Cache[selectionKey, cachedSelection]
+
+type selectionKey struct {
+	scope, student string
+	lost           uint64 // a write-off shifts positions
+}
+
+type cachedSelection struct {
+	*sharedSelection
+	bytes int64 // when it was cached
+}
+
+type sharedSelection struct {
+	mu sync.Mutex // guards selection
+	selection
+}
+
+func newSelectionCache() *selectionCache {
+	return lru.New(selectionBytes, func(_ selectionKey, c cachedSelection) int64 { return c.bytes })
+}
+
+// setScope selects the entries that a scope includes.
+func (h *history) setScope(scope *Scope) error {
+	if h.scope, h.selected = scope, (selection{}); h.total() == 0 {
+		return nil
+	}
+	key := selectionKey{scope.Key(), h.Student, h.Lost}
+	cached := h.selections.Get(key)
+	if cached.sharedSelection == nil {
+		cached.sharedSelection = &sharedSelection{}
+	}
+	cached.mu.Lock()
+	defer cached.mu.Unlock()
+	if err := h.extend(&cached.selection); err != nil {
+		return err
+	}
+	h.selected = cached.selection
+	if bytes := int64(320 + len(key.student) + 16*cap(cached.runs) + 8*cap(cached.disorders)); bytes != cached.bytes {
+		h.selections.Put(key, cachedSelection{cached.sharedSelection, bytes})
+	}
+	return nil
+}
+
+// extend adds the entries that a selection has not examined. It starts from scratch if the selection does not describe
+// a prefix of the history: a concurrent request may have read a newer history, or the index may have been replaced.
+func (h *history) extend(s *selection) error {
+	isPrefix := false
+	if s.scanned > 0 && s.scanned <= h.total() {
+		if err := h.visit(s.scanned-1, s.scanned, func(e entry) { isPrefix = e.Seq == s.lastSeq }); err != nil {
+			return err
+		}
+	}
+	if !isPrefix {
+		*s = selection{}
+	}
+	return h.visit(s.scanned, h.total(), func(e entry) { s.add(h.scope, &e) })
+}

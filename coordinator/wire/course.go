@@ -1,0 +1,21 @@
+package wire
+
+// CourseSettings say which attempts a model version reads. They are empty below LevelCourses.
+type CourseSettings struct {
+	// Course is the job file's course. Empty means the shared log.
+	Course string `json:"course,omitempty"`
+	// KeepHistory makes the version also read the attempts that its model received outside the course.
+	KeepHistory bool `json:"keep_history,omitempty"`
+}
+
+// AttemptKey identifies an attempt among those of one student: IDs are unique only within a course. The key in the
+// shared log is the ID itself. The separator is not valid UTF-8, so no ID contains it.
+func AttemptKey(id, course string) string {
+	if course == "" {
+		return id
+	}
+	return id + "\xff" + course
+}
+
+// Key returns the AttemptKey of the attempt.
+func (a *Attempt) Key() string { return AttemptKey(a.ID, a.Course) }
