@@ -75,12 +75,12 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	slices.Reverse(c.validated)
-	again, err := promiseMastery(p, "portable", 3, c, 0.85)
+	again, err := promiseMastery(p, "", 3, c, 0.85)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(*m.Mastered, again.MasteryPromise); d != "" {
-		t.Errorf("the promise depends on kernels, threads or the order of students: %s", d)
+		t.Errorf("the promise depends on threads or the order of students: %s", d)
 	}
 
 	var reported trained
@@ -91,6 +91,15 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 	tracks, err := predictTracks(p, "", 1, c, c.Tested)
 	if err != nil {
 		t.Fatal(err)
+	}
+	portable, err := predictTracks(p, "portable", 3, c, c.Tested[:20])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for k := range portable {
+		if !slices.Equal(portable[k].p, tracks[k].p) {
+			t.Errorf("the predictions for student %d depend on the kernels", k)
+		}
 	}
 	rows, _ := sumMastered(tracks, m.Mastered)
 	chance := make([]float64, len(rows))
