@@ -58,17 +58,13 @@ func (p *program) dataImport(c *cli.Context) error {
 	return p.printDataSection(data)
 }
 
-// printDataSection prints the section data that reads the same log in a job file, and names the better
-// model where the log has items for it.
+// printDataSection prints the section data that reads the same log in a job file, and the recommended model.
 func (p *program) printDataSection(s jobfile.DataSpec) error {
 	text, err := s.Section()
 	if err != nil {
 		return err
 	}
-	p.printf("\nin a job file:\n%s", text)
-	if s.Columns.Item != "" {
-		p.printf("model: {kind: %s}\n", jobfile.ReKT)
-	}
+	p.printf("\nin a job file:\n%smodel: {kind: %s}\n", text, jobfile.ReKT)
 	return nil
 }
 

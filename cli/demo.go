@@ -69,7 +69,7 @@ baseline. With --events the model need only be 1 % above the per-skill
 mean, and there are no study and no folds; --set gates.auc=0.75, --set tune.trials=4
 and --set cross_validate.folds=3 bring them back.
 
-The model is of kind rekt, which reads items. With --item "", with --inputs, or where
+The model is of kind rekt, with or without an item column. With --inputs, or where
 --set names train.gpu or what only DKT has, such as model.layers, it is of kind dkt,
 unless --set names model.kind.
 

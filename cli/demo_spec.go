@@ -25,7 +25,7 @@ func demoSpec(c *cli.Context) (jobfile.Spec, error) {
 			return jobfile.Spec{}, err
 		}
 	}
-	s := jobfile.DefaultSpecOf(demoKind(c, data.Columns))
+	s := jobfile.DefaultSpecOf(demoKind(c))
 	s.Name, s.Kind, s.Data = demoName, "pipeline", data
 	s.Data.Shards = c.Int("shards")
 	s.Train.Workers, s.Train.Seed = jobfile.UpTo(c.Int("workers")), uint32(c.Uint("seed"))
@@ -59,11 +59,10 @@ func demoSpec(c *cli.Context) (jobfile.Spec, error) {
 	return checkedSpec, nil
 }
 
-// demoKind returns the demo's model.kind: rekt where the log names items, unless a flag sets what only
-// DKT has.
-func demoKind(c *cli.Context, columns jobfile.Columns) string {
+// demoKind returns the demo's model.kind: rekt, unless a flag sets something that only DKT has.
+func demoKind(c *cli.Context) string {
 	kind := jobfile.ReKT
-	if columns.Item == "" || c.String("inputs") != "" {
+	if c.String("inputs") != "" {
 		kind = jobfile.DKT
 	}
 	for _, set := range c.StringSlice("set") {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -63,13 +64,16 @@ func (p *program) readSpec(c *cli.Context) (spec jobfile.Spec, dir string, err e
 	if err != nil {
 		return spec, "", err
 	}
-	spec, err = p.parseJob(f)
+	spec, err = p.parseJob(c.Context, f)
 	return spec, f.dir, err
 }
 
 // parseJob parses a job file and prints its warnings.
-func (p *program) parseJob(f jobText) (jobfile.Spec, error) {
-	spec, err := jobfile.ParseSpec(f.name, f.text, f.set...)
+func (p *program) parseJob(ctx context.Context, f jobText) (jobfile.Spec, error) {
+	spec, dropped, err := f.parse(ctx, f.set)
+	if dropped {
+		p.talk("data.columns.item is not set and the log has no default item column: the model reads skills only")
+	}
 	if err == nil {
 		p.talkWarnings(jobfile.Warnings(f.text, time.Now(), f.set...))
 	}

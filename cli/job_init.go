@@ -10,6 +10,7 @@ kind: train                            # to tune, register and deploy as well: c
 data:
   events: assist2009_events.csv.gz     # CSV, gzip or not; or dataset:ID of "cohort data list"
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
+  # for a log that names only skills, set item: ""
   # correct: {column: Outcome, right: CORRECT, wrong: INCORRECT, drop: [STUDY]}
   multi_skill: combine                 # combine | repeat | first
   window: 200                          # answers a sequence
@@ -17,7 +18,7 @@ data:
 # mask: {key: env:MASK_KEY}            # masks student ids; none: a fixed key that is no secret
 split: {test: 0.2, valid: 0.2, seed: 1}   # shares of the students; or by a fold file:
 # split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
-model: {kind: rekt, hidden: 32, dropout: 0.3}   # where answers name no items: {kind: dkt, hidden: 200, dropout: 0.1}
+model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
 train:
   workers: 2
   epochs: 6                            # dkt: 200 at most, with patience: 10
@@ -44,6 +45,7 @@ source:                                # or data.events: a CSV file, as in a job
   # from: 2025-01-01                   # events before it are left out; to: likewise those from it on, or "run"
 data:
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at, id: id}
+  # for a log that names only skills, set item: ""
   # elapsed: response_ms, elapsed_unit: ms
   multi_skill: combine
 mask: {key: "env:MASK_KEY"}            # a secret of the workers; without it ids can be guessed
@@ -57,7 +59,7 @@ validate:                              # a gate that fails stops the pipeline an
   drift: true                          # against the last dataset accepted
 features: {recent: 10, gap: 30m}
 split: {test: 0.2, valid: 0.2, seed: 1}
-model: {kind: rekt, hidden: 32, dropout: 0.3}   # where answers name no items: {kind: dkt, hidden: 200, dropout: 0.1}
+model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
 train: {workers: 2, seed: 42}
 # tune:                                # a study first: its best settings are trained
 #   trials: 12

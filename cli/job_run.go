@@ -25,7 +25,7 @@ func (p *program) jobRun(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	spec, err := p.parseJob(f)
+	spec, err := p.parseJob(c.Context, f)
 	if err != nil {
 		return err
 	}

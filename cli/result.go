@@ -31,7 +31,7 @@ type result struct {
 // betterHint says what to try when a model of a kind is no better than a baseline.
 func betterHint(kind string) string {
 	if kind == "" {
-		return "where the log names items, try model: {kind: rekt}"
+		return "try model: {kind: rekt}"
 	}
 	return "there may be too few answers to learn from"
 }

@@ -120,7 +120,7 @@ func (p *program) keepSettings(c *cli.Context, api *client.Client, f jobText, na
 		p.talk("schedule %s keeps its settings: --set counts for this run alone", name)
 		return nil
 	}
-	spec, err := jobfile.ParseSpec(f.name, f.text, kept...)
+	spec, _, err := f.parse(c.Context, kept)
 	if err != nil {
 		// Not wrapped: of a job file's faults only those are shown.
 		return &exitError{code: exitFailed, text: "--set counts for this run alone, and the schedule is stored without it: " + err.Error()}

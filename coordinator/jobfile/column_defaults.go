@@ -11,7 +11,7 @@ import (
 // fillColumns sets the default of each column that the file does not name.
 //
 // The item is optional, so a file that names all required columns and no item describes a log without items. It gets the
-// default item only if another setting cannot work without one.
+// default item only if another setting uses items.
 func fillColumns(root *yaml.Node, s *Spec) {
 	if fieldAt(root, "data", "preset") != nil {
 		return // a preset names every column that its dataset has
@@ -35,17 +35,34 @@ func fillColumns(root *yaml.Node, s *Spec) {
 		fill(&c.Correct.Column, defaults.Correct.Column, correct...),
 		fill(&c.Time, defaults.Time, "time"),
 	}
-	if slices.Contains(filled, true) || s.needsItem() {
+	if slices.Contains(filled, true) || s.usesItem() {
 		fill(&c.Item, defaults.Item, "item")
 	}
 }
 
-// needsItem reports whether the file is invalid without data.columns.item.
-func (s *Spec) needsItem() bool {
+// usesItem reports whether a setting requires data.columns.item, or the model reads items.
+func (s *Spec) usesItem() bool {
 	c := s.Data.Columns
 	splitsSkills := c.SkillSeparator != "" && c.SkillSeparator != settings.OneSkill
 	if s.Data.Lookup.File != "" || splitsSkills && c.ID == "" {
 		return true
 	}
 	return s.Kind != "import" && !s.readsDataset() && (s.Model.ReadsItems() || slices.Contains(s.Model.Inputs, "difficulty"))
+}
+
+// WithoutAssumedItem is ParseSpec for a log that lacks the default item column. ok is false if the file names the item column
+// itself, if its model reads no items, or if it is invalid without them.
+func WithoutAssumedItem(file string, text []byte, set ...string) (s Spec, ok bool) {
+	d := newDecoder(file, set)
+	root := d.parseDocument(text)
+	if root == nil {
+		return s, false
+	}
+	s = d.decodeSpec(root)
+	named := fieldAt(root, "data", "columns", "item") != nil || fieldAt(root, "data", "preset") != nil
+	if named || !s.Model.ReadsItems() || s.Data.Columns.Item != settings.DefaultColumns().Item {
+		return s, false
+	}
+	s, err := ParseSpec(file, text, append(slices.Clip(set), `data.columns.item=""`)...)
+	return s, err == nil
 }

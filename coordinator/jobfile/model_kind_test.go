@@ -54,7 +54,6 @@ func TestFaultsOfAKindOfModelAreNamed(t *testing.T) {
 		"train.precision=bf16":    "train.precision bf16 is for kind dkt",
 		"train.lazy=true":         "train.lazy is for kind dkt",
 		"train.batch=400":         "exact sums allow 65536",
-		"data.columns.item=":      "needs data.columns.item",
 		"model.dropout=1":         "below 1",
 		"model.inputs=[elapsed]":  "model.inputs is for kind dkt",
 		"model.engine=graph":      "model.engine is for kind dkt",

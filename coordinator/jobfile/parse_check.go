@@ -218,9 +218,6 @@ func (d *decoder) checkInputs(s *Spec) {
 		return // the dataset has its own columns
 	}
 	c := s.Data.Columns
-	if s.Model.ReadsItems() && c.Item == "" {
-		d.at("model.kind", "%s needs data.columns.item: which question was it?", s.Model.Kind)
-	}
 	for _, need := range []struct{ input, column, value string }{
 		{"difficulty", "item", c.Item}, {"elapsed", "elapsed", c.Elapsed},
 	} {

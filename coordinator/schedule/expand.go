@@ -66,6 +66,10 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if spec.Course != "" && run.Level < wire.LevelCourses {
 		return nil, errors.New("course requires a finished cluster upgrade; run cohort operator upgrade")
 	}
+	if trains := spec.Kind == "train" || spec.Kind == "pipeline"; trains && spec.Model.ReadsItems() && spec.Data.Columns.Item == "" &&
+		!strings.HasPrefix(spec.Data.Events, "dataset:") && run.Level < stagekind.ReliablePredictions {
+		return nil, errors.New("model.kind rekt without data.columns.item requires a finished cluster upgrade; run cohort operator upgrade")
+	}
 	switch spec.Kind {
 	case "train":
 		return expandTrain(spec)

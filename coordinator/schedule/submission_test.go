@@ -73,3 +73,13 @@ func TestSubmit_AcceptsCourseAfterTheUpgrade(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestSubmit_ReKTWithoutItemsRequiresUpgrade(t *testing.T) {
+	t.Parallel()
+	text := rektFile + "data: {columns: {item: ''}}\n"
+	for level, want := range map[int]bool{stagekind.ReliablePredictions - 1: false, stagekind.ReliablePredictions: true} {
+		if _, err := schedule.Submit(text, schedule.Run{Level: level}); (err == nil) != want {
+			t.Errorf("level %d: got error %v, want accepted %t", level, err, want)
+		}
+	}
+}

@@ -213,7 +213,21 @@ func noColumn(file, field, name string, all []string) error {
 	if hint := wideHint(all); hint != "" {
 		text += "; " + hint
 	}
-	return &dataplane.InputError{File: file, Column: name, Text: EndSentence(text) + " The file has " + strings.Join(all, ", ")}
+	return &dataplane.InputError{File: file, Column: name, Text: EndSentence(text) + OptionalHint(field) + " The file has " + strings.Join(all, ", ")}
+}
+
+// OptionalHint returns a sentence, with a leading space, that says how to do without the column of a key of FieldKeys. It is
+// empty for all keys but the item's.
+func OptionalHint(key string) string {
+	if key != FieldKeys()[FieldItem] {
+		return ""
+	}
+	return ` If the log names only skills, set data.columns.item: "".`
+}
+
+// IsMissingItem reports whether an error says that a file has no item column.
+func IsMissingItem(err *dataplane.InputError) bool {
+	return strings.HasPrefix(err.Text, "no such column, for "+FieldKeys()[FieldItem])
 }
 
 // EndSentence adds a full stop, unless the text ends in a question mark.

@@ -141,6 +141,10 @@ type Model struct {
 	Inputs *dataplane.Inputs `json:"inputs,omitempty"` // how levels and paces are assigned; nil for a plain model
 	Cell   string            `json:"cell,omitempty"`   // empty for an LSTM; other cells have weights of the same shape
 
+	// SkillsOnly is set if the architecture can read items but the training data named none. The weights for items are then
+	// untrained, so the items of answers and questions must be ignored.
+	SkillsOnly bool `json:"skills_only,omitempty"`
+
 	// Questions correct the predictions of each question; nil: the model does without.
 	Questions []Question `json:"questions,omitempty"`
 	// LongestPause is the longest one between two answers of a student in training, in milliseconds.

@@ -55,6 +55,9 @@ func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
 	a := b.answerInputs()
 	q, planned := b.questionInputs()
 	had := b.stateInputs()
+	if m.SkillsOnly {
+		a.item, q.item = b.noItems(a.item), b.noItems(q.item)
+	}
 
 	// The answers and the questions go through the embeddings and the head as one list.
 	count, askCount := b.op("Shape", a.skill), b.op("Shape", q.skill)
@@ -113,6 +116,11 @@ func (b rektBuilder) questionInputs() (q questions, planned value) {
 	q.item = b.inputAsLongAs("ask_skill", q.skill, "ask_item", names, b.op("Expand", b.texts(""), b.op("Shape", q.skill)))
 	q.asked = b.milliseconds(b.optionalInput("ask_time_us", tensorType(int64s), b.ints(nil, 0)))
 	return q, b.optionalInput("planned", tensorType(bools), b.cast(b.ints(nil, 0), bools))
+}
+
+// noItems returns a list of empty names that is as long as items.
+func (b rektBuilder) noItems(items value) value {
+	return b.op("Expand", b.texts(""), b.op("Shape", items))
 }
 
 // milliseconds converts microseconds. Times below 0, such as the NaT of pandas, are unknown.

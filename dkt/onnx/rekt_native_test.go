@@ -28,11 +28,12 @@ func rektModels() map[string]rektModel {
 	all := map[string]rektModel{}
 	for name, c := range map[string]struct{ items, hidden, clocks int }{
 		"no clock": {20, 32, rekt.NoClock}, "one clock": {20, 32, rekt.OneClock}, "two clocks": {20, 32, rekt.TwoClocks},
-		"wide without items": {0, 64, rekt.TwoClocks}, "floor": {20, 32, rekt.TwoClocks},
+		"wide without items": {0, 64, rekt.TwoClocks}, "floor": {20, 32, rekt.TwoClocks}, "skills only": {0, 32, rekt.OneClock},
 	} {
 		s := rekt.NewShape(6, c.items, c.hidden)
 		s.Clocks, s.Floor = c.clocks, name == "floor"
 		m, random := rektModel{kernels.InitParams(s, 42), checkpoint.Model{Skills: skills(s.Skills)}}, rand.New(rand.NewPCG(1, 2))
+		m.SkillsOnly = name == "skills only"
 		for k := range m.Data {
 			m.Data[k] += 0.3 * (random.Float32() - 0.5)
 		}
@@ -163,7 +164,7 @@ func (n nativeReKT) number(name string, names []string, first int64) int64 {
 
 func (n nativeReKT) question(skill, item string) rekt.Answer {
 	q := rekt.Answer{Skill: n.number(skill, n.Skills, 0)}
-	if item != "" {
+	if item != "" && !n.SkillsOnly {
 		q.Item = n.number(item, n.Items, 1)
 	}
 	return q

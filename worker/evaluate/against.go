@@ -141,6 +141,9 @@ func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model) (*tr
 	if m.ReadsItems() {
 		t.names, t.items = items, sequence.NumberItems(items, m.Items)
 	}
+	if m.SkillsOnly {
+		clear(t.items)
+	}
 	first := 0
 	for _, w := range windows {
 		w.clearUnused(t.vocabulary)

@@ -3,6 +3,7 @@ package evaluate
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"cohort/dkt"
 	"cohort/dkt/metric"
@@ -15,10 +16,13 @@ import (
 type itemHider interface{ HideItems(hide bool) }
 
 // measureBySkill measures a model where it is told the skills of the questions and not their items: that
-// is what replicas say of each skill. It returns nil for a model that does not read items.
+// is what replicas say of each skill. It returns nil for a model that does not read items, and for answers without items.
 func measureBySkill(ctx context.Context, e train.Engine, p *kernels.Params, test *sequence.Set) (*metric.Binary, error) {
 	h, ok := e.(itemHider)
-	if !ok {
+	hasItems := func(q kernels.Sequence) bool {
+		return slices.ContainsFunc(q.Items, func(n int32) bool { return n != 0 })
+	}
+	if !ok || !slices.ContainsFunc(test.Seqs, hasItems) {
 		return nil, nil
 	}
 	h.HideItems(true)

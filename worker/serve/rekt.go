@@ -26,6 +26,8 @@ type rektNetwork struct {
 	items *value.Vocabulary
 	most  int // answers that the LSTMs remember
 
+	skillsOnly bool // see checkpoint.Model
+
 	clocks    int                           // see rekt.NoClock
 	longest   int64                         // pause that the model has learnt from, in milliseconds
 	questions map[int64]checkpoint.Question // how the predictions of questions went in training, by item
@@ -47,6 +49,7 @@ func openReKT(c Config, m stored, observe func(int)) (network, error) {
 		return nil, err //nolint:wrapcheck // the caller names the model
 	}
 	n := &rektNetwork{p: predictor, items: value.NewVocabulary(m.info.Items), most: rekt.Windows(m.window) * m.window}
+	n.skillsOnly = m.info.SkillsOnly
 	n.clocks, n.longest, n.questions = m.Shape.Clocks, m.info.LongestPause, map[int64]checkpoint.Question{}
 	for _, q := range m.info.Questions {
 		n.questions[n.read(answer{item: q.Item}).Item] = q
@@ -85,7 +88,7 @@ func (n *rektNetwork) read(a answer) rekt.Answer {
 	r := rekt.Answer{Skill: a.skill, Right: a.right}
 	if k, known := findName(n.items, a.item); known {
 		r.Item = int64(k) + 1
-	} else if a.item != "" {
+	} else if a.item != "" && !n.skillsOnly {
 		r.Item = unknownNumber(a.item)
 	}
 	if r.Answered = a.answered; n.clocks == rekt.TwoClocks {

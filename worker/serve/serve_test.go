@@ -46,6 +46,7 @@ type storedModel struct {
 	items     []string // that have an embedding
 	questions []checkpoint.Question
 	mastered  *wire.MasteryPromise
+	describe  func(*checkpoint.Model) // changes the metadata of the weights; may be nil
 	manifest  wire.ModelManifest
 	settings  wire.ServeSettings
 	stage     wire.Stage
@@ -63,7 +64,11 @@ func storeModel(t testing.TB, spoil func(k *storedModel)) *storedModel {
 	if k.manifest.Skills == nil {
 		k.manifest.Skills = k.skills
 	}
-	f, err := checkpoint.WeightsOf(k.params, checkpoint.Model{Skills: k.skills, Inputs: k.inputs, Items: k.items, Questions: k.questions, LongestPause: 1e9, Mastered: k.mastered})
+	info := checkpoint.Model{Skills: k.skills, Inputs: k.inputs, Items: k.items, Questions: k.questions, LongestPause: 1e9, Mastered: k.mastered}
+	if k.describe != nil {
+		k.describe(&info)
+	}
+	f, err := checkpoint.WeightsOf(k.params, info)
 	noError(t, err)
 	weights, _, err := k.blobs.Put(t.Context(), f)
 	noError(t, err)

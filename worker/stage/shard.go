@@ -3,7 +3,6 @@ package stage
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"cohort/coordinator/stagekind"
@@ -61,9 +60,6 @@ func writeShards(ctx context.Context, env Env, stage wire.Stage, s wire.ShardSet
 		return nil, "", fmt.Errorf("read answers: %w", err)
 	}
 	defer sharder.Close()
-	if err := checkItems(s, sharder.Items); err != nil {
-		return nil, "", err
-	}
 	set, id, err := sharder.Write(ctx, env.Blobs, s.Items)
 	if err != nil {
 		return nil, "", fmt.Errorf("write shards: %w", err)
@@ -84,9 +80,6 @@ func writeShardsWithInputs(ctx context.Context, env Env, stage wire.Stage, s wir
 	if err != nil {
 		return nil, "", err
 	}
-	if err := checkItems(s, answers.Items); err != nil {
-		return nil, "", err
-	}
 	set, id, err := lake.WriteAnswers(ctx, env.Blobs, answers, s.Shards, in, s.Items)
 	if err != nil {
 		return nil, "", fmt.Errorf("write shards: %w", err)
@@ -105,14 +98,6 @@ func trimHistory(h *dataplane.History, code int) {
 	if code < clockRules {
 		h.Answered, h.Asked = nil, nil
 	}
-}
-
-// checkItems returns an error if the model reads items, and none has a name.
-func checkItems(s wire.ShardSettings, items []string) error {
-	if s.Items && !slices.ContainsFunc(items, func(name string) bool { return name != "" }) {
-		return inputf("the model reads items, and the events name none: set data.columns.item, or model.kind: dkt")
-	}
-	return nil
 }
 
 // publishShards publishes the shards on the stream, if there is one.

@@ -50,6 +50,9 @@ func openJob(ctx context.Context, env Env, a wire.Assignment, s wire.TrainSettin
 	if err != nil {
 		return nil, err
 	}
+	if err := data.checkSkillsOnly(a.Stage.CodeVersion()); err != nil {
+		return nil, err
+	}
 	if s.Train.FirstAnswers == jobfile.FirstAnswersIncluded {
 		data.Parts[sequence.Train] = data.Parts[sequence.Train].WithFirstAnswers()
 	}
@@ -147,7 +150,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		ValidAUC: st.BestValid.AUC, Rate: j.rate,
 		Membership: &j.membership,
 	})
-	m := checkpoint.Model{Skills: j.data.Skills, Items: j.data.Items, Inputs: j.data.Inputs, Cell: j.cell}
+	m := checkpoint.Model{Skills: j.data.Skills, Items: j.data.Items, Inputs: j.data.Inputs, Cell: j.cell, SkillsOnly: j.data.skillsOnly()}
 	if j.version >= clockRules {
 		if m.Questions, err = sumQuestions(j.engine, st.Best, j.data); err != nil {
 			return r, err

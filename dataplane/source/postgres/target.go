@@ -147,7 +147,7 @@ func (t *pgTarget) column(field, name string) (int, error) {
 	if near := table.NearestName(name, names); near != "" {
 		text += fmt.Sprintf("; did you mean %q?", near)
 	}
-	return 0, &dataplane.InputError{File: t.name, Column: name, Text: table.EndSentence(text) + " There are " + clipList(names)}
+	return 0, &dataplane.InputError{File: t.name, Column: name, Text: table.EndSentence(text) + table.OptionalHint(field) + " There are " + clipList(names)}
 }
 
 // clipList joins names for a message, at most 40 of them.

@@ -105,6 +105,19 @@ func (s *Students) WithItems(t testing.TB, b *Blobs) *Students {
 	return s
 }
 
+// WithUnnamedItems gives each answer the empty item, as in the shards of a log that names only skills.
+func (s *Students) WithUnnamedItems(t testing.TB, b *Blobs) *Students {
+	t.Helper()
+	s.Items = []string{""}
+	if _, _, err := b.Put(t.Context(), bytes.NewReader([]byte(`[""]`))); err != nil {
+		t.Fatal(err)
+	}
+	for k := range s.List {
+		s.List[k].Item = make([]int32, len(s.List[k].Skill))
+	}
+	return s
+}
+
 // WithInputs gives the answers levels and paces, which help a little to predict the next answer.
 func (s *Students) WithInputs() *Students {
 	s.Inputs = &dataplane.Inputs{Names: []string{"difficulty", "elapsed"}, Levels: []float64{0, 1}, Paces: []int32{1000}}

@@ -69,12 +69,13 @@ class Client(Jobs, Students, Models):
             raise ValueError(f"name={name!r}: want letters, digits and dashes")
         named = {"student": student, "skill": skill, "correct": correct, "item": item, "time": time}
         form = self._recognize_columns(data, {field: column for field, column in named.items() if column})
+        columns = {"item": "", **form["columns"]}  # an omitted item means the default column
         events = self._upload(pack_frame(data))
         job = {
             "name": name,
             "kind": "pipeline",
-            "data": {"events": f"sha256:{events}", "events_name": f"{name}.csv.gz", **form},
-            "model": {"kind": "rekt"} if form["columns"].get("item") else {},
+            "data": {"events": f"sha256:{events}", "events_name": f"{name}.csv.gz", **form, "columns": columns},
+            "model": {"kind": "rekt"},
             "gates": {"auc": 0, "accuracy": 0, "improvement": 0},
             "register": {"model": name, "promote": True},
             "deploy": {"replicas": 1},

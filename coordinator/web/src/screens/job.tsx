@@ -84,9 +84,7 @@ function Head({ job: j }: { job: Job }) {
         <p key={text} class="note wait">
           <strong>Warning:</strong> {text}
           {text.startsWith('no better') &&
-            (r.kind
-              ? ': there may be too few answers to learn from'
-              : ': where the log names items, try model: {kind: rekt}')}
+            (r.kind ? ': there may be too few answers to learn from' : ': try model: {kind: rekt}')}
         </p>
       ))}
       {r.promoted === false && r.model && r.version && (

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"cohort/coordinator/jobfile"
+	"cohort/dataplane"
+	"cohort/dataplane/mask"
+	"cohort/dataplane/table"
+)
+
+// parse parses the job file with the given overrides. If the file names no item column and its local log lacks the default
+// one, the job reads no items, and dropped is true. A log that has the default column is read with it.
+func (f jobText) parse(ctx context.Context, set []string) (spec jobfile.Spec, dropped bool, err error) {
+	if spec, err = jobfile.ParseSpec(f.name, f.text, set...); err != nil {
+		return spec, false, err
+	}
+	if without, ok := jobfile.WithoutAssumedItem(f.name, f.text, set...); ok && lacksItemColumn(ctx, spec.Data, f.dir) {
+		return without, true, nil
+	}
+	return spec, false, nil
+}
+
+// lacksItemColumn reports whether the events are a local log that cannot be read because it has no item column. The job
+// reports all other errors.
+func lacksItemColumn(ctx context.Context, data jobfile.DataSpec, dir string) bool {
+	path, err := locateFile(dir, data.Events, "data.events", "")
+	if err != nil || data.Events == "" {
+		return false
+	}
+	info, err := os.Stat(path)
+	if err == nil && info.IsDir() {
+		path, err = firstFile(path)
+	}
+	if err != nil || !info.IsDir() && !info.Mode().IsRegular() { // a pipe can be read only once
+		return false
+	}
+	m := table.NewMapper(data.Columns, mask.New(nil), table.Bounds{})
+	m.Encoding, m.Sequences = data.Encoding, data.Layout == jobfile.Sequences
+	input, ok := errors.AsType[*dataplane.InputError](table.Check(ctx, table.LocalFile(path), m, 1))
+	return ok && table.IsMissingItem(input)
+}

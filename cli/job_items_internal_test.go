@@ -1,0 +1,27 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// A log with the default item column must still be read with it, or its dataset ID would change.
+func TestJobText_ReadsDefaultItemOnlyIfPresent(t *testing.T) {
+	t.Parallel()
+	const job = "name: a\ndata: {events: e.csv, columns: {student: u, skill: k, correct: c, time: t}}\nmodel: {kind: rekt}\n"
+	for log, want := range map[string]string{
+		"u,k,c,t,problem_id\nada,s,1,1,p\n": "problem_id",
+		"u,k,c,t,Problem ID\nada,s,1,1,p\n": "problem_id",
+		"u,k,c,t\nada,s,1,1\n":              "",
+	} {
+		f := jobText{name: "job.yaml", dir: t.TempDir(), text: []byte(job)}
+		if err := os.WriteFile(filepath.Join(f.dir, "e.csv"), []byte(log), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		spec, dropped, err := f.parse(t.Context(), nil)
+		if got := spec.Data.Columns.Item; err != nil || got != want || dropped != (want == "") {
+			t.Errorf("%q: got item %q, dropped %t, error %v; want item %q", log, got, dropped, err, want)
+		}
+	}
+}

@@ -1,0 +1,21 @@
+package train
+
+import "slices"
+
+// skillsOnlyRules is the first version of the train and trial stages that accepts data without items for a model that reads
+// items. Earlier workers do not know checkpoint.Model.SkillsOnly.
+const skillsOnlyRules = 5
+
+// skillsOnly reports whether the model reads items and the data names none.
+func (c *Corpus) skillsOnly() bool {
+	return c.ItemNames != nil && !slices.ContainsFunc(c.ItemNames, func(name string) bool { return name != "" })
+}
+
+// checkSkillsOnly returns an *InputError if this version of the stage requires items and the data names none.
+func (c *Corpus) checkSkillsOnly(version int) error {
+	if c.skillsOnly() && version < skillsOnlyRules {
+		return inputf("the data names no items, and model.kind rekt requires items until the cluster upgrade is finished; " +
+			"run cohort operator upgrade, or set model.kind: dkt")
+	}
+	return nil
+}
