@@ -53,7 +53,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	reply := c.choose(a.Asked, mastery)
-	reply.Student, reply.Model, reply.Beyond = student, a.model, a.Beyond
+	reply.Student, reply.Model, reply.Beyond = student, a.model, a.isBeyond(reply.Next)
 	if q.At != "" {
 		reply.At = at.Format(time.RFC3339)
 	}

@@ -38,7 +38,7 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 	if a.Unknown > 0 && len(reply.Unknown) > 0 {
 		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is kept, and changes no prediction", reply.Unknown[0])
 	}
-	reply.Model, reply.Next = &a.model, a.advice()
+	reply.Model, reply.Next, reply.BeyondSkills = &a.model, a.advice(), a.BeyondSkills
 	g.countOutcomes(a)
 	return &a.stepReply, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/value"
 )
 
 // stepReply is a wire.StepReply whose long fields stay as the replica has written them: most requests only pass them on. In JSON
@@ -56,6 +57,15 @@ func (s *stepReply) cutLongFields(text []byte) (short []byte, ok bool) {
 		}
 	}
 	return append(slices.Clip(short), '}'), true
+}
+
+// isBeyond reports whether the prediction for a question follows a pause that the training data does not support. q may be nil.
+func (s *stepReply) isBeyond(q *wire.AskedQuestion) bool {
+	if s.Beyond || q == nil || len(s.BeyondSkills) == 0 {
+		return s.Beyond
+	}
+	_, found := value.NewVocabulary(s.BeyondSkills).Find(q.Skill)
+	return found
 }
 
 // numbers are probabilities as a replica has written them. A negative one says that there is none.

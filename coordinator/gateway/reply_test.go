@@ -79,3 +79,16 @@ func TestAnAnswerIsEncodedAsItsTypeSays(t *testing.T) {
 		}
 	})
 }
+
+func TestStepReply_IsBeyondForChosenSkill(t *testing.T) {
+	t.Parallel()
+	s, err := decodeStep([]byte("{\"position\":3,\"beyond_skills\":[\"7\"]\n}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for skill, want := range map[string]bool{"7": true, "8": false} {
+		if got := s.isBeyond(&wire.AskedQuestion{Question: wire.Question{Skill: skill}}); got != want {
+			t.Errorf("skill %s: got %t, want %t", skill, got, want)
+		}
+	}
+}

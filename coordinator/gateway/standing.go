@@ -54,7 +54,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 				s.Why = err.Error()
 			} else {
 				s.Answers, s.Model, s.Next, step = a.seen.end(), &a.model, a.advice(), &a.stepReply
-				s.Beyond = a.Beyond
+				s.Beyond, s.BeyondSkills = a.Beyond, a.BeyondSkills
 			}
 			reply.Students[k], err = step.addTo(s)
 			return err

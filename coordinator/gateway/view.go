@@ -73,7 +73,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		reply.Why, a = why.Error(), &modelAnswer{seen: g.expectedTimeline(r.Context(), modelOf(r), history)}
 	} else {
 		reply.Model, reply.Next, reply.Beyond = &a.model, a.advice(), a.Beyond
-		reply.MasteredRight = a.MasteredRight
+		reply.MasteredRight, reply.BeyondSkills = a.MasteredRight, a.BeyondSkills
 		setVersionHeaders(w, a.model.Name, a.model.Version)
 	}
 	begin, end := page(a.seen)

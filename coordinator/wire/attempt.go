@@ -49,6 +49,8 @@ type AttemptsReply struct {
 	Why      string             `json:"why,omitempty"`
 	// Unknown lists the skills of the request that the model does not know. Their attempts are stored too.
 	Unknown []string `json:"unknown,omitempty"`
+	// BeyondSkills is as in StudentView. After a holiday, it has the skills that the student has not practised again.
+	BeyondSkills []string `json:"beyond_data_skills,omitempty"`
 	// WrongClock has the ids of attempts whose time_us can't be right: before 1990, or in the future. They count as
 	// answered when they came in.
 	WrongClock []string `json:"wrong_clock,omitempty"`

@@ -75,8 +75,10 @@ type StepReply struct {
 	// AskedUnknown are the places in Ask of questions whose skill the model does not know. Some kinds of model have P
 	// for these, too.
 	AskedUnknown []int `json:"asked_unknown,omitempty"`
-	// Beyond says that At is longer after the last answer than any pause that the model has learnt from.
+	// Beyond says that At follows the last answer by a longer pause than the training data supports.
 	Beyond bool `json:"beyond,omitempty"`
+	// BeyondSkills are the skills for which the same holds of the pause since the last answer on the skill.
+	BeyondSkills []string `json:"beyond_skills,omitempty"`
 	// Recalled is Recall of the request. A replica whose release does not know that field leaves it out, and recalls nothing.
 	Recalled uint64 `json:"recalled,omitempty"`
 	// Unknown counts the attempts whose skill the model does not know. They have a

@@ -29,13 +29,15 @@ type StudentView struct {
 	Model    *ServedModel       `json:"model"`                 // null: none answered, and why says why
 	P        map[string]float64 `json:"p,omitempty"`           // P(correct) of the next question on each skill
 	At       string             `json:"at"`                    // the time that P is for, if nothing is practised until then
-	Beyond   bool               `json:"beyond_data,omitempty"` // the model has learnt from no pause that is as long: P is only a guess
+	Beyond   bool               `json:"beyond_data,omitempty"` // too few training answers followed so long a pause: P is only a guess
 	Next     *Advice            `json:"next,omitempty"`        // the skill to practise next
 	Mastery  map[string]Mastery `json:"mastery,omitempty"`
 	History  []StudentAnswer    `json:"history"`         // the newest first
 	Older    uint64             `json:"older,omitempty"` // the parameter before of the next page; absent: this is the last one
 	Why      string             `json:"why,omitempty"`   // why no model answered
 
+	// BeyondSkills are the skills whose P is only a guess, because too few training answers followed so long a pause on one skill.
+	BeyondSkills []string `json:"beyond_data_skills,omitempty"`
 	// MasteredRight is the share of the next answers on a mastered skill that is right, or more; absent: the model promises none.
 	MasteredRight float64 `json:"mastered_right,omitempty"`
 }
@@ -80,6 +82,8 @@ type StudentStanding struct {
 	Mastery map[string]Mastery `json:"mastery,omitempty"`
 	Why     string             `json:"why,omitempty"`
 	Beyond  bool               `json:"beyond_data,omitempty"` // the training data have too few pauses as long as this student's: P is only a guess
+
+	BeyondSkills []string `json:"beyond_data_skills,omitempty"` // see StudentView
 }
 
 // NextRequest asks which question a student should get next. Exactly one of Skills and Items is needed.
@@ -109,7 +113,7 @@ type NextReply struct {
 	Unknown    []string       `json:"unknown,omitempty"`     // skills of the list that the model does not know
 	Reason     string         `json:"reason"`                // in words
 	At         string         `json:"at,omitempty"`          // the time that P is for, where the request has a date
-	Beyond     bool           `json:"beyond_data,omitempty"` // the model has learnt from no pause that is as long: P is only a guess
+	Beyond     bool           `json:"beyond_data,omitempty"` // as in StudentView, or the skill of Next is one of its BeyondSkills
 }
 
 // AskedQuestion is a question with what the model expects of the answer.

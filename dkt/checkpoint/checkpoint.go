@@ -149,6 +149,8 @@ type Model struct {
 	Questions []Question `json:"questions,omitempty"`
 	// LongestPause is the longest one between two answers of a student in training, in milliseconds.
 	LongestPause int64 `json:"longest_pause_ms,omitempty"`
+	// Pauses has the longest pauses that the training data supports; nil in earlier models, for which LongestPause is used.
+	Pauses *SupportedPauses `json:"supported_pauses,omitempty"`
 	// Mastered says when a student has mastered a skill; nil: the model does not say.
 	Mastered *wire.MasteryPromise `json:"mastered,omitempty"`
 }

@@ -24,6 +24,7 @@ type mastery struct {
 	// text has p and moved as fields of a wire.Mastery, see encodeMasteries. Every reply has them, and an answer changes those of
 	// one skill only.
 	text string
+	last uint64 // position of the last answer on the skill in the student's log
 
 	verdict verdict.Verdict // unused if the model makes no promise
 	said    bool            // the skill was mastered just after the last answer on it
@@ -40,6 +41,7 @@ func (m *mastery) bytes() int { return int(unsafe.Sizeof(*m)) + len(m.name) + le
 
 // add adds an answer at a position in the student's log, after which the skill has P(correct) p.
 func (m *mastery) add(at uint64, right bool, p float32) {
+	m.last = at
 	if right == (p > m.p) && p != m.p {
 		copy(m.moved[:], m.moved[1:])
 		m.moved[moves-1] = move{at, p - m.p}

@@ -61,9 +61,11 @@ type outcome struct {
 	asked   []float32 // P(correct) of each question, or -1
 	before  []float64 // P(correct) of each answer just before it, or -1; those that are recalled come first
 	after   []float32 // mastery of each answer's skill just after it; nil if the model does not say it
-	beyond  bool      // the questions come after a longer pause than any that the model has learnt from
+	beyond  bool      // see wire.StepReply
 	unknown int       // number of answers that changed nothing, because the model does not know their skill
 	mastery []mastery // of the skills that the student has met, as far as they are wanted; nil if the model does not say it
+
+	beyondSkills []*mastery // see wire.StepReply
 
 	recalled    uint64   // see wire.StepReply
 	learned     uint64   // likewise

@@ -29,7 +29,7 @@ type rektNetwork struct {
 	skillsOnly bool // see checkpoint.Model
 
 	clocks    int                           // see rekt.NoClock
-	longest   int64                         // pause that the model has learnt from, in milliseconds
+	pauses    checkpoint.SupportedPauses    // see findBeyond
 	questions map[int64]checkpoint.Question // how the predictions of questions went in training, by item
 	trained   corrections                   // by questions alone
 	promised  float64                       // see wire.StepReply.MasteredRight
@@ -50,7 +50,7 @@ func openReKT(c Config, m stored, observe func(int)) (network, error) {
 	}
 	n := &rektNetwork{p: predictor, items: value.NewVocabulary(m.info.Items), most: rekt.Windows(m.window) * m.window}
 	n.skillsOnly = m.info.SkillsOnly
-	n.clocks, n.longest, n.questions = m.Shape.Clocks, m.info.LongestPause, map[int64]checkpoint.Question{}
+	n.clocks, n.pauses, n.questions = m.Shape.Clocks, m.info.SupportedPauses(), map[int64]checkpoint.Question{}
 	for _, q := range m.info.Questions {
 		n.questions[n.read(answer{item: q.Item}).Item] = q
 	}
@@ -378,9 +378,7 @@ func (n *rektNetwork) step(ctx context.Context, had state, from uint64, answers 
 			o.wasMastered = append(o.wasMastered, t.mastered)
 		}
 	}
-	if given := r.state.memory.Answers; n.clocks != rekt.NoClock && len(given) > 0 {
-		o.beyond = q.at-given[len(given)-1].Answered > n.longest
-	}
+	o.beyond, o.beyondSkills = n.findBeyond(&r.state, q.at)
 	after := r.state // the cache must not hold on to the run, which refers to the whole request
 	o.state, o.p, o.more, o.asked, o.mastery = &after, r.p, r.more, r.asked, r.mastery
 	o.mastered, o.promised = r.mastered, n.promised

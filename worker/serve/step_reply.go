@@ -40,6 +40,7 @@ func (m *model) appendShortFields(b []byte, o outcome, questions []answer) []byt
 	if o.beyond {
 		b = append(b, `,"beyond":true`...)
 	}
+	b = m.appendBeyondSkills(b, o.beyondSkills)
 	if o.recalled > 0 {
 		b = strconv.AppendUint(append(b, `,"recalled":`...), o.recalled, 10)
 	}

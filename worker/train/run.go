@@ -157,6 +157,9 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		}
 		m.LongestPause = longestPause(j.data.Parts[sequence.Train])
 	}
+	if j.version >= pauseRules {
+		m.Pauses = supportedPauses(j.data.Parts[sequence.Train], len(j.data.Skills))
+	}
 	var mastered *wire.MasteryResult
 	if j.mastered.Right > 0 {
 		if mastered, err = promiseMastery(st.Best, j.engine.Path(), j.threads, j.data, j.mastered.Right); err != nil {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"cohort/coordinator/stagekind"
-	"cohort/dataplane"
 	"cohort/dkt/checkpoint"
 	"cohort/worker/train/traintest"
 )
@@ -33,7 +32,7 @@ func TestTrain_MarksModelOfLogWithoutItems(t *testing.T) {
 		t.Errorf("without items: got SkillsOnly %t, %d item offsets, error %v", m.SkillsOnly, len(m.Questions), err)
 	}
 	_, err := trainAt(stagekind.ReliablePredictions - 1)
-	if _, ok := errors.AsType[*dataplane.InputError](err); !ok {
+	if _, ok := errors.AsType[*InputError](err); !ok {
 		t.Errorf("before the upgrade: got %v, want an input error", err)
 	}
 }

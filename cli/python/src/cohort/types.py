@@ -57,6 +57,7 @@ class Standing(TypedDict, total=False):
     mastery: dict[str, Mastery]
     at: str
     beyond_data: bool
+    beyond_data_skills: list[str]
     history: list[dict[str, Any]]
     older: int
 

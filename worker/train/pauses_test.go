@@ -1,0 +1,46 @@
+package train
+
+import (
+	"fmt"
+	"testing"
+
+	"cohort/dataplane"
+	"cohort/dkt/checkpoint"
+	"cohort/dkt/sequence"
+	"cohort/kernels"
+)
+
+// pausing returns the histories of students who alternate between two skills, with a pause before each answer but the first.
+func pausing(students, pauses int, pause int64) (all []dataplane.History) {
+	for k := range students {
+		h := dataplane.History{Student: fmt.Sprint(pause, "-", k), Correct: make([]uint8, pauses+1)}
+		for t := range pauses + 1 {
+			h.Skill, h.Answered = append(h.Skill, int32(t%2)), append(h.Answered, 1+int64(t)*pause)
+		}
+		all = append(all, h)
+	}
+	return all
+}
+
+func TestSupportedPauses_RequireAnswersAndStudents(t *testing.T) {
+	t.Parallel()
+	const short, long = 10, 1000
+	for name, c := range map[string]struct {
+		histories []dataplane.History
+		want      checkpoint.SupportedPauses
+	}{
+		"too little data":        {pausing(19, 50, short), checkpoint.SupportedPauses{Student: -1, Skill: -1}},
+		"199 answers":            {append(pausing(199, 1, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: short, Skill: 2 * short}},
+		"19 students":            {append(pausing(19, 90, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: short, Skill: 2 * short}},
+		"200 answers":            {append(pausing(20, 10, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: long, Skill: 2 * short}},
+		"200 answers on a skill": {append(pausing(20, 11, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: long, Skill: 2 * long}},
+	} {
+		set, err := sequence.Cut(c.histories, sequence.Options{Window: 200, Vocabulary: kernels.Vocabulary{Skills: 2}, Clocks: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := supportedPauses(set, 2); *got != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, *got, c.want)
+		}
+	}
+}
