@@ -21,6 +21,7 @@ type modelShown struct {
 	wire.VersionView
 	Lineage wire.ModelManifest     `json:"lineage"`          // empty for an external version
 	Curves  *wire.EvaluationCurves `json:"curves,omitempty"` // nil: it was not evaluated, or the report is gone
+	Advice  wire.VersionAdvice     `json:"advice,omitzero"`
 }
 
 func (p *program) modelShowCommand() *cli.Command {
@@ -34,6 +35,9 @@ func (p *program) modelShowCommand() *cli.Command {
 			return err
 		}
 		if s.Curves, err = readCurves(c.Context, api, s.VersionView); err != nil {
+			return err
+		}
+		if s.Advice, err = readAdvice(c.Context, api, s); err != nil {
 			return err
 		}
 		if p.format == "json" {
@@ -69,6 +73,18 @@ func readCurves(ctx context.Context, api *client.Client, v wire.VersionView) (*w
 	return &report.EvaluationCurves, err
 }
 
+// readAdvice reads whether a version should be retrained. Coordinators of an earlier release give no advice.
+func readAdvice(ctx context.Context, api *client.Client, s modelShown) (wire.VersionAdvice, error) {
+	if !s.Lineage.Spec.ForgetsWithoutBound() {
+		return wire.VersionAdvice{}, nil
+	}
+	advice, err := api.VersionAdvice(ctx, s.Model, strconv.Itoa(s.Version))
+	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
+		return advice, nil
+	}
+	return advice, err
+}
+
 func manifestOf(ctx context.Context, api *client.Client, v *wire.ModelVersion) (m wire.ModelManifest, err error) {
 	text, err := readBlob(ctx, api, "manifest", v.Manifest)
 	if err != nil {
@@ -82,6 +98,9 @@ func manifestOf(ctx context.Context, api *client.Client, v *wire.ModelVersion) (
 
 func (p *program) printModel(s modelShown) error {
 	err := p.printTable("KEY | VALUE", append(versionRows(s.ModelVersion, s.Lineage), tagRows(s.Tags)...))
+	if err == nil && s.Advice.Retrain != "" {
+		p.printf("\n%s\n", s.Advice.Retrain)
+	}
 	if err != nil || s.Found == nil {
 		return err
 	}

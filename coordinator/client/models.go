@@ -38,6 +38,12 @@ func (c *Client) VersionEvaluation(ctx context.Context, model, version string) (
 	return r, err
 }
 
+// VersionAdvice reads whether a version should be retrained.
+func (c *Client) VersionAdvice(ctx context.Context, model, version string) (r wire.VersionAdvice, err error) {
+	_, err = c.do(ctx, http.MethodGet, modelURL(model, "/versions/"+escapePath(version)+"/advice"), nil, &r)
+	return r, err
+}
+
 // ModelHistory reads a model's changes up to a time; zero is now.
 func (c *Client) ModelHistory(ctx context.Context, model string, at time.Time) (r wire.HistoryReply, err error) {
 	path := modelURL(model, "/history")

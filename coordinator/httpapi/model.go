@@ -17,6 +17,7 @@ func (a *api) serveModels() {
 	a.handleOnLeader("GET /v1/models/{model}", a.getModel)
 	a.handleOnLeader("GET /v1/models/{model}/versions/{version}", a.getVersion)
 	a.handleOnLeader("GET /v1/models/{model}/versions/{version}/evaluation", a.getVersionEvaluation)
+	a.handleOnLeader("GET /v1/models/{model}/versions/{version}/advice", a.getVersionAdvice)
 	a.handleOnLeader("GET /v1/models/{model}/history", a.getHistory)
 	a.handleOnLeader("POST /v1/models/{model}/promote", a.promoteVersion(false))
 	a.handleOnLeader("POST /v1/models/{model}/rollback", a.promoteVersion(true))

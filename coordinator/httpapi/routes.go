@@ -192,6 +192,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"GET /v1/keys":                      {readers, 0, "List the public keys that sign models", change, nil, []wire.SigningKey{}},
 
 	"GET /v1/models/{model}/versions/{version}/evaluation": {readers, 0, "A version's evaluation with calibration and ROC curves, and the measures of each skill", nil, nil, wire.EvaluationReport{}},
+	"GET /v1/models/{model}/versions/{version}/advice":     {readers, 0, "Whether a version should be retrained, and why", nil, nil, wire.VersionAdvice{}},
 
 	"GET /v1/deployments":         {readers, 0, "List deployments", change, nil, []wire.DeploymentView{}},
 	"GET /v1/deployments/{model}": {readers, 0, "A deployment with its traffic and live statistics", change, nil, wire.DeploymentView{}},

@@ -18,6 +18,11 @@ const (
 	ForgettingUnbounded = "unbounded" // a pause can lower a prediction to 0
 )
 
+// ForgetsWithoutBound reports whether a pause can lower the model's predictions to 0, provided that its data has times.
+func (m ModelSpec) ForgetsWithoutBound() bool {
+	return m.Kind == ReKT && m.Forgetting != ForgettingBounded
+}
+
 // The values of train.first_answers.
 const (
 	FirstAnswersIncluded = "include" // each student's first answer counts in the training loss

@@ -7,6 +7,7 @@ package wire
 //	GET  /v1/models/{m}                        ModelView
 //	GET  /v1/models/{m}/versions/{v}           VersionView
 //	GET  /v1/models/{m}/versions/{v}/evaluation EvaluationReport
+//	GET  /v1/models/{m}/versions/{v}/advice    VersionAdvice
 //	GET  /v1/models/{m}/history?at=RFC3339     HistoryReply
 //	POST /v1/models/{m}/promote  Promote       Outcome   (Admin is the server's finding)
 //	POST /v1/models/{m}/rollback Promote       Outcome   (Version 0: the one before)
@@ -29,6 +30,11 @@ type ModelView struct {
 type VersionView struct {
 	ModelVersion
 	Found *Evaluation `json:"found,omitempty"` // nil: it was not evaluated
+}
+
+// VersionAdvice says what the owner of a version should do about it.
+type VersionAdvice struct {
+	Retrain string `json:"retrain,omitempty"` // why and how the model should be retrained; absent: there is no such need
 }
 
 // HistoryReply is a model's history up to a time, and where it stood then.
