@@ -53,3 +53,17 @@ test('a forecast has the chances in the practised skills', () => {
   const ada = { ...standing('ada', { add: 0.9 }), p: { add: 0.4, carry: 0.2 } }
   expect(gridOf([ada], true)).toMatchObject({ ofMastery: false, skills: [{ name: 'add', mean: 0.4 }] })
 })
+
+test('a forecast marks the chances that are only a guess', () => {
+  const known = { add: 0.9, carry: 0.5 }
+  const all = [
+    { ...standing('ada', known), beyond_data: true },
+    { ...standing('bob', known), beyond_data_skills: ['carry'] },
+    standing('cy', known),
+  ]
+  expect([...gridOf(all, true).guesses]).toEqual([
+    ['ada', new Set(['add', 'carry'])],
+    ['bob', new Set(['carry'])],
+  ])
+  expect(gridOf(all).guesses.size).toBe(0)
+})

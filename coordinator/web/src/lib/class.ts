@@ -6,7 +6,7 @@ import type { Student } from './types'
 
 export type Standing = Pick<
   Student,
-  'student' | 'answers' | 'model' | 'why' | 'p' | 'mastery' | 'beyond_data'
+  'student' | 'answers' | 'model' | 'why' | 'p' | 'mastery' | 'beyond_data' | 'beyond_data_skills'
 >
 
 // Limits of POST /v1/students/standing.
@@ -23,6 +23,11 @@ export type Level = 'weak' | 'fair' | 'strong'
 export function levelOf(share: number): Level {
   const shown = Math.round(share * 100) / 100
   return shown < weakBelow ? 'weak' : shown < strongFrom ? 'fair' : 'strong'
+}
+
+// isGuess reports whether the chance in a skill follows a longer pause than the training data supports.
+export function isGuess(s: Pick<Student, 'beyond_data' | 'beyond_data_skills'>, skill: string): boolean {
+  return Boolean(s.beyond_data || s.beyond_data_skills?.includes(skill))
 }
 
 // cleanIds returns each id once, without the spaces or byte order mark around it.
@@ -81,6 +86,7 @@ export interface ClassGrid {
   students: Summary[] // the weakest first
   skills: Summary[] // the weakest first, and after all others those that few students have practised
   ofMastery: boolean // the shares are masteries; else chances of a right answer
+  guesses: Map<string, Set<string>> // by student, the skills whose chance is only a guess
 }
 
 // gridOf returns a class by students and skills. A model without masteries gives its chances instead. Where only some
@@ -97,6 +103,14 @@ export function gridOf(standings: Standing[], forecast = false): ClassGrid {
     .filter((s) => s.answers > 0)
     .map((s) => summarize(s.student, sharesOf(s)))
     .filter((s) => s.shares.size > 0)
+  const guesses = (ofMastery ? [] : standings).map((s): [string, Set<string>] => [
+    s.student,
+    new Set(
+      sharesOf(s)
+        .map(([skill]) => skill)
+        .filter((skill) => isGuess(s, skill)),
+    ),
+  ])
   const bySkill = new Map<string, [string, number][]>()
   for (const s of students) {
     for (const [skill, share] of s.shares) {
@@ -111,5 +125,6 @@ export function gridOf(standings: Standing[], forecast = false): ClassGrid {
     students: sortRows(students, (s) => s.mean, false),
     skills: sortRows(skills, rank, false),
     ofMastery,
+    guesses: new Map(guesses.filter(([, skills]) => skills.size > 0)),
   }
 }

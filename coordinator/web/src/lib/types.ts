@@ -455,6 +455,7 @@ export interface Student {
   p?: Record<string, number>
   next?: { skill: string; p: number }
   beyond_data?: boolean
+  beyond_data_skills?: string[]
   mastered_right?: number
   mastery?: Record<string, { p: number; mastered?: string; moved?: { at: number; by: number }[] }>
   history: {

@@ -4,15 +4,20 @@ import { percent } from '../lib/format'
 import { link } from '../lib/route'
 import { sortRows } from '../lib/sort'
 import { Scroll } from '../ui/scroll'
-import { chanceMeans, FirstRows, masteryMeans } from './student-parts'
+import { chanceMeans, FirstRows, guessMeans, masteryMeans } from './student-parts'
 
 export function StudentLink({ id, model }: { id: string; model: string }) {
   return <a href={link(['students', id], model ? { model } : {})}>{id}</a>
 }
 
 // cell is no component: a class has thousands of cells.
-function cell(share: number | undefined) {
-  return share === undefined ? <td /> : <td class={levelOf(share)}>{Math.round(share * 100)}</td>
+function cell(share: number | undefined, guess = false) {
+  if (share === undefined) return <td />
+  return (
+    <td class={`${levelOf(share)}${guess ? ' unsure' : ''}`} title={guess ? guessMeans : undefined}>
+      {Math.round(share * 100)}
+    </td>
+  )
 }
 
 const shortName = 4 // letters that fit over the narrowest column
@@ -45,6 +50,7 @@ export function Heatmap({ grid, model }: { grid: ClassGrid; model: string }) {
         <span class="fair">on the way</span>
         <span class="strong">{percent(strongFrom)} or more</span>
         {grid.ofMastery && <span>empty: not practised</span>}
+        {grid.guesses.size > 0 && <span>?: only a guess, after a long break</span>}
         {by && <strong>Sorted by {by}</strong>}
       </p>
       <FirstRows rows={students} first={40} noun="students">
@@ -71,7 +77,9 @@ export function Heatmap({ grid, model }: { grid: ClassGrid; model: string }) {
                       <StudentLink id={s.name} model={model} />
                     </th>
                     {cell(s.mean)}
-                    {skills.map((skill) => cell(s.shares.get(skill.name)))}
+                    {skills.map((skill) =>
+                      cell(s.shares.get(skill.name), grid.guesses.get(s.name)?.has(skill.name)),
+                    )}
                   </tr>
                 ))}
               </tbody>

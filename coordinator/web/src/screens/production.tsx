@@ -6,6 +6,7 @@ import { link } from '../lib/route'
 import type { LiveReport } from '../lib/types'
 import { State } from '../ui/state'
 import { LiveCurve } from './live-answers'
+import { RetrainAdvice } from './retrain-advice'
 import { Answering } from './serving'
 
 // Production shows each model that is in production, and how it has predicted the answers of the last weeks.
@@ -58,6 +59,7 @@ function One({ model: m }: { model: ProductionModel }) {
           'It is not deployed, and answers nobody.'
         )}
       </p>
+      {m.production ? <RetrainAdvice model={m.name} version={m.production} /> : null}
       <div class="live">
         <dl class="tiles">
           <div>

@@ -13,6 +13,7 @@ export const masteryMeans =
   'How well a skill was learned. Only answers on that skill move it: right ones up, wrong ones down.'
 export const chanceMeans =
   'How likely the next answer is right. It also follows other skills, and may fade without practice.'
+export const guessMeans = 'Too few students in the training data took so long a break.'
 
 // ModelChoice lets a person choose a model, where several answer or the address names one.
 export function ModelChoice({ model }: { model: string }) {
@@ -80,6 +81,20 @@ const tones = { weak: 'bad', fair: 'fair', strong: 'good' }
 // Share shows a mastery or a chance, in the colour of its level.
 export function Share({ of }: { of: number | undefined }) {
   return of === undefined ? <>–</> : <Bar share={of} label={percent(of)} tone={tones[levelOf(of)]} />
+}
+
+// Chance shows a chance, and marks it if it is only a guess.
+export function Chance({ of, guess }: { of: number | undefined; guess: boolean }) {
+  return (
+    <>
+      <Share of={of} />
+      {guess && of !== undefined && (
+        <span class="guess" title={guessMeans}>
+          only a guess
+        </span>
+      )}
+    </>
+  )
 }
 
 interface FirstProps<T> {

@@ -1,11 +1,11 @@
-import { levelOf, strongFrom } from '../lib/class'
+import { isGuess, levelOf, strongFrom } from '../lib/class'
 import { percent, plural } from '../lib/format'
 import { useOnce } from '../lib/live'
 import { sortRows } from '../lib/sort'
 import type { Student } from '../lib/types'
 import { Loaded } from '../ui/hint'
 import { type Column, Table } from '../ui/table'
-import { DateChoice, EstimatedBy, FirstRows, futureDay, Share } from './student-parts'
+import { Chance, DateChoice, EstimatedBy, FirstRows, futureDay, guessMeans } from './student-parts'
 import type { Skill } from './student-skills'
 
 // toRepeat returns the skills that are not strong at a date, with their chances then, the lowest first.
@@ -38,7 +38,7 @@ export function Repeat({ student: s, skills, path, date }: Props) {
         <Loaded live={day ? forecast : { value: s }}>
           {(then) =>
             then.model ? (
-              <Plan key={day} skills={skills} then={then} day={day} />
+              <Plan key={day} skills={skills} now={s} then={then} day={day} />
             ) : (
               <p class="fault">{then.why}</p>
             )
@@ -55,15 +55,16 @@ export function Repeat({ student: s, skills, path, date }: Props) {
 }
 
 // Plan lists what to repeat, by where the student will stand on a day; without a day, by today.
-function Plan({ skills, then, day }: { skills: Skill[]; then: Student; day: string }) {
+function Plan({ skills, now, then, day }: { skills: Skill[]; now: Student; then: Student; day: string }) {
   const rows = toRepeat(skills, then.p)
   const first = rows.slice(0, 3).map((r) => r.name)
   const when = day ? `before ${day}` : 'now'
   const columns: Column<(typeof rows)[number]>[] = [
     { head: 'Skill', main: true, cell: (r) => r.name },
-    { head: 'Chance today', cell: (r) => <Share of={r.p} /> },
+    { head: 'Chance today', cell: (r) => <Chance of={r.p} guess={isGuess(now, r.name)} /> },
   ]
-  if (day) columns.push({ head: `On ${day}`, cell: (r) => <Share of={r.later} /> })
+  if (day)
+    columns.push({ head: `On ${day}`, cell: (r) => <Chance of={r.later} guess={isGuess(then, r.name)} /> })
   return (
     <>
       <h2>
@@ -76,7 +77,7 @@ function Plan({ skills, then, day }: { skills: Skill[]; then: Student; day: stri
         In {rows.length} of {plural(skills.length, 'skill')} practised, the chance of a right answer{' '}
         {day ? 'will be' : 'is'} below {percent(strongFrom)}
         {day && ' on that day, if nothing is practised until then'}.
-        {then.beyond_data && ' This is only a guess: the model has never seen so long a break.'}
+        {then.beyond_data && ` This is only a guess. ${guessMeans}`}
         {day && skills.every((k) => k.p === then.p?.[k.name]) && ' This model says the same of every date.'}
       </p>
       <FirstRows rows={rows} first={day ? 5 : 0} noun="to repeat">

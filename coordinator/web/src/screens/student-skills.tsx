@@ -1,8 +1,9 @@
+import { isGuess } from '../lib/class'
 import { count, plural } from '../lib/format'
 import { sortRows } from '../lib/sort'
 import type { Student } from '../lib/types'
 import { type Column, Table } from '../ui/table'
-import { chanceMeans, FirstRows, masteryMeans, Share } from './student-parts'
+import { Chance, chanceMeans, FirstRows, guessMeans, masteryMeans, Share } from './student-parts'
 
 export interface Skill {
   name: string
@@ -51,7 +52,7 @@ export function promiseOf(right: number): string {
 export function Skills({ student: s, skills }: { student: Student; skills: Skill[] }) {
   const explained: (Column<Skill> & { means: string | undefined })[] = [
     { head: 'Mastery', means: s.mastery && masteryMeans, cell: (k) => <Share of={k.mastery} /> },
-    { head: 'Chance', means: chanceMeans, cell: (k) => <Share of={k.p} /> },
+    { head: 'Chance', means: chanceMeans, cell: (k) => <Chance of={k.p} guess={isGuess(s, k.name)} /> },
     {
       head: 'Mastered',
       means: s.mastered_right ? promiseOf(s.mastered_right) : '',
@@ -75,6 +76,11 @@ export function Skills({ student: s, skills }: { student: Student; skills: Skill
             <strong>{c.head}</strong> {c.means}
           </p>
         ))}
+        {skills.some((k) => isGuess(s, k.name)) && (
+          <p>
+            <strong>Only a guess</strong> {guessMeans}
+          </p>
+        )}
       </div>
       <FirstRows rows={skills} first={8} noun="skills">
         {(shown) => (

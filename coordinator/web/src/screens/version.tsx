@@ -11,6 +11,7 @@ import { LiveAnswers } from './live-answers'
 import { MeasureTable } from './measures'
 import { OverlapNote } from './overlap'
 import { Verdict } from './promote'
+import { RetrainAdvice } from './retrain-advice'
 import { ROC } from './roc'
 import { SkillTable } from './skill-table'
 
@@ -41,6 +42,7 @@ export function VersionScreen({ model, version }: { model: string; version: stri
           ) : (
             <Verdict version={v} />
           )}
+          <RetrainAdvice model={v.model} version={v.version} />
           {v.notes && <p class="note">{v.notes}</p>}
           {v.found && <Found of={v.found} version={v} />}
           {!v.external && <LiveAnswers version={v} />}
