@@ -154,7 +154,7 @@ func errorMessage(a *replicaResponse) string {
 // unknownSkills returns the skills that the model does not know, each once.
 func (a *modelAnswer) unknownSkills(skills []string) (unknown []string, err error) {
 	known := a.seen.Scope().Skills()
-	if known == nil { // the version's manifest is missing, but the replica's reply names every skill too
+	if known == nil { // without the manifest, the reply's skills are the closest substitute
 		p, err := bySkill[float64](a.P)
 		if err != nil || len(p) == 0 {
 			return nil, err
