@@ -52,6 +52,11 @@ class ClusterTest(unittest.TestCase):
         cls.answers = simulated().rename(columns={"user_id": "Pupil"})
         cls.model = cohort.train(cls.answers, "algebra", student="Pupil", progress=False)
 
+    def test_train_chooses_rekt_without_items(self) -> None:
+        answers = self.answers.drop(columns="problem_id")
+        model = self.model.client.train(answers, "skills-only", student="Pupil", progress=False)
+        self.assertEqual(self.model.client.job(model.job)["result"]["kind"], "rekt")
+
     def test_a_model_predicts_what_the_students_of_a_data_frame_do_next(self) -> None:
         p = self.model.predict(self.answers, skills=["1", "3"])
         self.assertEqual(list(p.columns), ["1", "3"])

@@ -101,7 +101,9 @@ test('a student has the whole history, and skills to repeat before a date', asyn
   await page.getByLabel('Plan for a test on').pressSequentially(keys, { delay: 20 })
   const first = page.getByRole('table', { name: 'Skills to repeat' }).getByRole('row').nth(1)
   expect(await first.getByRole('rowheader').innerText()).toBe(skill)
-  expect(await first.getByRole('cell').last().innerText()).toBe(`${(100 * p[skill]).toFixed()} %`)
+  expect(await first.getByRole('cell').last().innerText()).toBe(
+    `${(100 * p[skill]).toFixed()} %\nonly a guess`,
+  )
   await page.getByText('This is only a guess').waitFor()
   await expectAccessible(page)
 })
