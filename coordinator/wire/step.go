@@ -112,6 +112,8 @@ type Mastery struct {
 	// Mastered is "yes", "not yet", "too few answers to say" or "the data support no promise"; absent: the job file asked for
 	// no promise.
 	Mastered string `json:"mastered,omitempty"`
+	// Lapsed means that the skill was mastered, that a pause withdrew the yes, and that no wrong answer on the skill has followed.
+	Lapsed bool `json:"lapsed,omitempty"`
 }
 
 // MasteryMove is an answer that moved a mastery.

@@ -30,5 +30,6 @@ func (l rektLane) updateVerdict(r *rektRun, k int, m *mastery) (before bool) {
 	s.clock.Advance(a.Answered, r.joins(k))
 	m.verdict.Add(l.promise, s.clock, a.Right, func(pause int) float32 { return verdict.Predict(l.Lane, s.memory, pause) })
 	m.said = m.verdict.Mastered(s.clock, 0)
+	m.earned = m.said || m.earned && a.Right
 	return before
 }

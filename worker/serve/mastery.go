@@ -28,6 +28,7 @@ type mastery struct {
 
 	verdict verdict.Verdict // unused if the model makes no promise
 	said    bool            // the skill was mastered just after the last answer on it
+	earned  bool            // the skill was mastered after an answer, and all later answers on it were correct
 }
 
 // move is an answer that moved a mastery.

@@ -3,6 +3,8 @@ package serve
 import (
 	"strconv"
 	"strings"
+
+	"cohort/coordinator/wire"
 )
 
 // appendStepReply encodes a wire.StepReply, with the long fields on lines of their own and the skills in the order of the
@@ -113,6 +115,9 @@ func (m *model) appendMastery(b []byte, o outcome) []byte {
 		b = append(append(b, ":{"...), p...)
 		if k < len(o.mastered) {
 			b = append(append(append(b, `,"mastered":"`...), o.mastered[k]...), '"') // a few plain words
+			if s.earned && o.mastered[k] != wire.Mastered {
+				b = append(b, `,"lapsed":true`...)
+			}
 		}
 		if o.p != nil {
 			b = append(b, s.text[len(p):]...)

@@ -39,6 +39,7 @@ class Mastery(TypedDict, total=False):
 
     p: float
     mastered: str
+    lapsed: bool
     moved: list[dict[str, float]]
 
 
