@@ -40,6 +40,12 @@ gates: {auc: 0.01, accuracy: 0, improvement: 0}
 		w.t.Fatal(err)
 	}
 	w.await("the model", time.Hour, func() bool { return w.status(api, job.ID).Status == wire.Done })
+	w.deployVersion(api, model, version)
+}
+
+// deployVersion deploys a version and waits until it has all traffic.
+func (w *simCluster) deployVersion(api *client.Client, model string, version int) {
+	w.t.Helper()
 	deploy := wire.DeployRequest{Version: version, Spec: jobfile.DeploySpec{Replicas: 1, Strategy: "blue-green"}, Auto: true}
 	if _, err := api.StartDeployment(w.t.Context(), model, deploy); err != nil {
 		w.t.Fatal(err)
