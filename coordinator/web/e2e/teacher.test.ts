@@ -75,6 +75,20 @@ test('a class has a forecast for the day of a test', async () => {
   await expectAccessible(page)
 })
 
+test("a class has today's chances, and its links keep the date", async () => {
+  const today = new Date().toLocaleDateString('sv')
+  await show(`${classHash(['amara'])}&at=${today}`, 'Class')
+  await page.getByRole('heading', { name: 'The weakest skill today is' }).waitFor()
+  await page.getByRole('heading', { name: 'Chance of each student' }).waitFor()
+  expect(await heatmap().getByRole('link').getAttribute('href')).toContain(`at=${today}`)
+})
+
+test('the hint for a student without answers names the chosen model', async () => {
+  await show('students/nobody?model=maths', 'Student nobody')
+  await page.getByText('No answers from nobody for maths yet').waitFor()
+  await page.getByText('/attempts?model=maths').waitFor()
+})
+
 test('a link shows a class that is larger than one request, on a phone', async () => {
   const more = Array.from({ length: 90 }, (_, k) => `pupil-${k}`)
   await sendClass(cluster, { skills: topics, ids: more, answers: 5 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { formatIds, gridOf, levelOf, parseIds, type Standing } from './class'
+import { formatIds, gridOf, levelOf, needingHelp, parseIds, type Standing } from './class'
 
 test('ids are read as they come from a spreadsheet', () => {
   const text = '\uFEFF"ada"\r\nbob, eve;joe\tMary Ann \n\n;;ada\n"Doe, ""J"""\t\u00A0007\ro"neil'
@@ -66,4 +66,13 @@ test('a forecast marks the chances that are only a guess', () => {
     ['bob', new Set(['carry'])],
   ])
   expect(gridOf(all).guesses.size).toBe(0)
+})
+
+test('neither a new nor a strong student is listed as needing help', () => {
+  const all = [
+    standing('new', { add: 0.2 }),
+    { ...standing('weak', { add: 0.4 }), answers: 10 },
+    { ...standing('strong', { add: 0.9 }), answers: 10 },
+  ]
+  expect(needingHelp(gridOf(all), all).map((s) => s.name)).toEqual(['weak'])
 })

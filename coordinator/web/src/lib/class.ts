@@ -17,6 +17,9 @@ const mostBytes = 256 // of an id
 export const weakBelow = 0.5
 export const strongFrom = 0.8
 
+// With fewer answers than this, an estimate says little about the student.
+export const enoughAnswers = 10
+
 export type Level = 'weak' | 'fair' | 'strong'
 
 // levelOf returns the level of a share as it is shown, in whole per cent.
@@ -85,6 +88,7 @@ function summarize(name: string, all: [string, number][]): Summary {
 export interface ClassGrid {
   students: Summary[] // the weakest first
   skills: Summary[] // the weakest first, and after all others those that few students have practised
+  ofPractised: boolean // a student has shares only in practised skills
   ofMastery: boolean // the shares are masteries; else chances of a right answer
   guesses: Map<string, Set<string>> // by student, the skills whose chance is only a guess
 }
@@ -124,7 +128,21 @@ export function gridOf(standings: Standing[], forecast = false): ClassGrid {
   return {
     students: sortRows(students, (s) => s.mean, false),
     skills: sortRows(skills, rank, false),
+    ofPractised: practised.size > 0,
     ofMastery,
     guesses: new Map(guesses.filter(([, skills]) => skills.size > 0)),
   }
+}
+
+// needingHelp returns the students who have enough answers to judge and are not doing well, the weakest first.
+export function needingHelp(grid: ClassGrid, standings: Standing[]): Summary[] {
+  const judged = new Set(standings.filter((s) => s.answers >= enoughAnswers).map((s) => s.student))
+  return grid.students.filter(
+    (s) => judged.has(s.name) && (s.weak.length > 0 || levelOf(s.mean) !== 'strong'),
+  )
+}
+
+// meanOf returns the average of a class, in which each student counts once.
+export function meanOf(grid: ClassGrid): number {
+  return grid.students.reduce((sum, s) => sum + s.mean, 0) / grid.students.length
 }

@@ -457,7 +457,10 @@ export interface Student {
   beyond_data?: boolean
   beyond_data_skills?: string[]
   mastered_right?: number
-  mastery?: Record<string, { p: number; mastered?: string; moved?: { at: number; by: number }[] }>
+  mastery?: Record<
+    string,
+    { p: number; mastered?: string; lapsed?: boolean; moved?: { at: number; by: number }[] }
+  >
   history: {
     at: number
     skill: string

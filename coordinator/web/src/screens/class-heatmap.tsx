@@ -1,13 +1,14 @@
 import { useState } from 'preact/hooks'
-import { type ClassGrid, levelOf, strongFrom, weakBelow } from '../lib/class'
+import { type ClassGrid, levelOf, meanOf, strongFrom, weakBelow } from '../lib/class'
 import { percent } from '../lib/format'
 import { link } from '../lib/route'
 import { sortRows } from '../lib/sort'
 import { Scroll } from '../ui/scroll'
 import { chanceMeans, FirstRows, guessMeans, masteryMeans } from './student-parts'
 
-export function StudentLink({ id, model }: { id: string; model: string }) {
-  return <a href={link(['students', id], model ? { model } : {})}>{id}</a>
+// StudentLink opens a student with the model and the date of the class screen.
+export function StudentLink({ id, model, at }: { id: string; model: string; at: string }) {
+  return <a href={link(['students', id], { ...(model && { model }), ...(at && { at }) })}>{id}</a>
 }
 
 // cell is no component: a class has thousands of cells.
@@ -25,7 +26,7 @@ const fewSkills = 10 // that a desk's screen has room for, with their names not 
 const fewStudents = 30 // whose rows need no heads that stay in sight
 
 // Heatmap shows students by skills, the weakest of both first. A skill's head sorts the students by it.
-export function Heatmap({ grid, model }: { grid: ClassGrid; model: string }) {
+export function Heatmap({ grid, model, at }: { grid: ClassGrid; model: string; at: string }) {
   const [by, setBy] = useState<string>()
   const { skills } = grid
   const students = by ? sortRows(grid.students, (s) => s.shares.get(by), false) : grid.students
@@ -43,13 +44,13 @@ export function Heatmap({ grid, model }: { grid: ClassGrid; model: string }) {
       <h2>{grid.ofMastery ? 'Mastery' : 'Chance'} of each student in each skill, in %</h2>
       <p class="dim">
         {grid.ofMastery ? masteryMeans : chanceMeans} The weakest are at the top left
-        {grid.ofMastery && '; skills that few have practised come last'}. Press a skill to sort by it.
+        {grid.ofPractised && '; skills that few have practised come last'}. Press a skill to sort by it.
       </p>
       <p class="levels">
         <span class="weak">below {percent(weakBelow)}</span>
         <span class="fair">on the way</span>
         <span class="strong">{percent(strongFrom)} or more</span>
-        {grid.ofMastery && <span>empty: not practised</span>}
+        {grid.ofPractised && <span>empty: not practised</span>}
         {grid.guesses.size > 0 && <span>?: only a guess, after a long break</span>}
         {by && <strong>Sorted by {by}</strong>}
       </p>
@@ -68,13 +69,13 @@ export function Heatmap({ grid, model }: { grid: ClassGrid; model: string }) {
               <tbody>
                 <tr class="whole">
                   <th scope="row">Whole class</th>
-                  {cell(students.reduce((sum, s) => sum + s.mean, 0) / students.length)}
+                  {cell(meanOf(grid))}
                   {skills.map((s) => cell(s.mean))}
                 </tr>
                 {shown.map((s) => (
                   <tr key={s.name}>
                     <th scope="row" title={s.name}>
-                      <StudentLink id={s.name} model={model} />
+                      <StudentLink id={s.name} model={model} at={at} />
                     </th>
                     {cell(s.mean)}
                     {skills.map((skill) =>

@@ -2,8 +2,11 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { ApiError } from '../lib/api'
 import {
   cleanIds,
+  enoughAnswers,
   formatIds,
   gridOf,
+  meanOf,
+  needingHelp,
   parseIds,
   readStandings,
   type Standing,
@@ -12,18 +15,26 @@ import {
 } from '../lib/class'
 import { count, percent, plural } from '../lib/format'
 import type { Live } from '../lib/live'
-import { link, type Route } from '../lib/route'
+import { link, type Route, setQuery } from '../lib/route'
 import { Hint, Loaded } from '../ui/hint'
 import { type Column, Table } from '../ui/table'
 import { Heatmap, StudentLink } from './class-heatmap'
-import { DateChoice, EstimatedBy, futureDay, ModelChoice, Share } from './student-parts'
+import {
+  DateChoice,
+  EstimatedBy,
+  futureDay,
+  ModelChoice,
+  noAnswersMeans,
+  Share,
+  today,
+} from './student-parts'
 
 // ClassScreen shows the students whom the address lists. The cluster knows no classes.
 export function ClassScreen({ route }: { route: Route }) {
   const ids = cleanIds(route.query.getAll('student'))
   const model = route.query.get('model') ?? ''
   const date = route.query.get('at') ?? ''
-  const at = futureDay(date) ? date : ''
+  const at = futureDay(date) || date === today() ? date : ''
   const list = formatIds(ids)
   const [editing, setEditing] = useState(false)
   const [looks, setLooks] = useState(0)
@@ -80,18 +91,21 @@ export function ClassScreen({ route }: { route: Route }) {
 function Standings({ ids, model, at }: { ids: string[]; model: string; at: string }) {
   const [read, setRead] = useState<Live<Standing[]>>({})
   useEffect(() => {
-    readStandings(ids, model, at).then(
+    readStandings(ids, model, futureDay(at) && at).then(
       (value) => setRead({ value }),
       (error: ApiError) => setRead({ error }),
     )
   }, [])
-  return <Loaded live={read}>{(all) => <Overview all={all} model={model} day={futureDay(at)} />}</Loaded>
+  return <Loaded live={read}>{(all) => <Overview all={all} model={model} at={at} />}</Loaded>
 }
 
 // few is how many names a sentence or a short list has.
 const few = 5
 
-const below = `below ${percent(weakBelow)}`
+const below = `below ${percent(weakBelow).replace(' ', '\u00A0')}`
+
+// fadedBy is the gap between a class's mastery and its chance from which the screen points out forgetting.
+const fadedBy = 0.1
 
 function listOf(names: string[]): string {
   const more = names.length - few
@@ -103,9 +117,27 @@ function weakOf(s: Summary, noun: string): string {
   return `${count(s.weak.length)} of ${plural(s.shares.size, noun)} ${below}`
 }
 
-// Overview shows a class on a future day; without a day, today.
-function Overview({ all, model, day }: { all: Standing[]; model: string; day: string }) {
-  const grid = useMemo(() => gridOf(all, day !== ''), [all, day])
+// Faded points out that a class does worse today than its mastery suggests, as after a holiday.
+function Faded({ all, mastery }: { all: Standing[]; mastery: number }) {
+  const chance = useMemo(() => meanOf(gridOf(all, true)), [all])
+  if (mastery - chance < fadedBy) return null
+  return (
+    <p class="note wait">
+      <strong>Mastery does not include forgetting.</strong> The average mastery is {percent(mastery)}, but the
+      average chance of a right answer today is {percent(chance)}
+      {all.some((s) => s.beyond_data) && ' (only a guess)'}.{' '}
+      <button type="button" onClick={() => setQuery('at', today())}>
+        Show today's chances
+      </button>
+    </p>
+  )
+}
+
+// Overview shows the chances of a class on a date from today on; without a date, its mastery.
+function Overview({ all, model, at }: { all: Standing[]; model: string; at: string }) {
+  const grid = useMemo(() => gridOf(all, at !== ''), [all, at])
+  const day = futureDay(at)
+  const beginners = all.filter((s) => s.answers > 0 && s.answers < enoughAnswers).map((s) => s.student)
   const unknown = all.filter((s) => s.answers === 0).map((s) => s.student)
   const failed = all.filter((s) => s.answers > 0 && !s.model)
   const guessed = grid.ofMastery ? [] : all.filter((s) => s.beyond_data).map((s) => s.student)
@@ -114,15 +146,19 @@ function Overview({ all, model, day }: { all: Standing[]; model: string; day: st
   const shortList = (title: string, rows: Summary[], head: string, name: Column<Summary>['cell']) => (
     <section>
       <h2>{title}</h2>
-      <Table
-        caption={title}
-        id={(s) => s.name}
-        rows={rows.slice(0, few)}
-        columns={[
-          { head, main: true, cell: name },
-          { head: `Average ${measure}`, num: true, cell: (s) => <Share of={s.mean} /> },
-        ]}
-      />
+      {rows.length === 0 ? (
+        <p class="dim">Nobody so far.</p>
+      ) : (
+        <Table
+          caption={title}
+          id={(s) => s.name}
+          rows={rows.slice(0, few)}
+          columns={[
+            { head, main: true, cell: name },
+            { head: `Average ${measure}`, num: true, cell: (s) => <Share of={s.mean} /> },
+          ]}
+        />
+      )}
     </section>
   )
   return (
@@ -130,7 +166,7 @@ function Overview({ all, model, day }: { all: Standing[]; model: string; day: st
       {weakest && (
         <section class="takeaway">
           <h2>
-            The weakest skill {day && `on ${day} `}is <strong>{weakest.name}</strong>
+            The weakest skill {at && (day ? `on ${day} ` : 'today ')}is <strong>{weakest.name}</strong>
           </h2>
           <p>
             Its average {measure} is {percent(weakest.mean)}, with {weakOf(weakest, 'student')}
@@ -143,10 +179,17 @@ function Overview({ all, model, day }: { all: Standing[]; model: string; day: st
           </p>
         </section>
       )}
+      {weakest && grid.ofMastery && <Faded all={all} mastery={meanOf(grid)} />}
       {unknown.length > 0 && (
         <p class="note wait">
-          <strong>No answers from {plural(unknown.length, 'id')}:</strong> {unknown.join(', ')}. Check the
-          spelling, capitals too.
+          <strong>No answers from {plural(unknown.length, 'id')}:</strong> {unknown.join(', ')}.{' '}
+          {noAnswersMeans}
+        </p>
+      )}
+      {beginners.length > 0 && (
+        <p class="note wait">
+          <strong>Too early to say who needs help:</strong> fewer than {enoughAnswers} answers from{' '}
+          {listOf(beginners)}.
         </p>
       )}
       {guessed.length > 0 && (
@@ -169,14 +212,14 @@ function Overview({ all, model, day }: { all: Standing[]; model: string; day: st
                 <small>{weakOf(s, 'student')}</small>
               </>
             ))}
-            {shortList('Who needs help most', grid.students, 'Student', (s) => (
+            {shortList('Who needs help most', needingHelp(grid, all), 'Student', (s) => (
               <>
-                <StudentLink id={s.name} model={model} />
+                <StudentLink id={s.name} model={model} at={at} />
                 <small>{weakOf(s, 'skill')}</small>
               </>
             ))}
           </div>
-          <Heatmap grid={grid} model={model} />
+          <Heatmap grid={grid} model={model} at={at} />
         </>
       )}
     </>

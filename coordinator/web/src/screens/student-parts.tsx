@@ -13,7 +13,9 @@ export const masteryMeans =
   'How well a skill was learned. Only answers on that skill move it: right ones up, wrong ones down.'
 export const chanceMeans =
   'How likely the next answer is right. It also follows other skills, and may fade without practice.'
-export const guessMeans = 'Too few students in the training data took so long a break.'
+export const guessMeans = 'The training data has too few answers after so long a break.'
+export const noAnswersMeans =
+  'A student may be new, or have answers only in another course. Otherwise check the spelling, including capitals.'
 
 // ModelChoice lets a person choose a model, where several answer or the address names one.
 export function ModelChoice({ model }: { model: string }) {
@@ -35,7 +37,7 @@ export function ModelChoice({ model }: { model: string }) {
 }
 
 // today returns the browser's date, such as 2027-06-14.
-const today = () => moment(Date.now()).slice(0, 10)
+export const today = () => moment(Date.now()).slice(0, 10)
 
 // futureDay returns a date such as 2027-06-14 as "14 Jun 2027", or an empty string unless it is after today.
 export function futureDay(date: string): string {

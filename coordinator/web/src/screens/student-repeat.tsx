@@ -1,4 +1,4 @@
-import { isGuess, levelOf, strongFrom } from '../lib/class'
+import { enoughAnswers, isGuess, levelOf, strongFrom } from '../lib/class'
 import { percent, plural } from '../lib/format'
 import { useOnce } from '../lib/live'
 import { sortRows } from '../lib/sort'
@@ -8,15 +8,24 @@ import { type Column, Table } from '../ui/table'
 import { Chance, DateChoice, EstimatedBy, FirstRows, futureDay, guessMeans } from './student-parts'
 import type { Skill } from './student-skills'
 
-// toRepeat returns the skills that are not strong at a date, with their chances then, the lowest first.
-export function toRepeat(skills: Skill[], p: Student['p']): (Skill & { later: number })[] {
+// toRepeat returns the skills that are neither strong nor mastered at a date, with their chances then, the lowest first.
+export function toRepeat(
+  skills: Skill[],
+  { p, mastery }: Pick<Student, 'p' | 'mastery'>,
+): (Skill & { later: number })[] {
   const chances = new Map(Object.entries(p ?? {}))
   const all = skills.map((s) => ({ ...s, later: chances.get(s.name) ?? 1 }))
   return sortRows(
-    all.filter((s) => levelOf(s.later) !== 'strong'),
+    all.filter((s) => levelOf(s.later) !== 'strong' && mastery?.[s.name]?.mastered !== 'yes'),
     (s) => s.later,
     false,
   )
+}
+
+// adviceOf names the skill to practise next. The API gives the skill whose chance is nearest to 75 %, however far that is.
+export function adviceOf({ skill, p }: NonNullable<Student['next']>): string {
+  const kind = p < 0.65 ? 'easiest now' : p > 0.85 ? 'hardest now' : 'neither too easy nor too hard now'
+  return `${kind}: ${skill} (${percent(p)})`
 }
 
 interface Props {
@@ -46,7 +55,7 @@ export function Repeat({ student: s, skills, path, date }: Props) {
         </Loaded>
         <p class="dim">
           {plural(s.answers, 'answer')}
-          {s.next && ` · neither too easy nor too hard now: ${s.next.skill}`}
+          {s.next && ` · ${adviceOf(s.next)}`}
           <EstimatedBy models={[s.model]} />
         </p>
       </div>
@@ -56,7 +65,8 @@ export function Repeat({ student: s, skills, path, date }: Props) {
 
 // Plan lists what to repeat, by where the student will stand on a day; without a day, by today.
 function Plan({ skills, now, then, day }: { skills: Skill[]; now: Student; then: Student; day: string }) {
-  const rows = toRepeat(skills, then.p)
+  const rows = toRepeat(skills, then)
+  const low = toRepeat(skills, { p: then.p ?? {} }).length
   const first = rows.slice(0, 3).map((r) => r.name)
   const when = day ? `before ${day}` : 'now'
   const columns: Column<(typeof rows)[number]>[] = [
@@ -74,9 +84,12 @@ function Plan({ skills, now, then, day }: { skills: Skill[]; now: Student; then:
         <strong>{first.join(', ')}</strong>
       </h2>
       <p>
-        In {rows.length} of {plural(skills.length, 'skill')} practised, the chance of a right answer{' '}
+        In {low} of {plural(skills.length, 'skill')} practised, the chance of a right answer{' '}
         {day ? 'will be' : 'is'} below {percent(strongFrom)}
         {day && ' on that day, if nothing is practised until then'}.
+        {low > rows.length && ` Mastered, and therefore left out: ${plural(low - rows.length, 'skill')}.`}
+        {now.answers < enoughAnswers &&
+          ` With only ${plural(now.answers, 'answer')}, this is a first impression.`}
         {then.beyond_data && ` This is only a guess. ${guessMeans}`}
         {day && skills.every((k) => k.p === then.p?.[k.name]) && ' This model says the same of every date.'}
       </p>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Student } from '../lib/types'
 import { stepsOf } from './student-history'
-import { toRepeat } from './student-repeat'
-import { evidenceOf, promiseOf, skillsOf } from './student-skills'
+import { adviceOf, toRepeat } from './student-repeat'
+import { evidenceOf, promiseOf, skillsOf, verdictsMean } from './student-skills'
 
 const plain: Student = {
   student: 'ada',
@@ -40,11 +40,36 @@ test('without masteries the practised skills are ordered by chance', () => {
 })
 
 test('what is repeated was practised, and is not strong at the date', () => {
-  const names = (p: Student['p']) => toRepeat(skillsOf(ada), p).map((s) => s.name)
+  const names = (p: Student['p'] = {}) => toRepeat(skillsOf(ada), { p }).map((s) => s.name)
   expect(names(ada.p)).toEqual(['carry'])
   expect(names({ add: 0.75, carry: 0.5, unmet: 0.1 })).toEqual(['carry', 'add'])
 })
 
 test('a mastery holds until the next answer on its skill', () => {
   expect(stepsOf(ada.history.toReversed(), 'add', 'mastery')).toEqual([null, 0.72, 0.72, 0.6])
+})
+
+test('a skill is never both mastered and to be repeated', () => {
+  expect(toRepeat(skillsOf(ada), ada)).toEqual([])
+})
+
+test('after a holiday a mastered skill is marked as lapsed, and shows the length of the break', () => {
+  const history = [{ at: 0, skill: 'add', correct: true, time_us: 1e15 }]
+  const skills = skillsOf({
+    ...plain,
+    history,
+    mastery: { add: { p: 0.9, mastered: 'not yet', lapsed: true } },
+  })
+  expect(skills.map((s) => [s.mastered, evidenceOf(s, 1e12 + 42 * 86_400_000)])).toEqual([
+    ['expired after a break', '1 of 1 right · last practised 6 weeks ago'],
+  ])
+  expect(verdictsMean(0.85, skills)).toContain('expires')
+})
+
+test('a skill far from the target chance is not called suitable', () => {
+  expect([0.4, 0.75, 0.95].map((p) => adviceOf({ skill: 'add', p }))).toEqual([
+    'easiest now: add (40 %)',
+    'neither too easy nor too hard now: add (75 %)',
+    'hardest now: add (95 %)',
+  ])
 })

@@ -1,15 +1,20 @@
 import { isGuess } from '../lib/class'
-import { count, plural } from '../lib/format'
+import { count, percent, plural } from '../lib/format'
 import { sortRows } from '../lib/sort'
 import type { Student } from '../lib/types'
 import { type Column, Table } from '../ui/table'
 import { Chance, chanceMeans, FirstRows, guessMeans, masteryMeans, Share } from './student-parts'
+
+const lapsed = 'expired after a break'
+const noPromise = 'the data support no promise'
+const weekMs = 7 * 86_400_000
 
 export interface Skill {
   name: string
   mastery: number | undefined
   mastered: string | undefined
   p: number | undefined
+  lastUs: number | undefined // time of the last answer
   answers: number // in the history that was read
   right: number // of these
   moved: number // by how much the last answer that moved the mastery did
@@ -26,8 +31,9 @@ export function skillsOf(s: Student): Skill[] {
     return {
       name,
       mastery: m?.p,
-      mastered: m?.mastered,
+      mastered: m?.lapsed ? lapsed : m?.mastered,
       p: chances.get(name),
+      lastUs: answers[0]?.time_us,
       answers: answers.length,
       right: answers.filter((h) => h.correct).length,
       moved: m?.moved?.at(-1)?.by ?? 0,
@@ -37,11 +43,14 @@ export function skillsOf(s: Student): Skill[] {
 }
 
 // evidenceOf says what a skill's figures rest on.
-export function evidenceOf(s: Skill): string {
+export function evidenceOf(s: Skill, nowMs = Date.now()): string {
+  const weeks = s.lastUs ? Math.round((nowMs - s.lastUs / 1_000) / weekMs) : 0
   const points = Math.round(100 * Math.abs(s.moved))
   const last = `mastery last ${s.moved > 0 ? 'rose' : 'fell'} by ${plural(points, 'point')}`
   const right = `${count(s.right)} of ${count(s.answers)} right`
-  return [s.answers > 0 && right, points > 0 && last].filter(Boolean).join(' · ')
+  return [s.answers > 0 && right, points > 0 && last, weeks >= 2 && `last practised ${weeks} weeks ago`]
+    .filter(Boolean)
+    .join(' · ')
 }
 
 // promiseOf says what it means that a skill is mastered.
@@ -49,13 +58,26 @@ export function promiseOf(right: number): string {
   return `Students with a yes get ${Number((100 * right).toPrecision(4))} of 100 next answers right, or more.`
 }
 
+// verdictsMean explains the verdicts in the column "Mastered".
+export function verdictsMean(right: number, skills: Skill[]): string {
+  const has = (verdict: string) => skills.some((k) => k.mastered === verdict)
+  return [
+    promiseOf(right),
+    has(lapsed) && 'A yes expires after a break, and right answers can bring it back.',
+    has(noPromise) && '“No promise” is a limit of the model, and says nothing about the student.',
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
 export function Skills({ student: s, skills }: { student: Student; skills: Skill[] }) {
+  const undecidable = skills.length > 0 && skills.every((k) => k.mastered === noPromise)
   const explained: (Column<Skill> & { means: string | undefined })[] = [
     { head: 'Mastery', means: s.mastery && masteryMeans, cell: (k) => <Share of={k.mastery} /> },
     { head: 'Chance', means: chanceMeans, cell: (k) => <Chance of={k.p} guess={isGuess(s, k.name)} /> },
     {
       head: 'Mastered',
-      means: s.mastered_right ? promiseOf(s.mastered_right) : '',
+      means: s.mastered_right && !undecidable ? verdictsMean(s.mastered_right, skills) : '',
       cell: (k) => k.mastered ?? '–',
     },
   ]
@@ -76,6 +98,12 @@ export function Skills({ student: s, skills }: { student: Student; skills: Skill
             <strong>{c.head}</strong> {c.means}
           </p>
         ))}
+        {undecidable && (
+          <p>
+            <strong>Mastered is not shown</strong> The training data cannot support a promise of{' '}
+            {percent(s.mastered_right)} right answers. This says nothing about the student.
+          </p>
+        )}
         {skills.some((k) => isGuess(s, k.name)) && (
           <p>
             <strong>Only a guess</strong> {guessMeans}

@@ -7,7 +7,7 @@ import { link, type Route } from '../lib/route'
 import type { Student } from '../lib/types'
 import { Hint, Loaded } from '../ui/hint'
 import { History } from './student-history'
-import { ModelChoice } from './student-parts'
+import { ModelChoice, noAnswersMeans } from './student-parts'
 import { Repeat } from './student-repeat'
 import { Skills, skillsOf } from './student-skills'
 
@@ -43,7 +43,7 @@ export function StudentScreen({ route }: { route: Route }) {
       {id ? (
         <One key={`${looks} ${model}`} id={id} model={model} date={route.query.get('at') ?? ''} />
       ) : (
-        <Hint title="Type the id that your application sends" command={attemptCommand('ada')}>
+        <Hint title="Type the id that your application sends" command={attemptCommand('ada', model)}>
           Everybody whose answers were sent can be looked up. Each look is recorded in the audit trail.
         </Hint>
       )}
@@ -65,7 +65,12 @@ function One({ id, model, date }: { id: string; model: string; date: string }) {
     <Loaded live={recent}>
       {(s) =>
         s.answers === 0 ? (
-          <Hint title={`Nobody called ${id} has answered yet`} command={attemptCommand(id)} />
+          <Hint
+            title={`No answers from ${id}${s.model ? ` for ${s.model.name}` : ''} yet`}
+            command={attemptCommand(id, model)}
+          >
+            {noAnswersMeans}
+          </Hint>
         ) : (
           <Known student={whole?.model ? whole : s} path={pathOf(1)} date={date} />
         )
