@@ -150,6 +150,7 @@ func countVerdicts(s wire.StudentStanding) map[string]int {
 }
 
 func TestSchoolYear_PredictionsAreBelievable(t *testing.T) {
+	skipInLightRace(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := newGrowingCluster(t)
