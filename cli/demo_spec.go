@@ -45,7 +45,7 @@ func demoSpec(c *cli.Context) (jobfile.Spec, error) {
 		}
 	}
 	if c.IsSet("epochs") {
-		s.Train.Epochs = c.Int("epochs")
+		s.Train.Epochs, s.DefaultEpochs = c.Int("epochs"), false
 	}
 	s.Train.Kernels = c.String("kernels")
 	s.Model.Inputs = strings.FieldsFunc(c.String("inputs"), func(r rune) bool { return r == ',' })

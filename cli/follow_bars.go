@@ -69,6 +69,8 @@ func (b *bars) show(j wire.JobView) {
 		}
 		bar.show(j, s)
 	}
+	b.lines.w = b.progress
+	b.lines.noteLength(j)
 }
 
 func (b *bars) add(name string) *stageBar {
@@ -116,6 +118,9 @@ func (s *stageBar) words(width int) string {
 	return line
 }
 
+// almostDone is the maximum fill of a running stage's bar. A full bar is never redrawn, but a training may be extended.
+const almostDone = 0.999
+
 func (s *stageBar) show(j wire.JobView, v wire.StageView) {
 	done, parts := 0.0, []string{string(v.Status)}
 	switch reports := reportsOf(j, v.Name); {
@@ -129,6 +134,7 @@ func (s *stageBar) show(j wire.JobView, v wire.StageView) {
 	case len(reports) > 0:
 		done = fractionDone(reports)
 		parts = s.running(reports, done)
+		done = min(done, almostDone)
 	case len(v.Parts) > 0:
 		done, parts = partsDone(v), []string{partsLine(v)}
 	case v.Reason != "":
@@ -159,7 +165,7 @@ func (s *stageBar) running(reports []wire.Progress, done float64) []string {
 	case r.Message != "":
 		parts = append([]string{oneLine(r.Message)}, s.pace(r)...)
 	}
-	if left := s.left(done); left != "" {
+	if left := s.left(done, r.LengthNote != ""); left != "" {
 		parts = append(parts, left)
 	}
 	return parts
@@ -179,11 +185,15 @@ func (s *stageBar) pace(r wire.Progress) []string {
 	return parts
 }
 
-// left is the time left at the pace so far; early stopping may make it less.
-func (s *stageBar) left(done float64) string {
+// left is the time left at the pace so far; early stopping may make it less. If the training may be extended, it is a minimum.
+func (s *stageBar) left(done float64, extensible bool) string {
 	passed := time.Since(s.start)
 	if done-s.first < 0.005 || passed < 2*time.Second {
 		return ""
 	}
-	return "at most " + formatDuration(time.Duration(float64(passed)*(1-done)/(done-s.first))) + " left"
+	limit := "at most "
+	if extensible {
+		limit = "at least "
+	}
+	return limit + formatDuration(time.Duration(float64(passed)*(1-done)/(done-s.first))) + " left"
 }

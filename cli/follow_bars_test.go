@@ -76,7 +76,7 @@ func TestTimeLeftFollowsThePace(t *testing.T) {
 	t.Parallel()
 	s := &stageBar{start: time.Now().Add(-10 * time.Second), first: 0.1}
 	for done, want := range map[float64]string{0.1: "", 0.2: "at most 1m20s left", 0.6: "at most 8s left"} {
-		if got := s.left(done); got != want {
+		if got := s.left(done, false); got != want {
 			t.Errorf("at %v: got %q, want %q", done, got, want)
 		}
 	}
@@ -143,5 +143,30 @@ func TestSpansSizesAndNumbersForPeople(t *testing.T) {
 	}
 	if got := oneLine(" a\nb\x00c" + strings.Repeat("x", 5000)); strings.ContainsAny(got, "\n\x00") || len(got) > 1010 {
 		t.Errorf("got %d bytes", len(got))
+	}
+}
+
+func TestFollow_ShowsThatATrainingWasExtended(t *testing.T) {
+	t.Parallel()
+	var s screen
+	var lines bytes.Buffer
+	b, p := newBars(&s, false), newPlain(&lines)
+	defer b.end()
+	for _, r := range []wire.Progress{
+		{Epoch: 9, Epochs: 9, Done: 90, Total: 90, LengthNote: "may be extended"},
+		{Epoch: 10, Epochs: 15, Done: 91, Total: 150, LengthNote: "extended to 15"},
+		{Epoch: 10, Epochs: 15, Done: 92, Total: 150, LengthNote: "extended to 15"},
+	} {
+		j := view(stageOf("train", wire.Running))
+		r.Task = "j/train/0"
+		j.Progress, j.LengthNote = []wire.Progress{r}, r.LengthNote
+		b.show(j)
+		p.show(j)
+	}
+	if b.stages["train"].bar.Completed() {
+		t.Error("the bar of a running training is complete, so it would not show the further epochs")
+	}
+	if got := strings.Count(lines.String(), "extended to 15"); got != 1 {
+		t.Errorf("the extension was announced %d times, want once:\n%s", got, &lines)
 	}
 }

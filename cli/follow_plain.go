@@ -17,6 +17,7 @@ type plain struct {
 	told      map[string]time.Time // likewise, when, of a stage with parts
 	wait      patience
 	epoch     int    // the last one said
+	length    string // the last note on the length of the training
 	drawn     bool   // the graph
 	deploying string // the last progress message of the deploy stage
 	counts    string // what was last said of a large graph
@@ -46,6 +47,7 @@ func (p *plain) show(j wire.JobView) {
 	for _, s := range j.Stages {
 		p.stage(s)
 	}
+	p.noteLength(j)
 	p.epochs(j)
 	p.deployment(j)
 }
@@ -75,6 +77,14 @@ func (p *plain) count(j wire.JobView) {
 	}
 	p.counts, p.said = text, now
 	p.report(text)
+}
+
+// noteLength prints each new explanation of the training's length.
+func (p *plain) noteLength(j wire.JobView) {
+	if j.LengthNote != "" && j.LengthNote != p.length {
+		p.length = j.LengthNote
+		p.report(oneLine(j.LengthNote))
+	}
 }
 
 // epochs says the newest finished epoch.

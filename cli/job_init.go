@@ -21,7 +21,7 @@ split: {test: 0.2, valid: 0.2, seed: 1}   # shares of the students; or by a fold
 model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
 train:
   workers: 2
-  epochs: 6                            # dkt: 200 at most, with patience: 10
+  # epochs: 6                          # without it, validation loss chooses; dkt: 200 at most, with patience: 10
   optimizer: adam                      # adam | adamw
   schedule: falling                    # falling (to 0 over all epochs) | constant | cosine
   # batch: 32                          # sequences of a step; without it, and without lr, they go by the number of answers

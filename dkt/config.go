@@ -17,7 +17,7 @@ type Config struct {
 	Dropout    float64 // probability that a unit is dropped, [0, 1)
 	Batch      int     // sequences of one accumulation part
 	Accumulate int     // parts of a step: a step has Batch·Accumulate sequences
-	Epochs     int     // at most; Patience may end the training earlier
+	Epochs     int     // at most; Patience or MinGain may end the training earlier
 	Rate       Rate
 	Lazy       bool    // update only rows of E, Wout and Bout that occur in the step
 	Decay      float64 // weight decay of AdamW; 0 is plain Adam
@@ -25,6 +25,9 @@ type Config struct {
 	Patience   int     // stop after so many epochs without gain; 0 means never
 	MinDelta   float64 // smallest increase of the validation AUC that counts as a gain
 	Seed       uint32
+	// MinGain ends the training after the first restarted cycle (see Rate.Restarts) that lowers the validation log loss by
+	// less than this, in nats per answer. 0 disables it.
+	MinGain float64
 }
 
 // Adam's constants (Kingma and Ba 2015).
@@ -50,6 +53,7 @@ func (c Config) Validate() error {
 	need(c.Decay >= 0, "weight decay is %g, want at least 0", c.Decay)
 	need(c.Clip >= 0, "clip is %g, want at least 0", c.Clip)
 	need(c.Patience >= 0, "patience is %d, want at least 0", c.Patience)
+	need(c.MinGain == 0 || c.MinGain > 0 && c.Rate.Restarts, "minimum gain is %g, want 0, or above 0 with restarts", c.MinGain)
 	faults = append(faults, c.Rate.Validate())
 	return errors.Join(faults...)
 }
@@ -62,6 +66,9 @@ type Rate struct {
 	Cycle  int     // for Cosine: length of the first cycle in epochs
 	Mult   int     // for Cosine: each cycle is so many times as long as the one before; 0 means 1
 	Falls  int     // the rate falls with each step, from Base to 0 over so many epochs; 0: it does not
+	// Restarts, for Falls, adds warm restarts: the rate returns to Base and falls again, first over Falls/2 epochs, then
+	// over twice as many each time.
+	Restarts bool
 }
 
 // Validate returns an error that names every invalid field.
@@ -72,6 +79,9 @@ func (r Rate) Validate() error {
 	}
 	if r.Falls < 0 || r.Falls > 0 && r.Cosine {
 		faults = append(faults, fmt.Errorf("the learning rate falls over %d epochs, cosine %t", r.Falls, r.Cosine))
+	}
+	if r.Restarts && r.Falls == 0 {
+		faults = append(faults, errors.New("restarts require a falling learning rate"))
 	}
 	if r.Cosine && (r.Cycle < 1 || r.Mult < 0 || !(r.Min >= 0) || r.Min > r.Base) {
 		faults = append(faults, fmt.Errorf("cosine schedule: cycle %d, multiplier %d, least rate %g", r.Cycle, r.Mult, r.Min))
@@ -84,8 +94,9 @@ func (r Rate) AtStep(epoch, step, steps int) float64 {
 	if r.Falls == 0 {
 		return r.At(epoch)
 	}
-	all := r.Falls * steps
-	return r.Base * (float64(max(0, all-epoch*steps-step)) / float64(all))
+	first, length := r.cycle(epoch)
+	all := length * steps
+	return r.Base * (float64(max(0, all-(epoch-first)*steps-step)) / float64(all))
 }
 
 // At returns the learning rate of an epoch's first step, counted from 0. Cosine is the annealing of SGDR

@@ -66,12 +66,12 @@ func (s *State) Extend(c Config) { s.Done = s.isOver(c) }
 
 // isOver reports whether no epoch follows.
 func (s *State) isOver(c Config) bool {
-	return s.Epoch >= c.Epochs || c.Patience > 0 && s.Since >= c.Patience
+	return s.Epoch >= c.Epochs || c.Patience > 0 && s.Since >= c.Patience || c.hasStalled(s.History)
 }
 
 // StepReport is what an Observer gets after each step.
 type StepReport struct {
-	Epoch, Epochs int     // current epoch, from 1, and the most there can be
+	Epoch, Epochs int     // current epoch, from 1, and Config.PlannedEpochs
 	Step, Steps   int     // completed and total steps of the epoch
 	Answers       int64   // predicted answers of the step, over all members
 	Loss          float64 // mean loss of the epoch so far, nats an answer

@@ -159,7 +159,7 @@ func (t *trainer) runStep(ctx context.Context, drawn []int32, steps int) error {
 	t.st.Loss += loss
 	t.st.Step++
 	t.o.StepDone(StepReport{
-		Epoch: t.st.Epoch + 1, Epochs: t.c.Epochs, Step: t.st.Step, Steps: steps,
+		Epoch: t.st.Epoch + 1, Epochs: t.c.PlannedEpochs(t.st.Epoch), Step: t.st.Step, Steps: steps,
 		Answers: answers, Loss: fixedMean(t.st.Loss, t.st.Answers), Norm: norm,
 	}, func() (*State, error) { return t.st, t.applyDeferred() })
 	if counts[kernels.CountTurn] > 0 {
@@ -246,21 +246,21 @@ func (t *trainer) finishEpoch(ctx context.Context, steps int) error {
 	}
 	st.Epoch++
 	st.Step, st.Loss, st.Answers = 0, 0, 0
-	report.Best = st.recordValidation(valid, t.c.MinDelta)
-	st.Done = st.isOver(t.c)
+	report.Best = st.recordValidation(valid, t.c)
 	st.History = append(st.History, report)
+	st.Done = st.isOver(t.c)
 	return t.o.EpochDone(report, st)
 }
 
 // recordValidation records the validation of the epoch that has just ended and reports whether it
-// is the best so far. delta is Config.MinDelta.
-func (st *State) recordValidation(valid metric.Binary, delta float64) bool {
-	if st.Best == nil || valid.AUC > st.Mark+delta {
+// is the best so far.
+func (st *State) recordValidation(valid metric.Binary, c Config) bool {
+	if st.Best == nil || valid.AUC > st.Mark+c.MinDelta {
 		st.Mark, st.Since = valid.AUC, 0
 	} else {
 		st.Since++
 	}
-	if st.Best != nil && valid.AUC <= st.BestValid.AUC {
+	if st.Best != nil && (valid.AUC <= st.BestValid.AUC || !c.mayReplaceBest(st, valid.LogLoss)) {
 		return false
 	}
 	st.Best = &kernels.Params{Shape: st.Params.Shape, Data: append([]float32(nil), st.Params.Data...)}

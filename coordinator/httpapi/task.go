@@ -137,6 +137,7 @@ func (p *Progress) fill(view *wire.JobView, isPart func(task string) bool) {
 	for _, q := range reports {
 		if q.Epoch >= view.Epoch && q.Epochs > 0 && !isPart(q.Task) {
 			view.Epoch, view.Epochs, view.Rate = q.Epoch, q.Epochs, max(view.Rate, q.Rate)
+			view.LengthNote = q.LengthNote
 			if q.Loss != 0 {
 				view.Loss = q.Loss
 			}

@@ -98,7 +98,7 @@ func (f *ignoredFinder) isSearched(path string) bool {
 
 func (f *ignoredFinder) checkTrain() {
 	t := f.spec.Train
-	epochs := t.Epochs
+	epochs := f.spec.WithCurrentRules().Train.MaxEpochs()
 	if f.spec.Tune.Trials > 0 {
 		epochs = max(epochs, f.spec.Tune.Epochs)
 	}

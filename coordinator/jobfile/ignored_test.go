@@ -47,7 +47,7 @@ func TestWarnings_NameIgnoredKeysAndWhatIsMissing(t *testing.T) {
 		{trainJob + "train: {optimizer: adamw}", "train.optimizer", "train.weight_decay"},
 		{trainJob + "train: {patience: 0, min_delta: 0.01}", "train.min_delta", "train.patience"},
 		{trainJob + "model: {kind: rekt}\ntrain: {min_delta: 0.01}", "train.min_delta", "train.patience"},
-		{trainJob + "model: {kind: rekt}\ntrain: {patience: 10}", "train.patience", "train.epochs"},
+		{trainJob + "model: {kind: rekt}\ntrain: {epochs: 6, patience: 10}", "train.patience", "train.epochs"},
 		{trainJob + "train: {schedule: cosine, cycle_mult: 2}", "train.cycle_mult", "train.cycle "},
 		{trainJob + "model: {engine: graph}\ntrain: {gpu: 0.5, kernels: avx2}", "train.gpu train.kernels", "model.engine"},
 		{trainJob + "split: {file: f, column: c, test: 1, valid: 2, seed: 0}", "split.seed", "cross_validate.folds"},

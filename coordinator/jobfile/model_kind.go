@@ -129,7 +129,10 @@ func setKindDefaults(root *yaml.Node, s *Spec) {
 		ModelSpec{Kind: name.Value}.kind().defaults(s)
 	}
 	if name := fieldAt(root, "train", "schedule"); name != nil && name.Value != Falling {
-		s.Train = s.Train.WithoutFalling()
+		s.Train, s.DefaultEpochs = s.Train.WithoutFalling(), false
+	}
+	if fieldAt(root, "train", "epochs") != nil {
+		s.DefaultEpochs = false
 	}
 }
 

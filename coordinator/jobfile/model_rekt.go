@@ -6,6 +6,7 @@ var _ = defineModel(modelKind{
 	defaults: func(s *Spec) {
 		s.Model = ModelSpec{Kind: ReKT, Hidden: 32, Dropout: 0.3}
 		s.Train.Schedule, s.Train.Epochs, s.Train.Patience, s.Train.Batch, s.Train.LR = Falling, fallingEpochs, 0, 0, 0
+		s.DefaultEpochs = true
 	},
 	check:         checkReKT,
 	checkTraining: checkReKTTraining,

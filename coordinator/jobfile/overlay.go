@@ -38,5 +38,8 @@ func Overlay(m ModelSpec, t TrainSpec, chosen map[string]json.RawMessage) (Model
 			return m, t, fmt.Errorf("%s can't be %s", path, chosen[path])
 		}
 	}
+	if t.Schedule != Falling {
+		t.Length = "" // only a falling rate is restarted
+	}
 	return m, t, nil
 }

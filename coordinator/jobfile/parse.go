@@ -81,9 +81,16 @@ func ParseStrict(file string, text []byte, into any) error {
 }
 
 // Text returns the specification as a job file with every field written out. ParseSpec parses it
-// to the same Spec.
+// to the same Spec. The exception is train.epochs, see Spec.DefaultEpochs.
 func (s Spec) Text() (string, error) {
-	text, err := yaml.Marshal(s)
+	var file any = s
+	if s.omitsEpochs() {
+		var err error
+		if file, err = s.withoutEpochs(); err != nil {
+			return "", fmt.Errorf("write job file: %w", err)
+		}
+	}
+	text, err := yaml.Marshal(file)
 	if err != nil {
 		return "", fmt.Errorf("write job file: %w", err)
 	}

@@ -17,6 +17,7 @@ func (d *decoder) checkPipeline(s *Spec) {
 	d.checkTrain(&s.Train)
 	d.checkContributions(s)
 	d.checkKindOfTraining(s)
+	d.checkRules(s)
 	d.checkMastered(s)
 	d.checkValidate(s.Validate)
 	d.checkFeatures(s.Features)

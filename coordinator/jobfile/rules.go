@@ -34,6 +34,7 @@ func rules() []rule {
 	return []rule{
 		{"model.forgetting", ForgettingUnbounded, ForgettingBounded, func(s *Spec) *string { return &s.Model.Forgetting }, isReKT},
 		{"train.first_answers", FirstAnswersExcluded, FirstAnswersIncluded, func(s *Spec) *string { return &s.Train.FirstAnswers }, isReKT},
+		{"train.length", LengthFixed, LengthAuto, func(s *Spec) *string { return &s.Train.Length }, hasLengthRule},
 	}
 }
 
@@ -74,4 +75,5 @@ func (d *decoder) checkRules(s *Spec) {
 			d.oneOf(r.path, value, r.current, r.earlier)
 		}
 	}
+	d.checkLength(s)
 }

@@ -40,6 +40,10 @@ type Spec struct {
 	Deploy        DeploySpec        `yaml:"deploy,omitempty" json:"deploy"`
 	// All stages of kind graph; additional exec stages of kind pipeline.
 	Stages []GraphNode `yaml:"stages" json:"stages,omitempty"`
+
+	// DefaultEpochs records that a file of model.kind rekt does not set train.epochs. Text then omits the key as well,
+	// unless Train.Epochs was changed.
+	DefaultEpochs bool `yaml:"-" json:"-"`
 }
 
 // DataSpec names the events: a local file of the client ("sha256:HASH" once it is uploaded), or
@@ -127,6 +131,8 @@ type TrainSpec struct {
 	// FirstAnswers, of kind rekt, is FirstAnswersIncluded or FirstAnswersExcluded. Empty means excluded in a stored job or
 	// model.
 	FirstAnswers string `yaml:"first_answers,omitempty" json:"first_answers,omitempty"`
+	// Length, of kind rekt, is LengthAuto or LengthFixed. Empty means fixed in a stored job or model.
+	Length string `yaml:"length,omitempty" json:"length,omitempty"`
 }
 
 // Falling is the schedule by which the learning rate falls to 0 over all epochs, step by step.

@@ -35,7 +35,7 @@ func (d *decoder) isGenerated() bool {
 	generated := newDecoder("", nil)
 	generated.decode(generated.parseDocument([]byte(text)), &Spec{})
 	for path := range generated.lines {
-		if !d.has(path) {
+		if !d.has(path) && path != "train.epochs" { // see Spec.DefaultEpochs
 			return false
 		}
 	}

@@ -15,6 +15,9 @@ import (
 // best is the output of a study with the best settings, and the input of stages that use them.
 const best = "best"
 
+// length is the output of a training that has chosen its number of epochs, and the input of the folds.
+const length = "length"
+
 // addStudy adds the study if the file has one, and adds its best settings to inputs, which are
 // those of the training stages. after is the stage that these wait for.
 func (b *builder) addStudy(spec jobfile.Spec, split wire.Split, inputs map[string]string) (after string) {
@@ -22,6 +25,7 @@ func (b *builder) addStudy(spec jobfile.Spec, split wire.Split, inputs map[strin
 		return "shard"
 	}
 	spec.Mastered = jobfile.MasteredSpec{} // trials promise nothing
+	spec.Train.Length = ""                 // trials are compared at equal length; the final training chooses its own
 	b.addAfter(withGPU(spec, wire.Stage{
 		Name: jobfile.StudyStage, Kind: stagekind.Tune, Fan: true,
 		Settings: b.settings(wire.TuneSettings{Tune: spec.Tune, Train: trainSettings(spec, split), Inputs: maps.Clone(inputs)}),
@@ -66,6 +70,10 @@ func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[
 	}
 	train := trainStage(b, spec, split, inputs)
 	train.Name, train.Of, train.Tasks = name, jobfile.CrossStage, 1
+	if spec.Train.Length == jobfile.LengthAuto { // the final training chooses the length for all folds
+		train.Inputs = maps.Clone(inputs)
+		train.Inputs[length], waits = "train/"+length, append(waits, "train")
+	}
 	b.addAfter(train, waits...)
 	s := testStage(b, name+".test", spec, split, inputs)
 	s.Of, s.Inputs[weights] = jobfile.CrossStage, name+"/"+weights

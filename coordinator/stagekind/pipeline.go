@@ -117,8 +117,8 @@ var (
 	})
 	_ = define(Train, Definition{
 		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions}, Reusable: true,
-		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral},
-		Outputs: contents{"weights": ContentLearned},
+		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
+		Outputs: contents{"weights": ContentLearned, "length": ContentGeneral},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = define(Test, Definition{

@@ -41,7 +41,7 @@ func (v *View) stageMetrics(w *Watch, s *wire.Stage) wire.StageMetrics {
 	}
 	var set wire.TrialSettings // has the fields of a training, too
 	if json.Unmarshal(s.Settings, &set) == nil {
-		m.Fold, m.Planned = set.Split.Fold, set.Train.Epochs
+		m.Fold, m.Planned, m.Length = set.Split.Fold, set.Train.MaxEpochs(), set.Train.Length
 	}
 	if s.Kind == stagekind.Trial {
 		m.Trial, m.Planned = &set.Number, set.Epochs

@@ -126,6 +126,8 @@ type Progress struct {
 	Norm     float64  `json:"gradient_norm,omitempty"` // L2, of the last step of an epoch, or the last one that was clipped
 	Rate     float64  `json:"answers_per_second,omitempty"`
 	Lines    []string `json:"lines,omitempty"` // log lines since the last report
+	// LengthNote explains Epochs to a person if the training chooses its own length. Epochs can then grow.
+	LengthNote string `json:"length_note,omitempty"`
 
 	Membership *Membership `json:"membership,omitempty"` // of an elastic stage's task
 }
@@ -196,6 +198,8 @@ type JobView struct {
 	// Worked is for how many milliseconds a stage of the job ran, Waited for how many none did.
 	Worked int64 `json:"worked_ms"`
 	Waited int64 `json:"waited_ms"`
+	// LengthNote explains Epochs to a person if the training chooses its own length. Epochs can then grow.
+	LengthNote string `json:"length_note,omitempty"`
 
 	Epoch    int                        `json:"epoch,omitempty"`
 	Epochs   int                        `json:"epochs,omitempty"`

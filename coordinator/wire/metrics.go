@@ -15,6 +15,9 @@ type EpochMetrics struct {
 	ValidAccuracy float64 `json:"valid_accuracy"`
 	Rate          float64 `json:"learning_rate"`
 	Seconds       float64 `json:"seconds,omitempty"` // with validation; 0: not known
+	// Rejected is true if the epoch had the highest validation AUC so far, but did not become the best one because of its
+	// validation log loss. It requires train.length: auto.
+	Rejected bool `json:"rejected,omitempty"`
 }
 
 // PutEpochs adds epochs to those of a training stage, under the token of one of its tasks. Epochs that
@@ -50,17 +53,18 @@ type StageMetrics struct {
 	Trial   *int           `json:"trial,omitempty"` // of a study, from 0, at its furthest rung
 	Status  Status         `json:"status"`
 	Planned int            `json:"epochs_planned"`   // the most that it trains
+	Length  string         `json:"length,omitempty"` // train.length; auto: validation log loss decides when training ends
 	Reused  string         `json:"reused,omitempty"` // "JOB/STAGE" whose result, and epochs, these are
-	Best    int            `json:"best_epoch"`       // with the highest validation AUC; 0 before one has ended
+	Best    int            `json:"best_epoch"`       // with the highest validation AUC that was not rejected; 0 before one has ended
 	Epochs  []EpochMetrics `json:"epochs"`
 }
 
 // BestEpoch returns the epoch with the highest validation AUC, the first of equals; nil if there is
-// none.
+// none. It skips rejected epochs.
 func BestEpoch(epochs []EpochMetrics) *EpochMetrics {
 	var best *EpochMetrics
 	for k := range epochs {
-		if best == nil || epochs[k].ValidAUC > best.ValidAUC {
+		if !epochs[k].Rejected && (best == nil || epochs[k].ValidAUC > best.ValidAUC) {
 			best = &epochs[k]
 		}
 	}

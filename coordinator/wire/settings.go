@@ -55,7 +55,8 @@ type ShardSettings struct {
 }
 
 // TrainSettings are of the stage shards → weights. Inputs: "shards", "folds" (optional).
-// Outputs: "weights" (best weights, safetensors), "checkpoint" (manifest).
+// Outputs: "weights" (best weights, safetensors), "checkpoint" (manifest). With train.length: auto, the final training
+// also has the output "length", which is an input of the folds.
 // Result: {"valid":{…},"weights_sha256":…,"answers_per_second":…,"epochs":…,"best_epoch":…}.
 type TrainSettings struct {
 	Window int               `json:"window"`

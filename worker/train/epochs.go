@@ -97,10 +97,15 @@ func (r *epochReporter) finish() {
 // task has trained from their beginning.
 func epochMetrics(history []dkt.EpochReport, seconds map[int]float64) []wire.EpochMetrics {
 	all := make([]wire.EpochMetrics, len(history))
+	bestAUC := 0.0
 	for k, e := range history {
 		all[k] = wire.EpochMetrics{
 			Epoch: e.Epoch, Loss: e.Loss, Rate: e.Rate, Seconds: seconds[e.Epoch],
 			ValidLoss: e.Valid.LogLoss, ValidAUC: e.Valid.AUC, ValidAccuracy: e.Valid.Accuracy,
+			Rejected: !e.Best && e.Valid.AUC > bestAUC,
+		}
+		if e.Best {
+			bestAUC = e.Valid.AUC
 		}
 	}
 	return all

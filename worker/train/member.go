@@ -47,7 +47,7 @@ func newMember(ctx context.Context, j *Job, a wire.Assignment, st *dkt.State) *m
 		j: j, env: j.env, task: a.Task, gang: a.Stage.Run == jobfile.Gang, st: st,
 		saver: newSaver(ctx, j.env, a.Stage.Job+"/"+a.Stage.Name),
 	}
-	m.monitor = newMonitor(j.env, m.saver, startEpochReporter(ctx, j.env), j.config.Epochs)
+	m.monitor = newMonitor(j.env, m.saver, startEpochReporter(ctx, j.env), j.config)
 	return m
 }
 

@@ -26,7 +26,7 @@ type monitor struct {
 	epochSince   time.Time       // when the current epoch began; zero if this task was not there
 	epochSeconds map[int]float64 // how long epochs took that this task has trained whole
 
-	epochs        int             // the most that the training runs
+	config        dkt.Config
 	lastEpoch     dkt.EpochReport // report of the last finished epoch; zero if there is none
 	rateSince     time.Time       // when the current stretch of steps began
 	lastReport    time.Time
@@ -43,8 +43,8 @@ type monitor struct {
 	rounds roundStats
 }
 
-func newMonitor(env Env, s *saver, r *epochReporter, epochs int) *monitor {
-	m := &monitor{env: env, saver: s, reporter: r, now: time.Now, epochs: epochs, epoch: -1, epochSeconds: map[int]float64{}}
+func newMonitor(env Env, s *saver, r *epochReporter, c dkt.Config) *monitor {
+	m := &monitor{env: env, saver: s, reporter: r, now: time.Now, config: c, epoch: -1, epochSeconds: map[int]float64{}}
 	m.rateSince = m.now()
 	m.lastSave = m.rateSince
 	return m
@@ -115,7 +115,7 @@ func (m *monitor) StepDone(r dkt.StepReport, state func() (*dkt.State, error)) {
 		return
 	}
 	m.lastReport = now
-	p := m.progress("training", r.Epoch, r.Epochs, r.Step)
+	p := m.progress("training", r.Epoch, r.Step)
 	p.Rate = m.rate(now)
 	if m.lastEpoch.Epoch == 0 {
 		p.Loss = r.Loss
@@ -146,19 +146,23 @@ func (m *monitor) saveIfDue(state func() (*dkt.State, error)) {
 
 // waitingProgress returns the progress of a member that waits for a round.
 func (m *monitor) waitingProgress(st *dkt.State) wire.Progress {
-	p := wire.Progress{Message: "waiting for the other members", Epochs: m.epochs}
+	p := wire.Progress{Message: "waiting for the other members", Epochs: m.config.PlannedEpochs(0)}
 	if st != nil {
-		p = m.progress(p.Message, min(st.Epoch+1, m.epochs), m.epochs, st.Step)
+		epoch := st.Epoch + 1
+		if st.Done {
+			epoch = st.Epoch
+		}
+		p = m.progress(p.Message, epoch, st.Step)
 	}
 	return p
 }
 
 // progress returns a report of how far the training is. step counts the completed steps of epoch,
 // which is counted from 1.
-func (m *monitor) progress(message string, epoch, epochs, step int) wire.Progress {
-	membership := m.membership()
+func (m *monitor) progress(message string, epoch, step int) wire.Progress {
+	membership, epochs := m.membership(), m.config.PlannedEpochs(epoch-1)
 	return wire.Progress{
-		Message: message, Epoch: epoch, Epochs: epochs,
+		Message: message, Epoch: epoch, Epochs: epochs, LengthNote: lengthNote(m.config, epochs),
 		Done: int64(epoch-1)*int64(m.stepsPerEpoch) + int64(step), Total: int64(epochs) * int64(m.stepsPerEpoch),
 		Loss: m.lastEpoch.Loss, ValidAUC: m.lastEpoch.Valid.AUC, Norm: m.gradientNorm, Rate: m.rate(m.rateSince),
 		Membership: &membership,
@@ -169,7 +173,7 @@ func (m *monitor) progress(message string, epoch, epochs, step int) wire.Progres
 func (m *monitor) EpochDone(r dkt.EpochReport, st *dkt.State) error {
 	m.lastEpoch = r
 	m.env.Logger.Info("epoch done", "epoch", r.Epoch, "loss", r.Loss, "valid_auc", r.Valid.AUC, "best", r.Best)
-	m.env.Progress(m.progress("training", r.Epoch, m.epochs, m.stepsPerEpoch))
+	m.env.Progress(m.progress("training", r.Epoch, m.stepsPerEpoch))
 	now := m.now()
 	if !m.epochSince.IsZero() {
 		m.epochSeconds[r.Epoch] = now.Sub(m.epochSince).Round(time.Millisecond).Seconds()

@@ -38,6 +38,9 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		c.Rate.Falls = t.Epochs
 		c.Batch, c.Rate.Base = fallingSteps(t, data.Parts[sequence.Train].Answers())
 	}
+	if t.Length == jobfile.LengthAuto {
+		c.Epochs, c.Rate.Restarts, c.MinGain = t.MaxEpochs(), true, minCycleGain
+	}
 	if t.Schedule == "cosine" {
 		c.Rate = dkt.Rate{Base: t.LR, Cosine: true, Min: t.MinLR, Cycle: t.Cycle, Mult: t.CycleMult}
 		if t.Cycle == 0 {

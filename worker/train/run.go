@@ -30,6 +30,7 @@ type Job struct {
 	version    int // of the stage
 	mastered   jobfile.MasteredSpec
 	threads    int
+	hasLength  bool // the stage has the output lengthFile
 }
 
 // Open loads a training task's data and opens its engine. The caller calls Close.
@@ -38,10 +39,23 @@ func Open(ctx context.Context, env Env, a wire.Assignment) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s, err = TunedSettings(ctx, env, a.Stage.Inputs, s); err != nil {
+	tuned, err := TunedSettings(ctx, env, a.Stage.Inputs, s)
+	if err != nil {
 		return nil, err
 	}
-	return openJob(ctx, env, a, s)
+	j, err := openJob(ctx, env, a, tuned)
+	if err != nil {
+		return nil, err
+	}
+	hash := a.Stage.Inputs[lengthFile]
+	if hash == "" {
+		// The folds need the output even if a search has chosen a schedule of fixed length.
+		j.hasLength = s.Train.Length == jobfile.LengthAuto
+	} else if err := j.adoptLength(ctx, hash); err != nil {
+		j.Close()
+		return nil, err
+	}
+	return j, nil
 }
 
 // openJob is Open with the settings s.
@@ -146,7 +160,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		return r, errors.New("training has not ended")
 	}
 	j.env.Progress(wire.Progress{
-		Message: "saving the weights", Epoch: st.Epoch, Epochs: j.config.Epochs, Done: 1, Total: 1,
+		Message: "saving the weights", Epoch: st.Epoch, Epochs: j.config.PlannedEpochs(st.Epoch - 1), Done: 1, Total: 1,
 		ValidAUC: st.BestValid.AUC, Rate: j.rate,
 		Membership: &j.membership,
 	})
@@ -176,6 +190,11 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		return r, fmt.Errorf("store weights: %w", err)
 	}
 	r.Outputs = map[string]string{"weights": hash}
+	if j.hasLength {
+		if r.Outputs[lengthFile], err = j.putLength(ctx, st); err != nil {
+			return r, err
+		}
+	}
 	r.Result, err = json.Marshal(trained{
 		Kind:  j.config.Shape.Architecture,
 		Valid: st.BestValid, Weights: st.BestHash, Rate: j.rate, Epochs: st.Epoch, BestEpoch: st.BestEpoch,

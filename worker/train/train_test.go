@@ -206,7 +206,7 @@ func TestTheRateLeavesValidationOut(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)
 	r := newRound(t, 1, nil)
-	w := newMonitor(r.env(0), nil, nil, 2)
+	w := newMonitor(r.env(0), nil, nil, dkt.Config{Epochs: 2})
 	w.now = func() time.Time { return now }
 	w.rateSince = now
 	for epoch := 1; epoch <= 2; epoch++ {

@@ -71,7 +71,8 @@ class ClusterTest(unittest.TestCase):
         pd.testing.assert_frame_equal(p, self.model.predict(untimed))
 
     def test_a_job_has_frames_of_epochs_results_and_predictions(self) -> None:
-        self.assertEqual(list(self.model.metrics()["epoch"]), [1, 2, 3, 4, 5, 6])
+        epochs = list(self.model.metrics()["epoch"])
+        self.assertIn(epochs, [list(range(1, last + 1)) for last in (9, 15, 27)])
         results, held_out = self.model.results(), self.model.predictions()
         self.assertEqual(list(results.index), ["rekt", "by skill alone", "logistic", "skill mean"])
         self.assertEqual(len(held_out), results["answers"]["rekt"])

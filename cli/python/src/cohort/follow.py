@@ -31,6 +31,8 @@ def describe(job: Job) -> tuple[float, str]:
         words.append(f"epoch {job.get('epoch', 0)} of {job['epochs']}")
         if job.get("valid_auc"):
             words.append(f"valid AUC {job['valid_auc']:.4f}")
+        if job.get("length_note"):
+            words.append(job["length_note"])
     return (done + (part if running else 0)) / max(1, len(stages)), "; ".join(words)
 
 

@@ -95,7 +95,7 @@ class Jobs:
                 "stage": s["stage"],
                 "fold": s.get("fold"),
                 "trial": s.get("trial"),
-                **epoch,
+                **{key: value for key, value in epoch.items() if key != "rejected"},
                 "best": epoch["epoch"] == s["best_epoch"],
             }
             for s in stages

@@ -105,6 +105,7 @@ class Job(TypedDict, total=False):
     warning: str
     epoch: int
     epochs: int
+    length_note: str  # why epochs can grow, if validation loss chooses the length
     loss: float
     valid_auc: float
     submitted_ms: int

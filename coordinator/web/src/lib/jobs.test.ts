@@ -39,6 +39,9 @@ test('progress is by epochs in a training, and else by stages', () => {
     text: 'epoch 3 of at most 6',
     share: 0.5,
   })
+  expect(progressOf(job('a', 'running', { ...running('train'), length_note: 'extended' })).text).toBe(
+    'epoch 3 of 6 (extended)',
+  )
   expect(progressOf(job('a', 'running', running('test')))).toEqual({
     text: 'test; 1 of 4 stages done',
     share: 0.25,

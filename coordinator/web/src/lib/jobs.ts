@@ -45,6 +45,12 @@ export function warningsOf({ warning, result: r }: Job): string[] {
   return all
 }
 
+// epochOf says which epoch a training run has reached, and how many it will run.
+export function epochOf(j: Job): string {
+  const epoch = `epoch ${j.epoch ?? 0}`
+  return j.length_note ? `${epoch} of ${j.epochs} (${j.length_note})` : `${epoch} of at most ${j.epochs}`
+}
+
 // progressOf returns what a job does now, and which share of that is done if that is known.
 export function progressOf(j: Job): { text: string; share?: number } {
   const stage = j.stages?.find((s) => s.status === 'running')
@@ -52,7 +58,7 @@ export function progressOf(j: Job): { text: string; share?: number } {
   const report = j.progress?.find((p) => p.task.startsWith(`${j.id}/${stage.name}/`))
   if (stage.kind === 'train' && j.epochs) {
     const auc = j.valid_auc ? `, validation AUC ${decimal(j.valid_auc)}` : ''
-    return { text: `epoch ${j.epoch ?? 0} of at most ${j.epochs}${auc}`, share: (j.epoch ?? 0) / j.epochs }
+    return { text: `${epochOf(j)}${auc}`, share: (j.epoch ?? 0) / j.epochs }
   }
   const counts = Object.values(j.stage_counts ?? {}).reduce((sum, n) => sum + n, 0)
   const done = j.stage_counts?.done ?? 0

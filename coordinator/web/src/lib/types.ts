@@ -106,6 +106,7 @@ export interface Job extends Marked {
   waited_ms?: number
   epoch?: number
   epochs?: number
+  length_note?: string
   loss?: number
   valid_auc?: number
   answers_per_second?: number
@@ -135,6 +136,7 @@ export interface StageMetrics {
   trial?: number
   status: Status
   epochs_planned: number
+  length?: 'auto' | 'fixed'
   reused?: string
   best_epoch: number
   epochs: Epoch[]

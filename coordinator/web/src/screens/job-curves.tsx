@@ -73,6 +73,7 @@ function Epochs({ of: s }: { of: StageMetrics }) {
           <strong data-testid="epochs">{s.epochs.length}</strong> of at most{' '}
           {plural(s.epochs_planned, 'epoch')}
         </span>
+        {s.length === 'auto' && <span>validation loss chooses the number of epochs</span>}
         {s.reused && <span>reused from {s.reused}</span>}
       </p>
       <Curve

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { decimal, duration, fromNow, moment, plural } from '../lib/format'
-import { warningsOf } from '../lib/jobs'
+import { epochOf, warningsOf } from '../lib/jobs'
 import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
@@ -89,7 +89,7 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
 // standing says how far a job is, or what came of it.
 export function standing(j: Job): string {
   const parts: string[] = []
-  if (j.status === 'running' && j.epochs) parts.push(`epoch ${j.epoch ?? 0} of at most ${j.epochs}`)
+  if (j.status === 'running' && j.epochs) parts.push(epochOf(j))
   if (j.status === 'running' && j.valid_auc) parts.push(`validation AUC ${decimal(j.valid_auc)}`)
   if (j.result.test) parts.push(`test AUC ${decimal(j.result.test.auc)}`)
   if (j.reason) parts.push(j.reason)

@@ -1,0 +1,60 @@
+package jobfile
+
+import (
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// The values of train.length.
+const (
+	LengthAuto  = "auto"  // after the first train.epochs epochs, training continues while the validation log loss falls
+	LengthFixed = "fixed" // training runs for train.epochs epochs
+)
+
+// maxAutoEpochs is the maximum number of epochs with LengthAuto: cycles of 6, 3, 6 and 12 epochs.
+const maxAutoEpochs = 27
+
+// MaxEpochs returns the maximum number of epochs of the training.
+func (t TrainSpec) MaxEpochs() int {
+	if t.Length == LengthAuto {
+		return maxAutoEpochs
+	}
+	return t.Epochs
+}
+
+// omitsEpochs reports whether train.epochs is unset in a job whose length can be chosen automatically.
+func (s Spec) omitsEpochs() bool {
+	return (s.DefaultEpochs || s.Train.Length == LengthAuto) &&
+		s.Model.Kind == ReKT && s.Train.Schedule == Falling && s.Train.Epochs == fallingEpochs
+}
+
+// hasLengthRule reports whether the job has the setting train.length. A job that sets train.epochs does not need it.
+func hasLengthRule(s *Spec) bool {
+	return s.omitsEpochs() || s.Model.Kind == ReKT && s.Train.Length != ""
+}
+
+// withoutEpochs returns the specification as a YAML mapping that lacks train.epochs. Every release parses such a file, and
+// the coordinator then applies the rule of its own feature level.
+func (s Spec) withoutEpochs() (*yaml.Node, error) {
+	var root yaml.Node
+	if err := root.Encode(s); err != nil {
+		return nil, err //nolint:wrapcheck // Text wraps it
+	}
+	train := fieldAt(&root, "train")
+	value := slices.Index(train.Content, fieldAt(train, "epochs"))
+	train.Content = slices.Delete(train.Content, value-1, value+1)
+	return &root, nil
+}
+
+// checkLength checks that no other key contradicts train.length.
+func (d *decoder) checkLength(s *Spec) {
+	switch {
+	case s.Model.Kind != ReKT || s.Train.Length != LengthAuto:
+	case s.Train.Schedule != Falling:
+		d.at("train.length", "%s requires train.schedule: %s; remove one of the two keys", LengthAuto, Falling)
+	case !s.DefaultEpochs:
+		d.at("train.length", "%s chooses the number of epochs, but train.epochs is set; remove train.epochs, or set train.length: %s",
+			LengthAuto, LengthFixed)
+	}
+}

@@ -1,0 +1,75 @@
+package dkt
+
+import "math"
+
+// cycle returns the first epoch and the length of the cycle that contains epoch, in which a falling rate goes from Base
+// to 0. Epochs are counted from 0. With Falls 6 and Restarts, the cycles have 6, 3, 6, 12, 24, … epochs. The second cycle
+// is short because it is only a test of whether more training helps.
+func (r Rate) cycle(epoch int) (first, length int) {
+	if !r.Restarts || epoch < r.Falls {
+		return 0, r.Falls
+	}
+	first, length = r.Falls, (r.Falls+1)/2
+	for epoch >= first+length {
+		first, length = first+length, 2*length
+	}
+	return first, length
+}
+
+// ChoosesLength reports whether the validation log loss decides how many cycles the training runs.
+func (c Config) ChoosesLength() bool { return c.MinGain > 0 }
+
+// PlannedEpochs returns the number of epochs that an unfinished training plans to run, given how many it has completed.
+// If ChoosesLength is true, the result grows with each cycle that the training adds.
+func (c Config) PlannedEpochs(completed int) int {
+	if !c.ChoosesLength() {
+		return c.Epochs
+	}
+	first, length := c.Rate.cycle(max(completed, c.Rate.Falls))
+	return min(first+length, c.Epochs)
+}
+
+// UsefulEpochs returns the number of epochs up to the end of the last cycle that lowered the validation log loss by
+// MinGain. The first cycle always counts. If ChoosesLength is false, it returns Epochs.
+func (c Config) UsefulEpochs(history []EpochReport) int {
+	if !c.ChoosesLength() {
+		return c.Epochs
+	}
+	end := c.Rate.Falls
+	for {
+		_, length := c.Rate.cycle(end)
+		if end+length > len(history) || lowestLoss(history[:end])-lowestLoss(history[end:end+length]) < c.MinGain {
+			return end
+		}
+		end += length
+	}
+}
+
+// hasStalled reports whether a whole cycle has followed the last useful one. It reads only the history, which is part of
+// every checkpoint and identical on all members.
+func (c Config) hasStalled(history []EpochReport) bool {
+	if !c.ChoosesLength() {
+		return false
+	}
+	first, length := c.Rate.cycle(c.UsefulEpochs(history))
+	return len(history) >= first+length
+}
+
+// mayReplaceBest reports whether an epoch with this validation log loss may replace the best epoch of st. After a restart
+// the AUC can still rise while the model overfits and loses its calibration. Such an epoch must therefore beat the first
+// cycle by MinGain, and must not have a higher loss than the best epoch.
+func (c Config) mayReplaceBest(st *State, loss float64) bool {
+	if !c.Rate.Restarts || len(st.History) < c.Rate.Falls {
+		return true
+	}
+	return loss <= st.BestValid.LogLoss && lowestLoss(st.History[:c.Rate.Falls])-loss >= c.MinGain
+}
+
+// lowestLoss returns the minimum validation log loss of the epochs.
+func lowestLoss(epochs []EpochReport) float64 {
+	lowest := math.Inf(1)
+	for _, e := range epochs {
+		lowest = min(lowest, e.Valid.LogLoss)
+	}
+	return lowest
+}

@@ -1,0 +1,30 @@
+package dkt
+
+import (
+	"testing"
+
+	"cohort/dkt/metric"
+	"cohort/kernels"
+)
+
+func TestState_RejectsARestartedEpochThatOnlyGainsAUC(t *testing.T) {
+	t.Parallel()
+	c := Config{Shape: kernels.Shape{Skills: 1, Embed: 8, Hidden: 8, Layers: 1}, Rate: Rate{Falls: 2, Restarts: true}, MinGain: 0.003}
+	st := NewState(c)
+	for k, e := range []struct {
+		loss float64
+		best bool
+	}{
+		{0.500, true},
+		{0.510, true},  // in the first cycle, only the AUC counts
+		{0.499, false}, // too close to the first cycle
+		{0.490, true},
+		{0.491, false}, // higher than the best epoch's
+	} {
+		valid := metric.Binary{AUC: 0.7 + 0.01*float64(k), LogLoss: e.loss}
+		if got := st.recordValidation(valid, c); got != e.best {
+			t.Errorf("epoch %d with loss %v: best = %t, want %t", k+1, e.loss, got, e.best)
+		}
+		st.History = append(st.History, EpochReport{Valid: valid})
+	}
+}

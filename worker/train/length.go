@@ -1,0 +1,61 @@
+package train
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"cohort/dataplane/lake"
+	"cohort/dkt"
+)
+
+// minCycleGain is the decrease of the validation log loss, in nats per answer, that earns a training run another cycle.
+// DESIGN.md has the measurements.
+const minCycleGain = 0.003
+
+// lengthFile names the output of a training stage with train.length: auto, and the input of its cross-validation folds.
+const lengthFile = "length"
+
+// chosenLength is the content of lengthFile.
+type chosenLength struct {
+	Epochs int `json:"epochs"`
+}
+
+// putLength stores the length that the training has chosen and returns the hash of the file.
+func (j *Job) putLength(ctx context.Context, st *dkt.State) (string, error) {
+	text, err := json.Marshal(chosenLength{j.config.UsefulEpochs(st.History)})
+	if err != nil {
+		return "", fmt.Errorf("encode training length: %w", err)
+	}
+	hash, err := lake.Write(ctx, j.env.Blobs, text)
+	if err != nil {
+		return "", fmt.Errorf("store training length: %w", err)
+	}
+	return hash, nil
+}
+
+// adoptLength makes the job run the cycles that another training has chosen, instead of choosing again.
+func (j *Job) adoptLength(ctx context.Context, hash string) error {
+	text, err := lake.Read(ctx, j.env.Blobs, hash)
+	if err != nil {
+		return fmt.Errorf("read training length: %w", err)
+	}
+	var chosen chosenLength
+	if err := json.Unmarshal(text, &chosen); err != nil {
+		return inputf("training length %s is corrupt: %v", hash, err)
+	}
+	j.config.Epochs, j.config.MinGain = chosen.Epochs, 0
+	return nil
+}
+
+// lengthNote explains the planned number of epochs in progress reports. It is empty if the length is fixed.
+func lengthNote(c dkt.Config, planned int) string {
+	switch {
+	case !c.ChoosesLength():
+		return ""
+	case planned <= c.PlannedEpochs(0):
+		return "training is extended if validation loss keeps falling"
+	default:
+		return fmt.Sprintf("extended to %d epochs because validation loss is still falling", planned)
+	}
+}
