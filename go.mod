@@ -158,4 +158,4 @@ require (
 	gorgonia.org/vecf64 v0.9.0 // indirect
 )
 
-replace github.com/goccy/go-json => ./dataplane/gojson
+replace github.com/goccy/go-json => ./dataplane/support/gojson

@@ -15,9 +15,9 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/fetch"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/stream/fetch"
 	"cohort/dkt/simulate"
 	"cohort/worker/stage"
 )

@@ -9,10 +9,10 @@ import (
 	"os"
 
 	"cohort/dataplane"
-	"cohort/dataplane/fetch"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/stream/fetch"
 	"cohort/dataplane/table"
 	"cohort/dkt"
 	"cohort/dkt/sequence"

@@ -16,7 +16,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 	"cohort/dkt/simulate"
 	"cohort/worker/train"
 )

@@ -12,7 +12,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 func (p *program) auditCommand() *cli.Command {

@@ -16,7 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/client"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 	"cohort/kernels/cuda"
 	"cohort/worker/supervise"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

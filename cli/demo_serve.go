@@ -16,7 +16,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

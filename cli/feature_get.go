@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 func (p *program) featureGetCommand() *cli.Command {

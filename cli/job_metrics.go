@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/spreadsheet"
+	"cohort/dataplane/format/spreadsheet"
 )
 
 func (p *program) jobMetricsCommand() *cli.Command {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/dataplane/durable"
-	"cohort/dataplane/predictions"
+	"cohort/dataplane/format/predictions"
+	"cohort/dataplane/storage/durable"
 )
 
 func (p *program) jobPredictionsCommand() *cli.Command {

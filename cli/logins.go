@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"cohort/coordinator/jobfile"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // savedLogin is a cluster that the user has logged in to.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"cohort/dataplane/durable/durabletest"
+	"cohort/dataplane/storage/durable/durabletest"
 )
 
 // A login revokes the token before once the new one is kept. After a power cut at any point a valid one is there.

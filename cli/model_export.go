@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/onnx"
 )

@@ -6,7 +6,7 @@ import (
 
 	"cohort/cli/startup"
 	"cohort/coordinator/pki"
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 // tlsSpec is the section tls of a node's file.

@@ -17,7 +17,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const placeHelp = `WHERE is a file, a folder (with a slash behind, where it is not there yet), or a

@@ -5,7 +5,7 @@ package cli_test
 import (
 	"testing"
 
-	"cohort/dataplane/logtest"
+	"cohort/dataplane/table/logtest"
 )
 
 // The students' API, /invocations, the Python client, MLflow's load_model and ONNX Runtime give the same predictions for

@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // verifyWord tells a check of a certificate from a request for one.

@@ -13,7 +13,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 func (p *program) studentForgetCommand() *cli.Command {

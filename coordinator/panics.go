@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cohort/coordinator/service"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 )
 
 // startService starts the goroutines of a service. One that panics is restarted with backoff: a panic often depends on

@@ -17,7 +17,7 @@ import (
 	"cohort/coordinator/security"
 	"cohort/coordinator/streams"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 )
 
 // server is a coordinator's HTTP server, whose handler changes when the coordinator has started.

@@ -13,7 +13,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 	"cohort/worker/train"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 func TestAWorkerLivesWhileItLooksForCoordinators(t *testing.T) {

@@ -14,9 +14,9 @@ import (
 	"cohort/coordinator/metrics/machine"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/fetch"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/stream"
+	"cohort/dataplane/stream/fetch"
 	"cohort/worker/collective"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 	"cohort/worker/serve"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // maxLines is how many log lines of a task are stored for the next report.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"cohort/bench/chaos"
-	"cohort/dataplane/logtest"
+	"cohort/dataplane/table/logtest"
 )
 
 // tolerance is how much worse than the recorded value AUC and log loss may be.

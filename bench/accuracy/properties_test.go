@@ -19,7 +19,7 @@ import (
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/logtest"
+	"cohort/dataplane/table/logtest"
 )
 
 // servedLogs cover models without clocks, with one clock and with two clocks.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"cohort/dataplane/logtest"
+	"cohort/dataplane/table/logtest"
 )
 
 // realAnswer is an answer of ASSISTments 2009. Rows that share an order are one answer on several skills.

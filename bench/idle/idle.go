@@ -14,7 +14,7 @@ import (
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // The cluster that is measured.

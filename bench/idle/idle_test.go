@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cohort/bench/chaos"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 func TestTheUseOfAProcessIsReadFromItsFiles(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // nobody is the user and group id that runs the programs when the test runs as root.

@@ -18,7 +18,7 @@ import (
 	"cohort/coordinator/scoring"
 	"cohort/coordinator/scoring/scoringtest"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // memoryCap is 512 MB in KiB. It is applied as RLIMIT_DATA, which needs no privileges: the Go runtime

@@ -17,7 +17,7 @@ import (
 	"cohort/bench/chaos"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

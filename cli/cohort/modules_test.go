@@ -27,7 +27,7 @@ var linkedModules = map[string]string{
 	"github.com/cpuguy83/go-md2man/v2":          "of the command line",
 	"github.com/fatih/color":                    "of the log of Raft",
 	"github.com/go-jose/go-jose/v4":             "of sign-in",
-	"github.com/goccy/go-json":                  "a stand-in of 40 lines for Arrow, dataplane/gojson",
+	"github.com/goccy/go-json":                  "a stand-in of 40 lines for Arrow, dataplane/support/gojson",
 	"github.com/gogo/protobuf":                  "of gorgonia",
 	"github.com/golang/protobuf":                "of gorgonia",
 	"github.com/golang/snappy":                  "of Arrow",
@@ -136,7 +136,7 @@ var linkedModules = map[string]string{
 var heavyPackages = map[string]string{
 	"github.com/apache/arrow/go/v17/arrow/compute": "it takes longer to compile than the rest of Arrow, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
 	"github.com/apache/arrow/go/v17/arrow/flight":  "it links gRPC, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
-	"github.com/goccy/go-json/internal":            "it takes longer to compile than most of Arrow, which alone imports it: go.mod has to replace the module by dataplane/gojson",
+	"github.com/goccy/go-json/internal":            "it takes longer to compile than most of Arrow, which alone imports it: go.mod has to replace the module by dataplane/support/gojson",
 }
 
 // Each module makes the build slower and the binary larger for everybody, so that a new one is a

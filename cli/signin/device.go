@@ -11,7 +11,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"cohort/coordinator/login"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // errNoDevice means that the provider does not let this client log people in on another device.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cohort/coordinator/client"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // readyPause is between questions whether a coordinator is ready.

@@ -8,7 +8,7 @@ import (
 
 	"cohort/coordinator/metrics/machine"
 	"cohort/coordinator/pki"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 	"cohort/worker"
 )
 

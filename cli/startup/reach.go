@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // OwnAddress leaves a worker's address to the machine: any port, where the coordinators and the other

@@ -19,7 +19,7 @@ import (
 	"cohort/coordinator/pki"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Modes of TLS.

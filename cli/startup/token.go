@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // TokenFile is where a cluster in one process keeps its admin token, in its data

@@ -3,7 +3,7 @@ package attempts
 import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Answer is an attempt as its student's history has it.

@@ -6,7 +6,7 @@ import (
 
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // updateIndex adds the sealed segments of v that the index lacks. On a leader these are segments

@@ -20,8 +20,8 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/lru"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/lru"
+	"cohort/dataplane/support/panics"
 )
 
 // Config has what a Log needs. Each coordinator has one Log.

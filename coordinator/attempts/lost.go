@@ -9,7 +9,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // WritePlaceholder stores the segment that replaces a lost one. Its attempts are empty, like those of erased students, so that

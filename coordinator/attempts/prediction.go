@@ -1,7 +1,7 @@
 package attempts
 
 import (
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/dkt/metric"
 )
 

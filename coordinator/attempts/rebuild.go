@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // RebuildIndex makes the index anew from the segments, in a new file, so that nothing is left of students whom

@@ -9,7 +9,7 @@ import (
 
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // apiError returns an error that the API answers with the given code.

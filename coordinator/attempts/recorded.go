@@ -6,7 +6,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Recorded is a student's history in a scope up to an entry of the log, and tells where the attempts of a request are in it. The

@@ -10,8 +10,8 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/lru"
-	"cohort/dataplane/value"
+	"cohort/dataplane/support/lru"
+	"cohort/dataplane/table/value"
 )
 
 // Scope is the part of the attempt log that a model version sees. It never changes. A nil Scope includes every attempt.

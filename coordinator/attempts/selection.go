@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"cohort/dataplane/lru"
+	"cohort/dataplane/support/lru"
 )
 
 // selection says which of a student's entries a scope includes. The rank of an entry is the number of included entries

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // Append appends lines, or none of them if it returns an error. It sets Seq, Before, Node and,

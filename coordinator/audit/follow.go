@@ -10,8 +10,8 @@ import (
 
 	"cohort/coordinator/consensus"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/panics"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/panics"
+	"cohort/dataplane/support/sleep"
 )
 
 // RaftLog has the commands that this coordinator has applied.

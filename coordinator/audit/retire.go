@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/archive"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/archive"
+	"cohort/dataplane/storage/durable"
 )
 
 // Rules say what becomes of full files of a trail.

@@ -24,9 +24,9 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/archive"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/storage/archive"
 )
 
 // cluster is a Cluster and a Target in memory: a state and blobs.

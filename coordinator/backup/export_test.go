@@ -1,8 +1,8 @@
 package backup
 
 import (
-	"cohort/dataplane/archive"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/archive"
 )
 
 // Exported for tests that intervene between the operations on a place.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/archive"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/archive"
 )
 
 // Lists of forgotten students stand beside the snapshots, in a file for each state of the list. So a

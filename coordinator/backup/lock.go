@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane/archive"
+	"cohort/dataplane/storage/archive"
 )
 
 // Locks are empty files, which even a full disk has room for. A save holds a shared lock on its place, and a prune an exclusive one: each first stores its file,

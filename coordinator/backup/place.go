@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"cohort/dataplane/archive"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/archive"
 )
 
 // Place is an open folder, bucket or zip file with snapshots. The caller must close it.

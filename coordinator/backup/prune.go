@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/archive"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/archive"
 )
 
 const (

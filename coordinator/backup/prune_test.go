@@ -18,10 +18,10 @@ import (
 
 	"cohort/coordinator/backup"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/archive"
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/bucket/buckettest"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/storage/archive"
+	"cohort/dataplane/storage/objectstore/objectstoretest"
 )
 
 // agingPlace is a place for snapshots where a test lets time pass.
@@ -35,7 +35,7 @@ func openAging(t *testing.T, kind string) agingPlace {
 	t.Helper()
 	p := agingPlace{}
 	if kind == "bucket" {
-		s := buckettest.StartS3(t)
+		s := objectstoretest.StartS3(t)
 		p.where, p.age = s.URL("backups"), s.Age
 	} else {
 		dir := t.TempDir()

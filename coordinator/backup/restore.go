@@ -12,7 +12,7 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 )
 
 // blob is an entry of a snapshot's list of blobs.

@@ -16,7 +16,7 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 )
 
 // Cluster is the cluster that a snapshot is taken of.

@@ -12,7 +12,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Schedule says where the leader saves snapshots of the cluster, and how often.

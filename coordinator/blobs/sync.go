@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cohort/dataplane/lake"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // How often a coordinator looks for blobs that it does not have.

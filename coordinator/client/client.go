@@ -19,7 +19,7 @@ import (
 
 	"cohort/coordinator/access"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Options of a client.

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // A coordinator may be frozen, or cut off, in the middle of a request that may also take

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // keyEncrypted is set in the stable store when no entry of the file has ever been written plain.

@@ -9,7 +9,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // newSuffix ends the name of a file that is to take the place of the log's.

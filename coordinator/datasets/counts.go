@@ -17,8 +17,8 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/lru"
-	"cohort/dataplane/value"
+	"cohort/dataplane/support/lru"
+	"cohort/dataplane/table/value"
 )
 
 const (

@@ -3,7 +3,7 @@ package erasure
 import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // idsOf returns a student's id and, if that has something in it that nobody sees, also the one without: data sets have

@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Config is what the service uses of its coordinator.

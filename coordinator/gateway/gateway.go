@@ -19,8 +19,8 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/trainingdata"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/panics"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/panics"
+	"cohort/dataplane/support/sleep"
 )
 
 // Deployed is a model that has replicas: the part of a deployment that the gateway needs.

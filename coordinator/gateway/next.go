@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // chooseNext handles POST /v1/students/{student}/next, on the leader.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // listedSkills returns the distinct skills of the request's questions, sorted.

@@ -13,8 +13,8 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/jsonscan"
-	"cohort/dataplane/value"
+	"cohort/dataplane/format/jsonscan"
+	"cohort/dataplane/table/value"
 )
 
 // Limits of a request that sends attempts.

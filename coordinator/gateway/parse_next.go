@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Defaults and limits of a request for the next question.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // stepReply is a wire.StepReply whose long fields stay as the replica has written them: most requests only pass them on. In JSON

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Times of the look after replicas that do not answer.

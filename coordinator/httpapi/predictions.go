@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/predictions"
+	"cohort/dataplane/format/predictions"
 )
 
 // getPredictions answers the files with the predictions of a job's tests, one after the other, or one file of another

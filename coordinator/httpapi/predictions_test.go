@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/predictions"
+	"cohort/dataplane/format/predictions"
 )
 
 // submit submits a job with a stage of each kind, which is named after it and its place.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 // AlertsSpec is the section "alerts" of a coordinator's configuration file.

@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"cohort/dataplane/delimited"
+	"cohort/dataplane/format/csv"
 	"cohort/dataplane/settings"
 )
 
@@ -60,7 +60,7 @@ func (d *decoder) checkForms(s *DataSpec) {
 	if c.SkillSeparator != "" && c.SkillSeparator != settings.OneSkill && c.Item == "" && c.ID == "" {
 		d.at("data.columns.skill_separator", "needs data.columns.item or id: which skills are one answer?")
 	}
-	if s.Encoding != "" && !delimited.KnownEncoding(s.Encoding) {
+	if s.Encoding != "" && !csv.KnownEncoding(s.Encoding) {
 		d.at("data.encoding", "%q is no encoding such as windows-1251", s.Encoding)
 	}
 	if s.Layout != "" {

@@ -3,7 +3,7 @@ package jobfile
 import (
 	"strconv"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 
 	"go.yaml.in/yaml/v3"
 )

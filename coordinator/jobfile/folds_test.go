@@ -3,7 +3,7 @@ package jobfile_test
 import (
 	"testing"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 // MaxContributions bounds the answers that contribute to one entry of a gradient in a step, so

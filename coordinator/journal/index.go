@@ -12,8 +12,8 @@ import (
 
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
-	"cohort/dataplane/lru"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/lru"
+	"cohort/dataplane/support/panics"
 )
 
 // Changes are what the entries of a part of the tail have changed.

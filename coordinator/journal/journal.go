@@ -10,7 +10,7 @@ import (
 
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Machine has a service's records in memory, and knows what entries do to them.

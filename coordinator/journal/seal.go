@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // When the tail is sealed.

@@ -13,7 +13,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 )
 
 // Config is what the leader uses of its coordinator.

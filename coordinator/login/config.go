@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 // Config is the section "login" of a coordinator's file: the OpenID Connect provider that people log

@@ -9,7 +9,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 // Code is what the browser brings back from the provider, and what proves that it is one's own (RFC 7636).

@@ -11,7 +11,7 @@ import (
 
 	"cohort/coordinator/consensus"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Times of a coordinator that joins a cluster.

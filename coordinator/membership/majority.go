@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/httpapi"
 	"cohort/coordinator/metrics/machine"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

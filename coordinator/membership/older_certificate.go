@@ -12,7 +12,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/rejoin"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // A coordinator that founds a cluster with TLS makes an authority, which an older cluster neither knows nor is

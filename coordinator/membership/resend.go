@@ -7,7 +7,7 @@ import (
 
 	"cohort/coordinator/rejoin"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Times for sending the attempts of a provisional cluster again.

@@ -8,7 +8,7 @@ import (
 
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

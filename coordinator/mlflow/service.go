@@ -14,7 +14,7 @@ import (
 	"cohort/coordinator/mlflow/tracking"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/lru"
+	"cohort/dataplane/support/lru"
 )
 
 // Config is what the service uses of its coordinator.

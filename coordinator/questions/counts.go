@@ -12,7 +12,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/metric"
 )

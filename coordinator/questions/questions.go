@@ -16,9 +16,9 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/lru"
-	"cohort/dataplane/sleep"
-	"cohort/dataplane/value"
+	"cohort/dataplane/support/lru"
+	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 )
 

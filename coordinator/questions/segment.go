@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/attempts"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 	"cohort/dkt/checkpoint"
 )
 

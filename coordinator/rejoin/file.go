@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"io"
 
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // writeJSON replaces the file at path, durably.

@@ -17,7 +17,7 @@ import (
 
 	"cohort/coordinator/state"
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // Names in a data folder. Nothing but EraseAttempts deletes in Folder; the plan is moved there when it is

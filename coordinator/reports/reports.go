@@ -15,8 +15,8 @@ import (
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/lru"
 	"cohort/dataplane/quality"
+	"cohort/dataplane/support/lru"
 )
 
 const (

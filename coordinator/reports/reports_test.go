@@ -19,8 +19,8 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/format/predictions"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/predictions"
 	"cohort/dataplane/quality"
 	"cohort/dkt/metric"
 )

@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/predictions"
+	"cohort/dataplane/format/predictions"
 	"cohort/dkt/metric"
 )
 

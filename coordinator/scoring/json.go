@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"cohort/dataplane/jsonscan"
+	"cohort/dataplane/format/jsonscan"
 )
 
 // Formats lists the top-level fields of which a JSON request must have exactly one.

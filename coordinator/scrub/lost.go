@@ -12,7 +12,7 @@ import (
 	"cohort/coordinator/needed"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // The leader looks for lost blobs every checkInterval, but rests at least checkRestFactor times as long as it looked.

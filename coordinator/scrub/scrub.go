@@ -20,7 +20,7 @@ import (
 	"cohort/coordinator/needed"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"cohort/coordinator/access"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // AdminTokenFile is where the coordinator that founds a cluster with TLS has the first admin's token, in its

@@ -13,7 +13,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/durable/durabletest"
+	"cohort/dataplane/storage/durable/durabletest"
 )
 
 // founder is a coordinator that makes the first admin's token on a disk whose power is cut.

@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/pki"
 	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // caughtUpInterval is between checks whether the state has what was committed before this node started.

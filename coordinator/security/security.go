@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/pki"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // Config is what the service uses of its coordinator.

@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Past is what a student answered in a data set. Some of it may be in the attempt log, too: data are extracted

@@ -11,8 +11,8 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/lru"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/lru"
 )
 
 // Config has what a Store needs.

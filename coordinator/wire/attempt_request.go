@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"unicode/utf8"
 
-	"cohort/dataplane/jsonscan"
+	"cohort/dataplane/format/jsonscan"
 )
 
 // AttemptRequest is an answer that a student has given, as a program sends it.

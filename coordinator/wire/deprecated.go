@@ -5,8 +5,8 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
-	"cohort/dataplane/secret"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/storage/secret"
 )
 
 // Muster is the old name of RoundRequest.

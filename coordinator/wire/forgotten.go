@@ -9,7 +9,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // ForgottenStudent is a student who has asked to be forgotten. The record does not tell who that is, but

@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/blobs"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // checkInterval is how often coordinators look for copies of written-off blobs.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // WriteFile replaces a file durably by data, encrypted. Only its owner may read it. After a crash

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 // Errors of what was encrypted.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"cohort/dataplane"
-	"cohort/dataplane/intern"
-	"cohort/dataplane/value"
+	"cohort/dataplane/support/intern"
+	"cohort/dataplane/table/value"
 )
 
 // Answers has the answers of a dataset by student, after events of the same answer have been

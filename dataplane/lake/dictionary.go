@@ -4,8 +4,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"cohort/dataplane/intern"
-	"cohort/dataplane/parquet"
+	"cohort/dataplane/format/parquet"
+	"cohort/dataplane/support/intern"
 )
 
 // The Arrow library ends a page if it may have pageBytes, and looks at that after every checkRows rows. This must stay so, since

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // WithKeys returns the store with the keys that encrypt its files from now on. It must be called

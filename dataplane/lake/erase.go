@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
-	"cohort/dataplane/batch"
+	"cohort/dataplane/format/arrowipc"
 )
 
 // Eraser stores what others have stored once more, without forgotten students. What it returns is what would
@@ -292,7 +292,7 @@ func (e *Eraser) visitShard(ctx context.Context, shard ShardInfo, visit func(stu
 		return err
 	}
 	for _, m := range messages {
-		histories, err := batch.DecodeHistories(m)
+		histories, err := arrowipc.DecodeHistories(m)
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrCorrupt, err)
 		}

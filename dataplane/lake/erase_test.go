@@ -11,7 +11,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // forgetting is the set of one forgotten student, whose id is masked with the key "key".

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cohort/dataplane"
-	"cohort/dataplane/intern"
+	"cohort/dataplane/support/intern"
 )
 
 // encodeEvents returns events as a Parquet file, with a column of response times if elapsed says so.

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"cohort/dataplane"
-	"cohort/dataplane/intern"
+	"cohort/dataplane/support/intern"
 )
 
 // Events collects events, in buckets by student. An event takes about 16 bytes and its ID, in memory or, after SpillTo, in a

@@ -18,7 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cohort/dataplane"
-	"cohort/dataplane/batch"
+	"cohort/dataplane/format/arrowipc"
 	"cohort/dataplane/lake"
 )
 
@@ -230,7 +230,7 @@ func read(t *testing.T, b lake.Blobs, s *lake.ShardSet) []dataplane.History {
 			t.Fatal(err)
 		}
 		for _, m := range messages {
-			h, err := batch.DecodeHistories(m)
+			h, err := arrowipc.DecodeHistories(m)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // joinedColumns says for which columns 12 and 12.0 are one name: those whose names are all whole

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/kernels"
 )
 

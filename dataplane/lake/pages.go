@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/file"
 
 	"cohort/dataplane"
-	"cohort/dataplane/parquet"
+	"cohort/dataplane/format/parquet"
 )
 
 // columnReader decodes the pages of a column that has no nulls. Texts are parts of their page, and are not copied. It panics

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
-	"cohort/dataplane/batch"
+	"cohort/dataplane/format/arrowipc"
 )
 
 // ShardSet is the manifest of the shards of a dataset. The hash of its JSON is its ID.
@@ -144,7 +144,7 @@ func (s *ShardSet) write(
 		}
 	}
 	err = inParallel(ctx, len(s.Shards), events, func() func(context.Context, int) error {
-		var encoder batch.Encoder
+		var encoder arrowipc.Encoder
 		return func(ctx context.Context, k int) (err error) {
 			s.Shards[k], err = writeShard(ctx, b, &encoder, func(add func(dataplane.History) error) error { return fill(k, add) })
 			return err
@@ -160,7 +160,7 @@ func (s *ShardSet) write(
 }
 
 // writeShard stores the histories that fill adds as one shard.
-func writeShard(ctx context.Context, b Blobs, encoder *batch.Encoder, fill func(add func(dataplane.History) error) error) (ShardInfo, error) {
+func writeShard(ctx context.Context, b Blobs, encoder *arrowipc.Encoder, fill func(add func(dataplane.History) error) error) (ShardInfo, error) {
 	info := ShardInfo{Messages: []Message{}}
 	err := fill(func(h dataplane.History) error {
 		info.Students, info.Answers = info.Students+1, info.Answers+int64(len(h.Skill))

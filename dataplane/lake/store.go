@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // Folder is a blob store in a folder of the file system. A blob is the file HASH[:2]/HASH. It is

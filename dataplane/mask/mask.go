@@ -8,9 +8,9 @@ import (
 	"hash"
 
 	"cohort/dataplane"
-	"cohort/dataplane/intern"
-	"cohort/dataplane/secret"
-	"cohort/dataplane/value"
+	"cohort/dataplane/storage/secret"
+	"cohort/dataplane/support/intern"
+	"cohort/dataplane/table/value"
 )
 
 // DefaultKey is the key that students are masked with if the job names none.

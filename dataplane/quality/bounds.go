@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Bounds is the time range of a run in microseconds: it uses the events with From ≤ time < To. 0

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
 

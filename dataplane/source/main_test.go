@@ -5,7 +5,7 @@ package source_test
 import (
 	"testing"
 
-	"cohort/dataplane/envtest"
+	"cohort/dataplane/support/envtest"
 )
 
 func TestMain(m *testing.M) {

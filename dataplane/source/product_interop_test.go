@@ -15,8 +15,8 @@ import (
 	"cohort/bench/chaos"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/envtest"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/support/envtest"
 )
 
 // product is the real binary: a coordinator c1 and a worker w1, each a process.

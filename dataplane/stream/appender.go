@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cohort/dataplane"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"cohort/dataplane/settings"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // splitSkills sets the skills of a row.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Kafka Connect may put values in an envelope, {"schema": …, "payload": …}. The schema says what some of them mean:

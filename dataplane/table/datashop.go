@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"cohort/dataplane/settings"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // CMU's DataShop writes a column for each skill of an answer, all with the same name. Its export by transaction has a row

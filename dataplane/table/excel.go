@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io"
 
-	"cohort/dataplane/excel"
+	"cohort/dataplane/format/excel"
 )
 
 // decodeExcel sends the rows of all sheets of an Excel workbook that have the columns.

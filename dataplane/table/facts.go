@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Some values do not say alone what they mean: 01/02/2024, 1,234 or 45657.5. The whole column does, and is

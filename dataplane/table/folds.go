@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // FoldOptions are the options of ReadFolds.

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // FieldKeys returns the keys of the job file that name the columns.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Ids that are numbers may have been changed on their way into a log, so that several students become one. The log can't

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 
 	"github.com/apache/arrow/go/v17/arrow"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
-	"cohort/dataplane/delimited"
+	"cohort/dataplane/format/csv"
 	"cohort/dataplane/lake"
 )
 
@@ -62,7 +62,7 @@ func (f *File) tellHeader(names []string) error {
 }
 
 // describeText says how a text is written.
-func describeText(found delimited.Found, encoding string) string {
+func describeText(found csv.Found, encoding string) string {
 	separators := map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}
 	name := separators[found.Separator]
 	if name == "" {

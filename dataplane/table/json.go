@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
-	"cohort/dataplane/delimited"
+	"cohort/dataplane/format/csv"
 )
 
 // startsJSON reports whether a text begins with a JSON object, or a list of them.
@@ -211,7 +211,7 @@ func (f *File) jsonError(number int64, err error) error {
 	var syntax *json.SyntaxError
 	switch {
 	case errors.Is(err, bufio.ErrBufferFull):
-		return &dataplane.InputError{File: f.Name, Row: number, Text: rowErrorText(delimited.ErrLong)}
+		return &dataplane.InputError{File: f.Name, Row: number, Text: rowErrorText(csv.ErrLong)}
 	case errors.As(err, &syntax):
 		return &dataplane.InputError{File: f.Name, Row: number, Text: "the JSON is not well formed: " + syntax.Error()}
 	}

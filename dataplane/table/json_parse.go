@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // maxDepth is how deeply values may be nested.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"cohort/dataplane/settings"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Lookup has what a look-up file says of each item: its skills, its right answer, or both.

@@ -14,7 +14,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // A Field is a part of an event that comes from one column.

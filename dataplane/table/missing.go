@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // IsMissing reports whether a text stands for a missing value: those that data.columns.missing lists, or else the

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"cohort/dataplane"
-	"cohort/dataplane/parquet"
-	"cohort/dataplane/value"
+	"cohort/dataplane/format/parquet"
+	"cohort/dataplane/table/value"
 )
 
 // decodeParquet sends the rows of a Parquet file, which is read at any place.

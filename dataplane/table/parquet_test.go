@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -46,7 +46,7 @@ func TestStructsAndOtherListsAreNoValues(t *testing.T) {
 	logtest.MustFail(t, err, "no single value", "p.list.element.id")
 	err = columnError(t, logtest.RecordBytes(t, logtest.TypedRecord(t)), settings.Columns{Skill: "struct"})
 	logtest.MustFail(t, err, "no single value", "struct.x")
-	variant, err := os.ReadFile("../parquet/testdata/variant.parquet")
+	variant, err := os.ReadFile("../format/parquet/testdata/variant.parquet")
 	if err != nil {
 		t.Fatal(err)
 	}

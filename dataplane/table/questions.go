@@ -3,7 +3,7 @@ package table
 import (
 	"regexp"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // question is a column with the points for the answers to one question.

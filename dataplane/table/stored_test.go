@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 
 	"github.com/apache/arrow/go/v17/parquet"

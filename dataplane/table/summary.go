@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Reports end with rows of averages and totals, which look like one more student.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
-	"cohort/dataplane/delimited"
+	"cohort/dataplane/format/csv"
 )
 
 // sampleBytes is how much of a text is looked at to recognise its dialect and header.
@@ -32,10 +32,10 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	if len(strings.TrimSpace(string(sample))) == 0 {
 		return f.fault("the file is empty")
 	}
-	found := delimited.Found{Dialect: delimited.Standard()}
+	found := csv.Found{Dialect: csv.Standard()}
 	if !f.Plain {
 		named := !arePositions(s.names)
-		found = delimited.Recognise(sample, err != nil, func(row []string) int {
+		found = csv.Recognise(sample, err != nil, func(row []string) int {
 			named = named || hasNames(row, s.names)
 			return f.scoreHeader(row, s.names)
 		})
@@ -43,7 +43,7 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 			found.Header = 0 // there is none: each row is an answer
 		}
 	}
-	rows := textRows{delimited.NewReader(text, found.Dialect, dataplane.MaxLine)}
+	rows := textRows{csv.NewReader(text, found.Dialect, dataplane.MaxLine)}
 	for range found.Header {
 		if _, err := rows.next(); err != nil && !isRowError(err) {
 			return f.textError(rows.number(), err)
@@ -59,7 +59,7 @@ func (f *File) toUTF8(in *bufio.Reader) (text io.Reader, encoding func() string)
 		}
 		return in, func() string { return "" }
 	}
-	return delimited.ToUTF8(in, f.Encoding)
+	return csv.ToUTF8(in, f.Encoding)
 }
 
 // tableRows are the rows of a table, of which the next one is the header.
@@ -71,19 +71,19 @@ type tableRows interface {
 	number() int64
 }
 
-type textRows struct{ *delimited.Reader }
+type textRows struct{ *csv.Reader }
 
 func (t textRows) next() ([][]byte, error) { return t.Next() }
 func (t textRows) number() int64           { return t.Row() }
 
 // isRowError reports whether an error is about one row, after which others can be read.
 func isRowError(err error) bool {
-	return errors.Is(err, delimited.ErrQuote) || errors.Is(err, delimited.ErrLong)
+	return errors.Is(err, csv.ErrQuote) || errors.Is(err, csv.ErrLong)
 }
 
 // rowErrorText describes an error of one row.
 func rowErrorText(err error) string {
-	if errors.Is(err, delimited.ErrLong) {
+	if errors.Is(err, csv.ErrLong) {
 		return "a line of more than " + strconv.Itoa(dataplane.MaxLine) + " bytes"
 	}
 	return err.Error()
@@ -91,13 +91,13 @@ func rowErrorText(err error) string {
 
 // textError returns the error for text that can't be read on.
 func (f *File) textError(row int64, err error) error {
-	if isRowError(err) || errors.Is(err, delimited.ErrNUL) {
+	if isRowError(err) || errors.Is(err, csv.ErrNUL) {
 		return &dataplane.InputError{File: f.Name, Row: row, Text: rowErrorText(err)}
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return &dataplane.InputError{File: f.Name, Row: row, Text: "the file ends too early: it is cut off"}
 	}
-	if errors.Is(err, delimited.ErrEncoding) {
+	if errors.Is(err, csv.ErrEncoding) {
 		return f.fault("%v in data.encoding, such as windows-1251", err)
 	}
 	return f.readError(err)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // timeUnits returns the values that data.columns.time_unit may have. If it has none, a number is in

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cohort/dataplane/settings"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // TimeParser parses the times, response times and order numbers of rows that do not come from a file, by the rules of an

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
 

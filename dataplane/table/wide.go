@@ -6,7 +6,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/settings"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // In the layout "wide" a row has all answers of a student: quiz tools export a column for each question. Each such cell

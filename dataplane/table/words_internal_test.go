@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"cohort/dataplane/settings"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // No rule that a word is spared would have changed or refused it.

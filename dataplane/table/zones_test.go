@@ -15,9 +15,9 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
 

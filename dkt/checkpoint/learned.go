@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"cohort/dataplane/lake"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Learned has how a model's predictions of questions went since it was deployed. It is a blob, whose bytes follow from what

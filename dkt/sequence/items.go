@@ -2,7 +2,7 @@ package sequence
 
 import (
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // leastAnswers is how many training answers an item needs for an embedding of its own.

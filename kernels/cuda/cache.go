@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"cohort/dataplane/durable"
+	"cohort/dataplane/storage/durable"
 )
 
 // cubinCache keeps what a driver has compiled of modules. There is one file for each module and compute capability: a

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 // Join connects this member with all other members of the round, and returns when all are

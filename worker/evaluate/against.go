@@ -10,7 +10,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/dkt/baseline"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/input"

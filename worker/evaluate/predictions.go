@@ -7,8 +7,8 @@ import (
 	"iter"
 
 	"cohort/dataplane"
+	"cohort/dataplane/format/predictions"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/predictions"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/worker/train"

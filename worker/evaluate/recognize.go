@@ -8,7 +8,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // Masked ids of two keys cannot be matched, so students are recognized by their answers. The signature of a student is the hash

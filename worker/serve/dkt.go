@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/dkt/infer"
 	"cohort/dkt/input"
 	"cohort/kernels/cpu"

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/scoring"
-	"cohort/dataplane/jsonscan"
+	"cohort/dataplane/format/jsonscan"
 )
 
 // frameColumns lists the columns that are read from a data frame; it may have others. Each row is one

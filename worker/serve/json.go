@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/scoring"
-	"cohort/dataplane/jsonscan"
+	"cohort/dataplane/format/jsonscan"
 )
 
 // checkObject returns an error unless a request is a valid JSON object. It returns the request with null in

@@ -10,7 +10,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 )
 

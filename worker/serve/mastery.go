@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/worker/verdict"
 )
 

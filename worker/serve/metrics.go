@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"cohort/dataplane/lru"
+	"cohort/dataplane/support/lru"
 )
 
 // metrics are the metrics of one replica. Each has a registry of its own, because one process may

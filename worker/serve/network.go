@@ -6,7 +6,7 @@ import (
 	"hash/fnv"
 
 	"cohort/dataplane"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 	"cohort/kernels"
 	"cohort/kernels/vector"

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/infer"
 	"cohort/kernels"

@@ -8,8 +8,8 @@ import (
 
 	"cohort/coordinator/scoring"
 	"cohort/dataplane"
-	"cohort/dataplane/jsonscan"
-	"cohort/dataplane/value"
+	"cohort/dataplane/format/jsonscan"
+	"cohort/dataplane/table/value"
 )
 
 // parseJSON reads a request of MLflow's scoring protocol. It ignores other fields, as MLflow does. Its

@@ -11,7 +11,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/lru"
+	"cohort/dataplane/support/lru"
 	"cohort/worker/device"
 )
 

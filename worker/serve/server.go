@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 )
 
 // pathPrefix is what the paths of all replicas begin with.

@@ -9,8 +9,8 @@ import (
 
 	"cohort/coordinator/scoring"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/jsonscan"
-	"cohort/dataplane/value"
+	"cohort/dataplane/format/jsonscan"
+	"cohort/dataplane/table/value"
 	"cohort/kernels/rekt"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"cohort/coordinator/scoring"
 	"cohort/dataplane/table"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // history is one sequence of a request to /invocations.

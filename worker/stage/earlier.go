@@ -7,7 +7,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // resolveRules sets the version of the rules by which rows become events. If the extraction

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)

@@ -10,7 +10,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/quality"
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 	"cohort/dataplane/table"
 )
 

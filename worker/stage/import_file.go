@@ -14,7 +14,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // readEvents reads all events of the client's file. If some have a time that can't be right, which only all

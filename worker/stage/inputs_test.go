@@ -11,8 +11,8 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/fetch"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/stream/fetch"
 )
 
 // twoItemEvents returns the answers of 30 students to two items of a skill, of which the second is

@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/batch"
+	"cohort/dataplane/format/arrowipc"
 	"cohort/dataplane/lake"
 )
 
@@ -38,7 +38,7 @@ func TestShardsMarkAnswersGivenTogether(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		histories, err := batch.DecodeHistories(data)
+		histories, err := arrowipc.DecodeHistories(data)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

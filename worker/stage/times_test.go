@@ -18,7 +18,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/logtest"
+	"cohort/dataplane/table/logtest"
 )
 
 // importAs imports a log with a version of the stage, in a run of February 2026.

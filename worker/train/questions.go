@@ -3,7 +3,7 @@ package train
 import (
 	"fmt"
 
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 	"cohort/dkt"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"

@@ -11,7 +11,7 @@ import (
 
 	"cohort/coordinator/alert"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/panics"
+	"cohort/dataplane/support/panics"
 )
 
 // Pauses after a failed attempt: firstPause, then doubled each time up to lastPause.

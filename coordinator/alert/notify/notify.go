@@ -11,7 +11,7 @@ import (
 
 	"cohort/coordinator/alert"
 	"cohort/coordinator/jobfile"
-	"cohort/dataplane/secret"
+	"cohort/dataplane/storage/secret"
 )
 
 // Receiver sends notices. Send is called from one goroutine, may block until ctx ends, and is

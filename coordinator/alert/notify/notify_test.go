@@ -24,7 +24,7 @@ import (
 	"cohort/coordinator/alert/notify"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/envtest"
+	"cohort/dataplane/support/envtest"
 )
 
 func TestMain(m *testing.M) {

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
 

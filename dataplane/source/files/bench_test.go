@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"cohort/dataplane/lake"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 )
 
 func BenchmarkReadLake(b *testing.B) {

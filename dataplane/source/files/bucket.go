@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"cohort/dataplane"
-	"cohort/dataplane/bucket"
+	"cohort/dataplane/storage/objectstore"
 )
 
 // bucketStore is a store below a prefix of a bucket.
-type bucketStore struct{ *bucket.Bucket }
+type bucketStore struct{ *objectstore.Bucket }
 
 func openBucket(ctx context.Context, location string) (store, error) {
-	b, err := bucket.OpenURL(ctx, location)
+	b, err := objectstore.OpenURL(ctx, location)
 	if err != nil {
 		return nil, err
 	}
@@ -30,28 +30,28 @@ func (b *bucketStore) parent() store {
 func (b *bucketStore) Close() error { return nil }
 
 func (b *bucketStore) list(ctx context.Context, prefix string, visit func(object) error) error {
-	err := b.List(ctx, prefix, func(o bucket.Object) error { return visit(object{o.Name, o.Size, o.Version}) })
+	err := b.List(ctx, prefix, func(o objectstore.Object) error { return visit(object{o.Name, o.Size, o.Version}) })
 	return b.explain(b.String(), err)
 }
 
 // explain returns the error for a failed request: an *InputError if a person has to correct
 // something, or an *outage. It returns other errors than those of the bucket unchanged.
 func (b *bucketStore) explain(name string, err error) error {
-	e, ok := errors.AsType[*bucket.Error](err)
+	e, ok := errors.AsType[*objectstore.Error](err)
 	if !ok {
 		return err
 	}
 	text := e.Text
 	switch e.Kind {
-	case bucket.Busy:
+	case objectstore.Busy:
 		return &dataplane.Outage{Text: "read " + name + ": " + e.Text}
-	case bucket.NoLogin:
+	case objectstore.NoLogin:
 		text = "this worker's environment holds no credentials"
-	case bucket.Denied:
+	case objectstore.Denied:
 		text = "access is denied to the credentials of this worker's environment (" + e.Text + ")"
-	case bucket.OtherRegion:
+	case objectstore.OtherRegion:
 		text = "the bucket is of another region: the URL takes ?region=… (" + e.Text + ")"
-	case bucket.NoBucket:
+	case objectstore.NoBucket:
 		text = "no such bucket"
 		if strings.HasPrefix(b.String(), "azblob:") {
 			text = "no such container"

@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"cohort/dataplane"
-	"cohort/dataplane/bucket"
-	"cohort/dataplane/bucket/buckettest"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/storage/objectstore"
+	"cohort/dataplane/storage/objectstore/objectstoretest"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
 
@@ -27,7 +27,7 @@ func TestABucketIsReadAsAFolderIs(t *testing.T) {
 	if len(plain) <= 2*tailBytes {
 		t.Fatalf("%d bytes are too few", len(plain))
 	}
-	s := buckettest.StartS3(t)
+	s := objectstoretest.StartS3(t)
 	s.Put("logs/day=1/a.parquet", plain)
 	s.Put("logs/day=2/b.csv", logtest.CSVBytes(t, rows[40_000:]))
 	s.Put("elsewhere/c.csv", []byte("x"))
@@ -120,7 +120,7 @@ func TestTheReaderPaysWhenTheURLSaysSo(t *testing.T) {
 	if extract(t, openLake(t, location+url.QueryEscape(server.URL), ""), nil, &got); len(got) != 3 {
 		t.Errorf("%d events", len(got))
 	}
-	b, err := bucket.OpenURL(t.Context(), location+url.QueryEscape(server.URL))
+	b, err := objectstore.OpenURL(t.Context(), location+url.QueryEscape(server.URL))
 	if err != nil {
 		t.Fatal(err)
 	}

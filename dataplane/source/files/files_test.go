@@ -14,10 +14,10 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 
 	gocmp "github.com/google/go-cmp/cmp"

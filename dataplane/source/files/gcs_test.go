@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
 

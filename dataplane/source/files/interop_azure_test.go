@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/dataplane/bucket"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/storage/objectstore"
 	"cohort/dataplane/table"
 )
 
@@ -17,7 +17,7 @@ func TestInteropALakeInAzureHasTheEventsOfTheSameLakeInS3(t *testing.T) {
 	s := servers.StartS3(t)
 	location, b := servers.StartAzure(t)
 	s.Load(t, "logs", 80_000, lakeAnswer)
-	from, err := bucket.OpenURL(t.Context(), s.URL("lake", "logs"))
+	from, err := objectstore.OpenURL(t.Context(), s.URL("lake", "logs"))
 	if err != nil {
 		t.Fatal(err)
 	}

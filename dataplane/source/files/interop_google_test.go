@@ -5,20 +5,20 @@ package files_test
 import (
 	"testing"
 
-	"cohort/dataplane/bucket"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/storage/objectstore"
 )
 
 func TestInteropALakeInGoogleCloudHasTheEventsOfTheSameLakeInS3(t *testing.T) {
 	s := servers.StartS3(t)
 	servers.StartGoogle(t)
 	s.Load(t, "logs", 80_000, lakeAnswer)
-	from, err := bucket.OpenURL(t.Context(), s.URL("lake", "logs"))
+	from, err := objectstore.OpenURL(t.Context(), s.URL("lake", "logs"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	to, err := bucket.OpenURL(t.Context(), "gs://lake/logs")
+	to, err := objectstore.OpenURL(t.Context(), "gs://lake/logs")
 	if err != nil {
 		t.Fatal(err)
 	}

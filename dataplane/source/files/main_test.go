@@ -3,7 +3,7 @@ package files_test
 import (
 	"testing"
 
-	"cohort/dataplane/envtest"
+	"cohort/dataplane/support/envtest"
 )
 
 func TestMain(m *testing.M) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"cohort/dataplane"
-	"cohort/dataplane/bucket/buckettest"
-	"cohort/dataplane/logtest"
+	"cohort/dataplane/storage/objectstore/objectstoretest"
+	"cohort/dataplane/table/logtest"
 
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/compress"
@@ -41,7 +41,7 @@ func TestAParquetFileInABucketMayHaveAnySize(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 900, 2500, 30_000} {
 		rows, got := logtest.Answers(n), []dataplane.Event{}
-		s := buckettest.StartS3(t)
+		s := objectstoretest.StartS3(t)
 		s.Put("a.parquet", logtest.ParquetBytes(t, rows, parquet.WithMaxRowGroupLength(10_000)))
 		extract(t, openLake(t, s.URL(""), ""), nil, &got)
 		if d := logtest.Diff(rows, got); d != "" {

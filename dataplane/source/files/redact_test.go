@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 
 	gocmp "github.com/google/go-cmp/cmp"

@@ -7,7 +7,7 @@ import (
 	"io"
 
 	"cohort/dataplane"
-	"cohort/dataplane/bucket"
+	"cohort/dataplane/storage/objectstore"
 )
 
 // open implements store. It reads a small object at once; of a larger one it reads ranges when they
@@ -75,13 +75,13 @@ func (c *remoteObject) openRange(off, n int64) (io.ReadCloser, error) {
 
 // explain returns the error for a failure to read the object.
 func (c *remoteObject) explain(err error) error {
-	if e, ok := errors.AsType[*bucket.Error](err); ok {
+	if e, ok := errors.AsType[*objectstore.Error](err); ok {
 		switch e.Kind {
-		case bucket.NoObject:
+		case objectstore.NoObject:
 			return vanishedError(c.planned)
-		case bucket.Changed:
+		case objectstore.Changed:
 			return changedError(c.planned)
-		case bucket.Archived:
+		case objectstore.Archived:
 			return &dataplane.InputError{File: c.planned.Name, Text: "is archived: restore it, or choose other files with source.lake.pattern"}
 		default: // it is not about the object
 		}

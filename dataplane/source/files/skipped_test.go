@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"cohort/dataplane"
-	"cohort/dataplane/bucket/buckettest"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/logtest"
+	"cohort/dataplane/storage/objectstore/objectstoretest"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 
 	gocmp "github.com/google/go-cmp/cmp"
@@ -81,7 +81,7 @@ func TestATableIsRefusedByName(t *testing.T) {
 		files := map[string][]byte{
 			"tables/t/" + mark: []byte("x"), "tables/t/day=1/a.parquet": logtest.ParquetBytes(t, logtest.Answers(3)), "plain/a.csv": logtest.CSVBytes(t, logtest.Answers(3)),
 		}
-		dir, s := t.TempDir(), buckettest.StartS3(t)
+		dir, s := t.TempDir(), objectstoretest.StartS3(t)
 		for name, data := range files {
 			logtest.Put(t, dir, name, data)
 			s.Put("logs/"+name, data)

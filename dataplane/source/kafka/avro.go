@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cohort/dataplane/table"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 
 	"github.com/twmb/avro"
 )

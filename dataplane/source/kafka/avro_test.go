@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cohort/dataplane/table"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/avro"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cohort/dataplane"
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"

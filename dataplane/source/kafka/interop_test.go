@@ -18,11 +18,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source/kafka"
 	"cohort/dataplane/source/kafka/kafkatest"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/table/logtest"
 )
 
 func TestInteropKafka(t *testing.T) {

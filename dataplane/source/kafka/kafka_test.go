@@ -16,10 +16,10 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source/kafka/kafkatest"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 )
 
 func TestKafkaPlansFollowEachOther(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"cohort/dataplane"
-	"cohort/dataplane/secret"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/storage/secret"
 )
 
 // loadTLS returns the TLS settings of a job file.

@@ -3,7 +3,7 @@ package kafka_test
 import (
 	"testing"
 
-	"cohort/dataplane/envtest"
+	"cohort/dataplane/support/envtest"
 )
 
 func TestMain(m *testing.M) {

@@ -18,8 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"cohort/dataplane"
-	"cohort/dataplane/secret"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/storage/secret"
 	"cohort/dataplane/table"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"cohort/dataplane/sleep"
+	"cohort/dataplane/support/sleep"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )

@@ -12,7 +12,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 )
 
 // valueReader takes the values of the mapped columns from the records of a topic. It may be used by

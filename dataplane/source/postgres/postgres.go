@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"cohort/dataplane"
-	"cohort/dataplane/secret"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/storage/secret"
 )
 
 // Source is a Source for a table or a query of a PostgreSQL server, version 14 or newer. Rows are

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cohort/dataplane/table"
-	"cohort/dataplane/value"
+	"cohort/dataplane/table/value"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/jackc/pgx/v5/pgtype"

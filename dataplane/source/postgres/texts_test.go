@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
 

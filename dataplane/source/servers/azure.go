@@ -17,12 +17,12 @@ import (
 	"testing"
 	"time"
 
-	"cohort/dataplane/bucket"
+	"cohort/dataplane/storage/objectstore"
 )
 
 // StartAzure installs an emulator of Azure Blob Storage if need be, starts it on a free port, and
 // returns the URL of an empty container. The login is in the test's environment.
-func StartAzure(t *testing.T) (location string, b *bucket.Bucket) {
+func StartAzure(t *testing.T) (location string, b *objectstore.Bucket) {
 	t.Helper()
 	installed := installProgram(t, "azure")
 	const account, key = "interop", "b3Blbi1zZXNhbWUtb2YtdGhlLWxha2U="
@@ -40,7 +40,7 @@ func StartAzure(t *testing.T) (location string, b *bucket.Bucket) {
 	awaitListener(t, at, log)
 	location = "azblob://lake/logs?protocol=http&domain=" + url.QueryEscape(at)
 	createContainer(t, at, account, key)
-	b, err = bucket.OpenURL(t.Context(), location)
+	b, err = objectstore.OpenURL(t.Context(), location)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,9 +95,9 @@ func awaitListener(t *testing.T, address, log string) {
 }
 
 // CopyBucket copies all objects.
-func CopyBucket(t *testing.T, from, to *bucket.Bucket) {
+func CopyBucket(t *testing.T, from, to *objectstore.Bucket) {
 	t.Helper()
-	err := from.List(t.Context(), "", func(o bucket.Object) error {
+	err := from.List(t.Context(), "", func(o objectstore.Object) error {
 		r, err := from.Read(t.Context(), o.Name, o.Version, 0, -1)
 		if err != nil {
 			return err

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/dataplane/bucket"
+	"cohort/dataplane/storage/objectstore"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -104,12 +104,12 @@ func Start(t testing.TB, logName string, command ...string) *os.Process {
 }
 
 // await asks until the bucket's server answers.
-func await(t testing.TB, b *bucket.Bucket, log string) {
+func await(t testing.TB, b *objectstore.Bucket, log string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	for {
-		err := b.List(ctx, "", func(bucket.Object) error { return nil })
+		err := b.List(ctx, "", func(objectstore.Object) error { return nil })
 		if err == nil {
 			return
 		}
@@ -126,9 +126,9 @@ func (s *S3) URL(bucket, prefix string) string {
 }
 
 // bucket is for writing.
-func (s *S3) bucket(t testing.TB, name string) *bucket.Bucket {
+func (s *S3) bucket(t testing.TB, name string) *objectstore.Bucket {
 	t.Helper()
-	b, err := bucket.OpenURL(t.Context(), s.URL(name, ""))
+	b, err := objectstore.OpenURL(t.Context(), s.URL(name, ""))
 	if err != nil {
 		t.Fatal(err)
 	}

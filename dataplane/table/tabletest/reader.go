@@ -2,9 +2,9 @@ package tabletest
 
 import (
 	"cohort/dataplane"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 )
 
 // Collect collects events.

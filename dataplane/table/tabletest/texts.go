@@ -7,8 +7,8 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/logtest"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
 )
 
 // CheckTexts holds that read makes the same events of RowsAsWritten as every source.

@@ -1,0 +1,154 @@
+package arrowipc
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cohort/dataplane"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+)
+
+// DecodeHistories decodes one message. It returns ErrFormat for bytes that are not a message of
+// EncodeHistories, and never panics or uses more than a bounded amount of memory.
+func DecodeHistories(message []byte) (h []dataplane.History, err error) {
+	defer func() {
+		// Arrow's reader panics on damaged offsets and lengths.
+		if p := recover(); p != nil {
+			h, err = nil, fmt.Errorf("%w: %v", ErrFormat, firstLine(p))
+		}
+	}()
+	if len(message) > dataplane.MaxPayload {
+		return nil, fmt.Errorf("%w: %d bytes", ErrFormat, len(message))
+	}
+	mem := &boundedAllocator{Allocator: memory.DefaultAllocator, left: decodeLimit}
+	in, err := newFrames(message)
+	if err != nil {
+		return nil, err
+	}
+	r, err := ipc.NewReaderFromMessageReader(in, ipc.WithAllocator(mem))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s", ErrFormat, firstLine(err))
+	}
+	defer r.Release()
+	for r.Next() {
+		more, err := readRows(r.Record())
+		if err != nil {
+			return nil, err
+		}
+		h = append(h, more...)
+	}
+	if r.Err() != nil {
+		return nil, fmt.Errorf("%w: %s", ErrFormat, firstLine(r.Err()))
+	}
+	return h, nil
+}
+
+// firstLine returns the first line of an error's text: those that were recovered from Arrow's
+// panics contain a stack.
+func firstLine(v any) string {
+	line, _, _ := strings.Cut(fmt.Sprint(v), "\n")
+	return line
+}
+
+// readRows returns the histories of a record batch. They share no memory with it.
+func readRows(rec arrow.Record) ([]dataplane.History, error) {
+	student, ok := rec.Column(0).(*array.String)
+	if !ok || student.NullN() > 0 {
+		return nil, fmt.Errorf("%w: columns", ErrFormat)
+	}
+	h := make([]dataplane.History, rec.NumRows())
+	for i := range h {
+		h[i].Student = strings.Clone(student.Value(i))
+	}
+	for c, field := range rec.Schema().Fields()[1:] {
+		list, ok := rec.Column(1 + c).(*array.List)
+		if !ok || list.NullN()+list.ListValues().NullN() > 0 {
+			return nil, fmt.Errorf("%w: column %s", ErrFormat, field.Name)
+		}
+		for i := range h {
+			from, to := list.ValueOffsets(i)
+			if field.Name == "skill" || field.Name == "item" {
+				column := map[string]*[]int32{"skill": &h[i].Skill, "item": &h[i].Item}[field.Name]
+				*column = slices.Clone(list.ListValues().(*array.Int32).Int32Values()[from:to])
+				continue
+			}
+			if times, ok := map[string]*[]int64{"answered": &h[i].Answered, "asked": &h[i].Asked}[field.Name]; ok {
+				*times = slices.Clone(list.ListValues().(*array.Int64).Int64Values()[from:to])
+				continue
+			}
+			column := map[string]*[]uint8{"correct": &h[i].Correct, "level": &h[i].Level, "pace": &h[i].Pace, "again": &h[i].Again, "together": &h[i].Together}[field.Name]
+			*column = slices.Clone(list.ListValues().(*array.Uint8).Uint8Values()[from:to])
+		}
+	}
+	for _, v := range h {
+		if err := checkHistory(v); err != nil {
+			return nil, err
+		}
+	}
+	return h, nil
+}
+
+// checkHistory checks that a history's columns are of equal length and their values in range.
+func checkHistory(h dataplane.History) error {
+	e := optionalColumnsOf(h)
+	for _, column := range append(e.pointers(&h), &h.Correct) {
+		if len(*column) != len(h.Skill) {
+			return fmt.Errorf("%w: %d skills, %d answers", ErrFormat, len(h.Skill), len(*column))
+		}
+	}
+	if e.item && len(h.Item) != len(h.Skill) {
+		return fmt.Errorf("%w: %d skills, %d items", ErrFormat, len(h.Skill), len(h.Item))
+	}
+	for _, times := range e.times(&h) {
+		if len(*times) != len(h.Skill) {
+			return fmt.Errorf("%w: %d skills, %d times", ErrFormat, len(h.Skill), len(*times))
+		}
+	}
+	if slices.ContainsFunc(h.Item, func(item int32) bool { return item < 0 }) {
+		return fmt.Errorf("%w: an item below 0", ErrFormat)
+	}
+	for i, s := range h.Skill {
+		if s < 0 || h.Correct[i] > 1 {
+			return fmt.Errorf("%w: skill %d, answer %d", ErrFormat, s, h.Correct[i])
+		}
+		if h.Again != nil && h.Again[i] > 1 {
+			return fmt.Errorf("%w: again is %d", ErrFormat, h.Again[i])
+		}
+		if h.Together != nil && h.Together[i] > 1 {
+			return fmt.Errorf("%w: together is %d", ErrFormat, h.Together[i])
+		}
+	}
+	return nil
+}
+
+// decodeLimit is the most bytes of memory that decoding one message may allocate.
+const decodeLimit = 64 << 20
+
+// boundedAllocator is an allocator that panics when a message needs too much memory.
+// DecodeHistories recovers from the panic.
+type boundedAllocator struct {
+	memory.Allocator
+	left int
+}
+
+func (b *boundedAllocator) take(n int) {
+	if n < 0 || n > b.left {
+		panic("a message unpacks to too much")
+	}
+	b.left -= n
+}
+
+func (b *boundedAllocator) Allocate(size int) []byte {
+	b.take(size)
+	return b.Allocator.Allocate(size)
+}
+
+func (b *boundedAllocator) Reallocate(size int, old []byte) []byte {
+	b.take(max(0, size-len(old)))
+	return b.Allocator.Reallocate(size, old)
+}

@@ -1,0 +1,186 @@
+package arrowipc
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"cohort/dataplane"
+
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+)
+
+// EncodeHistories encodes histories as messages of at most dataplane.MaxMessage bytes, which can
+// each be decoded alone. A history that is too long for one message is split into consecutive
+// pieces, which Join merges again. Equal histories give equal bytes. Either all histories have
+// Level or none has, and the same holds for the other optional columns.
+func EncodeHistories(h []dataplane.History) ([][]byte, error) {
+	var e Encoder
+	for _, v := range h {
+		if err := e.Add(v); err != nil {
+			return nil, err
+		}
+	}
+	return e.Finish()
+}
+
+// Encoder is EncodeHistories for histories that come one by one. It holds only those of one message. The zero value is ready for
+// use, and it is so again after Finish, but not after an error.
+type Encoder struct {
+	columns  optionalColumns
+	started  bool                // a history was added since Finish
+	group    []dataplane.History // of the next message
+	used     int                 // about its bytes before compression
+	messages [][]byte
+
+	// All messages are written as one stream, since each new one would allocate megabytes for a compressor.
+	stream *ipc.Writer
+	out    bytes.Buffer
+	schema []byte // the start of the stream
+}
+
+// Add adds a history, whose memory the caller must not change before Finish.
+func (c *Encoder) Add(v dataplane.History) error {
+	e := optionalColumnsOf(v)
+	if !c.started && e != c.columns {
+		c.columns, c.stream = e, nil
+	}
+	c.started = true
+	if err := c.columns.check(&v); err != nil {
+		return err
+	}
+	perAnswer := e.answerBytes()
+	for {
+		fits := (rawLimit - c.used - rowBytes - len(v.Student)) / perAnswer
+		if fits >= len(v.Skill) {
+			break
+		}
+		if len(c.group) == 0 {
+			c.group = append(c.group, e.cutPiece(&v, fits))
+		}
+		if err := c.endMessage(); err != nil {
+			return err
+		}
+	}
+	c.group = append(c.group, v)
+	c.used += rowBytes + len(v.Student) + perAnswer*len(v.Skill)
+	return nil
+}
+
+// Finish returns the messages of the histories that were added.
+func (c *Encoder) Finish() ([][]byte, error) {
+	if len(c.group) > 0 {
+		if err := c.endMessage(); err != nil {
+			return nil, err
+		}
+	}
+	messages := c.messages
+	c.messages, c.started = nil, false
+	return messages, nil
+}
+
+// check returns an error unless a history has these columns, all of the same length.
+func (e optionalColumns) check(v *dataplane.History) error {
+	if len(v.Skill) != len(v.Correct) {
+		return fmt.Errorf("student %s: %d skills, %d answers", v.Student, len(v.Skill), len(v.Correct))
+	}
+	if optionalColumnsOf(*v) != e {
+		return fmt.Errorf("student %s has other columns than the one before", v.Student)
+	}
+	for k, extra := range e.pointers(v) {
+		if len(*extra) != len(v.Skill) {
+			return fmt.Errorf("student %s: %s of %d of %d answers", v.Student, e.names()[k], len(*extra), len(v.Skill))
+		}
+	}
+	if e.item && len(v.Item) != len(v.Skill) {
+		return fmt.Errorf("student %s: item of %d of %d answers", v.Student, len(v.Item), len(v.Skill))
+	}
+	for _, times := range e.times(v) {
+		if len(*times) != len(v.Skill) {
+			return fmt.Errorf("student %s: times of %d of %d answers", v.Student, len(*times), len(v.Skill))
+		}
+	}
+	if len(v.Student) > dataplane.MaxStudent {
+		return fmt.Errorf("masked student id of %d bytes", len(v.Student))
+	}
+	return nil
+}
+
+// cutPiece removes the first n answers from a history, and returns them.
+func (e optionalColumns) cutPiece(v *dataplane.History, n int) dataplane.History {
+	piece := dataplane.History{Student: v.Student, Skill: v.Skill[:n], Correct: v.Correct[:n]}
+	v.Skill, v.Correct = v.Skill[n:], v.Correct[n:]
+	cut := e.pointers(&piece)
+	for k, rest := range e.pointers(v) {
+		*cut[k], *rest = (*rest)[:n], (*rest)[n:]
+	}
+	if e.item {
+		piece.Item, v.Item = v.Item[:n], v.Item[n:]
+	}
+	times := e.times(&piece)
+	for k, rest := range e.times(v) {
+		*times[k], *rest = (*rest)[:n], (*rest)[n:]
+	}
+	return piece
+}
+
+// endOfStream is the last part of an Arrow IPC stream. Each part begins with the same four bytes, and the length of its header.
+const endOfStream = "\xff\xff\xff\xff\x00\x00\x00\x00"
+
+// endMessage encodes the group as a stream of its own: the schema, one record batch, and the end.
+func (c *Encoder) endMessage() error {
+	b := array.NewRecordBuilder(memory.DefaultAllocator, schemaOf(c.columns))
+	defer b.Release()
+	fillBuilder(b, c.group, c.columns)
+	rec := b.NewRecord()
+	defer rec.Release()
+	if c.stream == nil {
+		c.stream, c.schema = ipc.NewWriter(&c.out, ipc.WithSchema(rec.Schema()), ipc.WithZstd(), ipc.WithCompressConcurrency(1)), nil
+	}
+	c.out.Reset()
+	if err := c.stream.Write(rec); err != nil {
+		return fmt.Errorf("encode record batch: %w", err)
+	}
+	if c.schema == nil {
+		c.schema = slices.Clone(c.out.Next(len(endOfStream) + int(binary.LittleEndian.Uint32(c.out.Bytes()[4:]))))
+	}
+	message := slices.Concat(c.schema, c.out.Bytes(), []byte(endOfStream))
+	if len(message) > dataplane.MaxMessage {
+		return fmt.Errorf("message of %d bytes passes the limit of %d", len(message), dataplane.MaxMessage)
+	}
+	c.messages, c.group, c.used = append(c.messages, message), c.group[:0], 0
+	return nil
+}
+
+func fillBuilder(b *array.RecordBuilder, h []dataplane.History, e optionalColumns) {
+	student := b.Field(0).(*array.StringBuilder)
+	skill := b.Field(1).(*array.ListBuilder)
+	correct := b.Field(2).(*array.ListBuilder)
+	appendNumbers := func(column *array.ListBuilder, values []int32) {
+		column.Append(true)
+		column.ValueBuilder().(*array.Int32Builder).AppendValues(values, nil)
+	}
+	for _, v := range h {
+		student.Append(v.Student)
+		appendNumbers(skill, v.Skill)
+		correct.Append(true)
+		correct.ValueBuilder().(*array.Uint8Builder).AppendValues(v.Correct, nil)
+		for k, extra := range e.pointers(&v) {
+			column := b.Field(3 + k).(*array.ListBuilder)
+			column.Append(true)
+			column.ValueBuilder().(*array.Uint8Builder).AppendValues(*extra, nil)
+		}
+		if e.item {
+			appendNumbers(b.Field(3+len(e.names())).(*array.ListBuilder), v.Item)
+		}
+		first := b.Schema().NumFields() - len(e.times(&v))
+		for k, times := range e.times(&v) {
+			column := b.Field(first + k).(*array.ListBuilder)
+			column.Append(true)
+			column.ValueBuilder().(*array.Int64Builder).AppendValues(*times, nil)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package arrowipc
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"io"
+
+	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+)
+
+// frames passes the frames of a message to Arrow's reader without copying them. It checks every
+// length against the bytes that are left before it uses them, which Arrow's own frame reader does
+// not do.
+type frames struct {
+	rest []byte
+	last *ipc.Message
+}
+
+var _ ipc.MessageReader = (*frames)(nil)
+
+// A frame starts with this token, followed by the length of its metadata: 8 bytes in all.
+const (
+	frameToken  = 0xFFFFFFFF
+	framePrefix = 8
+)
+
+// newFrames returns an error if the message does not begin, byte for byte, with a schema that
+// EncodeHistories writes.
+func newFrames(message []byte) (*frames, error) {
+	for _, e := range allOptionalColumns() {
+		var want bytes.Buffer
+		if err := ipc.NewWriter(&want, ipc.WithSchema(schemaOf(e))).Close(); err != nil {
+			return nil, fmt.Errorf("encode schema: %w", err)
+		}
+		first := want.Bytes()[:want.Len()-framePrefix] // without the end-of-stream marker
+		if bytes.HasPrefix(message, first) {
+			return &frames{rest: message}, nil
+		}
+	}
+	return nil, fmt.Errorf("%w: another schema", ErrFormat)
+}
+
+// Message returns the next frame, or io.EOF at the end-of-stream marker.
+func (f *frames) Message() (*ipc.Message, error) {
+	if len(f.rest) < framePrefix || binary.LittleEndian.Uint32(f.rest) != frameToken {
+		return nil, fmt.Errorf("%w: frame", ErrFormat)
+	}
+	n := uint64(binary.LittleEndian.Uint32(f.rest[4:]))
+	f.rest = f.rest[framePrefix:]
+	if n == 0 {
+		return nil, io.EOF
+	}
+	meta, err := f.take(n)
+	if err != nil {
+		return nil, err
+	}
+	buf := memory.NewBufferBytes(meta)
+	body, err := f.take(uint64(ipc.NewMessage(buf, memory.NewBufferBytes(nil)).BodyLen()))
+	if err != nil {
+		return nil, err
+	}
+	f.last = ipc.NewMessage(buf, memory.NewBufferBytes(body))
+	return f.last, nil
+}
+
+// take removes the next n bytes of the message and returns them.
+func (f *frames) take(n uint64) ([]byte, error) {
+	if n > uint64(len(f.rest)) {
+		return nil, fmt.Errorf("%w: ends early", ErrFormat)
+	}
+	part := f.rest[:n:n]
+	f.rest = f.rest[n:]
+	return part, nil
+}
+
+// Retain does nothing: the garbage collector frees the bytes.
+func (f *frames) Retain() {}
+
+// Release does nothing.
+func (f *frames) Release() {}

@@ -1,0 +1,88 @@
+package csv
+
+import (
+	"bytes"
+	"errors"
+)
+
+// Separators returns the separators that are recognised, the most frequent first.
+func Separators() []byte { return []byte{',', ';', '\t', '|'} }
+
+// Found is what Recognise has found at the beginning of a file.
+type Found struct {
+	Dialect
+	Header int // number of rows above the header
+}
+
+// headerRows is how many rows are looked at for the header.
+const headerRows = 20
+
+// Recognise finds the dialect and the header of text from its first bytes. score says how well a
+// row does as the header; the first of the best rows is taken. last is true if sample is all there is.
+func Recognise(sample []byte, last bool, score func(row []string) int) Found {
+	common := Dialect{LineEnd: '\n'}
+	if bytes.IndexByte(sample, '\n') < 0 && bytes.IndexByte(sample, '\r') >= 0 {
+		common.LineEnd = '\r'
+	}
+	separators := Separators()
+	if named, ok := namedSeparator(sample); ok {
+		separators = []byte{named}
+	}
+	best, highest := Found{Dialect: common}, -1
+	best.Separator = separators[0]
+	for _, separator := range separators {
+		d := common
+		d.Separator = separator
+		for k, row := range firstRows(sample, last, d) {
+			if s := score(row); s > highest {
+				best, highest = Found{d, k}, s
+			}
+		}
+	}
+	best.learn(sample)
+	return best
+}
+
+// learn reads all of a sample to find out how quotes inside quoted fields are mostly written.
+func (d *Dialect) learn(sample []byte) {
+	r := NewReader(bytes.NewReader(sample), *d, len(sample))
+	for {
+		if _, err := r.Next(); err != nil && !errors.Is(err, ErrQuote) {
+			break
+		}
+		r.Backslash = r.backslashed > r.doubled
+	}
+	d.Backslash = r.Backslash
+}
+
+// namedSeparator returns the separator that a first line such as "sep=;" names. Excel reads and
+// writes this line.
+func namedSeparator(sample []byte) (byte, bool) {
+	line, _, _ := bytes.Cut(sample, []byte("\n"))
+	line = bytes.Trim(bytes.TrimRight(line, "\r"), `"`)
+	if rest, ok := bytes.CutPrefix(bytes.ToLower(line), []byte("sep=")); ok && len(rest) == 1 {
+		return rest[0], true
+	}
+	return 0, false
+}
+
+// firstRows returns the rows that may be the header.
+func firstRows(sample []byte, last bool, d Dialect) [][]string {
+	r := NewReader(bytes.NewReader(sample), d, len(sample))
+	var rows [][]string
+	for len(rows) < headerRows {
+		fields, err := r.Next()
+		if err != nil && !errors.Is(err, ErrQuote) {
+			break
+		}
+		row := make([]string, len(fields))
+		for k, f := range fields {
+			row[k] = string(f)
+		}
+		rows = append(rows, row)
+	}
+	if !last && len(rows) > 1 && len(rows) < headerRows {
+		rows = rows[:len(rows)-1] // the sample ends inside it
+	}
+	return rows
+}

@@ -1,0 +1,98 @@
+package parquet
+
+import (
+	"fmt"
+	"strings"
+
+	"cohort/dataplane/table/value"
+)
+
+// A list is stored as the values of all rows, one after another. The repetition level of a value is
+// 0 if it begins a row, and 1 if it continues the list. An empty list is a null.
+
+// FindList returns the number of the column that has the elements of a list, or −1. Its path depends on the
+// writer: skills.list.element, skills.bag.array, skills.array or skills.
+func (f *File) FindList(name string) int {
+	all, found := f.meta.MetaData().Schema, -1
+	for k := range all.NumColumns() {
+		if !strings.HasPrefix(value.Name(all.Column(k).Path()), name+".") {
+			continue
+		}
+		if found >= 0 || all.Column(k).MaxRepetitionLevel() != 1 {
+			return -1 // a struct, a map, or a list of them
+		}
+		found = k
+	}
+	return found
+}
+
+// listReader reads a column of lists. The elements of each become one text, with ListSeparator
+// between them. Nulls and empty texts are left out.
+type listReader struct {
+	*columnReader
+	total  int64    // number of elements that are left in the column chunk
+	texts  []string // elements that were read ahead
+	levels []uint32 // their repetition levels
+	buf    []byte   // the current list
+}
+
+func (l *listReader) read(texts []string) (err error) {
+	for k := range texts {
+		if texts[k], err = l.next(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// next returns the next list.
+func (l *listReader) next() (string, error) {
+	l.buf = l.buf[:0]
+	for n := 0; ; n++ {
+		if len(l.texts) == 0 {
+			if n > 0 && l.total <= 0 {
+				break
+			}
+			if err := l.readAhead(); err != nil {
+				return "", err
+			}
+		}
+		begins := l.levels[0] == 0
+		if n > 0 && begins {
+			break
+		}
+		if n == 0 && !begins {
+			return "", fmt.Errorf("%w: a list has no beginning", errDamaged)
+		}
+		if text := l.texts[0]; text != "" {
+			if len(l.buf)+len(text) > maxPageBytes {
+				return "", fmt.Errorf("%w: a list is too long", errDamaged)
+			}
+			if len(l.buf) > 0 {
+				l.buf = append(l.buf, value.ListSeparator...)
+			}
+			l.buf = append(l.buf, text...)
+		}
+		l.texts, l.levels = l.texts[1:], l.levels[1:]
+	}
+	return string(l.buf), nil
+}
+
+// elementsAhead is how many elements of lists are read at a time.
+const elementsAhead = 8 << 10
+
+// readAhead reads elements of the current page, or of the next.
+func (l *listReader) readAhead() error {
+	for l.left == 0 {
+		if err := l.nextPage(); err != nil {
+			return err
+		}
+	}
+	n := min(l.left, elementsAhead)
+	l.texts, l.levels = make([]string, n), make([]uint32, n)
+	if err := l.repetitions.Read(l.levels); err != nil {
+		return err
+	}
+	l.left, l.total = l.left-n, l.total-int64(n)
+	return l.readRows(l.texts)
+}

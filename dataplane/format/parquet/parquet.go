@@ -1,0 +1,147 @@
+// Package parquet reads columns of Parquet files as texts, whoever has written them.
+package parquet
+
+import (
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/apache/arrow/go/v17/parquet/file"
+
+	"cohort/dataplane"
+	"cohort/dataplane/table/value"
+)
+
+// The Parquet library is used for footers, and to read and decompress pages. The values in a page
+// are decoded here, because the library's own readers loop forever on some damaged pages and repeat
+// old values on others. They also create a text for every value, even if a page's dictionary has
+// only a few.
+
+// File is an open Parquet file. It is for one goroutine. Its errors are an *InputError, unless the content
+// can't be read.
+type File struct {
+	// Typed makes the texts keep what only the types of the columns say: a time that is not adjusted to UTC
+	// has no zone, and a float that has lost digits of a whole number has an exponent. Otherwise both look
+	// like others. It is set before the first row group.
+	Typed bool
+
+	name string // for messages
+	src  *rangeReader
+	meta *file.Reader
+}
+
+// Open reads the footer of a file.
+func Open(name string, content io.ReaderAt, size int64) (*File, error) {
+	f := &File{name: name, src: &rangeReader{content: content, size: size}}
+	return f, f.guard(func() error {
+		if err := f.checkMagic(); err != nil {
+			return err
+		}
+		if err := f.readFooter(); err != nil {
+			return err
+		}
+		return f.checkRows()
+	})
+}
+
+// guard calls do, and adds the file's name to its error. If the content could not be read, it returns that
+// error instead, since it is the cause.
+func (f *File) guard(do func() error) error {
+	err := recoverPanic(do)
+	var input *dataplane.InputError
+	var known *dataplane.Outage
+	switch {
+	case err == nil:
+		return nil
+	case errors.As(f.src.err, &input), errors.As(f.src.err, &known):
+		return f.src.err
+	case f.src.err != nil:
+		return fmt.Errorf("read %s: %w", f.name, f.src.err)
+	case errors.As(err, &input):
+		return err
+	}
+	return &dataplane.InputError{File: f.name, Text: value.OneLine(err.Error())}
+}
+
+// recoverPanic calls do and turns a panic into an error. The library panics on some malformed files.
+func recoverPanic(do func() error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%w: %v", errDamaged, p)
+		}
+	}()
+	return do()
+}
+
+var (
+	errDamaged   = errors.New("the Parquet file is damaged")
+	errRowCounts = fmt.Errorf("%w: its numbers of rows do not agree", errDamaged)
+)
+
+// checkMagic returns an error unless the file ends in Parquet's magic bytes. The error says whether
+// the file is incomplete, encrypted, or not a Parquet file.
+func (f *File) checkMagic() error {
+	const magic = "PAR1"
+	var first, last [len(magic)]byte
+	if f.src.size < int64(len(first)+len(last)) {
+		return errors.New("is too short for a Parquet file: half-written")
+	}
+	if _, err := f.src.ReadAt(last[:], f.src.size-int64(len(last))); err != nil {
+		return err
+	}
+	switch string(last[:]) {
+	case magic:
+		return nil
+	case "PARE":
+		return errors.New("the Parquet file is encrypted")
+	}
+	if _, err := f.src.ReadAt(first[:], 0); err != nil {
+		return err
+	}
+	if string(first[:]) != magic {
+		return errors.New("is no Parquet file")
+	}
+	return errors.New("ends without a Parquet footer: half-written")
+}
+
+// maxRowsPerByte is the most rows per byte of the file that are accepted. A damaged footer may have
+// any number, but a page of equal values also takes only a few bytes.
+const maxRowsPerByte = 4 << 10
+
+// checkRows checks that the row counts in the footer agree with one another and with the file's
+// size.
+func (f *File) checkRows() error {
+	left := f.meta.NumRows()
+	if left < 0 || left/maxRowsPerByte > f.src.size {
+		return errRowCounts
+	}
+	for k := range f.meta.NumRowGroups() {
+		rows := f.meta.MetaData().RowGroup(k).NumRows()
+		if rows < 0 || rows > left {
+			return errRowCounts
+		}
+		left -= rows
+	}
+	if left != 0 {
+		return errRowCounts
+	}
+	return nil
+}
+
+// Columns returns the paths of all columns. A dot leads into a struct.
+func (f *File) Columns() []string {
+	all := f.meta.MetaData().Schema
+	names := make([]string, all.NumColumns())
+	for k := range names {
+		names[k] = value.Name(all.Column(k).Path())
+	}
+	return names
+}
+
+// ListDepth returns in how many lists the values of a column are.
+func (f *File) ListDepth(column int) int {
+	return int(f.meta.MetaData().Schema.Column(column).MaxRepetitionLevel())
+}
+
+// RowGroups returns the number of row groups.
+func (f *File) RowGroups() int { return f.meta.NumRowGroups() }

@@ -1,0 +1,142 @@
+package parquet
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"math"
+	"math/big"
+	"strconv"
+	"strings"
+	"time"
+
+	"cohort/dataplane/table/value"
+
+	"github.com/apache/arrow/go/v17/arrow/float16"
+	"github.com/apache/arrow/go/v17/parquet"
+	"github.com/apache/arrow/go/v17/parquet/schema"
+)
+
+// valueText converts the values of a column to text, in the form that Values requires.
+type valueText struct {
+	width     int                                 // bytes per value; 0: each value has its own length
+	appendInt func(buf []byte, v int64) []byte    // converts an integer; nil: the column has no integers
+	appendRaw func(buf []byte, raw []byte) []byte // converts the bytes of a value
+}
+
+// newValueText returns the conversion for a column's type, or an error if the type is not
+// supported. See File.Typed.
+func newValueText(c *schema.Column, typed bool) (valueText, error) {
+	appendFloat := value.AppendFloat
+	if typed {
+		appendFloat = value.AppendRounded
+	}
+	if d, ok := c.LogicalType().(*schema.DecimalLogicalType); ok && (d.Scale() < 0 || d.Scale() > maxScale) {
+		return valueText{}, fmt.Errorf("its type, %v, cannot be read", c)
+	}
+	switch c.PhysicalType() {
+	case parquet.Types.Boolean:
+		return valueText{}, nil // booleans are read like a dictionary of two texts
+	case parquet.Types.Int32:
+		return wholeText(c, 4, typed), nil
+	case parquet.Types.Int64:
+		return wholeText(c, 8, typed), nil
+	case parquet.Types.Int96:
+		return valueText{width: 12, appendRaw: appendInt96}, nil
+	case parquet.Types.Float:
+		return valueText{width: 4, appendRaw: func(buf, raw []byte) []byte {
+			return appendFloat(buf, float64(math.Float32frombits(binary.LittleEndian.Uint32(raw))), 32)
+		}}, nil
+	case parquet.Types.Double:
+		return valueText{width: 8, appendRaw: func(buf, raw []byte) []byte {
+			return appendFloat(buf, math.Float64frombits(binary.LittleEndian.Uint64(raw)), 64)
+		}}, nil
+	case parquet.Types.ByteArray:
+		return bytesText(c, 0), nil
+	case parquet.Types.FixedLenByteArray:
+		if c.TypeLength() > 0 {
+			return bytesText(c, c.TypeLength()), nil
+		}
+	}
+	return valueText{}, fmt.Errorf("its type, %v, cannot be read", c)
+}
+
+const (
+	maxScale        = 1 << 10
+	maxDecimalBytes = 1 << 10 // bytes
+)
+
+// wholeText returns the conversion for integers of width 4 or 8 bytes, little-endian.
+func wholeText(c *schema.Column, width int, typed bool) valueText {
+	whole := func(buf []byte, v int64) []byte { return strconv.AppendInt(buf, v, 10) }
+	switch kind := c.LogicalType().(type) {
+	case schema.DateLogicalType:
+		whole = func(buf []byte, v int64) []byte {
+			return time.Unix(v*value.SecondsPerDay, 0).UTC().AppendFormat(buf, time.DateOnly)
+		}
+	case *schema.TimestampLogicalType:
+		appendTime := value.AppendTime
+		if typed && !kind.IsAdjustedToUTC() {
+			appendTime = value.AppendLocalTime
+		}
+		whole = timestampText(kind.TimeUnit(), appendTime)
+	case *schema.TimeLogicalType:
+		since := timestampText(kind.TimeUnit(), value.AppendTime)
+		whole = func(buf []byte, v int64) []byte { // a time of day alone is no time of an answer
+			return append(buf, strings.TrimSuffix(strings.TrimPrefix(string(since(nil, v)), "1970-01-01T"), "Z")...)
+		}
+	case *schema.DecimalLogicalType:
+		whole = func(buf []byte, v int64) []byte { return value.AppendDecimal(buf, big.NewInt(v), int(kind.Scale())) }
+	case *schema.IntLogicalType:
+		if !kind.IsSigned() {
+			mask := uint64(math.MaxUint64) >> (64 - 8*width)
+			whole = func(buf []byte, v int64) []byte { return strconv.AppendUint(buf, uint64(v)&mask, 10) }
+		}
+	}
+	t := valueText{width: width, appendInt: whole, appendRaw: func(buf, raw []byte) []byte { return whole(buf, int64(binary.LittleEndian.Uint64(raw))) }}
+	if width == 4 {
+		t.appendRaw = func(buf, raw []byte) []byte { return whole(buf, int64(int32(binary.LittleEndian.Uint32(raw)))) }
+	}
+	return t
+}
+
+// bytesText returns the conversion for byte arrays.
+func bytesText(c *schema.Column, width int) valueText {
+	t := valueText{width: width, appendRaw: func(buf, raw []byte) []byte { return append(buf, raw...) }}
+	switch kind := c.LogicalType().(type) {
+	case *schema.DecimalLogicalType:
+		t.appendRaw = func(buf, raw []byte) []byte {
+			if len(raw) > maxDecimalBytes {
+				return hex.AppendEncode(buf, raw) // a valid file has no such number
+			}
+			return value.AppendDecimal(buf, value.TwosComplement(raw), int(kind.Scale()))
+		}
+	case schema.UUIDLogicalType:
+		t.appendRaw = value.AppendUUID
+	case schema.Float16LogicalType:
+		t.appendRaw = func(buf, raw []byte) []byte {
+			return value.AppendFloat(buf, float64(float16.FromLEBytes(raw).Float32()), 32)
+		}
+	}
+	return t
+}
+
+// timestampText returns a function that appends a number of time units as a time.
+func timestampText(unit schema.TimeUnitType, appendTime func([]byte, time.Time) []byte) func(buf []byte, v int64) []byte {
+	switch unit {
+	case schema.TimeUnitMillis:
+		return func(buf []byte, v int64) []byte { return appendTime(buf, time.UnixMilli(v)) }
+	case schema.TimeUnitNanos:
+		return func(buf []byte, v int64) []byte { return appendTime(buf, time.Unix(0, v)) }
+	default:
+		return func(buf []byte, v int64) []byte { return appendTime(buf, time.UnixMicro(v)) }
+	}
+}
+
+// appendInt96 appends a time in the old format of Spark and Hive: nanoseconds of the day, then the
+// Julian day.
+func appendInt96(buf, raw []byte) []byte {
+	const epoch = 2_440_588 // Julian day of 1970-01-01
+	day := int64(binary.LittleEndian.Uint32(raw[8:])) - epoch
+	return value.AppendTime(buf, time.Unix(day*value.SecondsPerDay, int64(binary.LittleEndian.Uint64(raw))))
+}

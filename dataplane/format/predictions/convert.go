@@ -1,0 +1,141 @@
+package predictions
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"cohort/dataplane/format/spreadsheet"
+)
+
+// The formats of Convert. All have the columns student, item, skill, time, p, right and fold. What is unknown is empty.
+const (
+	CSV     = "csv"
+	Parquet = "parquet"
+	JSON    = "json" // an object a line
+)
+
+// encoder writes answers in a format.
+type encoder interface {
+	write([]Answer) error
+	close() error
+}
+
+// Convert reads the streams in r and writes them in a format, with one record batch in memory at a time. It returns the
+// number of answers.
+func Convert(w io.Writer, r io.Reader, format string) (count int64, err error) {
+	var e encoder
+	switch format {
+	case CSV:
+		e = newCSVEncoder(w)
+	case Parquet:
+		e, err = newParquetEncoder(w)
+	case JSON:
+		e = newJSONEncoder(w)
+	default:
+		err = fmt.Errorf("predictions can't be written as %q", format)
+	}
+	if err != nil {
+		return 0, err
+	}
+	err = Read(r, func(answers []Answer) error {
+		count += int64(len(answers))
+		return e.write(answers)
+	})
+	if err != nil {
+		return count, err
+	}
+	return count, e.close()
+}
+
+// appendTime appends a time with all its digits, so that readers see one form in all rows.
+func appendTime(buf []byte, ms int64) []byte {
+	return time.UnixMilli(ms).UTC().AppendFormat(buf, "2006-01-02T15:04:05.000Z07:00")
+}
+
+type csvEncoder struct {
+	*spreadsheet.Writer
+	row []string
+}
+
+func newCSVEncoder(w io.Writer) *csvEncoder {
+	e := &csvEncoder{spreadsheet.NewWriter(w), []string{"student", "item", "skill", "time", "p", "right", "fold"}}
+	_ = e.Write(e.row) // close returns the error
+	return e
+}
+
+func (e *csvEncoder) write(answers []Answer) error {
+	for k := range answers {
+		a := &answers[k]
+		at, right, fold := "", "0", ""
+		if a.Time != 0 {
+			at = string(appendTime(nil, a.Time))
+		}
+		if a.Right {
+			right = "1"
+		}
+		if a.Fold != 0 {
+			fold = strconv.Itoa(int(a.Fold))
+		}
+		e.row = append(e.row[:0], a.Student, a.Item, a.Skill, at, strconv.FormatFloat(a.P(), 'g', -1, 64), right, fold)
+		if err := e.Write(e.row); err != nil {
+			return fmt.Errorf("write predictions: %w", err)
+		}
+	}
+	return nil
+}
+
+func (e *csvEncoder) close() error {
+	if err := e.Flush(); err != nil {
+		return fmt.Errorf("write predictions: %w", err)
+	}
+	return nil
+}
+
+type jsonEncoder struct {
+	out   *bufio.Writer
+	lines *json.Encoder
+}
+
+func newJSONEncoder(w io.Writer) *jsonEncoder {
+	out := bufio.NewWriter(w)
+	return &jsonEncoder{out, json.NewEncoder(out)}
+}
+
+// jsonAnswer is a line of JSON.
+type jsonAnswer struct {
+	Student string  `json:"student"`
+	Item    string  `json:"item,omitempty"`
+	Skill   string  `json:"skill"`
+	Time    string  `json:"time,omitempty"`
+	P       float64 `json:"p"`
+	Right   int     `json:"right"`
+	Fold    int32   `json:"fold,omitempty"`
+}
+
+func (e *jsonEncoder) write(answers []Answer) error {
+	for k := range answers {
+		a := &answers[k]
+		line := jsonAnswer{Student: a.Student, Item: a.Item, Skill: a.Skill, P: a.P(), Fold: a.Fold}
+		if a.Time != 0 {
+			line.Time = string(appendTime(nil, a.Time))
+		}
+		if a.Right {
+			line.Right = 1
+		}
+		if err := e.lines.Encode(line); err != nil {
+			return fmt.Errorf("write predictions: %w", err)
+		}
+	}
+	return nil
+}
+
+func (e *jsonEncoder) close() error {
+	if err := e.out.Flush(); err != nil {
+		return fmt.Errorf("write predictions: %w", err)
+	}
+	return nil
+}

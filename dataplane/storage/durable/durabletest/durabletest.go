@@ -1,0 +1,114 @@
+// Package durabletest has a disk whose power is cut, for tests of what is durable.
+package durabletest
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"cohort/dataplane/storage/durable"
+)
+
+// ErrPowerCut is the error of every operation after the power was cut.
+var ErrPowerCut = errors.New("the power was cut")
+
+// Disk works on real files, so that everything can read them, and notes what of them is durable.
+type Disk struct {
+	left  int              // operations until the power is cut
+	now   map[string]*file // by path
+	names map[string]*file // those that are durable
+}
+
+// file is the content of a file, which may have another name by now.
+type file struct{ now, durable []byte }
+
+var _ durable.Disk = (*Disk)(nil)
+
+// New returns a disk whose power is cut after a number of operations.
+func New(operations int) *Disk {
+	return &Disk{left: operations, now: map[string]*file{}, names: map[string]*file{}}
+}
+
+// Step counts an operation elsewhere, such as the commit of a command.
+func (d *Disk) Step() error {
+	if d.left == 0 {
+		return ErrPowerCut
+	}
+	d.left--
+	return nil
+}
+
+// Write implements durable.Disk. Until the next Sync a power cut leaves an empty file.
+func (d *Disk) Write(path string, write func(w io.Writer) error) error {
+	if err := d.Step(); err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	if err := write(&b); err != nil {
+		return err
+	}
+	if d.now[path] == nil {
+		d.now[path] = &file{}
+	}
+	*d.now[path] = file{now: b.Bytes()}
+	return os.WriteFile(path, b.Bytes(), 0o600)
+}
+
+// Rename implements durable.Disk.
+func (d *Disk) Rename(from, to string) error {
+	if err := d.Step(); err != nil {
+		return err
+	}
+	d.now[to] = d.now[from]
+	delete(d.now, from)
+	return durable.OS{}.Rename(from, to)
+}
+
+// Sync implements durable.Disk.
+func (d *Disk) Sync(path string) error {
+	if err := d.Step(); err != nil {
+		return err
+	}
+	if f := d.now[path]; f != nil {
+		f.durable = f.now
+		return nil
+	}
+	for _, names := range []map[string]*file{d.names, d.now} { // the old names go, the new ones come
+		for at := range names {
+			if filepath.Dir(at) != path {
+				continue
+			}
+			if d.names[at] = d.now[at]; d.now[at] == nil {
+				delete(d.names, at)
+			}
+		}
+	}
+	return nil
+}
+
+// Restart switches the power off and on again. What was not durable is lost, but for the names of files with
+// keepNames: a file system may write them before it is told to. From then on the power stays.
+func (d *Disk) Restart(t *testing.T, keepNames bool) {
+	t.Helper()
+	for path := range d.now {
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			t.Fatal(err)
+		}
+	}
+	if keepNames {
+		d.names = d.now
+	}
+	next := New(-1)
+	for path, f := range d.names {
+		if err := os.WriteFile(path, f.durable, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		next.now[path] = &file{f.durable, f.durable}
+		next.names[path] = next.now[path]
+	}
+	*d = *next
+}

@@ -1,0 +1,234 @@
+package objectstore
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
+)
+
+// azureLogin is what the environment says about a storage account and its login.
+type azureLogin struct {
+	account, key string
+	token        string // a SAS token
+	connection   map[string]string
+	domain       string
+	protocol     string
+	cdn, local   bool
+}
+
+func readAzureLogin() azureLogin {
+	l := azureLogin{
+		account: os.Getenv("AZURE_STORAGE_ACCOUNT"), key: os.Getenv("AZURE_STORAGE_KEY"),
+		token:  strings.TrimPrefix(strings.TrimSpace(os.Getenv("AZURE_STORAGE_SAS_TOKEN")), "?"), // some tools copy it in this form
+		domain: os.Getenv("AZURE_STORAGE_DOMAIN"), protocol: os.Getenv("AZURE_STORAGE_PROTOCOL"),
+		connection: map[string]string{},
+	}
+	l.cdn, _ = strconv.ParseBool(os.Getenv("AZURE_STORAGE_IS_CDN"))              // anything else means no
+	l.local, _ = strconv.ParseBool(os.Getenv("AZURE_STORAGE_IS_LOCAL_EMULATOR")) // likewise
+	text := cmp.Or(os.Getenv("AZURE_STORAGE_CONNECTION_STRING"), os.Getenv("AZURE_STORAGEBLOB_CONNECTIONSTRING"))
+	for pair := range strings.SplitSeq(text, ";") {
+		if name, value, ok := strings.Cut(pair, "="); ok {
+			l.connection[name] = value
+		}
+	}
+	l.account = cmp.Or(l.account, l.connection["AccountName"])
+	return l
+}
+
+// withKey reports whether requests are signed with the key of AZURE_STORAGE_KEY.
+func (l *azureLogin) withKey() bool { return os.Getenv("AZURE_STORAGE_ACCOUNT") != "" && l.key != "" }
+
+// azureAccount matches the names that Azure allows. Any other text could change the URL's host.
+var azureAccount = regexp.MustCompile(`^[a-z0-9]{3,24}$`)
+
+// check returns what is wrong with a container's URL.
+//
+// A SAS token or the token of an identity is sent as it is, so that whoever receives it can use it.
+// A job file must therefore not choose the host. A storage key only signs the requests.
+func (l *azureLogin) check(u *url.URL) error {
+	q := u.Query()
+	asked := q.Get("storage_account")
+	q.Del("storage_account")
+	switch {
+	case u.Host == "":
+		return errors.New("the URL names no container: azblob://CONTAINER/PREFIX")
+	case asked == "" && l.account == "":
+		return errors.New("the storage account is not known: the URL takes ?storage_account=…, the worker's environment AZURE_STORAGE_ACCOUNT")
+	case asked != "" && !azureAccount.MatchString(asked):
+		return errors.New("storage_account has 3 to 24 lower-case letters and digits")
+	case asked != "" && l.account != "" && asked != l.account && (l.key != "" || l.token != "" || len(l.connection) > 0):
+		return errors.New("the login of this worker's environment is for another storage account")
+	case len(q) > 0 && !l.withKey():
+		return errors.New("the URL takes only storage_account, unless the worker logs in with AZURE_STORAGE_ACCOUNT and AZURE_STORAGE_KEY: " +
+			"set AZURE_STORAGE_DOMAIN and the like in its environment")
+	}
+	return nil
+}
+
+// override replaces settings by the parameters of a URL.
+func (l *azureLogin) override(query url.Values) error {
+	for name := range query {
+		value := query.Get(name)
+		var err error
+		switch name {
+		case "storage_account":
+			l.account = value
+		case "domain":
+			l.domain = value
+		case "protocol":
+			l.protocol = value
+		case "cdn":
+			l.cdn, err = strconv.ParseBool(value)
+		case "localemu":
+			l.local, err = strconv.ParseBool(value)
+		default:
+			return errors.New("the URL has an unknown parameter " + name)
+		}
+		if err != nil {
+			return errors.New(name + " is true or false")
+		}
+	}
+	return nil
+}
+
+// server returns the address of the storage account.
+func (l *azureLogin) server() string {
+	protocol, domain := cmp.Or(l.protocol, l.connection["DefaultEndpointsProtocol"], "https"), cmp.Or(l.domain, "blob.core.windows.net")
+	switch {
+	case strings.HasPrefix(domain, "127.0.0.1"), strings.HasPrefix(domain, "localhost"), l.local:
+		return protocol + "://" + domain + "/" + l.account
+	case l.cdn:
+		return protocol + "://" + domain
+	}
+	return protocol + "://" + l.account + "." + domain
+}
+
+// openAzure opens a container. Requests are signed with the key of the account, or have a SAS token,
+// or a token of the environment's identity.
+func openAzure(u *url.URL) (service, error) {
+	l := readAzureLogin()
+	if err := l.check(u); err != nil {
+		return nil, &Error{Kind: Refused, Text: err.Error()}
+	}
+	if err := l.override(u.Query()); err != nil {
+		return nil, &Error{Kind: Refused, Text: err.Error()}
+	}
+	b := &azureBucket{client: client{http: newHTTPClient(), attempts: defaultAttempts, sign: leaveUnsigned}}
+	server := l.server()
+	switch {
+	case l.withKey():
+	case l.token != "":
+		b.token = l.token
+	case len(l.connection) > 0:
+		server = cmp.Or(l.connection["BlobEndpoint"], cmp.Or(l.connection["DefaultEndpointsProtocol"], "https")+"://"+l.account+".blob."+cmp.Or(l.connection["EndpointSuffix"], "core.windows.net"))
+		l.key, b.token = l.connection["AccountKey"], strings.TrimPrefix(l.connection["SharedAccessSignature"], "?")
+		if l.key == "" && b.token == "" {
+			return nil, &Error{Kind: Refused, Text: "AZURE_STORAGE_CONNECTION_STRING has neither AccountKey nor SharedAccessSignature"}
+		}
+	default:
+		identity, err := azidentity.NewDefaultAzureCredential(nil)
+		if err != nil {
+			return nil, &Error{Kind: NoLogin, Text: "the Azure identity of this worker's environment cannot be read"}
+		}
+		b.sign = (&azureIdentity{source: identity}).sign
+	}
+	at, err := url.Parse(strings.TrimSuffix(server, "/"))
+	if err != nil || at.Host == "" || at.Scheme != "https" && at.Scheme != "http" {
+		return nil, &Error{Kind: Refused, Text: "the address of the storage account is not valid: protocol is http or https, domain a host such as blob.core.windows.net"}
+	}
+	if l.key != "" {
+		key, err := base64.StdEncoding.DecodeString(l.key)
+		if err != nil {
+			return nil, &Error{Kind: Refused, Text: "the key of the storage account is not in base64"}
+		}
+		b.sign = signAzure(l.account, key)
+	}
+	b.address = at.String() + "/" + escapePath(u.Host)
+	return b, nil
+}
+
+// signAzure returns a function that signs requests with the key of a storage account ("Shared Key").
+func signAzure(account string, key []byte) func(*http.Request, []byte) error {
+	return func(r *http.Request, body []byte) error {
+		r.Header.Set("X-Ms-Date", time.Now().UTC().Format(http.TimeFormat))
+		length := ""
+		if len(body) > 0 {
+			length = strconv.Itoa(len(body))
+		}
+		h := r.Header
+		lines := []string{
+			r.Method, h.Get("Content-Encoding"), h.Get("Content-Language"), length, h.Get("Content-MD5"), h.Get("Content-Type"), "",
+			h.Get("If-Modified-Since"), h.Get("If-Match"), h.Get("If-None-Match"), h.Get("If-Unmodified-Since"), h.Get("Range"),
+		}
+		for _, name := range slices.Sorted(maps.Keys(h)) {
+			if strings.HasPrefix(name, "X-Ms-") {
+				lines = append(lines, strings.ToLower(name)+":"+h.Get(name))
+			}
+		}
+		lines = append(lines, "/"+account+r.URL.EscapedPath())
+		query := r.URL.Query()
+		for _, name := range slices.Sorted(maps.Keys(query)) {
+			lines = append(lines, name+":"+query.Get(name))
+		}
+		sum := hmac.New(sha256.New, key)
+		_, _ = sum.Write([]byte(strings.Join(lines, "\n"))) // never fails
+		h.Set("Authorization", "SharedKey "+account+":"+base64.StdEncoding.EncodeToString(sum.Sum(nil)))
+		return nil
+	}
+}
+
+// azureIdentity adds the token of an identity to requests.
+type azureIdentity struct {
+	source azcore.TokenCredential
+	mu     sync.Mutex // guards token
+	token  azcore.AccessToken
+}
+
+// tokenReserve is how long a token must still be valid to be used.
+const tokenReserve = 5 * time.Minute
+
+func (i *azureIdentity) sign(r *http.Request, _ []byte) error {
+	if r.URL.Scheme != "https" {
+		return &Error{Kind: Refused, Text: "the token of an identity is only sent by https"}
+	}
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if time.Until(i.token.ExpiresOn) < tokenReserve {
+		token, err := i.source.GetToken(r.Context(), policy.TokenRequestOptions{Scopes: []string{"https://storage.azure.com/.default"}})
+		if err != nil {
+			return azureLoginError(err)
+		}
+		i.token = token
+	}
+	r.Header.Set("Authorization", "Bearer "+i.token.Token)
+	return nil
+}
+
+// azureLoginError returns the error for a token that was not issued. The SDK drops the error of a
+// connection that fails.
+func azureLoginError(err error) *Error {
+	failed, ok := errors.AsType[*azidentity.AuthenticationFailedError](err)
+	switch {
+	case ok && failed.RawResponse != nil:
+		return tokenRefusal(failed.RawResponse)
+	case ok, strings.Contains(err.Error(), "managed identity timed out"):
+		return noLoginNow("Azure's token service is not reachable")
+	}
+	return &Error{Kind: NoLogin, Text: "there is no Azure identity"}
+}

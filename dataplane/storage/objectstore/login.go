@@ -1,0 +1,53 @@
+package objectstore
+
+import (
+	"cmp"
+	"errors"
+	"net"
+	"net/http"
+	"strings"
+
+	"cohort/dataplane/table/value"
+
+	"github.com/aws/smithy-go"
+)
+
+// Before the first request to a service, its client gets a login: from the environment, or from a
+// service such as AWS STS, Microsoft Entra or the metadata service of a virtual machine.
+
+// leaveUnsigned adds no login.
+func leaveUnsigned(*http.Request, []byte) error { return nil }
+
+// noLoginNow returns the error for a login that could not be had because of an outage.
+func noLoginNow(why string) *Error {
+	return &Error{Kind: Busy, Text: "this worker gets no credentials at the moment: " + why}
+}
+
+// awsLoginError returns the error for AWS credentials that were not found or not issued.
+func awsLoginError(err error) *Error {
+	var answered interface{ HTTPStatusCode() int }
+	code, text, status := "", "", 0
+	if refused, ok := errors.AsType[smithy.APIError](err); ok {
+		code, text = refused.ErrorCode(), strings.Trim(refused.ErrorCode()+": "+refused.ErrorMessage(), ": ")
+	}
+	if errors.As(err, &answered) {
+		status = answered.HTTPStatusCode()
+	}
+	_, isNet := errors.AsType[net.Error](err)
+	switch {
+	case kindOf(status, code) == Busy, status == 0 && isNet:
+		return noLoginNow(cmp.Or(value.OneLine(text), connectionError(err).Text))
+	case code == "":
+		return &Error{Kind: NoLogin, Text: "there are no AWS credentials"}
+	}
+	return &Error{Kind: Denied, Text: value.OneLine(text)}
+}
+
+// tokenRefusal returns the error for a service that has refused a token.
+func tokenRefusal(answer *http.Response) *Error {
+	text := "the token service answers " + answer.Status
+	if kindOf(answer.StatusCode, "") == Busy {
+		return noLoginNow(text)
+	}
+	return &Error{Kind: Denied, Text: text}
+}

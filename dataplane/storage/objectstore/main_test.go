@@ -1,0 +1,12 @@
+package objectstore
+
+import (
+	"testing"
+
+	"cohort/dataplane/support/envtest"
+)
+
+func TestMain(m *testing.M) {
+	envtest.Clear()
+	m.Run()
+}

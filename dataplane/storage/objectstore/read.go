@@ -1,0 +1,107 @@
+package objectstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+)
+
+// Read returns a reader for n bytes of an object from offset off on, or for the rest if n is
+// negative. An empty version is any. If the connection breaks, the reader continues with the same
+// version.
+func (b *Bucket) Read(ctx context.Context, name, version string, off, n int64) (io.ReadCloser, error) {
+	r := &reader{ctx: ctx, service: b.service, name: b.prefix + name, version: version, at: off, end: -1, attempt: 1}
+	if n >= 0 {
+		r.end = off + n
+	}
+	if err := r.open(); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+type reader struct {
+	ctx     context.Context //nolint:containedctx // Read has no parameter for it
+	service service
+	name    string
+	version string // empty until the first response
+	at, end int64  // the offset of the next byte, and that behind the last one; a negative end is not known
+	body    io.ReadCloser
+	broken  error // why the connection has broken; nil: it has not
+	attempt int   // number of connections since the last byte arrived
+}
+
+// open requests the bytes that are still missing.
+func (r *reader) open() error {
+	header := http.Header{}
+	switch {
+	case r.end >= 0:
+		header.Set("Range", fmt.Sprintf("bytes=%d-%d", r.at, r.end-1))
+	case r.at > 0:
+		header.Set("Range", fmt.Sprintf("bytes=%d-", r.at))
+	}
+	answer, version, err := r.service.read(r.ctx, r.name, r.version, header)
+	if err != nil {
+		return err
+	}
+	switch {
+	case r.version != "" && version != "" && version != r.version: // some servers ignore the condition
+		err = &Error{Kind: Changed, Text: "the object has changed"}
+	case len(header["Range"]) > 0 && answer.StatusCode != http.StatusPartialContent:
+		err = &Error{Kind: Refused, Text: "the server does not answer requests for a part of an object"}
+	}
+	if err != nil {
+		_ = answer.Body.Close() // read only
+		return err
+	}
+	r.body, r.version = answer.Body, cmp.Or(version, r.version)
+	if r.end < 0 && answer.ContentLength >= 0 {
+		r.end = r.at + answer.ContentLength
+	}
+	return nil
+}
+
+func (r *reader) Read(p []byte) (int, error) {
+	if r.broken != nil {
+		if err := r.resume(); err != nil {
+			return 0, err
+		}
+	}
+	n, err := r.body.Read(p)
+	r.at += int64(n)
+	if n > 0 {
+		r.attempt = 1
+	}
+	if _, ok := errors.AsType[*Error](err); err != nil && err != io.EOF && !ok { //nolint:errorlint // any other is no regular end
+		r.broken = err // the next call continues
+		return n, nil
+	}
+	return n, err
+}
+
+// resume requests the rest of the object after the connection has broken.
+func (r *reader) resume() error {
+	switch {
+	case r.at == r.end:
+		return io.EOF
+	case r.ctx.Err() != nil:
+		return cancellationError(r.ctx)
+	case r.attempt >= r.service.maxAttempts() || r.version == "":
+		return connectionError(r.broken)
+	}
+	_ = r.body.Close() // read only
+	if err := waitForRetry(r.ctx, r.attempt, 0); err != nil {
+		return err
+	}
+	r.attempt++
+	if err := r.open(); err != nil {
+		return err
+	}
+	r.broken = nil
+	return nil
+}
+
+func (r *reader) Close() error { return r.body.Close() }

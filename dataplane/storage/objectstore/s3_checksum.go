@@ -1,0 +1,49 @@
+package objectstore
+
+import (
+	"crypto/sha1" //nolint:gosec // no secret depends on it
+	"crypto/sha256"
+	"encoding/base64"
+	"hash"
+	"hash/crc32"
+	"hash/crc64"
+	"io"
+	"net/http"
+	"strings"
+)
+
+// nvme is the polynomial of CRC-64/NVME, which S3 computes by default.
+const nvme = 0x9a6c9329ac4bc9b5
+
+// validateChecksum returns the body of a response, whose last Read fails if the object does not have
+// the checksum that S3 has stored. Objects of several parts may have none of the whole.
+func validateChecksum(answer *http.Response) io.ReadCloser {
+	for name, create := range map[string]func() hash.Hash{
+		"Crc32":     func() hash.Hash { return crc32.NewIEEE() },
+		"Crc32c":    func() hash.Hash { return crc32.New(crc32.MakeTable(crc32.Castagnoli)) },
+		"Crc64nvme": func() hash.Hash { return crc64.New(crc64.MakeTable(nvme)) },
+		"Sha1":      sha1.New,
+		"Sha256":    sha256.New,
+	} {
+		want := answer.Header.Get("X-Amz-Checksum-" + name)
+		if want != "" && !strings.Contains(want, "-") { // after a dash comes the number of parts
+			return &validatedBody{answer.Body, create(), want}
+		}
+	}
+	return answer.Body
+}
+
+type validatedBody struct {
+	io.ReadCloser
+	sum  hash.Hash
+	want string
+}
+
+func (b *validatedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	_, _ = b.sum.Write(p[:n])                                                         // never fails
+	if err == io.EOF && base64.StdEncoding.EncodeToString(b.sum.Sum(nil)) != b.want { //nolint:errorlint // any other is no regular end
+		return n, &Error{Kind: Busy, Text: "the object arrives with another checksum than S3 has stored"}
+	}
+	return n, err
+}

@@ -1,0 +1,31 @@
+package objectstore
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"cohort/dataplane"
+)
+
+// OpenURL opens what is below the path of an s3://, gs:// or azblob:// URL, with the credentials of the environment. Its
+// error is an *dataplane.InputError, and repeats neither a login nor a parameter, which may be secret.
+func OpenURL(ctx context.Context, location string) (*Bucket, error) {
+	u, err := url.Parse(location)
+	if err != nil {
+		scheme, _, _ := strings.Cut(location, "://")
+		return nil, &dataplane.InputError{File: scheme + "://…", Text: "the URL cannot be read"}
+	}
+	fault := func(format string, args ...any) error {
+		return &dataplane.InputError{File: u.Scheme + "://" + u.Host + u.Path, Text: fmt.Sprintf(format, args...)}
+	}
+	if u.User != nil {
+		return nil, fault("the URL names no login; the environment does")
+	}
+	b, err := Open(ctx, u)
+	if err != nil {
+		return nil, fault("%v", err)
+	}
+	return b, nil
+}

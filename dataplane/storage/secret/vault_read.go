@@ -1,0 +1,122 @@
+package secret
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"path"
+	"strings"
+	"time"
+
+	"cohort/dataplane/support/sleep"
+)
+
+// errNoPath means that the server has nothing at a path, or that its newest version is deleted.
+var errNoPath = errors.New("the Vault server has no such path")
+
+// readFields returns the fields of a secret of a key-value engine, version 1 or 2.
+func (v *vault) readFields(ctx context.Context, name string) (map[string]json.RawMessage, error) {
+	var mount struct {
+		Path    string
+		Options struct{ Version string }
+	}
+	err := v.get(ctx, "sys/internal/ui/mounts/"+name, &mount)
+	if err != nil && !errors.Is(err, errNoPath) { // servers without versions of engines lack that path
+		return nil, err
+	}
+	if mount.Options.Version != "2" {
+		var fields map[string]json.RawMessage
+		err := v.get(ctx, name, &fields)
+		return fields, err
+	}
+	// The mount's path begins with its namespaces, also with those that the request's header names.
+	prefix := mount.Path
+	for !strings.HasPrefix(name, prefix) {
+		_, prefix, _ = strings.Cut(prefix, "/")
+	}
+	var version struct{ Data map[string]json.RawMessage }
+	err = v.get(ctx, prefix+"data/"+strings.TrimPrefix(name, prefix), &version)
+	return version.Data, err
+}
+
+// errBehind means that a standby server has yet to hear of the token from the active one. Vault answers so with status
+// 412, which clients should send again (its manual's "eventual consistency").
+var errBehind = fmt.Errorf("%w: it is behind the active server, which knows the token", ErrUnavailable)
+
+// firstPause is before the second request to a server that is behind. Each further pause is twice as long.
+const firstPause = 20 * time.Millisecond
+
+// get reads the data of an answer, and waits for a server that is behind as long as ctx goes on.
+func (v *vault) get(ctx context.Context, name string, data any) error {
+	for pause := firstPause; ; pause *= 2 {
+		err := v.getOnce(ctx, name, data)
+		if !errors.Is(err, errBehind) || !sleep.For(ctx, pause) {
+			return err
+		}
+	}
+}
+
+// getOnce reads the data of an answer. Errors contain nothing of it, and no URL.
+func (v *vault) getOnce(ctx context.Context, name string, data any) error {
+	u := *v.address
+	u.Path, u.RawPath = path.Join("/", u.Path, "v1", name), ""
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), http.NoBody)
+	if err != nil {
+		return errors.Unwrap(err)
+	}
+	req.Header.Set("X-Vault-Request", "true")
+	req.Header.Set("X-Vault-Token", v.token)
+	if v.namespace != "" {
+		req.Header.Set("X-Vault-Namespace", v.namespace)
+	}
+	resp, err := v.http.Do(req)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrUnavailable, errors.Unwrap(err))
+	}
+	defer resp.Body.Close() //nolint:errcheck // it is only read
+	if err := checkStatus(resp.StatusCode, name); err != nil {
+		return err
+	}
+	answer := struct{ Data any }{data}
+	if json.NewDecoder(io.LimitReader(resp.Body, 2*maxBytes)).Decode(&answer) != nil {
+		return errors.New("the server at VAULT_ADDR answers as no Vault server does")
+	}
+	return nil
+}
+
+// checkStatus returns the error that a status stands for.
+func checkStatus(status int, name string) error {
+	switch {
+	case status == http.StatusOK:
+		return nil
+	case status == http.StatusForbidden:
+		return fmt.Errorf("permission denied to read %s: has the token expired, does its policy allow it, and is an engine mounted there?", strings.TrimPrefix(name, "sys/internal/ui/mounts/"))
+	case status == http.StatusNotFound:
+		return errNoPath
+	case status == http.StatusPreconditionFailed:
+		return errBehind
+	case status == http.StatusServiceUnavailable:
+		return fmt.Errorf("%w: it is sealed, or in maintenance", ErrUnavailable)
+	case status >= http.StatusInternalServerError || status == http.StatusTooManyRequests:
+		return fmt.Errorf("%w: it answers with status %d", ErrUnavailable, status)
+	}
+	return fmt.Errorf("the Vault server answers with status %d", status)
+}
+
+// textOf returns the text of a field; of a number, its digits.
+func textOf(field json.RawMessage) (string, error) {
+	var text string
+	var number json.Number
+	switch {
+	case field == nil:
+		return "", errors.New("the path has no such field")
+	case json.Unmarshal(field, &text) == nil:
+		return text, nil
+	case json.Unmarshal(field, &number) == nil:
+		return number.String(), nil
+	}
+	return "", errors.New("the field is neither text nor a number")
+}

@@ -1,0 +1,205 @@
+// Package fetch brings shards to a worker: from its cache, from the stream, or from the lake, in
+// this order. A shard that had to be read from the lake is also published to the stream again.
+package fetch
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cohort/dataplane"
+	"cohort/dataplane/atrest"
+	"cohort/dataplane/format/arrowipc"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/stream"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// Fetcher fetches shards. It is safe for concurrent use.
+type Fetcher struct {
+	dir   string
+	keys  *atrest.Keyring // of the cache
+	blobs lake.Blobs
+	conn  *stream.Conn // nil: use the lake only
+	log   *slog.Logger
+
+	once  sync.Once    // opens cache
+	cache *lake.Folder // nil: there is none
+
+	streamRetryAt atomic.Int64 // when the stream may be tried again, Unix milliseconds
+}
+
+// streamPause is how long the stream is not used after it has failed to answer. So a training waits
+// for its timeout once, and not for every shard.
+const streamPause = 10 * time.Second
+
+// activeConn returns the connection to the stream, nil if there is none or it has failed to answer
+// recently.
+func (f *Fetcher) activeConn() *stream.Conn {
+	if time.Now().UnixMilli() < f.streamRetryAt.Load() {
+		return nil
+	}
+	return f.conn
+}
+
+// pauseStream stops the use of the stream for a while, unless err only says that a shard is missing
+// there.
+func (f *Fetcher) pauseStream(err error) {
+	if errors.Is(err, stream.ErrMissing) {
+		return
+	}
+	f.streamRetryAt.Store(time.Now().Add(streamPause).UnixMilli())
+	f.log.Info("the stream does not answer: shards come from the lake", "error", err)
+}
+
+// New returns a Fetcher with a cache in the folder cacheDir; empty: no cache. If c is nil, it uses
+// the lake only.
+func New(cacheDir string, b lake.Blobs, c *stream.Conn, log *slog.Logger) *Fetcher {
+	return &Fetcher{dir: cacheDir, blobs: b, conn: c, log: log}
+}
+
+// WithKeys returns the Fetcher with the keys that encrypt its cache. It must be called before the
+// Fetcher is used.
+func (f *Fetcher) WithKeys(keys *atrest.Keyring) *Fetcher {
+	f.keys = keys
+	return f
+}
+
+// openCache opens the cache at the first call. If that fails, the worker goes on without one.
+func (f *Fetcher) openCache() *lake.Folder {
+	f.once.Do(func() {
+		if f.dir == "" {
+			return
+		}
+		cache, err := lake.OpenCache(f.dir)
+		if err != nil {
+			f.log.Warn("no cache of shards", "error", err)
+			return
+		}
+		f.cache = cache.WithKeys(f.keys)
+	})
+	return f.cache
+}
+
+// maxParallel is how many shards of a set are fetched at the same time.
+const maxParallel = 4
+
+// Histories returns a shard set's manifest and the histories of all its students, sorted by masked
+// id. It blocks until all shards are here.
+func (f *Fetcher) Histories(ctx context.Context, set string) (*lake.ShardSet, []dataplane.History, error) {
+	s, err := lake.ReadShardSet(ctx, f.blobs, set)
+	if err != nil {
+		return nil, nil, err
+	}
+	parts := make([][]dataplane.History, len(s.Shards))
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(maxParallel)
+	for k, info := range s.Shards {
+		if info.Hash == "" {
+			continue
+		}
+		g.Go(func() (err error) {
+			parts[k], err = f.fetchShard(ctx, set, k, info)
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, nil, fmt.Errorf("shards of %s: %w", set, err)
+	}
+	all := slices.Concat(parts...)
+	slices.SortFunc(all, func(a, b dataplane.History) int { return cmp.Compare(a.Student, b.Student) })
+	return s, all, nil
+}
+
+// fetchShard returns the histories of shard k.
+func (f *Fetcher) fetchShard(ctx context.Context, set string, k int, info lake.ShardInfo) ([]dataplane.History, error) {
+	messages, err := f.fetchMessages(ctx, set, k, info)
+	if err != nil {
+		return nil, fmt.Errorf("shard %d: %w", k, err)
+	}
+	var pieces []dataplane.History
+	for _, m := range messages {
+		h, err := arrowipc.DecodeHistories(m)
+		if err != nil {
+			return nil, fmt.Errorf("shard %d: %w", k, err)
+		}
+		pieces = append(pieces, h...)
+	}
+	return arrowipc.Join(pieces), nil
+}
+
+// fetchMessages returns the messages of a shard, whose hashes have been checked.
+func (f *Fetcher) fetchMessages(ctx context.Context, set string, k int, info lake.ShardInfo) ([][]byte, error) {
+	cache := f.openCache()
+	if cache != nil {
+		all, err := lake.Read(ctx, cache, info.Hash)
+		if err == nil {
+			return info.Cut(all)
+		}
+		if errors.Is(err, lake.ErrCorrupt) {
+			f.log.Warn("a cached shard is corrupt and fetched again", "shard", k, "error", errors.Join(err, cache.Remove(info.Hash)))
+		}
+	}
+	messages, err := f.readStream(ctx, set, k, info)
+	if err != nil {
+		if messages, err = f.readLake(ctx, set, k, info, err); err != nil {
+			return nil, err
+		}
+	}
+	if cache != nil {
+		if _, _, err := cache.Put(ctx, bytes.NewReader(slices.Concat(messages...))); err != nil {
+			f.log.Warn("a shard was not cached", "shard", k, "error", err)
+		}
+	}
+	return messages, nil
+}
+
+// readStream reads a shard from the stream. Any error means that the lake is to be tried.
+func (f *Fetcher) readStream(ctx context.Context, set string, k int, info lake.ShardInfo) ([][]byte, error) {
+	conn := f.activeConn()
+	if conn == nil {
+		return nil, stream.ErrMissing
+	}
+	messages, err := conn.FetchShard(ctx, set, k, len(info.Messages))
+	if err != nil {
+		f.pauseStream(err)
+		return nil, err
+	}
+	for n, m := range messages {
+		if got := lake.Hash(m); got != info.Messages[n].Hash {
+			return nil, fmt.Errorf("%w: message %d has another hash", stream.ErrMissing, n)
+		}
+	}
+	return messages, nil
+}
+
+// readLake reads a shard from the lake, and publishes it again for the other workers. why is the
+// error of readStream.
+func (f *Fetcher) readLake(ctx context.Context, set string, k int, info lake.ShardInfo, why error) ([][]byte, error) {
+	all, err := lake.Read(ctx, f.blobs, info.Hash)
+	if err != nil {
+		return nil, err
+	}
+	messages, err := info.Cut(all)
+	if err != nil {
+		return nil, err
+	}
+	conn := f.activeConn()
+	if conn == nil {
+		return messages, nil
+	}
+	f.log.Info("shard refilled from the lake", "shard", k, "reason", why)
+	if err := conn.PublishShard(ctx, set, k, messages); err != nil {
+		f.pauseStream(err)
+		f.log.Warn("a shard was not published again", "shard", k, "error", err)
+	}
+	return messages, nil
+}

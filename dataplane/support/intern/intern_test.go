@@ -1,0 +1,54 @@
+package intern_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"cohort/dataplane/support/intern"
+)
+
+func TestTextsAreNumberedAsTheyFirstOccur(t *testing.T) {
+	var table intern.Texts // used again after Reset
+	rapid.Check(t, func(t *rapid.T) {
+		table.Reset()
+		var want []string
+		var plain []byte
+		for _, text := range rapid.SliceOfN(rapid.StringOfN(rapid.RuneFrom([]rune{0, 1, 'a'}), 0, 10, -1), 0, 300).Draw(t, "texts") {
+			known := slices.Contains(want, text)
+			if !known {
+				want, plain = append(want, text), append(binary.LittleEndian.AppendUint32(plain, uint32(len(text))), text...)
+			}
+			if number, isNew := table.Add(text); int(number) != slices.Index(want, text) || isNew == known {
+				t.Fatalf("%q among %q: number %d, new: %v", text, want, number, isNew)
+			}
+		}
+		if !slices.Equal(table.All(), want) || !slices.Equal(table.Bytes(), plain) {
+			t.Fatalf("%q in %q, want %q", table.All(), table.Bytes(), want)
+		}
+	})
+}
+
+func TestLargeTablesKeepTheirNumbers(t *testing.T) {
+	const n = 200_000
+	var texts intern.Texts
+	var ints intern.Ints
+	for range 2 {
+		for k := range uint32(n) {
+			text, v := fmt.Sprint(strings.Repeat("x", int(k%9)), k), (int64(k)-n/2)*1_000_000
+			if number, _ := texts.Add(text); number != k || texts.Text(k) != text {
+				t.Fatalf("%s has the number %d", text, number)
+			}
+			if number := ints.Add(v); number != k || ints.Int(k) != v {
+				t.Fatalf("%d has the number %d, want %d", v, number, k)
+			}
+		}
+	}
+	if ints.Reset(); ints.Add(0) != 0 || ints.Len() != 1 {
+		t.Errorf("%d integers after Reset and one more", ints.Len())
+	}
+}
