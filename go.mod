@@ -2,7 +2,7 @@ module cohort
 
 go 1.26.0
 
-ignore ./coordinator/web/node_modules
+ignore ./coordinator/api/webui/node_modules
 
 require (
 	github.com/Azure/azure-sdk-for-go/sdk/azcore v1.24.1

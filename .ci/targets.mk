@@ -4,7 +4,7 @@
 
 ## Generated files
 
-WEB = npm --prefix coordinator/web
+WEB = npm --prefix coordinator/api/webui
 web: # build the page again, whose files are committed; needs Node.js 20 or newer
 	$(WEB) ci --no-audit --no-fund
 	$(WEB) run build

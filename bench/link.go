@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/pki"
+	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/wire"
 )
 

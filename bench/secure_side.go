@@ -15,7 +15,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"

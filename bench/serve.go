@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"cohort/cli/startup"
-	"cohort/coordinator/direct"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/serving/direct"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"

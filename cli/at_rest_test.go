@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"cohort/cli/startup"
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"

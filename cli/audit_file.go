@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"cohort/coordinator/audit"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/audit"
 )
 
 // auditSpec is the section audit of a coordinator's file: what becomes of its audit trail.

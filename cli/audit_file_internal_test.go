@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/audit"
+	"cohort/coordinator/ops/audit"
 )
 
 func TestTheRulesOfTheAuditTrailAreRead(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/backup"
+	"cohort/coordinator/ops/backup"
 )
 
 func TestTheRulesOfBackupsAreRead(t *testing.T) {

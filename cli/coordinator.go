@@ -9,18 +9,18 @@ import (
 	"strings"
 	"time"
 
-	"cohort/coordinator/security"
+	"cohort/coordinator/auth/keys"
 
 	"github.com/urfave/cli/v2"
 
 	"cohort/cli/package/systemd"
 	"cohort/cli/startup"
-	"cohort/coordinator/backup"
-	"cohort/coordinator/consensus"
-	"cohort/coordinator/httpapi"
+	"cohort/coordinator/api/routes"
+	"cohort/coordinator/auth/oidc"
+	"cohort/coordinator/auth/pki"
+	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/login"
-	"cohort/coordinator/pki"
+	"cohort/coordinator/ops/backup"
 	"cohort/dataplane/atrest"
 )
 
@@ -51,7 +51,7 @@ type coordinatorFile struct {
 	Log       string `yaml:"log"`        // least level: debug, info, warn, error
 	LogFormat string `yaml:"log_format"` // text or json
 
-	Login  login.Config       `yaml:"login"`
+	Login  oidc.Config        `yaml:"login"`
 	CORS   corsSpec           `yaml:"cors"`
 	Alerts jobfile.AlertsSpec `yaml:"alerts"`
 	Backup backupSpec         `yaml:"backup"`
@@ -68,7 +68,7 @@ type corsSpec struct {
 
 func (c corsSpec) check(note jobfile.Noter) {
 	for k, origin := range c.Origins {
-		if err := httpapi.CheckOrigin(origin); err != nil {
+		if err := routes.CheckOrigin(origin); err != nil {
 			note(fmt.Sprintf("cors.origins[%d]", k), "%v", err)
 		}
 	}
@@ -214,7 +214,7 @@ func (p *program) coordinator(c *cli.Context) error {
 		return err
 	}
 	p.talk("coordinator %s at %s, data in %s", f.ID, node.URL(), f.DataDir)
-	path = filepath.Join(f.DataDir, security.AdminTokenFile)
+	path = filepath.Join(f.DataDir, keys.AdminTokenFile)
 	if _, err := os.Stat(path); strings.HasPrefix(node.URL(), "https://") && (founds || err == nil) {
 		p.talk("the first admin logs in by: cohort login --token-file %s %s", path, strings.TrimPrefix(node.URL(), "https://"))
 	}

@@ -139,8 +139,8 @@ func TestTheManualListsAllCommands(t *testing.T) {
 	}
 }
 
-// keys lists the paths of a job file's keys with their defaults.
-func keys(prefix string, v reflect.Value, into map[string]string) {
+// collectKeys lists the paths of a job file's keys with their defaults.
+func collectKeys(prefix string, v reflect.Value, into map[string]string) {
 	for k := range v.NumField() {
 		name, _, _ := strings.Cut(v.Type().Field(k).Tag.Get("yaml"), ",")
 		path, f := prefix+name, v.Field(k)
@@ -148,9 +148,9 @@ func keys(prefix string, v reflect.Value, into map[string]string) {
 		switch {
 		case slices.Contains([]string{"data.events_name", "data.lookup.file_name", "split.file_name"}, path): // the client writes them
 		case f.Kind() == reflect.Struct && !plain:
-			keys(path+".", f, into)
+			collectKeys(path+".", f, into)
 		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
-			keys(path+"[].", reflect.New(f.Type().Elem()).Elem(), into)
+			collectKeys(path+"[].", reflect.New(f.Type().Elem()).Elem(), into)
 		default:
 			into[path] = defaultOf(f.Interface())
 		}
@@ -184,7 +184,7 @@ func TestTheReferenceOfJobFilesIsWhole(t *testing.T) {
 	spec := jobfile.DefaultSpec()
 	spec.Tune, spec.Gates, spec.Deploy = jobfile.DefaultTune(), jobfile.DefaultGates(), jobfile.DefaultDeploy()
 	want, got := map[string]string{}, map[string]string{}
-	keys("", reflect.ValueOf(spec), want)
+	collectKeys("", reflect.ValueOf(spec), want)
 	row := regexp.MustCompile("(?m)^\\| `([a-z0-9_.\\[\\]]+)` \\| ([^|]*) \\|")
 	text := page(t, "jobs")
 	for _, m := range row.FindAllStringSubmatch(text, -1) {

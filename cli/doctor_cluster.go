@@ -13,7 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
 )
 

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/oauth2"
 
 	"cohort/cli/signin"
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/client"
-	"cohort/coordinator/login"
 	"cohort/coordinator/wire"
 )
 
@@ -86,7 +86,7 @@ func (p *program) signIn(c *cli.Context, addrs []string) (string, error) {
 		Browser: signin.FindBrowser(func(name string) string { return p.env[name] }), Out: p.err.w,
 	}
 	if info.Exchange {
-		q.Exchange = func(ctx context.Context, code login.Code) (string, error) {
+		q.Exchange = func(ctx context.Context, code oidc.Code) (string, error) {
 			r, err := api.LoginCode(ctx, wire.LoginCode(code))
 			return r.IDToken, err
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
 )
 

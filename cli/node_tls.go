@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"cohort/cli/startup"
-	"cohort/coordinator/pki"
+	"cohort/coordinator/auth/pki"
 	"cohort/dataplane/storage/secret"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/coordinator/backup"
 	"cohort/coordinator/client"
+	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/support/sleep"

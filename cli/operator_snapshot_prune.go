@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v2"
 
-	"cohort/coordinator/backup"
+	"cohort/coordinator/ops/backup"
 )
 
 func (p *program) snapshotPruneCommand() *cli.Command {

@@ -18,8 +18,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"cohort/coordinator/access"
-	"cohort/coordinator/consensus"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/consensus"
 	"cohort/dataplane/atrest"
 )
 

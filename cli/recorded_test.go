@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"cohort/cli/startup"
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/atrest"
 )

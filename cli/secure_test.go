@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"cohort/cli/startup"
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 	"cohort/dkt/simulate"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/backup"
+	"cohort/coordinator/ops/backup"
 )
 
 func TestOldSnapshotsArePruned(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/alert"
-	"cohort/coordinator/alert/notify"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/alert"
+	"cohort/coordinator/ops/alert/notify"
 	"cohort/coordinator/wire"
 )
 

@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"cohort/coordinator"
+	"cohort/coordinator/api/routes"
 	"cohort/coordinator/client"
-	"cohort/coordinator/consensus"
-	"cohort/coordinator/gossip"
-	"cohort/coordinator/httpapi"
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -413,8 +413,8 @@ func TestEveryPartSaysWhoMayUseIt(t *testing.T) {
 	defer n.Close() //nolint:errcheck // its folder is removed
 	all := n.Patterns()
 	for _, pattern := range all {
-		if !httpapi.HasRow(pattern) {
-			t.Errorf("%s has no row in coordinator/httpapi/routes.go", pattern)
+		if !routes.HasRow(pattern) {
+			t.Errorf("%s has no row in coordinator/api/routes/routes.go", pattern)
 		}
 	}
 	if len(all) < 20 {

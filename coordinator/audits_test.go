@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"cohort/coordinator"
-	"cohort/coordinator/audit"
 	"cohort/coordinator/client"
+	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/wire"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"cohort/coordinator"
-	"cohort/coordinator/backup"
 	"cohort/coordinator/client"
+	"cohort/coordinator/ops/backup"
 	"cohort/dataplane/lake"
 )
 

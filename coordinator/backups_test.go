@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"cohort/coordinator"
-	"cohort/coordinator/backup"
 	"cohort/coordinator/client"
+	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

@@ -3,7 +3,7 @@ package coordinator
 import (
 	"context"
 
-	"cohort/coordinator/blobs"
+	"cohort/coordinator/cluster/blobs"
 	"cohort/dataplane/lake"
 )
 

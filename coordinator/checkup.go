@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/httpapi"
-	"cohort/coordinator/metrics/machine"
-	"cohort/coordinator/service"
+	"cohort/coordinator/api/routes"
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/ops/metrics/machine"
 	"cohort/coordinator/wire"
 )
 
@@ -19,8 +19,8 @@ import (
 const portTimeout = time.Second
 
 // checkupParts returns the API's endpoint for what "cohort doctor" asks each coordinator.
-func (n *Node) checkupParts() []httpapi.Part {
-	return []httpapi.Part{{Pattern: "GET /v1/checkup", Serve: func(w http.ResponseWriter, r *http.Request) error {
+func (n *Node) checkupParts() []routes.Part {
+	return []routes.Part{{Pattern: "GET /v1/checkup", Serve: func(w http.ResponseWriter, r *http.Request) error {
 		c := n.checkUp()
 		if r.URL.Query().Get("ports") != "false" {
 			c.Unreachable = n.findUnreachable(r.Context())

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"cohort/coordinator"
-	"cohort/coordinator/attempts"
 	"cohort/coordinator/client"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/lake"

@@ -14,24 +14,24 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/alert/notify"
-	"cohort/coordinator/audit"
-	"cohort/coordinator/backup"
-	"cohort/coordinator/blobs"
-	"cohort/coordinator/consensus"
-	"cohort/coordinator/gateway"
-	"cohort/coordinator/gossip"
-	"cohort/coordinator/httpapi"
+	"cohort/coordinator/api/routes"
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/keys"
+	"cohort/coordinator/auth/oidc"
+	"cohort/coordinator/auth/pki"
+	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/gossip"
+	"cohort/coordinator/cluster/joblogs"
+	"cohort/coordinator/cluster/membership"
+	"cohort/coordinator/cluster/rejoin"
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/leader"
-	"cohort/coordinator/login"
-	"cohort/coordinator/membership"
-	"cohort/coordinator/pki"
-	"cohort/coordinator/rejoin"
-	"cohort/coordinator/security"
-	"cohort/coordinator/service"
-	"cohort/coordinator/state"
-	"cohort/coordinator/streams"
+	"cohort/coordinator/ops/alert/notify"
+	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/ops/backup"
+	"cohort/coordinator/scheduler/leader"
+	"cohort/coordinator/serving/gateway"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
@@ -67,10 +67,10 @@ type Config struct {
 	JoinToken func() (string, error)
 	Founds    func() bool // whether this node would begin a cluster if it was started with an empty DataDir now; nil: not known
 
-	Live   httpapi.LiveStats // statistics of deployed versions; nil: the gateway's
-	Own    blobs.Own         // this node's replica of the coordinators' blob store
-	Blobs  lake.Blobs        // one store that all coordinators share, instead of Own
-	Stream *stream.Server    // has the node's name; nil: logs are kept in memory, shards are read from the lake
+	Live   routes.LiveStats // statistics of deployed versions; nil: the gateway's
+	Own    blobs.Own        // this node's replica of the coordinators' blob store
+	Blobs  lake.Blobs       // one store that all coordinators share, instead of Own
+	Stream *stream.Server   // has the node's name; nil: logs are kept in memory, shards are read from the lake
 
 	Dial   func(ctx context.Context, network, addr string) (net.Conn, error) // to other nodes; nil: TCP
 	Lease  time.Duration                                                     // see DefaultLease; 0: the default
@@ -82,8 +82,8 @@ type Config struct {
 	// CertificateEnds returns when the certificate ends that people see; nil or zero: there is none.
 	CertificateEnds func() time.Time
 
-	Login      *login.Verifier     // of people; nil: there are only tokens
-	Origins    []string            // whose pages may use the routes for applications, see httpapi.CheckOrigin
+	Login      *oidc.Verifier      // of people; nil: there are only tokens
+	Origins    []string            // whose pages may use the routes for applications, see routes.CheckOrigin
 	AdminToken string              // a request with it may skip the quality gates; empty: none may
 	MaskKey    []byte              // that students are masked with in data; empty: none is looked for in the data of models
 	Rules      []jobfile.AlertRule // conditions that open incidents; none: there are no incidents
@@ -123,7 +123,7 @@ type Node struct {
 	replica    *blobs.Store // of the coordinators' blob store; nil: Config.Blobs is set
 	gateway    *gateway.Gateway
 	audit      *audit.Log    // nil: the node has no data folder
-	streams    *streams.Node // nil: it has no stream server
+	streams    *joblogs.Node // nil: it has no stream server
 	reloadable *reloadable
 	services   []service.Service
 	server     *server
@@ -197,7 +197,7 @@ func (n *Node) open(ctx context.Context) error {
 		return err
 	}
 	c := n.cfg
-	if n.core.Sign, err = security.LoadSigningKey(c.DataDir, c.Keys.Keys()); err != nil {
+	if n.core.Sign, err = keys.LoadSigningKey(c.DataDir, c.Keys.Keys()); err != nil {
 		return err
 	}
 	if err := n.encryptOldFiles(); err != nil {
@@ -268,7 +268,7 @@ func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error
 		Cluster: func() lake.Blobs { return n.core.Blobs }, SyncBlobs: n.syncBlobs,
 	}
 	if c.Stream != nil {
-		n.streams, err = streams.Open(ctx, streams.Config{
+		n.streams, err = joblogs.Open(ctx, joblogs.Config{
 			ID: c.ID, Server: c.Stream, Consensus: n.consensus, Leads: n.leader.Leads, Log: n.core.Log,
 			Gossip: func() []gossip.Member { return n.members.GossipMembers() },
 		})

@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 
-	"cohort/coordinator/membership"
-	"cohort/coordinator/security"
+	"cohort/coordinator/auth/keys"
+	"cohort/coordinator/cluster/membership"
 )
 
 // encryptOldFiles encrypts the small files of a data folder that was used without keys before. Those of
@@ -14,7 +14,7 @@ func (n *Node) encryptOldFiles() error {
 	if n.cfg.DataDir == "" {
 		return nil
 	}
-	for _, name := range []string{security.KeyFile, membership.PeersFile} {
+	for _, name := range []string{keys.KeyFile, membership.PeersFile} {
 		if err := n.cfg.Keys.Keys().EncryptFile(filepath.Join(n.cfg.DataDir, name)); err != nil {
 			return err
 		}

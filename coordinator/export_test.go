@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"cohort/coordinator/state"
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 )
 

@@ -1,9 +1,9 @@
 package coordinator
 
 import (
-	"cohort/coordinator/attempts"
-	"cohort/coordinator/gateway"
-	"cohort/coordinator/trainingdata"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/gateway"
+	"cohort/coordinator/serving/history"
 	"cohort/coordinator/wire"
 )
 
@@ -26,7 +26,7 @@ func (n *Node) openGateway() error {
 		CaughtUp: n.consensus.CaughtUp,
 	}
 	if len(n.cfg.MaskKey) > 0 {
-		config.TrainingData = trainingdata.New(trainingdata.Config{
+		config.TrainingData = history.New(history.Config{
 			MaskKey: n.cfg.MaskKey, Blobs: n.core.Blobs, Logger: n.core.Log,
 			Version: func(model string, version int) (*wire.ModelVersion, bool) {
 				return n.core.State.Read().Version(nil, model, version)

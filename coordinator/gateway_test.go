@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cohort/coordinator/attempts"
 	"cohort/coordinator/client"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

@@ -13,7 +13,7 @@ import (
 
 	"cohort/coordinator"
 	"cohort/coordinator/client"
-	"cohort/coordinator/consensus"
+	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/service"
+	"cohort/coordinator/api/service"
 	"cohort/dataplane/support/panics"
 )
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"sync"
 
-	"cohort/coordinator/alert/notify"
-	"cohort/coordinator/alert/watch"
-	"cohort/coordinator/backup"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/alert/notify"
+	"cohort/coordinator/ops/alert/watch"
+	"cohort/coordinator/ops/backup"
 )
 
 // Reloadable is the part of Config that may change while the node runs.

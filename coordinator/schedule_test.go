@@ -16,7 +16,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/client"
-	"cohort/coordinator/consensus"
+	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cron"
 	"cohort/coordinator/wire"
 )

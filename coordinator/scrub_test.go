@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"cohort/coordinator"
-	"cohort/coordinator/backup"
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

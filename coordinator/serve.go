@@ -8,14 +8,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/coordinator/blobs"
-	"cohort/coordinator/consensus"
-	"cohort/coordinator/httpapi"
-	"cohort/coordinator/leader"
-	"cohort/coordinator/metrics"
-	"cohort/coordinator/metrics/machine"
-	"cohort/coordinator/security"
-	"cohort/coordinator/streams"
+	"cohort/coordinator/api/routes"
+	"cohort/coordinator/auth/keys"
+	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/joblogs"
+	"cohort/coordinator/ops/metrics"
+	"cohort/coordinator/ops/metrics/machine"
+	"cohort/coordinator/scheduler/leader"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
 )
@@ -29,7 +29,7 @@ type server struct {
 // serve starts the HTTP server, which answers that the node is starting until serveAPI is called: to
 // read a long log takes seconds.
 func (n *Node) serve(ctx context.Context) {
-	starting := httpapi.Starting(n.cfg.ID)
+	starting := routes.Starting(n.cfg.ID)
 	s := &server{Server: http.Server{
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 64 << 10,
@@ -58,7 +58,7 @@ func (s *server) end() error {
 	return nil
 }
 
-// leaderAPI implements httpapi.Consensus.
+// leaderAPI implements routes.Consensus.
 type leaderAPI struct {
 	*consensus.Node
 	*leader.Leadership
@@ -66,7 +66,7 @@ type leaderAPI struct {
 
 // serveAPI replaces the handler of a starting node by the API.
 func (n *Node) serveAPI() {
-	var logs httpapi.Logs = streams.NewMemoryLogs()
+	var logs routes.Logs = joblogs.NewMemoryLogs()
 	urls := func() string { return "" }
 	if n.streams != nil {
 		logs, urls = n.streams, n.streams.URLs
@@ -75,16 +75,16 @@ func (n *Node) serveAPI() {
 	if n.replica != nil {
 		copies = n.replica.Own
 	}
-	progress := httpapi.NewProgress()
+	progress := routes.NewProgress()
 	registry := machine.Registry(n.cfg.DataDir, append(n.serviceMetrics(), metrics.New(metrics.Source{
 		State: n.core.State, Raft: n.consensus.Stats, Progress: progress.Of, Leads: n.leader.Leads, Live: n.live().Live,
 	}))...)
-	api := httpapi.New(httpapi.Deps{
+	api := routes.New(routes.Deps{
 		ID: n.cfg.ID, Version: n.cfg.Version, State: n.core.State, Consensus: leaderAPI{n.consensus, n.leader.Leadership},
 		LeaderURL: n.members.LeaderURL, Transport: n.members.Transport, Blobs: n.core.Blobs, Copies: copies, Members: n.members,
 		Majority: n.members.Majority, DiskFull: func() bool { return machine.IsDiskFull(n.cfg.DataDir) },
 		Logs: logs, Leases: n.leader, Progress: progress, RoundRequests: n.leader, Live: n.live(),
-		StreamURLs: urls, Alive: n.isAlive, Logger: n.core.Log, Sign: n.core.Sign, Key: security.PublicKey(n.core.Sign, n.cfg.ID),
+		StreamURLs: urls, Alive: n.isAlive, Logger: n.core.Log, Sign: n.core.Sign, Key: keys.PublicKey(n.core.Sign, n.cfg.ID),
 		AdminToken: n.cfg.AdminToken, Login: n.cfg.Login, Origins: n.cfg.Origins, Parts: n.routes(), Audit: n.audit,
 		Metrics: machine.Handler(registry, n.core.Log), Now: n.cfg.Now,
 	})
@@ -92,7 +92,7 @@ func (n *Node) serveAPI() {
 }
 
 // live returns the statistics of deployed versions.
-func (n *Node) live() httpapi.LiveStats {
+func (n *Node) live() routes.LiveStats {
 	if n.cfg.Live != nil {
 		return n.cfg.Live
 	}

@@ -6,22 +6,22 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cohort/coordinator/alert/watch"
-	"cohort/coordinator/audit"
-	"cohort/coordinator/backup"
-	"cohort/coordinator/erasure"
-	"cohort/coordinator/leader"
-	"cohort/coordinator/mlflow"
-	"cohort/coordinator/questions"
-	"cohort/coordinator/rejoin"
-	"cohort/coordinator/reports"
-	"cohort/coordinator/retention"
-	"cohort/coordinator/scrub"
-	"cohort/coordinator/security"
-	"cohort/coordinator/service"
-	"cohort/coordinator/state"
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/keys"
+	"cohort/coordinator/cluster/rejoin"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/mlflow"
+	"cohort/coordinator/experiments/reports"
+	"cohort/coordinator/ops/alert/watch"
+	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/ops/backup"
+	"cohort/coordinator/ops/erasure"
+	"cohort/coordinator/ops/retention"
+	"cohort/coordinator/ops/scrub"
+	"cohort/coordinator/ops/writeoff"
+	"cohort/coordinator/scheduler/leader"
+	"cohort/coordinator/serving/monitor"
 	"cohort/coordinator/wire"
-	"cohort/coordinator/writeoff"
 )
 
 // openServices makes the features that have a package of their own. Each gets what it uses of this node, and none knows
@@ -40,7 +40,7 @@ func (n *Node) openServices() {
 		{Routes: n.checkupParts()},
 		n.gateway.Declare().Named("gateway"),
 		n.members.Declare().Named("membership"),
-		security.New(security.Config{
+		keys.New(keys.Config{
 			Core: core, DataDir: n.cfg.DataDir, Credentials: n.cfg.Credentials, CaughtUp: n.consensus.CaughtUp,
 			Tokens: n.members.ClientFor(n.cfg.HTTPAddr).Tokens,
 		}).Named("security"),
@@ -71,7 +71,7 @@ func (n *Node) openServices() {
 				return n.members.ClientFor(addr).VerifyCopies(ctx, q)
 			},
 		}).Named("scrub"),
-		questions.New(questions.Config{
+		monitor.New(monitor.Config{
 			Core: core, ScopeOf: n.gateway.Attempts.ScopeOf, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
 		}).Declare().Named("questions"),
 		watch.New(watch.Config{

@@ -14,11 +14,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cohort/coordinator/attempts"
+	"cohort/coordinator/serving/attempts"
 
 	"cohort/bench/history"
 	"cohort/coordinator"
-	"cohort/coordinator/simnet"
+	"cohort/coordinator/cluster/simnet"
 	"cohort/coordinator/wire"
 	"cohort/dkt/simulate"
 )

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"cohort/coordinator"
-	"cohort/coordinator/attempts"
-	"cohort/coordinator/backup"
 	"cohort/coordinator/client"
-	"cohort/coordinator/membership"
-	"cohort/coordinator/state"
+	"cohort/coordinator/cluster/membership"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/backup"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

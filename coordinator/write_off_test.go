@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/backup"
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
 )
 

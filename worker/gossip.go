@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"cohort/coordinator/gossip"
+	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/wire"
 )
 

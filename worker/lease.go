@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/metrics/machine"
+	"cohort/coordinator/ops/metrics/machine"
 	"cohort/coordinator/wire"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/metrics/machine"
+	"cohort/coordinator/ops/metrics/machine"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"cohort/coordinator/gossip"
+	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"

@@ -74,8 +74,8 @@ func systemSuites() []suite {
 		},
 		{
 			name: "web", about: "the web UI: types, style, unit tests, and Chromium", deadline: 15 * time.Minute,
-			command: `.ci/interop/chromium/install; make build web; git diff --exit-code --stat -- coordinator/web/dist
-				npm --prefix coordinator/web run check; npm --prefix coordinator/web run e2e`,
+			command: `.ci/interop/chromium/install; make build web; git diff --exit-code --stat -- coordinator/api/webui/dist
+				npm --prefix coordinator/api/webui run check; npm --prefix coordinator/api/webui run e2e`,
 		},
 		{
 			name: "processes", about: "real processes that are killed, paused, partitioned and upgraded", deadline: 25 * time.Minute,

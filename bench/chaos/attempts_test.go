@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/attempts"
+	"cohort/coordinator/serving/attempts"
 
 	"cohort/bench"
 	"cohort/coordinator/client"

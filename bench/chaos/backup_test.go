@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/attempts"
+	"cohort/coordinator/serving/attempts"
 
-	"cohort/coordinator/backup"
 	"cohort/coordinator/client"
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/stagekind"
-	"cohort/coordinator/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

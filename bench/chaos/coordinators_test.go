@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/attempts"
+	"cohort/coordinator/serving/attempts"
 
 	"cohort/coordinator/client"
-	"cohort/coordinator/consensus"
-	"cohort/coordinator/rejoin"
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/rejoin"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dkt/simulate"

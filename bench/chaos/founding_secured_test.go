@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
-	"cohort/coordinator/pki"
 	"cohort/coordinator/wire"
 )
 

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/attempts"
+	"cohort/coordinator/serving/attempts"
 
 	"cohort/coordinator/client"
-	"cohort/coordinator/rejoin"
+	"cohort/coordinator/cluster/rejoin"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

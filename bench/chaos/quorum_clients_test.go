@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/attempts"
+	"cohort/coordinator/serving/attempts"
 
 	"cohort/bench/history"
 	"cohort/coordinator/client"

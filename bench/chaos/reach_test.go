@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 )
 
 // reach is how the programs of a test connect to the cluster: without TLS at first, and by TLS once they have been

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"cohort/bench"
+	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
-	"cohort/coordinator/pki"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 )

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"cohort/bench/chaos"
-	"cohort/coordinator/scoring"
-	"cohort/coordinator/scoring/scoringtest"
+	"cohort/coordinator/serving/scoring"
+	"cohort/coordinator/serving/scoring/scoringtest"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
 )

@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 )
 
 // object is a JSON object of a request.

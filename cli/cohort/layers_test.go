@@ -13,19 +13,19 @@ import (
 // lower lines, never its own.
 var layers = []string{
 	"dataplane",
-	"coordinator/cron coordinator/mlflow/search coordinator/stagekind coordinator/web bench/proxy bench/history dataplane/settings dataplane/table/value dataplane/format/csv dataplane/storage/durable dataplane/support/envtest dataplane/format/excel dataplane/support/intern dataplane/format/jsonscan dataplane/support/lru dataplane/support/sleep dataplane/format/spreadsheet cli/docs cli/fields cli/package/machine cli/package/systemd",
-	"dataplane/storage/objectstore dataplane/support/panics dataplane/format/parquet dataplane/storage/secret kernels dataplane/storage/durable/durabletest coordinator/metrics/machine coordinator/simnet",
+	"coordinator/cron coordinator/experiments/mlflow/search coordinator/stagekind coordinator/api/webui bench/proxy bench/history dataplane/settings dataplane/table/value dataplane/format/csv dataplane/storage/durable dataplane/support/envtest dataplane/format/excel dataplane/support/intern dataplane/format/jsonscan dataplane/support/lru dataplane/support/sleep dataplane/format/spreadsheet cli/docs cli/fields cli/package/machine cli/package/systemd",
+	"dataplane/storage/objectstore dataplane/support/panics dataplane/format/parquet dataplane/storage/secret kernels dataplane/storage/durable/durabletest coordinator/ops/metrics/machine coordinator/cluster/simnet",
 	"dataplane/atrest dataplane/mask dataplane/storage/objectstore/objectstoretest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/table/logtest",
 	"coordinator/wire kernels/vector",
-	"coordinator/access coordinator/privacy coordinator/scoring coordinator/scoring/scoringtest coordinator/direct coordinator/memory",
-	"kernels/cpu kernels/cuda kernels/rekt dkt/metric dkt/tune dkt/input dkt/sequence dkt/simulate dataplane/format/arrowipc dataplane/format/predictions coordinator/state coordinator/gossip coordinator/client worker/supervise",
-	"coordinator/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/schedule coordinator/alert coordinator/consensus worker/collective worker/verdict",
-	"dataplane/storage/archive coordinator/mlflow/artifact coordinator/attempts coordinator/blobs coordinator/needed coordinator/service coordinator/runs dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/stream/fetch dataplane/quality coordinator/alert/notify coordinator/metrics coordinator/login coordinator/login/logintest",
-	"dkt/onnx coordinator/journal dataplane/source/files dataplane/source/kafka dataplane/source/postgres dataplane/table/tabletest coordinator/alert/watch coordinator/audit coordinator/datasets coordinator/rejoin coordinator/retention coordinator/scrub coordinator/trainingdata",
-	"dataplane/source coordinator/erasure coordinator/writeoff coordinator/mlflow/tracking dataplane/source/kafka/kafkatest coordinator/httpapi worker/train worker/train/traintest",
+	"coordinator/auth/access coordinator/ops/privacy coordinator/serving/scoring coordinator/serving/scoring/scoringtest coordinator/serving/direct coordinator/scheduler/memory",
+	"kernels/cpu kernels/cuda kernels/rekt dkt/metric dkt/tune dkt/input dkt/sequence dkt/simulate dataplane/format/arrowipc dataplane/format/predictions coordinator/cluster/state coordinator/cluster/gossip coordinator/client worker/supervise",
+	"coordinator/auth/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/scheduler/placement coordinator/ops/alert coordinator/cluster/consensus worker/collective worker/verdict",
+	"dataplane/storage/archive coordinator/experiments/mlflow/artifact coordinator/serving/attempts coordinator/cluster/blobs coordinator/ops/blobrefs coordinator/api/service coordinator/experiments/runs dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/stream/fetch dataplane/quality coordinator/ops/alert/notify coordinator/ops/metrics coordinator/auth/oidc coordinator/auth/oidc/oidctest",
+	"dkt/onnx coordinator/cluster/journal dataplane/source/files dataplane/source/kafka dataplane/source/postgres dataplane/table/tabletest coordinator/ops/alert/watch coordinator/ops/audit coordinator/experiments/datasets coordinator/cluster/rejoin coordinator/ops/retention coordinator/ops/scrub coordinator/serving/history",
+	"dataplane/source coordinator/ops/erasure coordinator/ops/writeoff coordinator/experiments/mlflow/tracking dataplane/source/kafka/kafkatest coordinator/api/routes worker/train worker/train/traintest",
 	"worker/stage worker/serve",
-	"coordinator/backup coordinator/gateway coordinator/leader coordinator/membership coordinator/mlflow coordinator/questions coordinator/reports coordinator/security coordinator/streams worker/evaluate cli/signin cli/apply",
+	"coordinator/ops/backup coordinator/serving/gateway coordinator/scheduler/leader coordinator/cluster/membership coordinator/experiments/mlflow coordinator/serving/monitor coordinator/experiments/reports coordinator/auth/keys coordinator/cluster/joblogs worker/evaluate cli/signin cli/apply",
 	"coordinator worker",
 	"cli/startup",
 	"bench",
@@ -35,21 +35,21 @@ var layers = []string{
 
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its
 // Config.
-const services = "coordinator/alert/watch coordinator/audit coordinator/backup coordinator/erasure coordinator/leader " +
-	"coordinator/membership coordinator/mlflow coordinator/questions coordinator/reports coordinator/retention coordinator/scrub coordinator/security coordinator/streams coordinator/writeoff"
+const services = "coordinator/ops/alert/watch coordinator/ops/audit coordinator/ops/backup coordinator/ops/erasure coordinator/scheduler/leader " +
+	"coordinator/cluster/membership coordinator/experiments/mlflow coordinator/serving/monitor coordinator/experiments/reports coordinator/ops/retention coordinator/ops/scrub coordinator/auth/keys coordinator/cluster/joblogs coordinator/ops/writeoff"
 
 // tools are programs of the build, outside the product.
 var tools = []string{"kernels/vector/gen"}
 
 // owners are the only packages that may import what lies below a path.
 var owners = map[string]string{
-	"github.com/hashicorp/raft":       "coordinator/consensus coordinator/simnet",
+	"github.com/hashicorp/raft":       "coordinator/cluster/consensus coordinator/cluster/simnet",
 	"github.com/anishathalye":         "bench/history", // for tests
-	"go.etcd.io/bbolt":                "coordinator/consensus coordinator/attempts",
-	"github.com/klauspost/compress":   "dataplane coordinator/backup coordinator/journal",
+	"go.etcd.io/bbolt":                "coordinator/cluster/consensus coordinator/serving/attempts",
+	"github.com/klauspost/compress":   "dataplane coordinator/ops/backup coordinator/cluster/journal",
 	"github.com/minio/sio":            "dataplane/atrest",
-	"github.com/hashicorp/memberlist": "coordinator/gossip coordinator/simnet",
-	"github.com/hashicorp/go-memdb":   "coordinator/state",
+	"github.com/hashicorp/memberlist": "coordinator/cluster/gossip coordinator/cluster/simnet",
+	"github.com/hashicorp/go-memdb":   "coordinator/cluster/state",
 	"github.com/nats-io":              "dataplane/stream",
 	"github.com/apache/arrow":         "dataplane",
 	"github.com/jackc/pgx":            "dataplane/source/postgres",
@@ -66,9 +66,9 @@ var owners = map[string]string{
 	"github.com/hashicorp/golang-lru": "dkt/graph dataplane/support/lru",
 	"github.com/twmb/franz-go":        "dataplane/source/kafka",
 	"google.golang.org/protobuf":      "dkt/onnx",
-	"github.com/wneessen/go-mail":     "coordinator/alert/notify",
+	"github.com/wneessen/go-mail":     "coordinator/ops/alert/notify",
 	"github.com/NVIDIA/go-nvml":       "worker/device",
-	"github.com/coreos/go-oidc":       "coordinator/login cli/signin",
+	"github.com/coreos/go-oidc":       "coordinator/auth/oidc cli/signin",
 	"C":                               "kernels/cuda",
 	"cohort/coordinator":              "coordinator worker cli bench dkt/checkpoint", // the data plane stands on its own
 }

@@ -7,10 +7,10 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/coreos/go-oidc/v3/oidc"
+	gooidc "github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"cohort/coordinator/login"
+	"cohort/coordinator/auth/oidc"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -20,7 +20,7 @@ var errNoDevice = errors.New("no login on another device")
 // DeviceGrant asks the provider for a login on another device.
 type DeviceGrant interface {
 	StartDevice(ctx context.Context) (*oauth2.DeviceAuthResponse, error)
-	// DeviceToken returns the ID token, or in its place login.WaitPending or login.WaitSlowDown until the person has
+	// DeviceToken returns the ID token, or in its place oidc.WaitPending or oidc.WaitSlowDown until the person has
 	// confirmed.
 	DeviceToken(ctx context.Context, deviceCode string) (idToken, wait string, err error)
 }
@@ -33,20 +33,20 @@ type publicGrant struct {
 }
 
 func (g *publicGrant) StartDevice(ctx context.Context) (*oauth2.DeviceAuthResponse, error) {
-	d, err := g.config.DeviceAuth(oidc.ClientContext(ctx, g.client), oauth2.S256ChallengeOption(g.verifier))
+	d, err := g.config.DeviceAuth(gooidc.ClientContext(ctx, g.client), oauth2.S256ChallengeOption(g.verifier))
 	if err != nil {
-		return nil, login.ProviderError(err)
+		return nil, oidc.ProviderError(err)
 	}
 	return d, nil
 }
 
 func (g *publicGrant) DeviceToken(ctx context.Context, deviceCode string) (idToken, wait string, err error) {
-	token, wait, err := login.AskDevice(ctx, g.client, g.config, deviceCode, oauth2.VerifierOption(g.verifier))
+	token, wait, err := oidc.AskDevice(ctx, g.client, g.config, deviceCode, oauth2.VerifierOption(g.verifier))
 	if err != nil {
-		return "", "", login.ProviderError(err)
+		return "", "", oidc.ProviderError(err)
 	}
 	if wait == "" {
-		idToken, err = login.IDToken(token)
+		idToken, err = oidc.IDToken(token)
 	}
 	return idToken, wait, err
 }
@@ -62,7 +62,7 @@ func (f *flow) onDevice(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("%w: %w", errNoDevice, err)
 	}
-	_, err = fmt.Fprintf(f.Out, "To log in, open this address on any device:\n\n  %s\n\nand enter the code %s\n", login.Plain(d.VerificationURI), login.Plain(d.UserCode))
+	_, err = fmt.Fprintf(f.Out, "To log in, open this address on any device:\n\n  %s\n\nand enter the code %s\n", oidc.Plain(d.VerificationURI), oidc.Plain(d.UserCode))
 	if err != nil {
 		return Result{}, fmt.Errorf("show the address: %w", err)
 	}
@@ -71,7 +71,7 @@ func (f *flow) onDevice(ctx context.Context) (Result, error) {
 }
 
 // Intervals between two requests for the token, by RFC 8628: section 3.2 has the one where the provider names none,
-// section 3.5 by how much it grows after login.WaitSlowDown.
+// section 3.5 by how much it grows after oidc.WaitSlowDown.
 const (
 	defaultInterval = 5 * time.Second
 	slowDown        = 5 * time.Second
@@ -96,7 +96,7 @@ func awaitToken(ctx context.Context, grant DeviceGrant, d *oauth2.DeviceAuthResp
 		if err != nil && ctx.Err() == nil {
 			return "", err
 		}
-		if wait == login.WaitSlowDown {
+		if wait == oidc.WaitSlowDown {
 			interval += slowDown
 		}
 	}

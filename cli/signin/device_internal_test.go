@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"cohort/coordinator/login"
+	"cohort/coordinator/auth/oidc"
 )
 
 // slowGrant answers requests for the token with its waits, and then with the token.
@@ -35,13 +35,13 @@ func (g *slowGrant) DeviceToken(_ context.Context, deviceCode string) (idToken, 
 func TestTheTokenIsAskedForAsRarelyAsTheProviderWants(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		g := &slowGrant{waits: []string{login.WaitPending, login.WaitSlowDown, login.WaitPending}, start: time.Now()}
+		g := &slowGrant{waits: []string{oidc.WaitPending, oidc.WaitSlowDown, oidc.WaitPending}, start: time.Now()}
 		got, err := awaitToken(t.Context(), g, &oauth2.DeviceAuthResponse{DeviceCode: "d"})
 		want := []time.Duration{5 * time.Second, 10 * time.Second, 20 * time.Second, 30 * time.Second}
 		if err != nil || got != "the token of d" || !slices.Equal(g.asked, want) {
 			t.Errorf("%q, %v after requests at %v, want %v", got, err, g.asked, want)
 		}
-		g = &slowGrant{waits: slices.Repeat([]string{login.WaitPending}, 100), start: time.Now()}
+		g = &slowGrant{waits: slices.Repeat([]string{oidc.WaitPending}, 100), start: time.Now()}
 		_, err = awaitToken(t.Context(), g, &oauth2.DeviceAuthResponse{Interval: 2, Expiry: time.Now().Add(7 * time.Second)})
 		if !errors.Is(err, errTime) || len(g.asked) != 3 {
 			t.Errorf("a code that has expired: %v after requests at %v", err, g.asked)

@@ -17,10 +17,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/coreos/go-oidc/v3/oidc"
+	gooidc "github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"cohort/coordinator/login"
+	"cohort/coordinator/auth/oidc"
 )
 
 // callback is one login whose answer the browser brings to a listener on 127.0.0.1.
@@ -56,7 +56,7 @@ func (f *flow) inBrowser(ctx context.Context) (Result, error) {
 
 	secret := rand.Text()
 	f.config.RedirectURL = c.redirect
-	address := f.config.AuthCodeURL(c.state, oauth2.S256ChallengeOption(c.verifier), oidc.Nonce(login.Nonce(secret)))
+	address := f.config.AuthCodeURL(c.state, oauth2.S256ChallengeOption(c.verifier), gooidc.Nonce(oidc.Nonce(secret)))
 	if u, err := url.Parse(address); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
 		return Result{}, errors.New("the login provider names no address to log in at")
 	}
@@ -113,19 +113,19 @@ func (c *callback) handler(ctx context.Context) http.Handler {
 // redeem gets the ID token for the provider's answer.
 func (c *callback) redeem(ctx context.Context, query url.Values) (idToken string, err error) {
 	if from := query.Get("iss"); from != "" && from != c.Issuer { // RFC 9207
-		return "", fmt.Errorf("another login provider has answered: %s", login.Plain(from))
+		return "", fmt.Errorf("another login provider has answered: %s", oidc.Plain(from))
 	}
 	if code := query.Get("error"); code != "" {
-		return "", login.ProviderError(&oauth2.RetrieveError{ErrorCode: code, ErrorDescription: query.Get("error_description")})
+		return "", oidc.ProviderError(&oauth2.RetrieveError{ErrorCode: code, ErrorDescription: query.Get("error_description")})
 	}
 	if query.Get("code") == "" {
 		return "", errors.New("the login provider has sent neither a code nor an error")
 	}
-	code := login.Code{Code: query.Get("code"), Verifier: c.verifier, RedirectURI: c.redirect}
+	code := oidc.Code{Code: query.Get("code"), Verifier: c.verifier, RedirectURI: c.redirect}
 	if c.Exchange != nil {
 		return c.Exchange(ctx, code)
 	}
-	return login.Exchange(ctx, c.client, c.config, code)
+	return oidc.Exchange(ctx, c.client, c.config, code)
 }
 
 //go:embed page.html

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"cohort/cli/signin"
-	"cohort/coordinator/login"
+	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/wire"
 )
 
@@ -136,7 +136,7 @@ func (p *person) fill(page string) url.Values {
 
 func TestInteropPeopleLogInThroughACertifiedProvider(t *testing.T) {
 	issuer := startProvider(t)
-	v, err := login.NewVerifier(login.Config{Issuer: issuer, ClientID: "cohort", Groups: map[string]wire.Access{"research": "operator"}})
+	v, err := oidc.NewVerifier(oidc.Config{Issuer: issuer, ClientID: "cohort", Groups: map[string]wire.Access{"research": "operator"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,11 +172,11 @@ func TestInteropPeopleLogInThroughACertifiedProvider(t *testing.T) {
 // onAnotherDevice logs ann in as a client, which has a secret if its name says how it is sent.
 func onAnotherDevice(t *testing.T, issuer, client string) {
 	t.Helper()
-	config := login.Config{Issuer: issuer, ClientID: client, Groups: map[string]wire.Access{"research": "operator"}}
+	config := oidc.Config{Issuer: issuer, ClientID: client, Groups: map[string]wire.Access{"research": "operator"}}
 	if client != "cohort" {
 		config.ClientSecret = "env:COHORT_TEST_LOGIN"
 	}
-	v, err := login.NewVerifier(config)
+	v, err := oidc.NewVerifier(config)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"cohort/coordinator/login"
+	"cohort/coordinator/auth/oidc"
 )
 
 // Request says where and how to log in.
@@ -28,7 +28,7 @@ type Request struct {
 	// Browser opens an address; nil if there is none here.
 	Browser func(ctx context.Context, address string) error
 	// Exchange gets the ID token for a code; nil asks the provider itself. Clients that have a secret need one.
-	Exchange func(context.Context, login.Code) (idToken string, err error)
+	Exchange func(context.Context, oidc.Code) (idToken string, err error)
 	// Grant does the requests of a login on another device; nil asks the provider itself. Clients that have a secret
 	// need one.
 	Grant DeviceGrant
@@ -65,16 +65,16 @@ func Run(ctx context.Context, r Request) (Result, error) {
 }
 
 func (r Request) run(ctx context.Context) (Result, error) {
-	client, err := login.NewClient(r.CA)
+	client, err := oidc.NewClient(r.CA)
 	if err != nil {
 		return Result{}, fmt.Errorf("the login provider's CA: %w", err)
 	}
 	client.Transport = endWith(ctx, client.Transport)
-	provider, err := login.Discover(ctx, client, r.Issuer)
+	provider, err := oidc.Discover(ctx, client, r.Issuer)
 	if err != nil {
 		return Result{}, err
 	}
-	f := &flow{Request: r, client: client, config: oauth2.Config{ClientID: r.ClientID, Endpoint: provider.Endpoint(), Scopes: login.ChooseScopes(provider, r.Scopes)}}
+	f := &flow{Request: r, client: client, config: oauth2.Config{ClientID: r.ClientID, Endpoint: provider.Endpoint(), Scopes: oidc.ChooseScopes(provider, r.Scopes)}}
 	offered := f.config.Endpoint.DeviceAuthURL != ""
 	if r.Device && !offered {
 		return Result{}, errors.New("the login provider offers no login on another device: log in without --device")

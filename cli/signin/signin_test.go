@@ -16,8 +16,8 @@ import (
 	"go.uber.org/goleak"
 
 	"cohort/cli/signin"
-	"cohort/coordinator/login"
-	"cohort/coordinator/login/logintest"
+	"cohort/coordinator/auth/oidc"
+	"cohort/coordinator/auth/oidc/oidctest"
 	"cohort/coordinator/wire"
 )
 
@@ -59,14 +59,14 @@ func get(ctx context.Context, address string) (page string, status int, landed *
 	return string(text), answer.StatusCode, answer.Request.URL
 }
 
-func requestTo(p *logintest.Provider, open func(context.Context, string) error) signin.Request {
-	return signin.Request{Issuer: p.URL, ClientID: logintest.ClientID, Browser: open, Out: io.Discard}
+func requestTo(p *oidctest.Provider, open func(context.Context, string) error) signin.Request {
+	return signin.Request{Issuer: p.URL, ClientID: oidctest.ClientID, Browser: open, Out: io.Discard}
 }
 
 // identify has a coordinator check what a login gave.
-func identify(t *testing.T, p *logintest.Provider, r signin.Result) login.Person {
+func identify(t *testing.T, p *oidctest.Provider, r signin.Result) oidc.Person {
 	t.Helper()
-	v, err := login.NewVerifier(login.Config{Issuer: p.URL, ClientID: logintest.ClientID, Groups: map[string]wire.Access{"research": "operator"}})
+	v, err := oidc.NewVerifier(oidc.Config{Issuer: p.URL, ClientID: oidctest.ClientID, Groups: map[string]wire.Access{"research": "operator"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func refused(t *testing.T, err error, want ...string) {
 
 func TestALoginThroughTheBrowser(t *testing.T) {
 	t.Parallel()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	var b browser
 	var out strings.Builder
 	r := requestTo(p, b.open)
@@ -118,7 +118,7 @@ func TestALoginThroughTheBrowser(t *testing.T) {
 
 func TestScopesThatAreNamedAreAskedFor(t *testing.T) {
 	t.Parallel()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	var b browser
 	r := requestTo(p, b.open)
 	r.Scopes = []string{"roles", "openid"}
@@ -133,14 +133,14 @@ func TestScopesThatAreNamedAreAskedFor(t *testing.T) {
 
 func TestACodeMayBeExchangedElsewhere(t *testing.T) {
 	t.Parallel()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	p.SetSecret("hidden")
 	var b browser
 	r := requestTo(p, b.open)
 	_, err := signin.Run(t.Context(), r)
 	b.pending.Wait()
 	refused(t, err, "invalid_client", "how it is registered")
-	r.Exchange = func(_ context.Context, c login.Code) (string, error) {
+	r.Exchange = func(_ context.Context, c oidc.Code) (string, error) {
 		if c.Code == "" || c.Verifier == "" || !strings.HasPrefix(c.RedirectURI, "http://127.0.0.1:") {
 			t.Errorf("code %+v", c)
 		}
@@ -154,7 +154,7 @@ func TestACodeMayBeExchangedElsewhere(t *testing.T) {
 
 func TestAReloadedPageDoesNotUseTheCodeAgain(t *testing.T) {
 	t.Parallel()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	var back string
 	r := requestTo(p, func(ctx context.Context, address string) error {
 		asked, err := url.Parse(address)
@@ -166,7 +166,7 @@ func TestAReloadedPageDoesNotUseTheCodeAgain(t *testing.T) {
 		return new(browser).open(ctx, back)
 	})
 	exchanges := 0
-	r.Exchange = func(ctx context.Context, _ login.Code) (string, error) {
+	r.Exchange = func(ctx context.Context, _ oidc.Code) (string, error) {
 		if exchanges++; exchanges == 1 {
 			if page, _, _ := get(ctx, back); !strings.Contains(page, "Already answered") {
 				t.Errorf("the page loaded again is %s", page)
@@ -185,7 +185,7 @@ func TestErrorsOfTheProviderAreShownHereAndInTheBrowser(t *testing.T) {
 		"/auth":  {"access_denied", "the login was refused or given up"},
 		"/token": {"server_error", "server_error (as the test wants)"},
 	} {
-		p := logintest.Start(t)
+		p := oidctest.Start(t)
 		p.Refuse(path, c.code)
 		var b browser
 		_, err := signin.Run(t.Context(), requestTo(p, b.open))
@@ -195,7 +195,7 @@ func TestErrorsOfTheProviderAreShownHereAndInTheBrowser(t *testing.T) {
 			t.Errorf("%s: the browser shows %s", path, b.page)
 		}
 	}
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	p.Announce("authorization_endpoint", "file:///etc/passwd")
 	_, err := signin.Run(t.Context(), requestTo(p, new(browser).open))
 	refused(t, err, "names no address to log in at")
@@ -206,7 +206,7 @@ func TestErrorsOfTheProviderAreShownHereAndInTheBrowser(t *testing.T) {
 
 func TestOnlyTheAnswerToThisLoginCounts(t *testing.T) {
 	t.Parallel()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	var b browser
 	got, err := signin.Run(t.Context(), requestTo(p, func(ctx context.Context, address string) error {
 		asked, err := url.Parse(address)
@@ -240,7 +240,7 @@ func TestOnlyTheAnswerToThisLoginCounts(t *testing.T) {
 
 func TestALoginEndsByCtrlCAndByItsLimit(t *testing.T) {
 	t.Parallel()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	p.OfferDevice()
 	for _, device := range []bool{false, true} {
 		ctx, interrupt := context.WithCancel(t.Context())
@@ -265,7 +265,7 @@ func TestCtrlCDoesNotWaitForAProviderThatHangs(t *testing.T) {
 		<-r.Context().Done()
 	}))
 	defer hanging.Close()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	p.Announce("device_authorization_endpoint", hanging.URL)
 	r, began := requestTo(p, nil), time.Now()
 	if _, err := signin.Run(ctx, r); !errors.Is(err, context.Canceled) || time.Since(began) > 5*time.Second {
@@ -279,7 +279,7 @@ func (w writer) Write(b []byte) (int, error) { w(string(b)); return len(b), nil 
 
 func TestALoginOnAnotherDevice(t *testing.T) {
 	t.Parallel()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	r := requestTo(p, new(browser).open)
 	r.Device = true
 	_, err := signin.Run(t.Context(), r)
@@ -306,12 +306,12 @@ func TestALoginOnAnotherDevice(t *testing.T) {
 
 // A client with a secret asks through the coordinator, which has it, as rarely as the provider wants.
 func TestALoginOnAnotherDeviceOfAClientWithASecret(t *testing.T) {
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	p.OfferDevice()
 	p.SetSecret("hidden")
 	t.Setenv("COHORT_TEST_LOGIN", "hidden")
-	coordinator, err := login.NewVerifier(login.Config{
-		Issuer: p.URL, ClientID: logintest.ClientID, ClientSecret: "env:COHORT_TEST_LOGIN", Groups: map[string]wire.Access{"research": "operator"},
+	coordinator, err := oidc.NewVerifier(oidc.Config{
+		Issuer: p.URL, ClientID: oidctest.ClientID, ClientSecret: "env:COHORT_TEST_LOGIN", Groups: map[string]wire.Access{"research": "operator"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -331,7 +331,7 @@ func TestALoginOnAnotherDeviceOfAClientWithASecret(t *testing.T) {
 // A provider may offer the device grant, but not to this client.
 func TestWithoutABrowserTheAddressIsShown(t *testing.T) {
 	t.Parallel()
-	p := logintest.Start(t)
+	p := oidctest.Start(t)
 	p.OfferDevice()
 	p.Refuse("/device", "unauthorized_client")
 	var b browser

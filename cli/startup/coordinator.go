@@ -15,15 +15,15 @@ import (
 	"time"
 
 	"cohort/coordinator"
-	"cohort/coordinator/alert/notify"
-	"cohort/coordinator/audit"
-	"cohort/coordinator/backup"
-	"cohort/coordinator/consensus"
-	"cohort/coordinator/gossip"
+	"cohort/coordinator/auth/oidc"
+	"cohort/coordinator/auth/pki"
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/gossip"
+	"cohort/coordinator/cluster/rejoin"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/login"
-	"cohort/coordinator/pki"
-	"cohort/coordinator/rejoin"
+	"cohort/coordinator/ops/alert/notify"
+	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
@@ -44,7 +44,7 @@ type Coordinator struct {
 	TLS                        TLS
 	Version                    string
 	Logger                     *slog.Logger
-	Login                      login.Config       // checked; zero: people have tokens alone
+	Login                      oidc.Config        // checked; zero: people have tokens alone
 	Origins                    []string           // checked; whose pages may use the routes for applications
 	AdminToken                 string             // empty: nobody may pass over gates
 	MaskKey                    []byte             // see coordinator.Config
@@ -187,7 +187,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		return config, err
 	}
 	if !w.Login.IsZero() {
-		if config.Login, err = login.NewVerifier(w.Login); err != nil {
+		if config.Login, err = oidc.NewVerifier(w.Login); err != nil {
 			return config, err
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
-	"cohort/coordinator/metrics/machine"
-	"cohort/coordinator/pki"
+	"cohort/coordinator/auth/pki"
+	"cohort/coordinator/ops/metrics/machine"
 	"cohort/dataplane/support/panics"
 	"cohort/worker"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"cohort/coordinator/membership"
+	"cohort/coordinator/cluster/membership"
 	"cohort/dataplane/atrest"
 )
 

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
-	"cohort/coordinator/pki"
 	"cohort/coordinator/wire"
 )
 

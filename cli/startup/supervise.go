@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"cohort/coordinator"
-	"cohort/coordinator/alert/notify"
-	"cohort/coordinator/backup"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/alert/notify"
+	"cohort/coordinator/ops/backup"
 	"cohort/dataplane/atrest"
 )
 

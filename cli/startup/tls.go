@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
+	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
-	"cohort/coordinator/gossip"
-	"cohort/coordinator/pki"
+	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/support/sleep"

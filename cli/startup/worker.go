@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"cohort/coordinator/client"
-	"cohort/coordinator/gossip"
+	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"

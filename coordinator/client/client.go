@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/coordinator/access"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"cohort/coordinator/client"
-	"cohort/coordinator/simnet"
+	"cohort/coordinator/cluster/simnet"
 	"cohort/coordinator/wire"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"cohort/coordinator/client"
-	"cohort/coordinator/simnet"
+	"cohort/coordinator/cluster/simnet"
 )
 
 // A machine with much to do takes a while for the first handshake. That its certificate is not trusted is said all the same,

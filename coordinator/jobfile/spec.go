@@ -1,6 +1,6 @@
 // Package jobfile defines job files, and the sections of a coordinator's configuration file that
 // concern jobs: their types, defaults and checks. ParseSpec reports all faults of a file at
-// once, each with its line. Package schedule turns a file into stages.
+// once, each with its line. Package placement turns a file into stages.
 package jobfile
 
 import (

@@ -10,7 +10,7 @@ import (
 // FeatureLevel is the highest level of commands and formats that this binary knows. A
 // leader proposes no command above the level that the state holds, and what a release
 // before could not read is written only where View.Level() is at least the level that it
-// came with (coordinator/state/DESIGN.md, "A new feature level").
+// came with (coordinator/cluster/state/DESIGN.md, "A new feature level").
 const FeatureLevel = 16
 
 // LevelVersions is the feature level from which on workers report the versions of stages

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/coordinator/scoring"
+	"cohort/coordinator/serving/scoring"
 	"cohort/dataplane/format/jsonscan"
 )
 

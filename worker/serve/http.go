@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cohort/coordinator/scoring"
+	"cohort/coordinator/serving/scoring"
 )
 
 // largeBody is the size in bytes above which a request is large: the gateway gives it more time.

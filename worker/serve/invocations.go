@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"cohort/coordinator/scoring"
+	"cohort/coordinator/serving/scoring"
 )
 
 // handleInvocations answers with the probability of each skill's next answer being correct, after

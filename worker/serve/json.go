@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"cohort/coordinator/scoring"
+	"cohort/coordinator/serving/scoring"
 	"cohort/dataplane/format/jsonscan"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/scoring/scoringtest"
+	"cohort/coordinator/serving/scoring/scoringtest"
 )
 
 func TestReplica_RejectsOversizedRequestsBeforeDecoding(t *testing.T) {

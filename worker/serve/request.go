@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cohort/coordinator/scoring"
+	"cohort/coordinator/serving/scoring"
 	"cohort/dataplane"
 	"cohort/dataplane/format/jsonscan"
 	"cohort/dataplane/table/value"

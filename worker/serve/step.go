@@ -7,7 +7,7 @@ import (
 	"math"
 	"net/http"
 
-	"cohort/coordinator/scoring"
+	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/format/jsonscan"
 	"cohort/dataplane/table/value"

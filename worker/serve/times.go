@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"cohort/coordinator/scoring"
+	"cohort/coordinator/serving/scoring"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/value"
 )

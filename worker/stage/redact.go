@@ -1,7 +1,7 @@
 package stage
 
 import (
-	"cohort/coordinator/privacy"
+	"cohort/coordinator/ops/privacy"
 	"cohort/coordinator/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"cohort/coordinator/schedule"
+	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -23,7 +23,7 @@ func runTune(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResult
 	if err != nil {
 		return r, err
 	}
-	study := schedule.Study(set)
+	study := placement.Study(set)
 	if err := study.Check(); err != nil {
 		return r, inputf("tune: %v", err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/schedule"
+	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt/tune"
@@ -30,7 +30,7 @@ func studySettings() wire.TuneSettings {
 // inputs of the study's stage.
 func (b *stageRunner) trials(s wire.TuneSettings, value func(number, rung int) float64) map[string]string {
 	b.t.Helper()
-	study, in := schedule.Study(s), map[string]string{}
+	study, in := placement.Study(s), map[string]string{}
 	var results []tune.Result
 	known := map[string]bool{}
 	for start, done := study.Next(nil); !done; start, done = study.Next(results) {

@@ -1,0 +1,130 @@
+package routes
+
+import (
+	"net/http"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/auth/pki"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// serveAccess serves tokens, authorities and certificates.
+func (a *api) serveAccess() {
+	a.handle("GET /v1/whoami", func(w http.ResponseWriter, r *http.Request) error {
+		id := access.Of(r.Context())
+		return writeAnswer(w, 0, wire.WhoAmI{Name: id.Name, Role: id.Role})
+	})
+	a.handleOnLeader("GET /v1/tokens", a.listTokens)
+	a.handleOnLeader("POST /v1/tokens", a.createToken)
+	a.handleOnLeader("POST /v1/tokens/{id}/revoke", func(w http.ResponseWriter, r *http.Request) error {
+		return a.proposeForID(w, r, wire.CmdDeleteToken, wire.DeleteToken{ID: r.PathValue("id")})
+	})
+	a.handle("GET /v1/ca", a.listAuthorities)
+	a.handleOnLeader("POST /v1/ca/rotate", a.rotateAuthority)
+	a.handleOnLeader("POST /v1/certificates", a.issueCertificate)
+	a.serveLogin()
+}
+
+func (a *api) listTokens(w http.ResponseWriter, r *http.Request) error {
+	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
+		all := []wire.Token{}
+		for _, t := range v.Tokens(on) {
+			shown := *t
+			shown.Hash = ""
+			all = append(all, shown)
+		}
+		return all, nil
+	})
+}
+
+// createToken adds a token whose secret the caller has drawn. So a request that is sent again, as its
+// answer was lost, makes no second token.
+func (a *api) createToken(w http.ResponseWriter, r *http.Request) error {
+	t, err := service.ReadJSON[wire.Token](r)
+	if err != nil {
+		return err
+	}
+	if t.Name == "" {
+		return invalidRequest("a token needs a name: who or what will have it?")
+	}
+	if t.Name == wire.FirstAdmin {
+		return invalidRequest("the name %q is that of the cluster's first token: choose another", t.Name)
+	}
+	if (t.Role == wire.AccessNode) != (t.Node != "") {
+		return invalidRequest("a token of the role node says what joins with it, coordinator or worker; others don't")
+	}
+	t.ID, t.By, t.Created = access.TokenID(t.Hash), access.Of(r.Context()).Name, time.Now().UnixMilli()
+	return a.proposeForID(w, r, wire.CmdPutToken, wire.PutToken{Token: t})
+}
+
+func (a *api) listAuthorities(w http.ResponseWriter, _ *http.Request) error {
+	reply := wire.CAReply{Authorities: pki.Public(a.State.Read().Authorities(nil), time.Now())}
+	if len(reply.Authorities) == 0 && !a.Consensus.CaughtUp() {
+		return a.noLeader()
+	}
+	for k := range reply.Authorities {
+		reply.Authorities[k].Gossip = nil
+	}
+	return writeAnswer(w, 0, reply)
+}
+
+// leastGrace is how long an authority stays trusted at least after another one took its place: all
+// nodes know of the new one by then.
+const leastGrace = 10 * time.Minute
+
+func (a *api) rotateAuthority(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.RotateCARequest](r)
+	if err != nil {
+		return err
+	}
+	grace := time.Duration(q.GraceMS) * time.Millisecond
+	if grace < leastGrace {
+		return invalidRequest("a grace of %v is too short: nodes need %v to learn of the new authority", grace, leastGrace)
+	}
+	all, now := a.State.Read().Authorities(nil), time.Now()
+	if len(all) == 0 {
+		return noAuthority()
+	}
+	next, err := pki.NewAuthority(now, &all[0])
+	if err != nil {
+		return err
+	}
+	return a.proposeForID(w, r, wire.CmdPutAuthority, wire.PutAuthority{
+		Authority: next, After: all[0].ID, Until: now.Add(grace).UnixMilli(),
+	})
+}
+
+func noAuthority() error {
+	return &wire.Error{
+		Code: wire.CodeConflict, Message: "this cluster has no certificate authority: its coordinators run without TLS",
+	}
+}
+
+// issueCertificate signs the certificate of a node, which has a token for that or a certificate
+// already.
+func (a *api) issueCertificate(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.CertificateRequest](r)
+	if err != nil {
+		return err
+	}
+	id := access.Of(r.Context())
+	if id.Node != q.Role || id.NodeID != q.ID && (id.NodeID != "" || !id.Joining) {
+		return &wire.Error{
+			Code:    wire.CodeDenied,
+			Message: "this token or certificate is not for " + string(q.Role) + " " + q.ID + ": make one with \"cohort operator join-token\"",
+		}
+	}
+	all, now := a.State.Read().Authorities(nil), time.Now()
+	if len(all) == 0 {
+		return noAuthority()
+	}
+	cert, err := pki.Issue(all[0], q, now)
+	if err != nil {
+		return invalidRequest("%v", err)
+	}
+	a.Logger.Info("certificate issued", "node", q.ID, "role", q.Role, "by", id.Name)
+	return writeAnswer(w, 0, wire.CertificateReply{Cert: cert, Authorities: pki.Public(all, now)})
+}

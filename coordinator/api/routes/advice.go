@@ -1,0 +1,51 @@
+package routes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dkt/checkpoint"
+)
+
+// getVersionAdvice responds with the advice for a version.
+func (a *api) getVersionAdvice(w http.ResponseWriter, r *http.Request) error {
+	view := a.State.Read()
+	v, err := findVersion(view, nil, r.PathValue("model"), r.PathValue("version"))
+	if err != nil {
+		return err
+	}
+	advice, err := adviseOn(r.Context(), a.Blobs, &v.ModelVersion)
+	if err != nil && !errors.Is(err, lake.ErrNotFound) { // a version whose files are lost makes no predictions
+		return fmt.Errorf("advice for %s: %w", versionRef(&v.ModelVersion), err)
+	}
+	return writeAnswer(w, view.Index(), advice)
+}
+
+// adviseOn advises retraining a version that reads pauses and has no floor on forgetting. Only the weights file says whether
+// the training data had times.
+func adviseOn(ctx context.Context, b lake.Blobs, v *wire.ModelVersion) (advice wire.VersionAdvice, err error) {
+	if v.External != nil || !v.HasWeights() {
+		return advice, nil
+	}
+	manifest, err := service.ReadManifest(ctx, b, v)
+	if err != nil || !manifest.Spec.ForgetsWithoutBound() {
+		return advice, err
+	}
+	_, model, err := checkpoint.LoadWeights(ctx, b, v.Weights)
+	if err != nil || model.Shape.Clocks == 0 {
+		return advice, err
+	}
+	advice.Retrain = "Retrain this model: after a long pause, it can predict less for a strong student than for a new one. "
+	if manifest.Spec.Forgetting == jobfile.ForgettingUnbounded {
+		advice.Retrain += "Remove model.forgetting from its job file and run the job again."
+	} else {
+		advice.Retrain += "Run its job file again; new jobs have a floor on forgetting once the cluster upgrade is finished."
+	}
+	return advice, nil
+}

@@ -1,0 +1,190 @@
+package routes
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/auth/pki"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// headerFor has, as JSON, who sent a request that a coordinator forwards. It counts only from a
+// coordinator; without TLS only the address does.
+const headerFor = "Cohort-For"
+
+// admit finds out who sent a request and whether they may use a route, and returns the request with
+// their identity. Connections without TLS are those of a cluster on loopback or on a trusted network,
+// where everybody may do everything.
+func (a *api) admit(pattern string, r *http.Request) (*http.Request, error) {
+	id, err := a.identify(r)
+	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNoLeader {
+		return r, err // it says nothing about who asks
+	}
+	if err == nil {
+		err = checkAccess(pattern, id, r.PathValue("node"))
+	}
+	if r.TLS != nil && !id.Proven && (err != nil || strings.HasPrefix(pattern, "POST /v1/login")) {
+		if from, _, _ := net.SplitHostPort(r.RemoteAddr); a.refusals.tooMany(from) {
+			return r, &wire.Error{Code: wire.CodeTooMany, Message: "too many requests from this address were refused: wait a minute"}
+		}
+	}
+	if err != nil {
+		return r, err
+	}
+	return r.WithContext(access.With(r.Context(), id)), nil
+}
+
+// identify returns who sent a request.
+func (a *api) identify(r *http.Request) (access.Identity, error) {
+	id := access.Identity{Name: r.Header.Get(wire.HeaderActor)}
+	id.From, _, _ = net.SplitHostPort(r.RemoteAddr) // empty in a simulation
+	var forwarded access.Identity
+	if text := r.Header.Get(headerFor); text != "" && json.Unmarshal([]byte(text), &forwarded) != nil {
+		return id, invalidRequest("the header %s is wrong", headerFor)
+	}
+	if r.TLS == nil {
+		id.Role, id.From = wire.AccessAdmin, cmp.Or(forwarded.From, id.From)
+	} else if role, node := pki.Peer(*r.TLS); role == wire.RoleCoordinator && r.Header.Get(headerFor) != "" {
+		return forwarded, nil
+	} else if role != "" {
+		return access.Identity{
+			Name: string(role) + " " + node, Role: wire.AccessNode, From: id.From, Proven: true, Node: role, NodeID: node,
+		}, nil
+	}
+	text, ok := access.BearerToken(r.Header)
+	if !ok {
+		return id, nil
+	}
+	proven, err := a.holderOf(r.Context(), text, id)
+	if err != nil && r.TLS == nil {
+		return id, nil // only isAdmin asks for a token there
+	}
+	return proven, err
+}
+
+// holderOf returns the identity of who has a token, beginning with what is known of them already.
+func (a *api) holderOf(ctx context.Context, text string, id access.Identity) (access.Identity, error) {
+	secret, _ := access.ParseToken(text)
+	id.Proven = true
+	if a.isAdminToken(secret) {
+		id.Role = wire.AccessAdmin
+		return id, nil
+	}
+	t, ok := a.findToken(ctx, access.HashSecret(secret))
+	if !ok && !a.Consensus.CaughtUp() {
+		return access.Identity{}, a.noLeader()
+	}
+	if !ok {
+		return access.Identity{}, &wire.Error{Code: wire.CodeUnauthenticated, Message: "the token is not one of this cluster, or was revoked"}
+	}
+	if t.Expires != 0 && time.Now().UnixMilli() >= t.Expires {
+		return access.Identity{}, &wire.Error{
+			Code: wire.CodeUnauthenticated, Message: "the token " + t.Name + " has expired on " + time.UnixMilli(t.Expires).UTC().Format(time.DateTime),
+		}
+	}
+	id.Name, id.Role, id.Node, id.NodeID = t.Name, t.Role, t.Node, t.NodeID
+	id.Joining = t.Role == wire.AccessNode
+	return id, nil
+}
+
+// replicationWait is how long a follower waits for a token that the leader may have made just now.
+const replicationWait = 500 * time.Millisecond
+
+// findToken returns the token whose secret has a hash.
+func (a *api) findToken(ctx context.Context, hash string) (*wire.Token, bool) {
+	ctx, cancel := context.WithTimeout(ctx, replicationWait)
+	defer cancel()
+	for {
+		v, on := a.State.Read(), &state.Watch{}
+		if t, ok := v.TokenOf(hash); ok {
+			return t, true
+		}
+		_, leads := a.Consensus.Serving() //nolint:contextcheck // only whether it leads
+		if v.Tokens(on); leads || on.Wait(ctx) != nil {
+			return nil, false
+		}
+	}
+}
+
+// isAdminToken reports whether a secret is that of the coordinators' files. Hashes have equal lengths,
+// so that the time of the comparison does not reveal the secret's length.
+func (a *api) isAdminToken(secret string) bool {
+	want, got := sha256.Sum256([]byte(a.AdminToken)), sha256.Sum256([]byte(secret))
+	return a.AdminToken != "" && subtle.ConstantTimeCompare(want[:], got[:]) == 1
+}
+
+// kindOf returns which kind of caller somebody is.
+func kindOf(id access.Identity) callers {
+	switch {
+	case id.Role != wire.AccessNode:
+		return callersOf[id.Role]
+	case id.Joining:
+		return joining
+	case id.Node == wire.RoleCoordinator:
+		return coordinator
+	case id.Node == wire.RoleWorker:
+		return worker
+	}
+	return 0
+}
+
+// checkAccess returns an error unless somebody may use a route. node is the one that the path names.
+func checkAccess(pattern string, id access.Identity, node string) error {
+	may, kind := routes[pattern].callers, kindOf(id)
+	open := !id.Proven && id.Role == wire.AccessAdmin // a connection without TLS
+	switch {
+	case open && may != 0:
+		return nil
+	case may&kind == 0 && kind == stranger:
+		return &wire.Error{
+			Code:    wire.CodeUnauthenticated,
+			Message: "this cluster wants to know who asks: \"cohort login\", or send a token (COHORT_TOKEN, or the header Authorization: Bearer)",
+		}
+	case may&kind == 0:
+		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " may not do this: it takes the role " + rolesOf(may)}
+	case kind == worker && routes[pattern].traits&own != 0 && node != id.NodeID:
+		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " is not worker " + node}
+	}
+	return nil
+}
+
+// rolesOf lists the roles that may use a route.
+func rolesOf(may callers) string {
+	var names []string
+	for _, role := range wire.Roles() {
+		if may&callersOf[role] != 0 {
+			names = append(names, string(role))
+		}
+	}
+	if len(names) == 0 { // nobody can be given the role of a node
+		names = append(names, string(wire.AccessNode))
+	}
+	return strings.Join(names, " or ")
+}
+
+// isAdmin reports whether a request is that of an admin who has said so by a token. A wrong token is
+// an error, since whoever sends one relies on it.
+func (a *api) isAdmin(r *http.Request) (bool, error) {
+	id := access.Of(r.Context())
+	if !id.Proven && r.Header.Get("Authorization") != "" {
+		return false, &wire.Error{Code: wire.CodeDenied, Message: "the token is not the cluster's admin token"}
+	}
+	return id.Proven && id.Role == wire.AccessAdmin, nil
+}
+
+// forwardIdentity tells the leader who sent a request.
+func forwardIdentity(r *http.Request, header http.Header) error {
+	text, err := json.Marshal(access.Of(r.Context()))
+	header.Set(headerFor, string(text))
+	return err
+}

@@ -1,0 +1,106 @@
+package routes
+
+import (
+	"net/http"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cron"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+)
+
+// mostParallel bounds how many runs of a backfill go on at once.
+const mostParallel = 100
+
+func (a *api) startBackfill(w http.ResponseWriter, r *http.Request) error {
+	b, _, err := a.readBackfill(r)
+	if err != nil {
+		return err
+	}
+	return a.proposeForID(w, r, wire.CmdPutBackfill, wire.PutBackfill{Backfill: b})
+}
+
+// planBackfill answers what a backfill would run, and starts nothing.
+func (a *api) planBackfill(w http.ResponseWriter, r *http.Request) error {
+	b, times, err := a.readBackfill(r)
+	if err != nil {
+		return err
+	}
+	return writeAnswer(w, a.State.Read().Index(), wire.BackfillPlan{
+		From: b.From, To: b.To, Total: b.Total, First: times[0], Last: times[len(times)-1], Parallel: b.Parallel, Priority: b.Priority,
+	})
+}
+
+// readBackfill returns the backfill that a request describes, and its firings, of which there is at least one.
+func (a *api) readBackfill(r *http.Request) (b wire.Backfill, times []int64, err error) {
+	q, err := service.ReadJSON[wire.BackfillRequest](r)
+	if err != nil {
+		return b, nil, err
+	}
+	s, err := a.findSchedule(r)
+	if err != nil {
+		return b, nil, err
+	}
+	b = wire.Backfill{
+		Schedule: s.Name, Kind: s.Kind, Priority: placement.BackfillPriority(s.Priority), Spec: s.Spec, SpecHash: s.SpecHash,
+		Cron: s.When.Cron, Zone: s.When.Zone, Parallel: q.Parallel, StopOnFailure: q.StopOnFailure,
+	}
+	if q.Priority != nil {
+		b.Priority = *q.Priority
+	}
+	if q.Parallel < 1 || q.Parallel > mostParallel {
+		return b, nil, invalidRequest("parallel is %d; want 1 to %d", q.Parallel, mostParallel)
+	}
+	if b.Priority < -100 || b.Priority > 100 {
+		return b, nil, invalidRequest("priority is %d; want -100 to 100", b.Priority)
+	}
+	times, err = fillRange(&b, q, s.When)
+	return b, times, err
+}
+
+// fillRange sets the bounds of a backfill, and returns the firings between them.
+func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSpec) (times []int64, err error) {
+	zone, err := cron.Zone(when.Zone)
+	if err != nil {
+		return nil, invalidRequest("schedule: %v", err)
+	}
+	if b.From, err = cron.Moment(q.From, zone); err != nil {
+		return nil, invalidRequest("from: %v", err)
+	}
+	if b.To, err = cron.Moment(q.To, zone); err != nil {
+		return nil, invalidRequest("to: %v", err)
+	}
+	if b.From >= b.To {
+		return nil, invalidRequest("to is %s, not after from %s", q.To, q.From)
+	}
+	if b.To > time.Now().UnixMilli() {
+		return nil, invalidRequest("to is %s, which is yet to come: a backfill is of the past", q.To)
+	}
+	line, err := when.Line()
+	if err != nil {
+		return nil, invalidRequest("schedule: %v", err)
+	}
+	times = line.Between(b.From, b.To, placement.MostBackfill+1)
+	switch {
+	case len(times) == 0:
+		return nil, invalidRequest("nothing fires from %s to %s", q.From, q.To)
+	case len(times) > placement.MostBackfill:
+		return nil, invalidRequest("more than %d firings from %s to %s: take a part of them", placement.MostBackfill, q.From, q.To)
+	}
+	b.Total, b.Next = len(times), times[0]
+	return times, nil
+}
+
+func (a *api) stopBackfill(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.StopRequest](r)
+	if err != nil {
+		return err
+	}
+	id := r.PathValue("id")
+	if b, ok := a.State.Read().Backfill(nil, id); !ok || b.Schedule != r.PathValue("name") {
+		return notFound("backfill", id)
+	}
+	return a.proposeForID(w, r, wire.CmdStopBackfill, wire.StopBackfill{ID: id, Reason: q.Reason, CheckIndex: q.CheckIndex})
+}

@@ -1,0 +1,78 @@
+package routes_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/wire"
+)
+
+const nightly = `name: nightly
+kind: graph
+schedule: {cron: "0 3 * * *", zone: Europe/Berlin}
+stages: [{name: a, kind: noop}]
+`
+
+func TestABackfillIsPlannedBeforeItStarts(t *testing.T) {
+	b := newBench(t)
+	ctx := t.Context()
+	if _, err := b.api.PutSchedule(ctx, wire.ScheduleRequest{Spec: nightly}); err != nil {
+		t.Fatal(err)
+	}
+	// Summer time begins on 2026-03-29: that day's firing is 23 hours after the one before.
+	q := wire.BackfillRequest{From: "2026-03-28", To: "2026-03-31", Parallel: 2}
+	got, err := b.api.PlanBackfill(ctx, "nightly", q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ms := func(text string) int64 {
+		at, err := time.Parse(time.RFC3339, text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return at.UnixMilli()
+	}
+	want := wire.BackfillPlan{
+		From: ms("2026-03-28T00:00:00+01:00"), To: ms("2026-03-31T00:00:00+02:00"), Total: 3,
+		First: ms("2026-03-28T03:00:00+01:00"), Last: ms("2026-03-30T03:00:00+02:00"), Parallel: 2, Priority: -50,
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+	if s, err := b.api.Schedule(ctx, "nightly"); err != nil || len(s.Backfills) > 0 {
+		t.Errorf("a plan started %+v, %v", s.Backfills, err)
+	}
+	q.To = q.From
+	if _, err := b.api.PlanBackfill(ctx, "nightly", q); code(err) != wire.CodeInvalid {
+		t.Errorf("an empty range: %v", err)
+	}
+}
+
+func TestAScheduleSaysWhenItFiresNext(t *testing.T) {
+	b := newBench(t)
+	ctx := t.Context()
+	if _, err := b.api.PutSchedule(ctx, wire.ScheduleRequest{Spec: nightly}); err != nil {
+		t.Fatal(err)
+	}
+	s, err := b.api.Schedule(ctx, "nightly")
+	if err != nil || len(s.Upcoming) != 5 || s.Upcoming[0] != s.Next {
+		t.Fatalf("next %d, then %v; %v", s.Next, s.Upcoming, err)
+	}
+	zone, err := time.LoadLocation("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for k, ms := range s.Upcoming {
+		if at := time.UnixMilli(ms).In(zone); at.Hour() != 3 || k > 0 && at.YearDay() == time.UnixMilli(s.Upcoming[k-1]).In(zone).YearDay() {
+			t.Errorf("firing %d is at %s", k, at)
+		}
+	}
+	if _, err := b.api.PauseSchedule(ctx, "nightly", wire.CheckRequest{}); err != nil {
+		t.Fatal(err)
+	}
+	if s, err = b.api.Schedule(ctx, "nightly"); err != nil || len(s.Upcoming) != 0 {
+		t.Errorf("it is paused, and fires at %v; %v", s.Upcoming, err)
+	}
+}

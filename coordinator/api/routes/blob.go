@@ -1,0 +1,86 @@
+package routes
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// blobHash returns the hash in a request's path.
+func blobHash(r *http.Request) (string, error) {
+	hash := r.PathValue("hash")
+	if !lake.ValidHash(hash) {
+		return "", &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%q is no SHA-256 in lower-case hex", hash)}
+	}
+	return hash, nil
+}
+
+// serveBlobs serves the blobs of a store below a path.
+func (a *api) serveBlobs(path string, store lake.Blobs) {
+	get := func(w http.ResponseWriter, r *http.Request) error { return a.getBlob(store, w, r) }
+	a.handle("GET "+path+"/{hash}", get)
+	a.handle("HEAD "+path+"/{hash}", get)
+	a.handle("PUT "+path+"/{hash}", func(w http.ResponseWriter, r *http.Request) error { return putBlob(store, w, r) })
+}
+
+func (a *api) getBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) error {
+	hash, err := blobHash(r)
+	if err != nil {
+		return err
+	}
+	if r.Method == http.MethodHead {
+		has, err := store.Has(r.Context(), hash)
+		if err == nil && !has {
+			err = notFound("blob", hash)
+		}
+		return err
+	}
+	b, err := store.Get(r.Context(), hash)
+	if err != nil {
+		return err
+	}
+	defer b.Close() //nolint:errcheck // read only
+	w.Header().Set("Content-Type", "application/octet-stream")
+	_, err = io.Copy(w, b)
+	if errors.Is(err, lake.ErrCorrupt) {
+		// All bytes were sent. Cutting the response off would look like a lost connection, which
+		// clients retry for ever; so they check the hash of what they get.
+		a.Logger.Error("a blob is not what it was", "hash", hash, "error", err)
+		return nil
+	}
+	if err != nil {
+		a.Logger.Warn("a blob broke off", "hash", hash, "error", err)
+		panic(http.ErrAbortHandler) // so that the client notices that the blob is incomplete
+	}
+	return nil
+}
+
+func putBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) error {
+	hash, err := blobHash(r)
+	if err != nil {
+		return err
+	}
+	got, size, err := store.Put(r.Context(), r.Body)
+	if err != nil {
+		return err
+	}
+	if got != hash {
+		return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("the bytes sent hash to %s, not %s", got, hash)}
+	}
+	return writeAnswer(w, 0, map[string]any{"hash": got, "size": size})
+}
+
+// pageBlobs is the most hashes in a page of listCopies.
+const pageBlobs = 1000
+
+func (a *api) listCopies(w http.ResponseWriter, r *http.Request) error {
+	page, err := a.Copies.List(r.URL.Query().Get("after"), pageBlobs)
+	if err != nil {
+		return err
+	}
+	return writeAnswer(w, 0, page)
+}

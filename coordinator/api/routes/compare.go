@@ -1,0 +1,82 @@
+package routes
+
+import (
+	"maps"
+	"net/http"
+	"reflect"
+	"slices"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/runs"
+	"cohort/coordinator/wire"
+)
+
+// mostCompared is how many jobs a request may compare.
+const mostCompared = 500
+
+// compareJobs answers the metrics of jobs side by side, and the settings that differ. The jobs are those that
+// the request lists, or the newest of a name.
+func (a *api) compareJobs(w http.ResponseWriter, r *http.Request) error {
+	refs, name, curves := r.URL.Query()["job"], r.URL.Query().Get("name"), r.URL.Query().Get("epochs") != "no"
+	if (len(refs) == 0) == (name == "") || len(refs) > mostCompared {
+		return invalidRequest("job is given %d times: name 1 to %d jobs to compare, each with job=JOB, or all runs of a name with name=NAME", len(refs), mostCompared)
+	}
+	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
+		refs := refs
+		if name != "" {
+			for _, j := range v.JobsNamed(on, name, mostJobs) {
+				refs = append(refs, j.ID)
+			}
+		}
+		c := wire.Comparison{Runs: []wire.ComparedRun{}}
+		var settings []map[string]any
+		for _, ref := range refs {
+			j, err := service.FindJob(v, on, ref)
+			if err != nil {
+				return nil, err
+			}
+			if slices.ContainsFunc(c.Runs, func(r wire.ComparedRun) bool { return r.ID == j.ID }) {
+				return nil, invalidRequest("job %s is given twice", j.ID)
+			}
+			run, result := runs.Of(v, on, j)
+			if !curves {
+				run.Epochs = nil
+			}
+			c.Runs = append(c.Runs, run)
+			settings = append(settings, runs.Settings(j, result))
+		}
+		c.Settings = differentSettings(settings)
+		return c, nil
+	})
+}
+
+// differentSettings returns the settings, by key, that not all runs have alike. Runs whose settings
+// are nil do not count.
+func differentSettings(all []map[string]any) []wire.ComparedSetting {
+	keys := map[string]bool{}
+	for _, run := range all {
+		for key := range run {
+			keys[key] = true
+		}
+	}
+	different := []wire.ComparedSetting{}
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		s, differ := wire.ComparedSetting{Key: key, Values: make([]any, len(all))}, false
+		first := -1
+		for k, run := range all {
+			if run == nil {
+				continue
+			}
+			if first < 0 {
+				first = k
+			}
+			s.Values[k] = run[key]
+			differ = differ || !reflect.DeepEqual(run[key], s.Values[first])
+		}
+		if differ {
+			different = append(different, s)
+		}
+	}
+	return different
+}

@@ -1,0 +1,110 @@
+package routes
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/wire"
+)
+
+// CheckOrigin returns why a text is not an origin as browsers send it: scheme, host, and port unless it is the scheme's.
+func CheckOrigin(text string) error {
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
+		return fmt.Errorf("%q is no origin such as https://app.example.org: name each", text)
+	}
+	if strings.ContainsFunc(u.Host, func(r rune) bool { return r > '~' }) {
+		return fmt.Errorf("%q is not as browsers send an origin: write the host in ASCII, as xn--…", text)
+	}
+	host := strings.ToLower(u.Host)
+	if port := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]; strings.HasSuffix(host, port) {
+		host = strings.TrimSuffix(host, port)
+	}
+	if sent := u.Scheme + "://" + host; sent != text {
+		return fmt.Errorf("%q is not as browsers send an origin: write %s", text, sent)
+	}
+	return nil
+}
+
+// permissionAge is for how many seconds a browser need not ask again.
+const permissionAge = "600"
+
+// shareWithOrigins lets pages of a.Origins use the routes for applications, by the CORS protocol of the Fetch standard
+// (https://fetch.spec.whatwg.org/#http-cors-protocol). A page sends its token itself: browsers are never told to add
+// credentials of their own.
+func (a *api) shareWithOrigins(next http.Handler) http.Handler {
+	if len(a.Origins) == 0 {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked := r.Header.Get("Access-Control-Request-Method")
+		preflight := r.Method == http.MethodOptions && asked != ""
+		if !a.isShared(r, preflight, asked) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		s := &sharedWriter{ResponseWriter: w}
+		if origin := r.Header.Get("Origin"); slices.Contains(a.Origins, origin) {
+			s.origin = origin
+		}
+		if !preflight || s.origin == "" {
+			next.ServeHTTP(s, r)
+			return
+		}
+		w.Header().Set("Access-Control-Allow-Methods", asked)
+		w.Header().Set("Access-Control-Allow-Headers", strings.Join([]string{"Authorization", "Content-Type", wire.HeaderModel, wire.HeaderRequest}, ", "))
+		w.Header().Set("Access-Control-Max-Age", permissionAge)
+		s.WriteHeader(http.StatusNoContent)
+	})
+}
+
+// isShared reports whether a request is for a route that pages of other origins may use. A preflight asks for the method
+// of the request that follows.
+func (a *api) isShared(r *http.Request, preflight bool, asked string) bool {
+	if preflight {
+		r = r.Clone(r.Context())
+		r.Method = asked
+	}
+	_, pattern := a.mux.Handler(r)
+	return routes[pattern].traits&shared != 0
+}
+
+// sharedWriter adds what browsers need to know of an answer that depends on the origin. It does so last, since answers of
+// the leader and of replicas bring headers of their own.
+type sharedWriter struct {
+	http.ResponseWriter
+	origin string // that may read the answer; empty: none
+	begun  bool
+}
+
+// Unwrap is for http.ResponseController.
+func (s *sharedWriter) Unwrap() http.ResponseWriter { return s.ResponseWriter }
+
+// WriteHeader implements http.ResponseWriter.
+func (s *sharedWriter) WriteHeader(status int) {
+	if !s.begun {
+		s.begun = true
+		h := s.Header()
+		if !slices.ContainsFunc(h.Values("Vary"), func(v string) bool { return strings.Contains(v, "Origin") }) {
+			h.Add("Vary", "Origin")
+		}
+		h.Del("Access-Control-Allow-Origin")
+		h.Del("Access-Control-Expose-Headers")
+		if s.origin != "" {
+			h.Set("Access-Control-Allow-Origin", s.origin)
+			h.Set("Access-Control-Expose-Headers", strings.Join([]string{wire.HeaderModel, "Cohort-Version", wire.HeaderDegraded, "Retry-After"}, ", "))
+		}
+	}
+	s.ResponseWriter.WriteHeader(status)
+}
+
+// Write implements http.ResponseWriter.
+func (s *sharedWriter) Write(data []byte) (int, error) {
+	if !s.begun {
+		s.WriteHeader(http.StatusOK)
+	}
+	return s.ResponseWriter.Write(data)
+}

@@ -1,0 +1,43 @@
+package routes
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// checkInputs refuses a job whose commands read files that have not been uploaded.
+func (a *api) checkInputs(ctx context.Context, spec jobfile.Spec) error {
+	names := spec.StageNames()
+	for k, g := range spec.Stages {
+		for j, in := range g.Exec.Inputs {
+			if _, _, ok := names.Output(in.From); ok {
+				continue
+			}
+			if err := a.checkFile(ctx, fmt.Sprintf("stages[%d].exec.inputs[%d].from", k, j), in.From); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkFile checks that name is sha256:HASH of a blob that exists. key is the key in the job
+// file.
+func (a *api) checkFile(ctx context.Context, key, name string) error {
+	hash, ok := strings.CutPrefix(name, "sha256:")
+	if !ok {
+		return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%s: %q was not uploaded: submit with cohort job run", key, name)}
+	}
+	has, err := a.Blobs.Has(ctx, hash)
+	if err != nil {
+		return err
+	}
+	if !has {
+		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("%s: no blob %s: upload the file first", key, hash)}
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package routes
+
+import (
+	"context"
+	"io"
+	"maps"
+	"net/http"
+)
+
+// headerForwarded marks a request that a coordinator has forwarded. It is not forwarded again:
+// otherwise two coordinators that take each other for the leader would send it back and forth.
+const headerForwarded = "Cohort-Forwarded"
+
+// forward sends a request to the leader and copies the answer. It gives up when that node is no
+// longer the leader, since the next one does not know of the request.
+func (a *api) forward(w http.ResponseWriter, r *http.Request) error {
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	defer context.AfterFunc(a.Consensus.LeaderTerm(), cancel)() //nolint:contextcheck // the end of the leader's term also ends it
+	reply, err := a.askLeader(ctx, r)
+	if err != nil {
+		return err
+	}
+	defer reply.Body.Close() //nolint:errcheck // read only
+	maps.Copy(w.Header(), reply.Header)
+	w.WriteHeader(reply.StatusCode)
+	if _, err := io.Copy(w, reply.Body); err != nil {
+		a.Logger.Debug("copy of the leader's answer broke off", "error", err)
+		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
+	}
+	return nil
+}
+
+// askLeader sends a request to the leader. The caller closes the answer's body.
+func (a *api) askLeader(ctx context.Context, r *http.Request) (*http.Response, error) {
+	base := a.LeaderURL()
+	if base == "" || r.Header.Get(headerForwarded) != "" {
+		return nil, a.noLeader()
+	}
+	out, err := http.NewRequestWithContext(ctx, r.Method, base+r.URL.RequestURI(), r.Body)
+	if err != nil {
+		return nil, err
+	}
+	out.Header = r.Header.Clone()
+	out.Header.Set(headerForwarded, a.ID)
+	if err := forwardIdentity(r, out.Header); err != nil {
+		return nil, err
+	}
+	out.ContentLength = r.ContentLength
+	reply, err := a.Transport.RoundTrip(out)
+	if err != nil {
+		a.Logger.Debug("the leader does not answer", "leader", base, "error", err)
+		return nil, a.noLeader()
+	}
+	return reply, nil
+}

@@ -1,0 +1,57 @@
+package routes
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/wire"
+)
+
+func TestABodyThatIsTooLongIsRefusedAtOnce(t *testing.T) {
+	a := newGuardedAPI(t)
+	a.handle("POST /test", func(_ http.ResponseWriter, r *http.Request) error {
+		_, err := service.ReadJSON[map[string]string](r)
+		return err
+	})
+	routes["POST /test"] = route{callers: anyone}
+	defer delete(routes, "POST /test")
+	long := bytes.Repeat([]byte(" "), maxBody+1)
+	for name, body := range map[string]io.Reader{
+		"said at the beginning": bytes.NewReader(long), "found while it is read": io.MultiReader(bytes.NewReader(long)),
+	} {
+		w := httptest.NewRecorder()
+		a.mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/test", body))
+		if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "4 MiB") {
+			t.Errorf("%s: %d %s", name, w.Code, w.Body)
+		}
+	}
+}
+
+// Many wrong tokens from one address are refused without a look at them. Others, and who has a right one,
+// go on.
+func TestManyWrongTokensAreRefusedQuickly(t *testing.T) {
+	a := newGuardedAPI(t)
+	ask := func(addr, token string) int {
+		status, _ := call(t, a, "GET /v1/jobs", func(r *http.Request) {
+			r.RemoteAddr = addr + ":1"
+			withToken(token)(r)
+		})
+		return status
+	}
+	for k := range mostRefusals {
+		if status := ask("192.0.2.1", "guess"); status != http.StatusUnauthorized {
+			t.Fatalf("wrong token %d: %d", k, status)
+		}
+	}
+	if status := ask("192.0.2.1", "guess"); status != wire.CodeTooMany.Status() {
+		t.Errorf("one more: %d", status)
+	}
+	if a, b := ask("192.0.2.1", "viewer"), ask("192.0.2.2", "guess"); a != http.StatusTeapot || b != http.StatusUnauthorized {
+		t.Errorf("a right token %d, another address %d", a, b)
+	}
+}

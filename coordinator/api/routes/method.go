@@ -1,0 +1,28 @@
+package routes
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"cohort/coordinator/wire"
+)
+
+// refusePage answers requests that no route takes: 405 if the page has other methods, 404 if there is no
+// such page.
+func (a *api) refusePage(w http.ResponseWriter, r *http.Request) error {
+	var allowed []string
+	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete} {
+		other := r.Clone(r.Context())
+		other.Method = method
+		if _, pattern := a.mux.Handler(other); pattern != "" && !strings.HasSuffix(" "+pattern, " /") {
+			allowed = append(allowed, method)
+		}
+	}
+	if len(allowed) == 0 {
+		return &wire.Error{Code: wire.CodeNotFound, Message: "no such page: the API is below /v1/, and /v1/openapi.json describes it"}
+	}
+	all := strings.Join(allowed, ", ")
+	w.Header().Set("Allow", all)
+	return &wire.Error{Code: wire.CodeMethod, Message: fmt.Sprintf("this page takes %s, not %.20s", all, r.Method)}
+}

@@ -1,0 +1,159 @@
+package routes
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/getkin/kin-openapi/openapi3"
+
+	"cohort/coordinator/wire"
+)
+
+// The description has each route of the router, and no other. COHORT_UPDATE=1 writes it anew.
+func TestTheDescriptionIsThatOfTheRoutes(t *testing.T) {
+	t.Parallel()
+	want, err := json.MarshalIndent(describeAPI(t), "", " ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want = append(want, '\n')
+	if os.Getenv("COHORT_UPDATE") != "" && !t.Failed() {
+		if err := os.WriteFile("openapi.json", want, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if !bytes.Equal(want, openAPI) {
+		t.Error("openapi.json is not what follows from routes and package wire: COHORT_UPDATE=1 go test ./coordinator/api/routes -run Description")
+	}
+}
+
+// Programs read the description by the rules of OpenAPI 3.1.
+func TestTheDescriptionIsOpenAPI(t *testing.T) {
+	t.Parallel()
+	document, err := openapi3.NewLoader().LoadFromData(openAPI)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := document.Validate(t.Context()); err != nil {
+		t.Error(err)
+	}
+	if n := document.Paths.Len(); n < 80 || document.OpenAPI != "3.1.0" {
+		t.Errorf("%d paths of version %s", n, document.OpenAPI)
+	}
+}
+
+var pathParameter = regexp.MustCompile(`\{(\w+)\}`)
+
+// describeAPI returns the description of all routes in OpenAPI 3.1.
+func describeAPI(t *testing.T) object {
+	t.Helper()
+	s, paths := newSchemas(t), map[string]object{}
+	patterns := slices.Sorted(maps.Keys(routes))
+	replies := map[string]object{}
+	for _, pattern := range patterns { // first, since a type that is also sent is described as it is answered
+		replies[pattern] = s.content(routes[pattern].reply)
+	}
+	s.request = true
+	for _, pattern := range patterns {
+		o := routes[pattern]
+		if pattern == "/" || pattern == "GET /{$}" || pattern == "GET /assets/{file}" {
+			continue // of no page, and of the one that browsers show
+		}
+		if o.summary == "" {
+			t.Errorf("%s is not described: say in routes what it is for", pattern)
+		}
+		method, path, ok := strings.Cut(pattern, " ")
+		if !ok {
+			if method, path = "GET", pattern; o.body != nil {
+				method = "POST"
+			}
+		}
+		path = strings.Replace(path, "...}", "}", 1) // OpenAPI has no parameters of several segments
+		if paths[path] == nil {
+			paths[path] = object{}
+		}
+		paths[path][strings.ToLower(method)] = s.operation(method, path, o, replies[pattern])
+	}
+	return object{
+		"openapi": "3.1.0",
+		"info": object{
+			"title": "cohort", "version": "1",
+			"description": "The API of cohort's coordinators. Every write may have the header Cohort-Request-Id: " +
+				"sent again under the same id, it counts once. Fields may be added at any time.",
+		},
+		"paths": paths,
+		"components": object{
+			"schemas":         s.components,
+			"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer", "description": "\"cohort token create\" makes one"}},
+		},
+	}
+}
+
+// operation returns the description of a method of a path.
+func (s *schemas) operation(method, path string, o route, reply object) object {
+	parameters := []object{}
+	for _, m := range pathParameter.FindAllStringSubmatch(path, -1) {
+		parameters = append(parameters, object{"name": m[1], "in": "path", "required": true, "schema": object{"type": "string"}})
+	}
+	for _, p := range o.query {
+		parameters = append(parameters, object{"name": p.name, "in": "query", "description": p.text, "schema": s.of(reflect.TypeOf(p.value))})
+	}
+	success := object{"description": "Done"}
+	if reply != nil {
+		success["content"] = reply
+	}
+	out := object{
+		"summary": o.summary, "operationId": operationID(method, path), "tags": []string{tagOf(path)},
+		"responses": object{"2XX": success, "default": object{"description": "Why not", "content": s.content(wire.Error{})}},
+	}
+	if len(parameters) > 0 {
+		out["parameters"] = parameters
+	}
+	if o.body != nil {
+		out["requestBody"] = object{"content": s.content(o.body)}
+	}
+	if o.callers&stranger == 0 {
+		out["description"], out["security"] = "For the role "+rolesOf(o.callers)+".", []object{{"token": []string{}}}
+	}
+	return out
+}
+
+// content returns the media types of a body; nil if there is none.
+func (s *schemas) content(body any) object {
+	switch body := body.(type) {
+	case nil:
+		return nil
+	case media:
+		if body == anyJSON {
+			return object{string(body): object{"schema": object{}}}
+		}
+		return object{string(body): object{"schema": object{"type": "string"}}}
+	case either:
+		var all []object
+		for _, one := range body {
+			all = append(all, s.of(reflect.TypeOf(one)))
+		}
+		return object{string(anyJSON): object{"schema": object{"anyOf": all}}}
+	}
+	return object{string(anyJSON): object{"schema": s.of(reflect.TypeOf(body))}}
+}
+
+// operationID returns a name for a method of a path that no other has: getJobsJobLogs.
+func operationID(method, path string) string {
+	id := strings.ToLower(method)
+	for _, word := range regexp.MustCompile(`\w+`).FindAllString(strings.TrimPrefix(path, "/v1"), -1) {
+		id += strings.ToUpper(word[:1]) + word[1:]
+	}
+	return id
+}
+
+// tagOf returns what a path is about: the first part that is no version.
+func tagOf(path string) string {
+	return strings.Split(strings.TrimPrefix(strings.TrimPrefix(path, "/v1"), "/"), "/")[0]
+}

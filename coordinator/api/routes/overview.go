@@ -1,0 +1,48 @@
+package routes
+
+import (
+	"net/http"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+const (
+	// mostOpen is how many jobs an overview has of those that have not ended, and overviewStages how many stages of each.
+	mostOpen       = 20
+	overviewStages = 3
+)
+
+// getOverview answers what is in production, what runs, and what waits for a person. It is one request, since a browser has
+// few connections for blocking queries.
+func (a *api) getOverview(w http.ResponseWriter, r *http.Request) error {
+	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
+		o := wire.Overview{Production: a.productionModels(v, on), Open: []wire.JobView{}, Attention: v.Attention(on, a.Now().UnixMilli())}
+		open := v.JobsUnderWay(on)
+		o.OpenLeftOut = max(0, len(open)-mostOpen)
+		for _, j := range open[:len(open)-o.OpenLeftOut] {
+			view := a.jobView(v, on, j, overviewStages)
+			view.Spec = ""
+			clear(view.Result) // results may be long
+			o.Open = append(o.Open, view)
+		}
+		return o, nil
+	})
+}
+
+func (a *api) productionModels(v *state.View, on *state.Watch) []wire.ProductionModel {
+	all := []wire.ProductionModel{}
+	for _, m := range v.Models(on) {
+		p := wire.ProductionModel{Model: *m}
+		if version, ok := v.Version(on, m.Name, m.Production); ok {
+			p.AUC = version.AUC
+		}
+		if d, ok := v.Deployment(on, m.Name); ok && d.Status != wire.Ended {
+			p.Deployment = new(a.deploymentView(v, on, d))
+		}
+		if m.Production > 0 || p.Deployment != nil {
+			all = append(all, p)
+		}
+	}
+	return all
+}

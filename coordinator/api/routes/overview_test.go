@@ -1,0 +1,76 @@
+package routes_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+func TestTheOverviewHasWhatRunsBeforeWhatWaits(t *testing.T) {
+	b := newTrainingBench(t)
+	b.trainedJob("ended", "ended", "lr: 0.01", 1)
+	for k := range 25 {
+		b.must(wire.CmdSubmitJob, wire.SubmitJob{
+			Job:    wire.Job{ID: fmt.Sprint("j", k), Name: "j", Spec: "name: j"},
+			Stages: []wire.Stage{{Name: "s", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}},
+		})
+	}
+	b.place("j0/s/0")
+	var o wire.Overview
+	b.get("/v1/overview", &o)
+	if len(o.Open) != 20 || o.OpenLeftOut != 5 || o.Open[0].ID != "j0" || o.Open[1].ID != "j24" || o.Open[0].Spec != "" || len(o.Open[0].Stages) != 1 {
+		t.Errorf("%+v", o)
+	}
+	if o.Production == nil || o.Attention == nil {
+		t.Errorf("empty lists are null: %+v", o)
+	}
+}
+
+func TestMarksAreCheckedAndShown(t *testing.T) {
+	b := newTrainingBench(t)
+	b.trainedJob("demo-a1", "demo", "lr: 0.01", 2)
+	b.trainedJob("demo-a2", "demo", "lr: 0.02", 2)
+	mark := wire.MarkJob{Nickname: new("früh-2"), Starred: new(true)}
+	if b.state.Read().Level() < wire.FeatureLevel {
+		if _, err := b.api.MarkJob(t.Context(), "demo-a1", mark); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "upgrade") {
+			t.Errorf("before the upgrade is finished: %v", err)
+		}
+		b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	}
+	if _, err := b.api.MarkJob(t.Context(), "demo-a1", mark); err != nil {
+		t.Fatal(err)
+	}
+	for want, m := range map[string]wire.MarkJob{
+		"nothing to change": {}, `nickname "a/b"`: {Nickname: new("a/b")}, "note has 2001 characters": {Note: new(strings.Repeat("ü", 2001))},
+	} {
+		if _, err := b.api.MarkJob(t.Context(), "demo-a1", m); code(err) != wire.CodeInvalid || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", want, err)
+		}
+	}
+	c, err := b.api.Compare(t.Context(), []string{"früh-2", "demo-a2"}, false)
+	if err != nil || c.Runs[0].ID != "demo-a1" || !c.Runs[0].Marks.Starred || c.Runs[1].Nickname == "" {
+		t.Errorf("%+v, %v", c, err)
+	}
+	var newest, older, starred []wire.JobView
+	b.get("/v1/jobs?limit=1", &newest)
+	b.get(fmt.Sprint("/v1/jobs?before=", newest[0].CreateIndex), &older)
+	b.get("/v1/jobs?starred=true", &starred)
+	if len(older) != 1 || older[0].Nickname != "früh-2" || len(starred) != 1 || starred[0].ID != "demo-a1" {
+		t.Errorf("older: %+v; starred: %+v", older, starred)
+	}
+}
+
+// A learning rate of 0 would look like the reason why a run is better or worse.
+func TestARateThatTheTrainingChoosesIsComparedAsNone(t *testing.T) {
+	b := newTrainingBench(t)
+	b.trainedJob("demo-a1", "demo", "lr: 0.02}\nmodel: {kind: rekt", 2)
+	b.trainedJob("demo-a2", "demo", "}\nmodel: {kind: rekt", 2)
+	c, err := b.api.Compare(t.Context(), []string{"demo-a1", "demo-a2"}, false)
+	if got := fmt.Sprint(c.Settings); err != nil || got != "[{train.lr [0.02 <nil>]}]" {
+		t.Errorf("%s, %v", got, err)
+	}
+}

@@ -1,0 +1,57 @@
+package routes
+
+import (
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/cluster/state"
+)
+
+// The page is for everybody, and what is below /v1/ stays JSON.
+func TestThePageIsServedBesideTheAPI(t *testing.T) {
+	a := newAPI(Deps{State: state.New(), Consensus: leading{}, Logger: slog.New(slog.DiscardHandler)})
+	for path, want := range map[string]struct {
+		status int
+		kind   string
+	}{
+		"/":               {http.StatusOK, "text/html; charset=utf-8"},
+		"/assets/page.js": {http.StatusOK, "text/javascript; charset=utf-8"},
+		"/assets/none.js": {http.StatusNotFound, "application/json"},
+		"/v1/none":        {http.StatusNotFound, "application/json"},
+		"/none":           {http.StatusNotFound, "application/json"},
+	} {
+		w := httptest.NewRecorder()
+		a.mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+		if kind := w.Header().Get("Content-Type"); w.Code != want.status || kind != want.kind {
+			t.Errorf("%s: %d %s, want %d %s", path, w.Code, kind, want.status, want.kind)
+		}
+	}
+}
+
+// Another site can't use a person's browser to change a cluster that asks for no token. Applications may hand
+// on what their pages send.
+func TestWritesOfOtherSitesAreRefused(t *testing.T) {
+	a := newGuardedAPI(t)
+	for _, c := range []struct {
+		path, origin string
+		want         int
+	}{
+		{"/v1/jobs", "", http.StatusTeapot}, // a program
+		{"/v1/jobs", "http://127.0.0.1:7070", http.StatusTeapot},
+		{"/v1/jobs", "http://other.example", http.StatusForbidden},
+		{"/v1/students/ann/attempts", "http://app.example", http.StatusTeapot},
+	} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://127.0.0.1:7070"+c.path, strings.NewReader("{}"))
+		if c.origin != "" {
+			r.Header.Set("Origin", c.origin)
+		}
+		w := httptest.NewRecorder()
+		a.mux.ServeHTTP(w, r)
+		if w.Code != c.want {
+			t.Errorf("%s from %q: %d, want %d", c.path, c.origin, w.Code, c.want)
+		}
+	}
+}

@@ -1,0 +1,91 @@
+package routes
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/format/predictions"
+)
+
+// getPredictions answers the files with the predictions of a job's tests, one after the other, or one file of another
+// format.
+func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
+	format := r.URL.Query().Get("format")
+	mediaType, known := predictionFormats[format]
+	if !known {
+		return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("format %q is unknown; known: csv, json, parquet", format)}
+	}
+	v := a.State.Read()
+	j, err := service.FindJob(v, nil, r.PathValue("job"))
+	if err != nil {
+		return err
+	}
+	files, err := predictionsOf(v, j)
+	if err != nil {
+		return err
+	}
+	var all []io.Reader
+	for _, hash := range files {
+		b, err := a.Blobs.Get(r.Context(), hash)
+		if err != nil {
+			return err
+		}
+		defer b.Close() //nolint:errcheck // read only
+		all = append(all, b)
+	}
+	w.Header().Set("Content-Type", mediaType)
+	if format == "" {
+		_, err = io.Copy(w, io.MultiReader(all...))
+	} else {
+		_, err = predictions.Convert(w, io.MultiReader(all...), format)
+	}
+	if err != nil {
+		a.Logger.Warn("predictions broke off", "job", j.ID, "error", err)
+		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
+	}
+	return nil
+}
+
+// predictionFormats has the media type of each format in which predictions are answered; empty: as they are stored.
+var predictionFormats = map[string]string{ //nolint:gochecknoglobals // only read
+	"": "application/octet-stream", predictions.CSV: "text/csv", predictions.JSON: "application/x-ndjson", predictions.Parquet: "application/vnd.apache.parquet",
+}
+
+// predictionsOf returns the files with the predictions of a job's tests in the order of its stages, or why there are none.
+func predictionsOf(v *state.View, j *wire.Job) (files []string, err error) {
+	refuse := func(format string, args ...any) ([]string, error) {
+		return nil, &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf("job %s ", j.ID) + fmt.Sprintf(format, args...)}
+	}
+	stages := slices.Clone(v.Stages(nil, j.ID))
+	slices.SortFunc(stages, func(a, b *wire.Stage) int { return cmp.Or(cmp.Compare(a.Order, b.Order), cmp.Compare(a.Name, b.Name)) })
+	for _, s := range stages {
+		if s.Kind != stagekind.Test && s.Kind != stagekind.Evaluate {
+			continue
+		}
+		hash := s.Outputs["predictions"]
+		switch {
+		case s.Status != wire.Done && !j.Status.Final():
+			return refuse("is not tested yet: \"cohort job wait %s\" waits for it", j.ID)
+		case s.Status != wire.Done:
+			return refuse("ended before stage %s had tested its model: \"cohort job retry %s\" goes on with it", s.Name, j.ID)
+		case hash == wire.ErasedFile:
+			return refuse("has no predictions any more, since students of its data were forgotten: run it again")
+		case hash == "" && v.Level() < stagekind.Predictions:
+			return refuse("has no predictions, since the cluster's upgrade is not finished: \"cohort operator upgrade\" does that; then run it again")
+		case hash == "":
+			return refuse("was tested by an earlier release, which did not keep its predictions: run it again")
+		}
+		files = append(files, hash)
+	}
+	if len(files) == 0 {
+		return refuse("is of kind %s and tests no model: jobs of kind train and pipeline do", j.Kind)
+	}
+	return files, nil
+}

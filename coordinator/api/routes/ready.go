@@ -1,0 +1,102 @@
+package routes
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"cohort/coordinator/wire"
+)
+
+// Majority says how many coordinators answer while no leader is known.
+type Majority struct {
+	Up     int      // of the voters, this coordinator included
+	Voters int      // 0: this coordinator belongs to no cluster yet
+	Full   []string // ids of those whose disk is full: they can take no part in an election
+}
+
+// Reason says why there is no leader.
+func (m Majority) Reason() string {
+	needed := m.Voters/2 + 1
+	switch {
+	case m.Voters == 0:
+		return "no leader is known: this coordinator belongs to no cluster yet"
+	case m.Up < needed:
+		return fmt.Sprintf("%d of %d coordinators up, %d needed", m.Up, m.Voters, needed)
+	}
+	if m.Up-len(m.Full) < needed {
+		return fmt.Sprintf("%d of %d coordinators up, %d needed that can write: the disk of %s is full", m.Up, m.Voters, needed, strings.Join(m.Full, ", "))
+	}
+	return fmt.Sprintf("no leader is known: the coordinators elect one, %d of %d are up", m.Up, m.Voters)
+}
+
+// noLeader returns the error for a request that only a leader can answer.
+func (a *api) noLeader() error {
+	reason := "no leader is known: the coordinators elect one, or too few are up"
+	if a.Majority != nil {
+		if m := a.Majority(); m != nil {
+			reason = m.Reason()
+		}
+	}
+	return &wire.Error{Code: wire.CodeNoLeader, Message: reason}
+}
+
+// catchUpWait bounds how long a request for /ready waits until this node has applied what the leader had when it
+// answered. One that keeps up takes some milliseconds.
+const catchUpWait = time.Second
+
+// getReady answers that the cluster takes writes, and that this node has applied all that was committed before: one
+// that has not can't take over from another that is restarted next.
+func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
+	if a.DiskFull != nil && a.DiskFull() {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it can't take writes"}
+	}
+	if _, leads := a.Consensus.Serving(); leads { //nolint:contextcheck // only whether it leads is asked
+		return writeAnswer(w, 0, wire.ReadyReply{Ready: true, Leader: a.ID, Index: a.State.Read().Index()})
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), catchUpWait)
+	defer cancel()
+	reply, err := a.askLeader(ctx, r)
+	if err != nil {
+		return err
+	}
+	defer reply.Body.Close() //nolint:errcheck // read only
+	var ready struct {
+		wire.ReadyReply
+		wire.Error
+	}
+	switch err := json.NewDecoder(reply.Body).Decode(&ready); {
+	case err == nil && reply.StatusCode != http.StatusOK && ready.Message != "":
+		return &ready.Error // the leader knows why
+	case err != nil || reply.StatusCode != http.StatusOK:
+		return a.noLeader()
+	}
+	if !a.Consensus.CaughtUp() || a.State.AwaitIndex(ctx, ready.Index) != nil {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf(
+			"coordinator %s is behind: it has applied entry %d, the leader %d", a.ID, a.State.Read().Index(), ready.Index)}
+	}
+	return writeAnswer(w, 0, ready.ReadyReply)
+}
+
+// getLive answers that this node runs. It asks no other, so that a supervisor does not end a node for what the
+// others lack.
+func (a *api) getLive(w http.ResponseWriter, _ *http.Request) error {
+	return writeAnswer(w, 0, wire.LiveReply{Live: true, Node: a.ID})
+}
+
+// Starting returns a handler for a coordinator that has not read its data folder yet. It is live; each other
+// request is answered with status 503 and the reason, after which clients ask another coordinator.
+func Starting(id string) http.Handler {
+	a := &api{}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/live" {
+			_ = writeAnswer(w, 0, wire.LiveReply{Live: true, Node: id, Starting: true}) // the client may be gone
+			return
+		}
+		w.Header().Set("Retry-After", "1")
+		a.writeError(w, r, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + id + " is starting: it reads its data folder"})
+	})
+}

@@ -1,0 +1,104 @@
+package routes
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// leaderless is a node that knows no leader.
+type leaderless struct{ following }
+
+func (leaderless) LeaderTerm() context.Context { return context.Background() }
+
+func TestWhetherTheClusterTakesWrites(t *testing.T) {
+	for _, s := range []struct {
+		name   string
+		node   Consensus
+		counts *Majority
+		status int
+		part   string
+	}{
+		{"a leader", leading{}, nil, http.StatusOK, `"ready":true`},
+		{"nothing counted yet", leaderless{}, nil, http.StatusServiceUnavailable, "no leader is known"},
+		{"a lost majority", leaderless{}, &Majority{Up: 1, Voters: 3}, http.StatusServiceUnavailable, "1 of 3 coordinators up, 2 needed"},
+		{"an election", leaderless{}, &Majority{Up: 2, Voters: 3}, http.StatusServiceUnavailable, "the coordinators elect one, 2 of 3 are up"},
+		{"full disks", leaderless{}, &Majority{Up: 3, Voters: 3, Full: []string{"c1", "c3"}}, http.StatusServiceUnavailable, "the disk of c1, c3 is full"},
+		{"one full disk", leaderless{}, &Majority{Up: 3, Voters: 3, Full: []string{"c1"}}, http.StatusServiceUnavailable, "elect one"},
+		{"a coordinator that joins", leaderless{}, &Majority{}, http.StatusServiceUnavailable, "belongs to no cluster yet"},
+	} {
+		a := newAPI(Deps{
+			ID: "c1", State: state.New(), Consensus: s.node, Logger: slog.New(slog.DiscardHandler),
+			LeaderURL: func() string { return "" }, Majority: func() *Majority { return s.counts },
+		})
+		w := httptest.NewRecorder()
+		a.mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ready", nil))
+		if w.Code != s.status || !strings.Contains(w.Body.String(), s.part) {
+			t.Errorf("%s: %d %s", s.name, w.Code, w.Body)
+		}
+	}
+}
+
+// A follower is ready once it has applied what the leader had: until then it could not take over from others that
+// are restarted.
+func TestACoordinatorThatIsBehindIsNotReady(t *testing.T) {
+	t.Parallel()
+	leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(wire.ReadyReply{Ready: true, Leader: "c2", Index: 7})
+	}))
+	defer leader.Close()
+	a := newAPI(Deps{
+		ID: "c1", State: state.New(), Consensus: leaderless{}, Logger: slog.New(slog.DiscardHandler),
+		LeaderURL: func() string { return leader.URL }, Transport: http.DefaultTransport,
+	})
+	ask := func(path string) (int, string) {
+		w := httptest.NewRecorder()
+		a.mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+		return w.Code, w.Body.String()
+	}
+	apply := func(index uint64) {
+		env, err := state.Envelope(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: int(index) - 4}, "test", "")
+		if out := a.State.Apply(index, env); err != nil || out.Code != wire.OK {
+			t.Fatalf("%v %v", out, err)
+		}
+	}
+	apply(6)
+	if status, body := ask("/ready"); status != http.StatusServiceUnavailable || !strings.Contains(body, "c1 is behind: it has applied entry 6, the leader 7") {
+		t.Errorf("one entry behind: %d %s", status, body)
+	}
+	if status, body := ask("/live"); status != http.StatusOK || !strings.Contains(body, `"live":true`) {
+		t.Errorf("one entry behind, live: %d %s", status, body)
+	}
+	apply(7)
+	if status, body := ask("/ready"); status != http.StatusOK || !strings.Contains(body, `"leader":"c2"`) {
+		t.Errorf("caught up: %d %s", status, body)
+	}
+	a.DiskFull = func() bool { return true }
+	if status, body := ask("/ready"); status != http.StatusServiceUnavailable || !strings.Contains(body, "the disk of coordinator c1 is full") {
+		t.Errorf("with a full disk: %d %s", status, body)
+	}
+}
+
+// Whatever is asked of a coordinator that reads its log, the answer is that it starts.
+func TestAStartingCoordinatorSaysSo(t *testing.T) {
+	for _, path := range []string{"/health", "/ready", "/invocations", "/v1/jobs", "/"} {
+		w := httptest.NewRecorder()
+		Starting("c1").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+		var reply wire.Error
+		if err := json.Unmarshal(w.Body.Bytes(), &reply); err != nil || w.Code != http.StatusServiceUnavailable || reply.Code != wire.CodeNoLeader || !strings.Contains(reply.Message, "c1 is starting") {
+			t.Errorf("%s: %d %s", path, w.Code, w.Body)
+		}
+	}
+	w := httptest.NewRecorder()
+	Starting("c1").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/live", nil))
+	if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `"starting":true`) {
+		t.Errorf("/live: %d %s", w.Code, w.Body)
+	}
+}

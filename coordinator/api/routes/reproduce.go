@@ -1,0 +1,110 @@
+package routes
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// reproduceVersion submits the job that makes a version again. It works from the signed
+// manifest, and refuses if that is not what was registered.
+func (a *api) reproduceVersion(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.ReproduceRequest](r)
+	if err != nil {
+		return err
+	}
+	view, model := a.State.Read(), r.PathValue("model")
+	v, made, err := findVersionAndJob(view, model, q.Version)
+	if err != nil {
+		return err
+	}
+	if v.Remaining != nil {
+		return forgottenVersion(v)
+	}
+	m, err := a.signedManifest(r, view, v)
+	if err != nil {
+		return err
+	}
+	spec, erased, err := placement.ParseStored(made)
+	if err != nil {
+		return invalidRequest("%v", err)
+	}
+	if erased {
+		return &wire.Error{Code: wire.CodeConflict, Message: versionRef(v) + " can't be made again from its source: the uploaded file " +
+			"was removed, since it held answers of students who are forgotten"}
+	}
+	m.Extraction = view.ExtractionOf(v, m.Extraction)
+	stages, err := placement.Reproduce(spec, placement.OriginalRun(view, made), m, v.Manifest)
+	if err != nil {
+		return invalidRequest("%v", err)
+	}
+	name := "reproduce-" + wire.ServeName(v.Model, v.Version)
+	return a.proposeForID(w, r, wire.CmdSubmitJob, wire.SubmitJob{
+		Job: wire.Job{
+			ID: a.newJobID(name), Name: name, Kind: made.Kind, Priority: made.Priority, At: a.Now().UnixMilli(),
+			Spec: made.Spec, SpecHash: made.SpecHash,
+		},
+		Stages: stages,
+	})
+}
+
+// forgottenVersion refuses to make a version again that has learned from students who are forgotten.
+func forgottenVersion(v *wire.ModelVersion) error {
+	return &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf("%s is forgotten: it had learned from students who asked for that, and their data are gone since %s",
+		versionRef(v), time.UnixMilli(v.Remaining.Since).UTC().Format(time.DateOnly))}
+}
+
+// findVersionAndJob returns a version and the job that made it.
+func findVersionAndJob(view *state.View, model string, n int) (*wire.ModelVersion, *wire.Job, error) {
+	if _, ok := view.Model(nil, model); !ok {
+		return nil, nil, notFound("model", model)
+	}
+	v, ok := view.Version(nil, model, n)
+	if !ok {
+		return nil, nil, notFound("version of model "+model+" that is called", strconv.Itoa(n))
+	}
+	if v.External != nil {
+		return nil, nil, v.RefuseExternal()
+	}
+	made, ok := view.Job(nil, v.Job)
+	if !ok {
+		return nil, nil, notFound("job, which made "+versionRef(v)+", called", v.Job)
+	}
+	return v, made, nil
+}
+
+// versionRef returns "MODEL@VERSION".
+func versionRef(v *wire.ModelVersion) string { return v.Model + "@" + strconv.Itoa(v.Version) }
+
+// signedManifest returns a version's manifest after checking its signature and that the record
+// agrees with it.
+func (a *api) signedManifest(r *http.Request, view *state.View, v *wire.ModelVersion) (m wire.ModelManifest, err error) {
+	key, ok := view.Key(nil, v.Key)
+	if !ok {
+		return m, notFound("signing key", v.Key)
+	}
+	refuse := func(why string) error {
+		return &wire.Error{Code: wire.CodeConflict, Message: versionRef(v) + " is not what was registered: " + why}
+	}
+	if !v.SignedBy(key.Public) {
+		return m, refuse("the signature is not key " + v.Key + "'s of manifest " + v.Manifest)
+	}
+	if m, err = service.ReadManifest(r.Context(), a.Blobs, v); err != nil {
+		if code := service.Fault(err).Code; code == wire.CodeNotFound || code == wire.CodeInvalid || errors.Is(err, lake.ErrCorrupt) {
+			return m, refuse("manifest: " + err.Error())
+		}
+		return m, err
+	}
+	if fault := v.Differs(m); fault != "" {
+		return m, refuse("manifest " + v.Manifest + ": " + fault)
+	}
+	return m, nil
+}

@@ -1,0 +1,325 @@
+package routes
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/json"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// Everybody who calls the API in the tests below, by the kind that they are.
+var testCallers = map[callers]func(*http.Request){
+	admin:       withToken("admin"),
+	operator:    withToken("operator"),
+	viewer:      withToken("viewer"),
+	app:         withToken("app"),
+	joining:     withToken("joining"),
+	worker:      withCertificate(wire.RoleWorker, "w1"),
+	coordinator: withCertificate(wire.RoleCoordinator, "c2"),
+	stranger:    func(*http.Request) {},
+}
+
+func withToken(secret string) func(*http.Request) {
+	return func(r *http.Request) {
+		r.Header.Set("Authorization", "bearer "+access.FormatToken(secret, "authority")) // the client's has a capital
+	}
+}
+
+// withCertificate makes a request that of a node whose certificate the listener has verified.
+func withCertificate(role wire.Role, id string) func(*http.Request) {
+	return func(r *http.Request) {
+		r.TLS.PeerCertificates = []*x509.Certificate{{Subject: pkix.Name{CommonName: id, OrganizationalUnit: []string{string(role)}}}}
+	}
+}
+
+// newGuardedAPI returns an API whose state knows a token of each role. Its handlers are not reached:
+// each route answers 418.
+func newGuardedAPI(t *testing.T) *api {
+	t.Helper()
+	s := state.New()
+	put := func(index uint64, n wire.Number, body any) {
+		env, err := state.Envelope(n, body, "test", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if out := s.Apply(index, env); out.Code != wire.OK {
+			t.Fatalf("%T: %s", body, out.Error)
+		}
+	}
+	tokens := []wire.Token{
+		{Name: "joining", Role: wire.AccessNode, Node: wire.RoleWorker},
+		{Name: "expired", Role: wire.AccessAdmin, Expires: time.Now().Add(-time.Minute).UnixMilli()},
+		{Name: "revoked", Role: wire.AccessAdmin},
+	}
+	for _, role := range wire.Roles()[:4] {
+		tokens = append(tokens, wire.Token{Name: string(role), Role: role})
+	}
+	for k, token := range tokens {
+		token.Hash = access.HashSecret(token.Name)
+		token.ID = access.TokenID(token.Hash)
+		put(uint64(2*k+1), wire.CmdPutToken, wire.PutToken{Token: token})
+		if token.Name == "revoked" {
+			put(uint64(2*k+2), wire.CmdDeleteToken, wire.DeleteToken{ID: token.ID})
+		}
+	}
+	a := &api{Deps: Deps{State: s, Consensus: leading{}, Logger: slog.New(slog.DiscardHandler), AdminToken: "of the files"}, mux: http.NewServeMux()}
+	for pattern := range routes {
+		a.handle(pattern, func(w http.ResponseWriter, _ *http.Request) error {
+			w.WriteHeader(http.StatusTeapot)
+			return nil
+		})
+	}
+	return a
+}
+
+// call sends a request for a pattern over TLS.
+func call(t *testing.T, a *api, pattern string, from func(*http.Request)) (status int, reply wire.Error) {
+	t.Helper()
+	method, path, ok := strings.Cut(pattern, " ")
+	if !ok {
+		method, path = http.MethodPost, pattern
+	}
+	path = strings.NewReplacer("{node}", "w1", "{", "", "}", "").Replace(path)
+	r := httptest.NewRequestWithContext(t.Context(), method, path, nil)
+	r.TLS = &tls.ConnectionState{}
+	r.RemoteAddr = net.JoinHostPort(rand.Text(), "1") // of many callers, see refusals
+	from(r)
+	w := httptest.NewRecorder()
+	a.mux.ServeHTTP(w, r)
+	_ = json.Unmarshal(w.Body.Bytes(), &reply) // HEAD has no body
+	return w.Code, reply
+}
+
+// Each route of the running API has a row that says who may use it, and no row is without a route.
+func TestEveryRouteSaysWhoMayUseIt(t *testing.T) {
+	a := newAPI(Deps{State: state.New(), Logger: slog.New(slog.DiscardHandler), Copies: noCopies{}, Metrics: http.NotFoundHandler()})
+	for _, pattern := range a.patterns {
+		if routes[pattern].callers == 0 {
+			t.Errorf("%s has no row in routes", pattern)
+		}
+	}
+	// Other packages serve these (see Part); TestEveryPartSaysWhoMayUseIt of package coordinator has them.
+	parts := []string{"/api/", "/write-off", "/ajax-api/", "/get-artifact", "/invocations", "/ping", "/health", "/version", "GET /v1/snapshot", "GET /v1/gateway", "POST /v1/gateway", "/v1/students", "/v1/attempts", "/v1/snapshot", "/v1/audit", "/v1/checkup", "/v1/verify", "/v1/copies/verify", "/v1/clean", "/v1/forgotten", "/v1/coordinators/cleaned", "/v1/items", "/v1/models/{model}/live", "/v1/alert-settings", "/v1/compare/differences", "/v1/jobs/{job}/report"}
+	for pattern := range routes {
+		if !slices.Contains(a.patterns, pattern) && !slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(pattern, p) }) {
+			t.Errorf("%s is in routes and nowhere served", pattern)
+		}
+	}
+}
+
+// The whole matrix: every kind of caller on every route.
+func TestRouteTimesRole(t *testing.T) {
+	a := newGuardedAPI(t)
+	for pattern, r := range routes {
+		for kind, from := range testCallers {
+			status, reply := call(t, a, pattern, from)
+			want := http.StatusTeapot
+			if r.callers&kind == 0 {
+				want = http.StatusForbidden
+				if kind == stranger {
+					want = http.StatusUnauthorized
+				}
+			}
+			if status != want {
+				t.Errorf("%s, caller %b: %d %s, want %d", pattern, kind, status, reply.Message, want)
+			}
+		}
+	}
+}
+
+// What each role is for, apart from the table that the matrix is tested against.
+func TestRolesDoWhatTheyAreFor(t *testing.T) {
+	a := newGuardedAPI(t)
+	for line, want := range map[string]bool{
+		"viewer GET /v1/jobs":                               true,
+		"viewer POST /v1/jobs":                              false,
+		"viewer GET /v1/features/{id}/students/{student}":   false,
+		"viewer GET /v1/blobs/{hash}":                       false,
+		"operator POST /v1/jobs":                            true,
+		"operator GET /v1/features/{id}/students/{student}": true,
+		"operator POST /v1/tokens":                          false,
+		"operator GET /v1/snapshot":                         false,
+		"app /invocations":                                  true,
+		"app POST /v1/students/{student}/attempts":          true,
+		"app GET /v1/jobs":                                  false,
+		"admin POST /v1/tokens":                             true,
+		"admin POST /v1/nodes/{node}/register":              false,
+		"joining POST /v1/certificates":                     true,
+		"joining GET /v1/jobs":                              false,
+	} {
+		who, pattern, _ := strings.Cut(line, " ")
+		if status, _ := call(t, a, pattern, withToken(who)); (status == http.StatusTeapot) != want {
+			t.Errorf("%s: %d", line, status)
+		}
+	}
+}
+
+func TestBadTokensAreRefused(t *testing.T) {
+	a := newGuardedAPI(t)
+	for secret, want := range map[string]string{
+		"expired": "has expired", "revoked": "was revoked", "foreign": "not one of this cluster", "": "not one of this cluster",
+	} {
+		status, reply := call(t, a, "GET /v1/jobs", withToken(secret))
+		if status != http.StatusUnauthorized || !strings.Contains(reply.Message, want) {
+			t.Errorf("%q: %d %s", secret, status, reply.Message)
+		}
+	}
+	if status, _ := call(t, a, "POST /v1/tokens", func(r *http.Request) { r.Header.Set("Authorization", "Bearer of the files") }); status != http.StatusTeapot {
+		t.Errorf("the admin token of the coordinators' files: %d", status)
+	}
+}
+
+// A worker acts for itself alone.
+func TestAWorkerIsNoOtherWorker(t *testing.T) {
+	a := newGuardedAPI(t)
+	for pattern, r := range routes {
+		if r.traits&own == 0 {
+			continue
+		}
+		if status, reply := call(t, a, pattern, withCertificate(wire.RoleWorker, "w2")); status != http.StatusForbidden {
+			t.Errorf("%s as w2: %d %s", pattern, status, reply.Message)
+		}
+	}
+}
+
+// Only a coordinator is believed when it says for whom it asks.
+func TestOnlyCoordinatorsSpeakForOthers(t *testing.T) {
+	a := newGuardedAPI(t)
+	text, err := json.Marshal(access.Identity{Name: "ann", Role: wire.AccessAdmin, Proven: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	speak := func(as func(*http.Request)) func(*http.Request) {
+		return func(r *http.Request) {
+			as(r)
+			r.Header.Set(headerFor, string(text))
+		}
+	}
+	for name, c := range map[string]struct {
+		as   func(*http.Request)
+		want int
+	}{
+		"a coordinator": {withCertificate(wire.RoleCoordinator, "c2"), http.StatusTeapot},
+		"a worker":      {withCertificate(wire.RoleWorker, "w1"), http.StatusForbidden},
+		"a viewer":      {withToken("viewer"), http.StatusForbidden},
+		"a stranger":    {func(*http.Request) {}, http.StatusUnauthorized},
+	} {
+		if status, reply := call(t, a, "POST /v1/tokens", speak(c.as)); status != c.want {
+			t.Errorf("%s: %d %s, want %d", name, status, reply.Message, c.want)
+		}
+	}
+}
+
+// Without TLS everybody may do everything, as on loopback, but only a token passes gates.
+func TestWithoutTLSNobodyIsAsked(t *testing.T) {
+	a := newGuardedAPI(t)
+	for pattern := range routes {
+		status, reply := call(t, a, pattern, func(r *http.Request) { r.TLS = nil })
+		if status != http.StatusTeapot {
+			t.Errorf("%s: %d %s", pattern, status, reply.Message)
+		}
+	}
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/jobs", nil)
+	r.Header.Set(headerFor, `{"role":"admin","proven":true}`)
+	r, err := a.admit("POST /v1/jobs", r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if is, err := a.isAdmin(r); is || err != nil {
+		t.Errorf("a header makes an admin: %v", err)
+	}
+}
+
+// Nobody keeps a coordinator busy alone: beyond a number of requests at once the next one is refused, until
+// another is answered. Others are served.
+func TestOneCallersRequestsAreBounded(t *testing.T) {
+	a := newGuardedAPI(t)
+	viewer := testCallers[callersOf[wire.AccessViewer]]
+	status, _ := call(t, a, "GET /v1/jobs", viewer)
+	if len(a.underWay.count) > 0 || status != http.StatusTeapot {
+		t.Fatalf("%d, under way after the answer: %v", status, a.underWay.count)
+	}
+	id := access.Identity{Name: "viewer", Role: wire.AccessViewer, Proven: true}
+	var last func()
+	for range mostAtOnce {
+		done, err := a.underWay.begin(id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		last = done
+	}
+	if status, reply := call(t, a, "GET /v1/jobs", viewer); status != http.StatusTooManyRequests || reply.Code != wire.CodeTooMany {
+		t.Errorf("one too many: %d %s", status, reply.Message)
+	}
+	if status, _ := call(t, a, "GET /v1/jobs", testCallers[callersOf[wire.AccessOperator]]); status != http.StatusTeapot {
+		t.Errorf("somebody else: %d", status)
+	}
+	last()
+	if status, _ := call(t, a, "GET /v1/jobs", viewer); status != http.StatusTeapot {
+		t.Errorf("after an answer: %d", status)
+	}
+}
+
+// leading is a node that leads.
+type leading struct{ Consensus }
+
+func (leading) VerifyLeader(context.Context) error { return nil }
+func (leading) Serving() (context.Context, bool)   { return context.Background(), true }
+func (leading) CaughtUp() bool                     { return true }
+
+// following is a node that does not.
+type following struct{ Consensus }
+
+func (following) Serving() (context.Context, bool) { return nil, false }
+func (following) CaughtUp() bool                   { return true }
+
+// starting is a node that has just started.
+type starting struct{ following }
+
+func (starting) CaughtUp() bool { return false }
+
+// A coordinator that has just started does not know the tokens yet: clients ask another one.
+func TestACoordinatorThatStartsRefusesNoToken(t *testing.T) {
+	a := newGuardedAPI(t)
+	a.Consensus = starting{}
+	status, reply := call(t, a, "GET /v1/jobs", withToken("new"))
+	if status != http.StatusServiceUnavailable || reply.Code != wire.CodeNoLeader || len(a.refusals.callers) > 0 {
+		t.Errorf("%d %s, refused: %v", status, reply.Message, a.refusals.callers)
+	}
+}
+
+// A follower knows a token a moment after the leader.
+func TestAFollowerWaitsForANewToken(t *testing.T) {
+	a := newGuardedAPI(t)
+	a.Consensus = following{}
+	go func() {
+		hash := access.HashSecret("new")
+		env, err := state.Envelope(wire.CmdPutToken, wire.PutToken{Token: wire.Token{ID: access.TokenID(hash), Name: "new", Role: wire.AccessViewer, Hash: hash}}, "test", "")
+		if out := a.State.Apply(100, env); err != nil || out.Code != wire.OK {
+			t.Errorf("%v %v", out, err)
+		}
+	}()
+	if status, reply := call(t, a, "GET /v1/jobs", withToken("new")); status != http.StatusTeapot {
+		t.Errorf("%d %s", status, reply.Message)
+	}
+	if status, _ := call(t, a, "GET /v1/jobs", withToken("foreign")); status != http.StatusUnauthorized {
+		t.Errorf("a wrong token: %d", status)
+	}
+}
+
+type noCopies struct{ blobs.Own }

@@ -1,0 +1,47 @@
+package routes
+
+import (
+	"context"
+	"crypto/ed25519"
+	"fmt"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/wire"
+)
+
+// signModel adds this coordinator's signature to the model version in a task's result. If the
+// cluster can't store models yet, or does not know the key yet, the error's code makes the
+// worker retry.
+func (a *api) signModel(ctx context.Context, q *wire.TaskResult) error {
+	if q.Version == nil && q.Evaluation == nil {
+		return nil
+	}
+	view := a.State.Read()
+	if view.Level() < wire.CmdPutKey.Level() {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "the cluster keeps no models before all its coordinators are upgraded"}
+	}
+	if q.Version == nil {
+		return nil
+	}
+	if err := a.checkManifest(ctx, q.Version); err != nil {
+		return err
+	}
+	if _, known := view.Key(nil, a.Key.ID); !known {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "the cluster does not know this coordinator's key yet"}
+	}
+	q.Version.Key, q.Version.Signature = a.Key.ID, ed25519.Sign(a.Sign, wire.SignedText(q.Version.Manifest))
+	return nil
+}
+
+// checkManifest refuses a manifest that differs from the version's record, so that it is not
+// signed.
+func (a *api) checkManifest(ctx context.Context, v *wire.ModelVersion) error {
+	m, err := service.ReadManifest(ctx, a.Blobs, v)
+	if err != nil {
+		return fmt.Errorf("manifest of model %s: %w", v.Model, err)
+	}
+	if fault := v.Differs(m); fault != "" {
+		return invalidRequest("manifest of model %s: %s", v.Model, fault)
+	}
+	return nil
+}

@@ -1,0 +1,66 @@
+package routes
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/privacy"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// seesStudents reports whether the sender of a request may see student ids.
+func seesStudents(r *http.Request) bool {
+	return kindOf(access.Of(r.Context()))&(operators|worker|coordinator) != 0
+}
+
+// hideStudents returns a response without the file names and errors that may name a student. A job's reason is copied into
+// many views, such as schedules, studies and alerts, so it is replaced in the encoded response.
+func hideStudents(v *state.View, response any) (json.RawMessage, error) {
+	switch r := response.(type) {
+	case wire.JobView:
+		hideInJob(v, r)
+	case []wire.JobView:
+		hideInJobs(v, r)
+	case wire.Overview:
+		hideInJobs(v, r.Open)
+	}
+	text, err := json.Marshal(response)
+	return privacy.HideErrorsInJSON(text), err
+}
+
+func hideInJobs(v *state.View, jobs []wire.JobView) {
+	for _, j := range jobs {
+		hideInJob(v, j)
+	}
+}
+
+// hideInJob changes the result and the stages of a view, which are copies of the state's records.
+func hideInJob(v *state.View, j wire.JobView) {
+	var settings wire.ExtractSettings
+	for _, kind := range []stagekind.Kind{stagekind.Import, stagekind.Extract} {
+		if s, ok := v.Stage(nil, j.ID, string(kind)); ok {
+			_ = json.Unmarshal(s.Settings, &settings) // without settings, every location is hidden
+		}
+	}
+	if dataset, ok := j.Result["dataset"]; ok {
+		result := append(append(json.RawMessage(`{"dataset":`), dataset...), '}')
+		j.Result["dataset"] = nil
+		_ = json.Unmarshal(privacy.HideInResult(result, &settings), &j.Result) // it is a JSON object
+	}
+	for k := range j.Stages {
+		s := &j.Stages[k]
+		if !privacy.ReadsRawData(s.Kind) {
+			continue
+		}
+		s.Result, s.Reason = privacy.HideInResult(s.Result, &settings), privacy.HideStageError(s.Status, s.Reason)
+		for n := range s.TaskList {
+			task := &s.TaskList[n]
+			if task.Reason = privacy.HideStageError(task.Status, task.Reason); task.Error != "" {
+				task.Error = privacy.HiddenError
+			}
+		}
+	}
+}

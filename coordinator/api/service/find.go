@@ -1,0 +1,29 @@
+package service
+
+import (
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// FindJob returns the job that a person means, see state.View.FindJob, or the answer that says why there is none.
+func FindJob(v *state.View, on *state.Watch, ref string) (*wire.Job, error) {
+	j, candidates := v.FindJob(on, ref)
+	if len(candidates) > 0 && !strings.HasPrefix(candidates[0], ref) {
+		return nil, Conflict("%s is the nickname of several jobs, give an id: %s", ref, strings.Join(candidates, ", "))
+	}
+	return FoundOne(j, "job", ref, candidates)
+}
+
+// FoundOne returns what was found, or why there is not one thing that ref means. candidates are the ids that begin with ref.
+func FoundOne[T any](found *T, what, ref string, candidates []string) (*T, error) {
+	switch {
+	case len(candidates) > 0:
+		return nil, Conflict("%s is the beginning of several %ss' ids, give more of it: %s", ref, what, strings.Join(candidates, ", "))
+	case found == nil:
+		return nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no %s %q", what, ref)}
+	}
+	return found, nil
+}

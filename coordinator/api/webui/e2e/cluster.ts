@@ -1,0 +1,131 @@
+// Clusters of real processes for the browser tests, each with a folder and ports of its own on loopback.
+
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer as createHTTPServer, type Server } from 'node:http'
+import { type AddressInfo, createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+
+const binary = resolve(import.meta.dirname, '../../../../bin/cohort')
+
+async function freePort(): Promise<number> {
+  const server = createServer()
+  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
+  const { port } = server.address() as AddressInfo
+  await new Promise((done) => server.close(done))
+  return port
+}
+
+function alertsOf(port: number): string {
+  return `alerts:
+  receivers: [{name: hook, kind: webhook, url: "http://127.0.0.1:${port}/"}]
+  rules: [{name: broken, when: job-failed, group: [job], to: [hook]}]
+`
+}
+
+export class Cluster {
+  private receiver: Server | undefined
+
+  private constructor(
+    readonly folder: string,
+    readonly url: string,
+    private readonly process: ChildProcess,
+  ) {}
+
+  // dev starts a cluster with workers that asks for no token, and a receiver of its alerts.
+  static async dev(workers = 2): Promise<Cluster> {
+    const receiver = createHTTPServer((_, reply) => reply.end()).listen(0, '127.0.0.1')
+    await new Promise((done) => receiver.once('listening', done))
+    const folder = mkdtempSync(join(tmpdir(), 'cohort-page-'))
+    const address = `127.0.0.1:${await freePort()}`
+    const file = join(folder, 'alerts.yaml')
+    writeFileSync(file, alertsOf((receiver.address() as AddressInfo).port))
+    const flags = ['dev', '--http', address, '--data-dir', join(folder, 'data'), '--alerts', file]
+    flags.push('--workers', String(workers))
+    const cluster = await Cluster.start(folder, `http://${address}`, flags)
+    cluster.receiver = receiver
+    return cluster
+  }
+
+  // guarded starts a coordinator with TLS and roles, and no worker. People log in at the issuer.
+  static async guarded(issuer: string): Promise<Cluster> {
+    const login = (url: string) =>
+      `login: {issuer: "${issuer}", client_id: cohort, groups: {research: viewer}, page: "${url}/"}`
+    return Cluster.coordinator('c1', 'https', (url) => ['tls: {mode: on}', login(url)])
+  }
+
+  // alone starts a coordinator that asks for no token, and no worker.
+  static alone(): Promise<Cluster> {
+    return Cluster.coordinator('c1', 'http', () => [])
+  }
+
+  // three starts three coordinators that ask for no token, and no worker.
+  static async three(): Promise<Cluster[]> {
+    const first = await Cluster.alone()
+    const join = `join: ["${new URL(first.url).host}"]`
+    const others = ['c2', 'c3'].map((id) => Cluster.coordinator(id, 'http', () => [join]))
+    return [first, ...(await Promise.all(others))]
+  }
+
+  private static async coordinator(
+    id: string,
+    scheme: string,
+    more: (url: string) => string[],
+  ): Promise<Cluster> {
+    const folder = mkdtempSync(join(tmpdir(), 'cohort-page-'))
+    const names = ['http', 'raft', 'gossip', 'stream', 'routes']
+    const ports = await Promise.all(names.map(freePort))
+    const url = `${scheme}://127.0.0.1:${ports[0]}`
+    const addresses = names.map((name, k) => `${name}: 127.0.0.1:${ports[k]}`)
+    const file = join(folder, 'coordinator.yaml')
+    writeFileSync(
+      file,
+      [`id: ${id}`, `data_dir: ${join(folder, 'data')}`, ...addresses, ...more(url)].join('\n'),
+    )
+    return Cluster.start(folder, url, ['coordinator', '--config', file])
+  }
+
+  private static async start(folder: string, url: string, flags: string[]): Promise<Cluster> {
+    const cluster = new Cluster(folder, url, spawn(binary, flags, { cwd: folder, stdio: 'ignore' }))
+    const until = Date.now() + 30_000
+    for (;;) {
+      try {
+        cluster.run('job', 'list')
+        return cluster
+      } catch (err) {
+        if (Date.now() > until) throw err
+        await new Promise((done) => setTimeout(done, 200))
+      }
+    }
+  }
+
+  // run runs a command of cohort against the cluster, and returns what it prints.
+  run(...args: string[]): string {
+    const env: NodeJS.ProcessEnv = { PATH: process.env.PATH, HOME: this.folder, COHORT_ADDR: this.url }
+    if (this.url.startsWith('https:')) {
+      env.COHORT_TOKEN = readFileSync(join(this.folder, 'data', 'admin.token'), 'utf8').trim()
+    }
+    return execFileSync(binary, args, { cwd: this.folder, env, encoding: 'utf8', stdio: 'pipe' }).trim()
+  }
+
+  // submit runs a job file, and returns the job's id.
+  submit(file: string): string {
+    const name = join(this.folder, 'job.yaml')
+    writeFileSync(name, file)
+    return this.run('job', 'run', '-d', '-q', name)
+  }
+
+  // runJob runs a job file, and waits for its end.
+  runJob(file: string): void {
+    this.run('job', 'wait', this.submit(file))
+  }
+
+  async close(): Promise<void> {
+    const ended = new Promise((done) => this.process.once('exit', done))
+    this.process.kill('SIGTERM')
+    await ended
+    this.receiver?.close()
+    rmSync(this.folder, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,76 @@
+package keys
+
+import (
+	"context"
+	"time"
+
+	"cohort/coordinator/auth/pki"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
+)
+
+// caughtUpInterval is between checks whether the state has what was committed before this node started.
+const caughtUpInterval = 20 * time.Millisecond
+
+// maintainCertificate keeps this node's certificate current until ctx ends. The node signs it itself
+// with the authority's key, which is in the replicated state. A change of the authorities is noticed at once.
+// While the state is behind it may have an authority that was replaced long ago.
+func (s *Service) maintainCertificate(ctx context.Context) {
+	for ctx.Err() == nil {
+		if !s.CaughtUp() {
+			sleep.For(ctx, caughtUpInterval)
+			continue
+		}
+		on := &state.Watch{}
+		if all := s.State.Read().Authorities(on); len(all) > 0 {
+			if err := s.renewCertificate(all, time.Now()); err != nil {
+				s.Log.Warn("the certificate could not be renewed", "error", err)
+			}
+		}
+		wait, cancel := context.WithTimeout(ctx, pki.RenewalInterval)
+		_ = on.Wait(wait) // the loop looks again in either case
+		cancel()
+	}
+}
+
+// renewCertificate signs another certificate for this node if it is due.
+func (s *Service) renewCertificate(all []wire.Authority, now time.Time) error {
+	trusted := pki.Public(all, now)
+	if !s.Credentials.Due(trusted, now) {
+		return nil
+	}
+	q, key, err := s.Credentials.Request()
+	if err != nil {
+		return err
+	}
+	cert, err := pki.Issue(all[0], q, now)
+	if err != nil {
+		return err
+	}
+	return s.Credentials.Accept(key, wire.CertificateReply{Cert: cert, Authorities: trusted})
+}
+
+// publishAuthority makes the cluster's first authority, and the token of its first admin, unless they
+// exist. Only the leader of a cluster with TLS calls it.
+func (s *Service) publishAuthority(ctx context.Context, v *state.View) {
+	if v.Level() < wire.CmdPutAuthority.Level() {
+		return
+	}
+	all := v.Authorities(nil)
+	if len(all) == 0 {
+		if a, err := pki.NewAuthority(time.Now(), nil); err == nil {
+			s.Try(ctx, wire.CmdPutAuthority, wire.PutAuthority{Authority: a})
+		}
+		return // the state has changed, so this is called again
+	}
+	if s.DataDir == "" || len(v.Tokens(nil)) > 0 {
+		return
+	}
+	token, err := s.drawAdminToken(all[len(all)-1].ID)
+	if err != nil {
+		s.Log.Warn("no token was made for the first admin", "error", err)
+		return
+	}
+	s.Try(ctx, wire.CmdPutToken, token)
+}

@@ -1,0 +1,93 @@
+package keys
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/atrest"
+)
+
+// KeyFile is the file in the data folder with the private key that signs models: PKCS 8 in PEM,
+// readable only by its owner.
+const KeyFile = "signing.key"
+
+// LoadSigningKey reads the node's private key, or creates it at the first start. If dir is empty,
+// it returns a new key that is not stored. The keys of the data folder encrypt the file.
+func LoadSigningKey(dir string, keys atrest.Keys) (ed25519.PrivateKey, error) {
+	if dir == "" {
+		return generateKey()
+	}
+	path := filepath.Join(dir, KeyFile)
+	text, err := keys.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return createKeyFile(path, keys)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read signing key: %w", err)
+	}
+	if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o077 != 0 {
+		return nil, errors.Join(fmt.Errorf("signing key %s may be read by others: chmod 600 it", path), err)
+	}
+	block, _ := pem.Decode(text)
+	if block == nil {
+		return nil, fmt.Errorf("signing key %s is no PEM file", path)
+	}
+	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
+	if private, ok := key.(ed25519.PrivateKey); ok && err == nil {
+		return private, nil
+	}
+	// The parser's error is left out, since it might contain a part of the key.
+	return nil, fmt.Errorf("signing key %s is no ed25519 key", path)
+}
+
+func generateKey() (ed25519.PrivateKey, error) {
+	_, private, err := ed25519.GenerateKey(rand.Reader)
+	if err != nil {
+		return nil, fmt.Errorf("make signing key: %w", err)
+	}
+	return private, nil
+}
+
+// createKeyFile creates a key and stores it at path.
+func createKeyFile(path string, keys atrest.Keys) (ed25519.PrivateKey, error) {
+	private, err := generateKey()
+	if err != nil {
+		return nil, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(private)
+	if err != nil {
+		return nil, fmt.Errorf("make signing key: %w", err)
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return nil, fmt.Errorf("make signing key: %w", err)
+	}
+	if err := keys.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})); err != nil {
+		return nil, fmt.Errorf("make signing key: %w", err)
+	}
+	return private, nil
+}
+
+// PublicKey returns the record by which the cluster knows a key: its public half.
+func PublicKey(private ed25519.PrivateKey, owner string) wire.SigningKey {
+	public := []byte(private.Public().(ed25519.PublicKey))
+	return wire.SigningKey{ID: wire.KeyID(public), Public: public, Owner: owner}
+}
+
+// publishKey adds the public half of this leader's key to the state, unless it is there. In a
+// cluster whose feature level is too low for that it does nothing.
+func (s *Service) publishKey(ctx context.Context, v *state.View) {
+	if _, known := v.Key(nil, s.public.ID); known || v.Level() < wire.CmdPutKey.Level() {
+		return
+	}
+	s.Try(ctx, wire.CmdPutKey, wire.PutKey{Key: s.public})
+}

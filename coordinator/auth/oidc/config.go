@@ -1,0 +1,131 @@
+package oidc
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/storage/secret"
+)
+
+// Config is the section "login" of a coordinator's file: the OpenID Connect provider that people log
+// in through, and what its groups may do.
+type Config struct {
+	Issuer   string `yaml:"issuer"`    // the provider's address, as it writes it itself
+	ClientID string `yaml:"client_id"` // of this cluster at the provider
+	// ClientSecret is a reference (see secret.Forms). A public client has none.
+	ClientSecret string `yaml:"client_secret"`
+	// Scopes are asked for; without, those of openid, profile, email and groups that the provider lists.
+	Scopes []string `yaml:"scopes"`
+	// GroupsClaim is the claim of the ID token that has the person's groups; without, "groups".
+	GroupsClaim string `yaml:"groups_claim"`
+	// Groups are the roles of groups. Who is in several has the strongest role.
+	Groups map[string]wire.Access `yaml:"groups"`
+	// CA is a PEM file with the authorities that the provider's certificate may come from; without, those
+	// that the system trusts.
+	CA string `yaml:"ca"`
+	// Lifetime is how long a login lasts, such as 8h; without, 12 hours.
+	Lifetime string `yaml:"lifetime"`
+	// Page is the address of this coordinator's page, if the provider knows it as a redirect address.
+	Page string `yaml:"page"`
+}
+
+const (
+	defaultGroupsClaim = "groups"
+	defaultLifetime    = 12 * time.Hour
+	leastLifetime      = time.Minute
+)
+
+// personRoles returns what people may be, the strongest first. A node is no person.
+func personRoles() []wire.Access {
+	return []wire.Access{wire.AccessAdmin, wire.AccessOperator, wire.AccessViewer, wire.AccessApp}
+}
+
+// IsZero reports whether the file has no such section: nobody logs in.
+func (c Config) IsZero() bool { return reflect.ValueOf(c).IsZero() }
+
+// Check adds all faults of the section, whose key is path. A section that is not there has none.
+func (c Config) Check(path string, note func(path, format string, args ...any)) {
+	if c.IsZero() {
+		return
+	}
+	c.checkIssuer(path+".issuer", note)
+	if c.ClientID == "" {
+		note(path+".client_id", "is missing: the provider gives one when this cluster is registered there")
+	}
+	if c.ClientSecret != "" && !secret.IsReference(c.ClientSecret) {
+		note(path+".client_secret", "is a secret: name it by reference, %s", secret.Forms)
+	}
+	for _, s := range c.Scopes {
+		if s == "" || strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r > '~' }) {
+			note(path+".scopes", "has %q, which is no scope: list them, such as [email, groups]", s)
+		}
+	}
+	if len(c.Groups) == 0 {
+		note(path+".groups", "is missing: it says what the groups of the provider may do, such as {research: operator}")
+	}
+	for _, group := range sortedGroups(c.Groups) {
+		if role := c.Groups[group]; !slices.Contains(personRoles(), role) {
+			note(path+".groups."+group, "%q is no role of a person; known: %s", role, joinRoles())
+		}
+	}
+	c.checkPage(path+".page", note)
+	if c.Lifetime != "" {
+		if d, err := time.ParseDuration(c.Lifetime); err != nil || d < leastLifetime {
+			note(path+".lifetime", "%q is no duration of a minute or more, such as 12h", c.Lifetime)
+		}
+	}
+}
+
+// checkIssuer wants https, since whoever answers in the provider's place decides who is an admin. Only a
+// provider on the same machine may do without.
+func (c Config) checkIssuer(path string, note func(path, format string, args ...any)) {
+	u, err := url.Parse(c.Issuer)
+	switch {
+	case c.Issuer == "":
+		note(path, "is missing: the address of an OpenID Connect provider, such as https://login.example.org")
+	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
+		note(path, "is no address such as https://login.example.org")
+	case u.User != nil || u.RawQuery != "" || u.Fragment != "":
+		note(path, "must have no user, password, query or fragment")
+	case strings.HasSuffix(u.Path, "/.well-known/openid-configuration"):
+		note(path, "must end before /.well-known/openid-configuration")
+	case u.Scheme == "http" && !isThisMachine(u.Hostname()):
+		note(path, "must begin with https://: http is only for a provider on this machine")
+	}
+}
+
+func isThisMachine(host string) bool {
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
+}
+
+// Validate returns every fault of the section in one error, a line each.
+func (c Config) Validate() error {
+	var faults []error
+	c.Check("login", func(path, format string, args ...any) {
+		faults = append(faults, fmt.Errorf("%s %s", path, fmt.Sprintf(format, args...)))
+	})
+	return errors.Join(faults...)
+}
+
+// lifetime is that of a section that was checked.
+func (c Config) lifetime() time.Duration {
+	if d, err := time.ParseDuration(c.Lifetime); err == nil {
+		return d
+	}
+	return defaultLifetime
+}
+
+func joinRoles() string {
+	var names []string
+	for _, r := range personRoles() {
+		names = append(names, string(r))
+	}
+	return strings.Join(names, ", ")
+}

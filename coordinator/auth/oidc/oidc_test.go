@@ -1,0 +1,189 @@
+package oidc_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"cohort/coordinator/auth/oidc"
+	"cohort/coordinator/auth/oidc/oidctest"
+	"cohort/coordinator/wire"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func configOf(p *oidctest.Provider) oidc.Config {
+	return oidc.Config{Issuer: p.URL, ClientID: oidctest.ClientID, Groups: map[string]wire.Access{"research": "operator", "staff": "viewer"}}
+}
+
+func verifier(t *testing.T, c oidc.Config) *oidc.Verifier {
+	t.Helper()
+	v, err := oidc.NewVerifier(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+// refused checks that an error says all of want.
+func refused(t *testing.T, err error, want ...string) {
+	t.Helper()
+	for _, w := range want {
+		if err == nil || !strings.Contains(err.Error(), w) {
+			t.Errorf("error %v, want %q", err, w)
+		}
+	}
+}
+
+const mine = "the secret of a login"
+
+func TestARightTokenSaysWhoAndWhichRole(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	c := configOf(p)
+	c.Lifetime = "8h"
+	got, err := verifier(t, c).Verify(t.Context(), p.Token(map[string]any{"nonce": oidc.Nonce(mine)}), mine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if left := time.Until(got.Until); left > 8*time.Hour || left < 8*time.Hour-time.Minute {
+		t.Errorf("the login lasts %v", left)
+	}
+	got.Until = time.Time{}
+	if want := (oidc.Person{Name: "ann@example.org", Subject: "7", Role: wire.AccessOperator}); got != want {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+}
+
+func TestTokensThatAreNotOfThisLoginAreRefused(t *testing.T) {
+	t.Parallel()
+	p, other := oidctest.Start(t), oidctest.Start(t)
+	v := verifier(t, configOf(p))
+	nonce := oidc.Nonce(mine)
+	hourAgo := time.Now().Add(-time.Hour).Unix()
+	for name, c := range map[string]struct {
+		token, secret, want string
+	}{
+		"another audience":      {p.Token(map[string]any{"nonce": nonce, "aud": "wiki"}), mine, `expected audience "cohort" got ["wiki"]`},
+		"another party":         {p.Token(map[string]any{"nonce": nonce, "aud": []string{"cohort", "wiki"}, "azp": "wiki"}), mine, `issued to another client, "wiki"`},
+		"another issuer":        {p.Token(map[string]any{"nonce": nonce, "iss": other.URL}), mine, "issued by a different provider"},
+		"expired":               {p.Token(map[string]any{"nonce": nonce, "exp": hourAgo}), mine, "has expired at"},
+		"another key":           {other.Token(map[string]any{"nonce": nonce, "iss": p.URL}), mine, "failed to verify id token signature"},
+		"no nonce":              {p.Token(nil), mine, "has no nonce"},
+		"another nonce":         {p.Token(map[string]any{"nonce": oidc.Nonce("x")}), mine, "has another nonce"},
+		"the nonce as a secret": {p.Token(map[string]any{"nonce": nonce}), nonce, "has another nonce"},
+		"no secret":             {p.Token(map[string]any{"nonce": nonce}), "", "has another nonce"},
+		"old, without a nonce":  {p.Token(map[string]any{"iat": hourAgo}), "", "is not new"},
+		"no date, no nonce":     {p.Token(map[string]any{"iat": nil}), "", "is not new"},
+		"no token":              {"", mine, "malformed jwt"},
+	} {
+		_, err := v.Verify(t.Context(), c.token, c.secret)
+		refused(t, err, c.want)
+		if errors.Is(err, oidc.ErrNoRole) || errors.Is(err, oidc.ErrUnavailable) {
+			t.Errorf("%s: %v is of another kind", name, err)
+		}
+	}
+	if _, err := v.Verify(t.Context(), p.Token(nil), ""); err != nil {
+		t.Errorf("a new token of the device grant: %v", err)
+	}
+}
+
+func TestKeysThatTheProviderReplacesAreFollowed(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	v := verifier(t, configOf(p))
+	before := p.Token(nil)
+	if _, err := v.Verify(t.Context(), before, ""); err != nil {
+		t.Fatal(err)
+	}
+	p.RotateKey()
+	if _, err := v.Verify(t.Context(), p.Token(nil), ""); err != nil {
+		t.Errorf("a token of the new key: %v", err)
+	}
+	_, err := v.Verify(t.Context(), before, "")
+	refused(t, err, "failed to verify id token signature")
+}
+
+func TestAProviderThatIsDownIsAskedAgain(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	p.Refuse("/.well-known/openid-configuration", "temporarily_unavailable")
+	v := verifier(t, configOf(p)) // a coordinator starts without it
+	verify := func() error {
+		_, err := v.Verify(t.Context(), p.Token(nil), "")
+		return err
+	}
+	if err := verify(); !errors.Is(err, oidc.ErrUnavailable) {
+		t.Errorf("without a discovery: %v", err)
+	}
+	p.Refuse("/.well-known/openid-configuration", "")
+	p.Refuse("/keys", "temporarily_unavailable")
+	if err := verify(); !errors.Is(err, oidc.ErrUnavailable) {
+		t.Errorf("without keys: %v", err)
+	}
+	p.Refuse("/keys", "")
+	asked := p.Requests("/.well-known/openid-configuration")
+	var all sync.WaitGroup
+	for range 8 {
+		all.Go(func() {
+			if err := verify(); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	if err := verify(); err != nil {
+		t.Error(err)
+	}
+	if more := p.Requests("/.well-known/openid-configuration") - asked; more == 0 || more > 8 {
+		t.Errorf("%d discoveries after the failure", more)
+	}
+	asked = p.Requests("/.well-known/openid-configuration")
+	if err := verify(); err != nil || p.Requests("/.well-known/openid-configuration") != asked {
+		t.Errorf("a discovery is not kept: %v", err)
+	}
+}
+
+func TestAnIssuerOfAnotherNameIsRefused(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	p.Announce("issuer", p.URL+"/\x1b[31m")
+	_, err := verifier(t, configOf(p)).Verify(t.Context(), p.Token(nil), "")
+	refused(t, err, `calls itself "`+p.URL+`/[31m"`)
+}
+
+func TestSectionsWithoutAVerifier(t *testing.T) {
+	t.Parallel()
+	_, err := oidc.NewVerifier(oidc.Config{})
+	refused(t, err, "login is missing")
+	_, err = oidc.NewVerifier(oidc.Config{Issuer: "x"})
+	refused(t, err, "login.issuer is no address", "login.client_id is missing", "login.groups is missing")
+	c := oidc.Config{Issuer: "https://login.example.org", ClientID: "cohort", Groups: map[string]wire.Access{"a": "app"}, CA: "/no/such"}
+	_, err = oidc.NewVerifier(c)
+	refused(t, err, "login.ca: open /no/such")
+	c.CA = "login_test.go"
+	_, err = oidc.NewVerifier(c)
+	refused(t, err, "login.ca: login_test.go has no certificate in PEM")
+}
+
+func TestOnlyTheProviderOfTheCAIsTrusted(t *testing.T) {
+	t.Parallel()
+	p := oidctest.StartTLS(t)
+	c := configOf(p)
+	_, err := verifier(t, c).Verify(t.Context(), p.Token(nil), "")
+	refused(t, err, "the login provider is not available", "certificate signed by unknown authority")
+
+	c.CA = filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(c.CA, p.CA, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if who, err := verifier(t, c).Verify(t.Context(), p.Token(nil), ""); err != nil || who.Role != wire.AccessOperator {
+		t.Errorf("%+v, %v", who, err)
+	}
+}

@@ -1,0 +1,247 @@
+// Package oidctest has an OpenID Connect provider for tests, which logs in whoever comes.
+package oidctest
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"encoding/json"
+	"encoding/pem"
+	"io"
+	"log"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/coreos/go-oidc/v3/oidc/oidctest"
+	"golang.org/x/oauth2"
+)
+
+// ClientID is the client that the provider knows.
+const ClientID = "cohort"
+
+// Provider is an OpenID Connect provider on 127.0.0.1.
+type Provider struct {
+	URL string
+	CA  []byte // PEM; empty without TLS
+
+	mu        sync.Mutex
+	key       *ecdsa.PrivateKey
+	keyID     string
+	claims    map[string]any
+	discovery map[string]any
+	refusals  map[string]string     // path → error code of RFC 6749
+	secret    string                // of the client, "" for a public one
+	inForm    bool                  // the client sends its secret in the form
+	logins    map[string]url.Values // code → the request that it answers
+	confirmed bool
+	requests  map[string]int
+}
+
+// Start runs a provider until the test ends. Its ID tokens are for ann of the group research.
+func Start(t testing.TB) *Provider {
+	t.Helper()
+	return start(t, (*httptest.Server).Start)
+}
+
+// StartTLS is Start with TLS, whose authority is in CA.
+func StartTLS(t testing.TB) *Provider {
+	t.Helper()
+	return start(t, (*httptest.Server).StartTLS)
+}
+
+func start(t testing.TB, serve func(*httptest.Server)) *Provider {
+	t.Helper()
+	p := &Provider{logins: map[string]url.Values{}, refusals: map[string]string{}, requests: map[string]int{}}
+	server := httptest.NewUnstartedServer(p)
+	server.Config.ErrorLog = log.New(io.Discard, "", 0) // clients that do not trust it are a part of tests
+	serve(server)
+	t.Cleanup(server.Close)
+	p.URL = server.URL
+	if c := server.Certificate(); c != nil {
+		p.CA = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})
+	}
+	p.claims = map[string]any{"iss": p.URL, "aud": ClientID, "sub": "7", "email": "ann@example.org", "groups": []string{"research"}}
+	p.discovery = map[string]any{
+		"issuer": p.URL, "authorization_endpoint": p.URL + "/auth", "token_endpoint": p.URL + "/token", "jwks_uri": p.URL + "/keys",
+		"id_token_signing_alg_values_supported": []string{oidc.ES256}, "scopes_supported": []string{"openid", "email", "groups"},
+	}
+	p.RotateKey()
+	return p
+}
+
+// RotateKey replaces the key that signs ID tokens.
+func (p *Provider) RotateKey() {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		panic(err)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.key, p.keyID = key, rand.Text()
+}
+
+// Announce changes what the discovery says; nil removes a key.
+func (p *Provider) Announce(key string, value any) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	set(p.discovery, key, value)
+}
+
+// OfferDevice has the provider log people in on another device, who first confirm by Confirm.
+func (p *Provider) OfferDevice() { p.Announce("device_authorization_endpoint", p.URL+"/device") }
+
+// Confirm lets the login on another device go on.
+func (p *Provider) Confirm() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.confirmed = true
+}
+
+// Refuse has a path such as "/token" answer with an error code of RFC 6749; "" ends that.
+func (p *Provider) Refuse(path, code string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.refusals[path] = code
+}
+
+// SetSecret makes the client a confidential one, which sends its secret in the header.
+func (p *Provider) SetSecret(secret string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.secret = secret
+}
+
+// SetSecretInForm makes the client a confidential one that must send its secret in the form, not in the header.
+func (p *Provider) SetSecretInForm(secret string) {
+	p.SetSecret(secret)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.inForm = true
+}
+
+// Requests returns how often a path was asked for.
+func (p *Provider) Requests(path string) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.requests[path]
+}
+
+// Token signs an ID token that lasts an hour, with some claims changed; nil removes a claim.
+func (p *Provider) Token(changes map[string]any) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.sign(changes)
+}
+
+func (p *Provider) sign(changes map[string]any) string {
+	claims := maps.Clone(p.claims)
+	claims["iat"], claims["exp"] = time.Now().Unix(), time.Now().Add(time.Hour).Unix()
+	for key, value := range changes {
+		set(claims, key, value)
+	}
+	text, err := json.Marshal(claims)
+	if err != nil {
+		panic(err)
+	}
+	return oidctest.SignIDToken(p.key, p.keyID, oidc.ES256, string(text))
+}
+
+func set(m map[string]any, key string, value any) {
+	if value == nil {
+		delete(m, key)
+		return
+	}
+	m[key] = value
+}
+
+// ServeHTTP answers the discovery, the keys and the three endpoints of a login.
+func (p *Provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.requests[r.URL.Path]++
+	if code := p.refusals[r.URL.Path]; code != "" && r.URL.Path != "/auth" {
+		reply(w, http.StatusBadRequest, map[string]any{"error": code, "error_description": "as the test wants"})
+		return
+	}
+	switch r.URL.Path {
+	case "/.well-known/openid-configuration":
+		reply(w, http.StatusOK, p.discovery)
+	case "/keys":
+		(&oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: p.keyID, Algorithm: oidc.ES256}}}).ServeHTTP(w, r)
+	case "/auth":
+		p.authorize(w, r)
+	case "/device":
+		if !p.isClient(r) {
+			reply(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
+			return
+		}
+		reply(w, http.StatusOK, map[string]any{"device_code": "device", "user_code": "WDJB-MJHT", "verification_uri": p.URL + "/confirm", "expires_in": 60, "interval": 1})
+	case "/token":
+		p.issue(w, r)
+	default:
+		http.NotFound(w, r)
+	}
+}
+
+// authorize sends the browser back with a code, as if the person had logged in.
+func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	back, err := url.Parse(q.Get("redirect_uri"))
+	if err != nil || back.Hostname() != "127.0.0.1" || q.Get("client_id") != ClientID || q.Get("code_challenge_method") != "S256" {
+		http.Error(w, "this request cannot be answered", http.StatusBadRequest)
+		return
+	}
+	answer := url.Values{"state": q["state"], "iss": {p.URL}}
+	if code := p.refusals["/auth"]; code != "" {
+		answer.Set("error", code)
+	} else {
+		answer.Set("code", rand.Text())
+		p.logins[answer.Get("code")] = q
+	}
+	back.RawQuery = answer.Encode()
+	http.Redirect(w, r, back.String(), http.StatusFound)
+}
+
+// isClient reports whether the client has proved who it is, in one way alone (RFC 6749, section 2.3).
+func (p *Provider) isClient(r *http.Request) bool {
+	id, secret, basic := r.BasicAuth()
+	if !basic {
+		return r.FormValue("client_id") == ClientID && r.FormValue("client_secret") == p.secret && (p.inForm || p.secret == "")
+	}
+	secret, err := url.QueryUnescape(secret)
+	return err == nil && id == ClientID && secret == p.secret && !p.inForm && r.FormValue("client_secret") == ""
+}
+
+// issue sends an ID token for a code, once, to the client that asked for the code.
+func (p *Provider) issue(w http.ResponseWriter, r *http.Request) {
+	if !p.isClient(r) {
+		reply(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
+		return
+	}
+	changes := map[string]any{}
+	if r.FormValue("grant_type") == "authorization_code" {
+		q, known := p.logins[r.FormValue("code")]
+		delete(p.logins, r.FormValue("code"))
+		if !known || q.Get("redirect_uri") != r.FormValue("redirect_uri") || q.Get("code_challenge") != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) {
+			reply(w, http.StatusBadRequest, map[string]any{"error": "invalid_grant"})
+			return
+		}
+		changes["nonce"] = q.Get("nonce")
+	} else if !p.confirmed {
+		reply(w, http.StatusBadRequest, map[string]any{"error": "authorization_pending"})
+		return
+	}
+	reply(w, http.StatusOK, map[string]any{"access_token": "access", "token_type": "Bearer", "expires_in": 60, "id_token": p.sign(changes)})
+}
+
+func reply(w http.ResponseWriter, status int, body map[string]any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(body) // a client that is gone needs no answer
+}

@@ -1,0 +1,76 @@
+package oidc
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+	"unicode"
+
+	gooidc "github.com/coreos/go-oidc/v3/oidc"
+
+	"cohort/coordinator/wire"
+)
+
+// identify reads the name and the role of a token that was checked.
+func (v *Verifier) identify(token *gooidc.IDToken) (Person, error) {
+	var claims struct {
+		Email             string `json:"email"`
+		EmailVerified     any    `json:"email_verified"` // some providers write it as a text
+		PreferredUsername string `json:"preferred_username"`
+		AuthorizedParty   string `json:"azp"`
+	}
+	all := map[string]json.RawMessage{}
+	if err := errors.Join(token.Claims(&claims), token.Claims(&all)); err != nil {
+		return Person{}, fmt.Errorf("the ID token's claims: %s", Plain(err.Error()))
+	}
+	if claims.AuthorizedParty != "" && claims.AuthorizedParty != v.config.ClientID {
+		return Person{}, fmt.Errorf("the ID token was issued to another client, %q", Plain(claims.AuthorizedParty))
+	}
+	if claims.EmailVerified == false || claims.EmailVerified == "false" {
+		claims.Email = "" // anybody can write any address into their profile
+	}
+	p := Person{Subject: token.Subject, Until: time.Now().Add(v.config.lifetime())}
+	for _, name := range []string{claims.Email, claims.PreferredUsername, token.Subject} {
+		if p.Name == "" && isName(name) {
+			p.Name = name
+		}
+	}
+	if p.Name == "" {
+		return Person{}, errors.New("the ID token names nobody: email, preferred_username and sub are missing or have blanks")
+	}
+	role, err := v.findRole(p.Name, all)
+	p.Role = role
+	return p, err
+}
+
+// mostName is the greatest length of a name in bytes: OpenID Connect's for a subject.
+const mostName = 255
+
+func isName(name string) bool {
+	return name != "" && len(name) <= mostName && !strings.ContainsFunc(name, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+}
+
+func (v *Verifier) findRole(name string, claims map[string]json.RawMessage) (wire.Access, error) {
+	key := v.config.GroupsClaim
+	if key == "" {
+		key = defaultGroupsClaim
+	}
+	claim, ok := claims[key]
+	if !ok && isLeftOut(claims, key) {
+		return v.findAppRole(name, claims)
+	}
+	if !ok {
+		return "", fmt.Errorf("%w: the provider does not say which groups %s is in: have it add the claim %q to ID tokens, or name another by login.groups_claim", ErrNoRole, name, key)
+	}
+	groups, err := parseGroups(claim)
+	if err != nil {
+		return "", fmt.Errorf("%w: the claim %q of %s %w", ErrNoRole, key, name, err)
+	}
+	role := v.config.roleOf(groups)
+	if role == "" {
+		return "", fmt.Errorf("%w: %s is in no group that may log in: has %s; needs one of %s", ErrNoRole, name, listGroups(groups), listGroups(sortedGroups(v.config.Groups)))
+	}
+	return role, nil
+}

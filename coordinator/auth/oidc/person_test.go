@@ -1,0 +1,124 @@
+package oidc_test
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/auth/oidc"
+	"cohort/coordinator/auth/oidc/oidctest"
+	"cohort/coordinator/wire"
+)
+
+func TestTheNameIsOneThatThePersonCannotChoose(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	v := verifier(t, configOf(p))
+	for want, claims := range map[string]map[string]any{
+		"ann@example.org": {"email_verified": true, "preferred_username": "ann"},
+		"ann":             {"email_verified": false, "preferred_username": "ann"},
+		"ann2":            {"email_verified": "false", "preferred_username": "ann2"},
+		"7":               {"email": nil},
+		"8":               {"sub": "8", "email": nil, "preferred_username": "worker w1"},
+		"9":               {"sub": "9", "email": "x\n@example.org", "preferred_username": strings.Repeat("a", 256)},
+	} {
+		if got, err := v.Verify(t.Context(), p.Token(claims), ""); err != nil || got.Name != want {
+			t.Errorf("%v gives %q, %v, want %q", claims, got.Name, err, want)
+		}
+	}
+	_, err := v.Verify(t.Context(), p.Token(map[string]any{"sub": "a b", "email": nil}), "")
+	refused(t, err, "names nobody")
+}
+
+func TestTheStrongestGroupGivesTheRole(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	c := configOf(p)
+	c.GroupsClaim = "teams"
+	c.Groups = map[string]wire.Access{"a": "admin", "o": "operator", "v": "viewer", "x": "app"}
+	v := verifier(t, c)
+	for _, test := range []struct {
+		teams any
+		want  wire.Access
+	}{
+		{[]string{"x", "v", "o", "a"}, "admin"},
+		{[]string{"o", "v", "none"}, "operator"},
+		{[]string{"x", "v"}, "viewer"},
+		{"x", "app"},
+	} {
+		if got, err := v.Verify(t.Context(), p.Token(map[string]any{"teams": test.teams}), ""); err != nil || got.Role != test.want {
+			t.Errorf("%v gives %q, %v, want %q", test.teams, got.Role, err, test.want)
+		}
+	}
+}
+
+func TestWithoutAGroupTheErrorNamesBothSides(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	v := verifier(t, configOf(p))
+	var many []string
+	for k := range 30 {
+		many = append(many, fmt.Sprint("g", k))
+	}
+	for _, test := range []struct {
+		groups any
+		want   string
+	}{
+		{[]string{"guests", "Research"}, "ann@example.org is in no group that may log in: has guests, Research; needs one of research, staff"},
+		{[]string{}, "has none; needs"},
+		{many, "g18, g19 and 10 more; needs"},
+		{nil, `have it add the claim "groups"`},
+		{7, "is neither a text nor a list"},
+	} {
+		who, err := v.Verify(t.Context(), p.Token(map[string]any{"groups": test.groups}), "")
+		refused(t, err, test.want)
+		if !errors.Is(err, oidc.ErrNoRole) || who.Name != "ann@example.org" || who.Role != "" {
+			t.Errorf("%v: %+v, and %v is not ErrNoRole", test.groups, who, err)
+		}
+	}
+}
+
+// Entra ID leaves the groups of people out who are in very many. The tokens are as Microsoft documents them.
+func TestWhoseGroupsAreLeftOutHasAnAppRole(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	v := verifier(t, configOf(p))
+	elsewhere := map[string]any{
+		"groups": nil, "_claim_names": map[string]any{"groups": "src1"},
+		"_claim_sources": map[string]any{"src1": map[string]any{"endpoint": "https://graph.windows.net/tenant/users/7/getMemberObjects"}},
+	}
+	for _, test := range []struct {
+		claims map[string]any
+		want   wire.Access
+	}{
+		{map[string]any{"roles": []string{"other", "operator"}}, "operator"},
+		{map[string]any{"roles": []string{"staff"}}, "viewer"}, // one of login.groups
+		{map[string]any{"roles": []string{"staff", "admin"}}, "admin"},
+		{map[string]any{"roles": []string{"other"}}, ""},
+		{nil, ""},
+		{map[string]any{"_claim_names": nil, "hasgroups": true}, ""},
+		{map[string]any{"_claim_names": nil, "hasgroups": "true", "roles": []string{"viewer"}}, "viewer"},
+	} {
+		claims := maps.Clone(elsewhere)
+		maps.Copy(claims, test.claims)
+		who, err := v.Verify(t.Context(), p.Token(claims), "")
+		if test.want == "" {
+			refused(t, err, "ann@example.org is in too many groups")
+			refused(t, err, "only the groups that are assigned to the application, or give ann@example.org one of the app roles admin, operator")
+		} else if err != nil {
+			t.Errorf("%v: %v", test.claims, err)
+		}
+		if who.Role != test.want {
+			t.Errorf("%v gives %q, want %q", test.claims, who.Role, test.want)
+		}
+	}
+	// Whoever's groups are there needs one of them: other providers have other meanings of the claim roles.
+	for _, groups := range []any{[]string{"guests"}, nil} {
+		who, err := v.Verify(t.Context(), p.Token(map[string]any{"groups": groups, "roles": []string{"admin"}}), "")
+		if !errors.Is(err, oidc.ErrNoRole) || who.Role != "" {
+			t.Errorf("%v: %+v, %v", groups, who, err)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package oidc
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+	"unicode"
+
+	gooidc "github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+)
+
+// patience is how long the provider may take for one step of an answer.
+const patience = 10 * time.Second
+
+// NewClient returns an HTTP client for the provider. It trusts the authorities in ca, which is PEM, or
+// those of the system if ca is empty. It keeps no connection, since logins are rare.
+func NewClient(ca []byte) (*http.Client, error) {
+	t := &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: patience}).DialContext, TLSHandshakeTimeout: patience,
+		ResponseHeaderTimeout: patience, DisableKeepAlives: true, ForceAttemptHTTP2: true,
+	}
+	if len(ca) > 0 {
+		pool := x509.NewCertPool()
+		if !pool.AppendCertsFromPEM(ca) {
+			return nil, errors.New("has no certificate in PEM")
+		}
+		t.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
+	}
+	return &http.Client{Transport: t}, nil
+}
+
+// Discover asks the provider for its addresses and keys. Errors are ErrUnavailable.
+func Discover(ctx context.Context, client *http.Client, issuer string) (*gooidc.Provider, error) {
+	p, err := gooidc.NewProvider(gooidc.ClientContext(ctx, client), issuer)
+	if other, ok := errors.AsType[*gooidc.IssuerMismatchError](err); ok {
+		return nil, fmt.Errorf("%w: %s calls itself %q: name the issuer exactly so", ErrUnavailable, issuer, Plain(other.Discovered))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s: %s", ErrUnavailable, issuer, Plain(err.Error()))
+	}
+	return p, nil
+}
+
+// ProviderError says in plain words why the provider gave no token. It leaves out everything but the
+// code and the description of RFC 6749, since answers may hold secrets.
+func ProviderError(err error) error {
+	refusal, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok {
+		return fmt.Errorf("%w: %s", ErrUnavailable, Plain(err.Error()))
+	}
+	text := Plain(refusal.ErrorCode)
+	switch refusal.ErrorCode {
+	case "":
+		return fmt.Errorf("the login provider refused with %s", Plain(refusal.Response.Status))
+	case "access_denied":
+		text = "the login was refused or given up"
+	case "expired_token":
+		text = "the code was not confirmed in time"
+	case "invalid_client", "unauthorized_client":
+		text += ", the client may not log people in so: see how it is registered there"
+	}
+	if d := Plain(refusal.ErrorDescription); d != "" {
+		text += " (" + d + ")"
+	}
+	return fmt.Errorf("the login provider says: %s", text)
+}
+
+// mostPlain is the length of a text of the provider in an error, in characters.
+const mostPlain = 300
+
+// Plain returns a text of the provider as one short line that is safe to show in a terminal.
+func Plain(text string) string {
+	visible := strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) {
+			return ' '
+		}
+		if !unicode.IsPrint(r) {
+			return -1
+		}
+		return r
+	}, text)
+	line := []rune(strings.Join(strings.Fields(visible), " "))
+	if len(line) > mostPlain {
+		return string(line[:mostPlain]) + "…"
+	}
+	return string(line)
+}

@@ -1,0 +1,67 @@
+package oidc
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	gooidc "github.com/coreos/go-oidc/v3/oidc"
+)
+
+// deviceAge is the greatest age of a token without a nonce.
+const deviceAge = 5 * time.Minute
+
+// Nonce returns the nonce that a login with this secret asks the provider for.
+func Nonce(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return base64.RawURLEncoding.EncodeToString(sum[:])
+}
+
+// Verify returns whom an ID token is for. The secret is the one that the login made its nonce of; the
+// device grant has none. With ErrNoRole the person is returned as well, without a role.
+func (v *Verifier) Verify(ctx context.Context, idToken, secret string) (Person, error) {
+	provider, err := v.discover(ctx)
+	if err != nil {
+		return Person{}, err
+	}
+	token, err := provider.Verifier(&gooidc.Config{ClientID: v.config.ClientID}).Verify(ctx, idToken)
+	if err != nil {
+		return Person{}, v.explain(provider, err)
+	}
+	if err := checkNonce(token, secret); err != nil {
+		return Person{}, err
+	}
+	return v.identify(token)
+}
+
+// explain turns the library's error into one that says what to do.
+func (v *Verifier) explain(d *discovery, err error) error {
+	if old, ok := errors.AsType[*gooidc.TokenExpiredError](err); ok {
+		return fmt.Errorf("the ID token has expired at %s: log in again, and see that the clocks agree", old.Expiry.UTC().Format(time.RFC3339))
+	}
+	text := Plain(strings.ReplaceAll(err.Error(), "oidc: ", ""))
+	if strings.HasPrefix(text, "failed to verify signature: fetching keys") { // the library has no type for it
+		v.current.CompareAndSwap(d, nil)
+		return fmt.Errorf("%w: %s", ErrUnavailable, text)
+	}
+	return fmt.Errorf("the ID token is refused: %s", text)
+}
+
+func checkNonce(token *gooidc.IDToken, secret string) error {
+	switch {
+	case secret == "" && token.Nonce == "":
+		if age := time.Since(token.IssuedAt); age > deviceAge || age < -deviceAge {
+			return fmt.Errorf("the ID token has no nonce and is not new (%s): log in again, and see that the clocks agree", age.Round(time.Second))
+		}
+	case token.Nonce == "":
+		return errors.New("the ID token has no nonce: it is not of this login")
+	case subtle.ConstantTimeCompare([]byte(Nonce(secret)), []byte(token.Nonce)) != 1:
+		return errors.New("the ID token has another nonce: it is not of this login")
+	}
+	return nil
+}

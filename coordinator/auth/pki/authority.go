@@ -1,0 +1,133 @@
+// Package pki makes the certificates with which the cluster's nodes know each other and people know
+// the cluster. An authority is a record of the replicated state, so that every coordinator can sign.
+//
+// A certificate names its node (CommonName) and what that is (OrganizationalUnit). Nodes check both
+// and never the address, which may change; people's programs check the address.
+package pki
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"math/big"
+	"net"
+	"slices"
+	"time"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/wire"
+)
+
+// Lifetimes. A node asks for another certificate after a third of its life, so that one that was
+// away for weeks still has a valid one.
+const (
+	CertificateLife = 90 * 24 * time.Hour
+	authorityLife   = 20 * 365 * 24 * time.Hour
+	clockSkew       = time.Hour // by which the clocks of two machines may differ
+)
+
+// NewAuthority makes an authority. One that follows another is certified by that one, too, so that
+// those who trust only the one before trust what this one signs.
+func NewAuthority(now time.Time, before *wire.Authority) (wire.Authority, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return wire.Authority{}, fmt.Errorf("make authority: %w", err)
+	}
+	name := rand.Text() // so that two authorities never have the same name
+	template := &x509.Certificate{
+		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: "cohort " + name[:8]},
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityLife),
+		KeyUsage: x509.KeyUsageCertSign, BasicConstraintsValid: true, IsCA: true,
+	}
+	a := wire.Authority{Since: now.UnixMilli(), Gossip: make([]byte, 32)}
+	_, _ = rand.Read(a.Gossip) // never fails
+	if a.Cert, err = x509.CreateCertificate(rand.Reader, template, template, key.Public(), key); err != nil {
+		return a, fmt.Errorf("make authority: %w", err)
+	}
+	if a.Key, err = x509.MarshalPKCS8PrivateKey(key); err != nil {
+		return a, fmt.Errorf("make authority: %w", err)
+	}
+	a.ID = access.AuthorityID(a.Cert)
+	if before == nil {
+		return a, nil
+	}
+	parent, signer, err := parseAuthority(*before)
+	if err != nil {
+		return a, err
+	}
+	template.SerialNumber = serialNumber()
+	if a.Cross, err = x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer); err != nil {
+		return a, fmt.Errorf("certify authority: %w", err)
+	}
+	return a, nil
+}
+
+// parseAuthority returns the certificate and the private key of an authority.
+func parseAuthority(a wire.Authority) (*x509.Certificate, crypto.Signer, error) {
+	cert, err := x509.ParseCertificate(a.Cert)
+	if err != nil {
+		return nil, nil, fmt.Errorf("certificate of authority %s: %w", a.ID, err)
+	}
+	key, err := x509.ParsePKCS8PrivateKey(a.Key)
+	if signer, ok := key.(crypto.Signer); ok && err == nil {
+		return cert, signer, nil
+	}
+	return nil, nil, fmt.Errorf("authority %s has no private key", a.ID) // the parser's error might contain a part of the key
+}
+
+// Issue signs a node's certificate.
+func Issue(a wire.Authority, q wire.CertificateRequest, now time.Time) ([]byte, error) {
+	if q.ID == "" || q.Role != wire.RoleCoordinator && q.Role != wire.RoleWorker {
+		return nil, errors.New("a certificate is for a coordinator or a worker with an id")
+	}
+	public, err := x509.ParsePKIXPublicKey(q.Key)
+	if err != nil {
+		return nil, fmt.Errorf("public key: %w", err)
+	}
+	parent, signer, err := parseAuthority(a)
+	if err != nil {
+		return nil, err
+	}
+	template := &x509.Certificate{
+		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: q.ID, OrganizationalUnit: []string{string(q.Role)}},
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(CertificateLife),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	for _, h := range slices.Compact(slices.Sorted(slices.Values(q.Hosts))) {
+		if ip := net.ParseIP(h); ip != nil {
+			template.IPAddresses = append(template.IPAddresses, ip)
+		} else if h != "" {
+			template.DNSNames = append(template.DNSNames, h)
+		}
+	}
+	cert, err := x509.CreateCertificate(rand.Reader, template, parent, public, signer)
+	if err != nil {
+		return nil, fmt.Errorf("sign certificate: %w", err)
+	}
+	return cert, nil
+}
+
+// Public returns what nodes are told of authorities: without their private keys, and without
+// those that are no longer trusted. all has the newest first, and so has the result.
+func Public(all []wire.Authority, now time.Time) []wire.Authority {
+	var public []wire.Authority
+	for _, a := range all {
+		if a.Until == 0 || now.UnixMilli() < a.Until {
+			a.Key = nil
+			public = append(public, a)
+		}
+	}
+	return public
+}
+
+func serialNumber() *big.Int {
+	b := make([]byte, 16)
+	_, _ = rand.Read(b) // never fails
+	b[0] &= 0x7f        // positive
+	return new(big.Int).SetBytes(b)
+}

@@ -1,0 +1,76 @@
+package consensus
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+
+	"github.com/hashicorp/raft"
+)
+
+// Entry is an applied entry of the log.
+type Entry struct {
+	Index   uint64
+	Command *wire.Envelope // nil: the entry is Raft's own
+	Members []Member       // of an entry that changes the configuration
+	// Missing means that this node does not have the entries up to Index: it got a snapshot in
+	// their place, or has deleted them.
+	Missing bool
+}
+
+// ReadApplied returns the first applied entry after an index, or false if none follows yet. It
+// must not be called after Close.
+func (n *Node) ReadApplied(after uint64) (e Entry, ok bool, err error) {
+	index := after + 1
+	if index > n.raft.AppliedIndex() {
+		return e, false, nil
+	}
+	var entry raft.Log
+	err = n.logs.GetLog(index, &entry)
+	if errors.Is(err, raft.ErrLogNotFound) {
+		return n.skipMissing(index)
+	}
+	if err != nil {
+		return e, false, fmt.Errorf("read log entry %d: %w", index, err)
+	}
+	e.Index = index
+	switch entry.Type {
+	case raft.LogCommand:
+		// Raft counts a command as applied when it is handed to the state machine.
+		if index > n.fsm.applied.Load() && index > n.snapshotIndex() {
+			return e, false, nil
+		}
+		env, err := state.Decode(entry.Data)
+		if err != nil {
+			return e, false, fmt.Errorf("log entry %d: %w", index, err)
+		}
+		e.Command = &env
+	case raft.LogConfiguration:
+		e.Members = membersOf(raft.DecodeConfiguration(entry.Data))
+	default:
+	}
+	return e, true, nil
+}
+
+// skipMissing returns the run of entries from index on that the log does not have. It ends before
+// the oldest entry, or at the newest snapshot if that was installed in place of entries.
+func (n *Node) skipMissing(index uint64) (e Entry, ok bool, err error) {
+	first, err := n.logs.FirstIndex()
+	if err != nil {
+		return e, false, fmt.Errorf("read log: %w", err)
+	}
+	last := n.snapshotIndex()
+	if first > index {
+		last = first - 1
+	}
+	return Entry{Index: last, Missing: true}, last >= index, nil
+}
+
+// snapshotIndex returns the index of the last entry in the newest snapshot.
+func (n *Node) snapshotIndex() uint64 {
+	index, _ := strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64) // raft reports it only among its textual statistics
+	return index
+}

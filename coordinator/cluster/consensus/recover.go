@@ -1,0 +1,134 @@
+package consensus
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/dataplane/atrest"
+
+	"github.com/hashicorp/raft"
+)
+
+// Survivor is the Raft folder of one member of a cluster that has lost its majority for good.
+// No Node may run on the folder while a Survivor is open.
+type Survivor struct {
+	Cluster string       // the cluster's name
+	Members []Member     // of the newest configuration in the folder
+	Index   uint64       // of the last log entry
+	Written time.Time    // when the leader wrote that entry; zero: it is not known
+	State   *state.Store // after the last log entry
+
+	stores stores
+	log    *slog.Logger
+}
+
+// OpenSurvivor reads a member's folder and replays its log up to the last entry, including
+// entries that the member does not know to be committed. It changes nothing. The caller must
+// call Close.
+func OpenSurvivor(dir string, keys *atrest.Keyring, log *slog.Logger) (s *Survivor, err error) {
+	if _, err := os.Stat(filepath.Join(dir, logFile)); errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s holds no coordinator's log: %w", dir, err)
+	}
+	s = &Survivor{State: state.New(), log: log}
+	if s.stores, err = openStores(Config{Dir: dir, Keys: keys, Logger: log}); err != nil {
+		return nil, err
+	}
+	if err := s.read(); err != nil {
+		return nil, errors.Join(fmt.Errorf("read %s: %w", dir, err), s.Close())
+	}
+	return s, nil
+}
+
+// Close closes the folder's files.
+func (s *Survivor) Close() error { return s.stores.file.Close() }
+
+func (s *Survivor) read() error {
+	name, err := s.stores.stable.Get([]byte(keyCluster))
+	if err != nil && err.Error() != errNotFound.Error() {
+		return err
+	}
+	s.Cluster = string(name)
+	if err := s.replay(); err != nil {
+		return err
+	}
+	_, transport := raft.NewInmemTransport("")
+	config, err := raft.GetConfiguration(s.config("survivor"), &fsm{state: state.New()},
+		s.stores.logs, s.stores.stable, s.stores.snapshots, transport)
+	if err != nil {
+		return err
+	}
+	s.Members = membersOf(config)
+	return nil
+}
+
+// replay loads the newest snapshot that can be read and applies all log entries after it.
+// raft.RecoverCluster does the same, so State is what Recover will keep.
+func (s *Survivor) replay() error {
+	replica := &fsm{state: s.State}
+	all, err := s.stores.snapshots.List() // newest first
+	if err != nil {
+		return err
+	}
+	newest := slices.IndexFunc(all, func(m *raft.SnapshotMeta) bool {
+		_, r, err := s.stores.snapshots.Open(m.ID)
+		return err == nil && replica.Restore(r) == nil
+	})
+	if newest < 0 && len(all) > 0 {
+		return errors.New("no snapshot of the state can be read")
+	}
+	if newest >= 0 {
+		s.Index = all[newest].Index
+	}
+	last, err := s.stores.logs.LastIndex()
+	if err != nil {
+		return err
+	}
+	for s.Index < last {
+		var entry raft.Log
+		if err := s.stores.logs.GetLog(s.Index+1, &entry); err != nil {
+			return err
+		}
+		if entry.Type == raft.LogCommand {
+			replica.Apply(&entry)
+		}
+		s.Index, s.Written = entry.Index, entry.AppendedAt
+	}
+	return nil
+}
+
+func (s *Survivor) config(id string) *raft.Config {
+	c := raftConfig(Config{ID: id, Timings: DefaultTimings(), Logger: s.log})
+	return c
+}
+
+// Recover turns the folder into that of a new cluster, whose state is the folder's and whose
+// only member is id. The cluster gets a new name, so that it refuses connections from members
+// of the old cluster.
+func (s *Survivor) Recover(id string) error {
+	k := slices.IndexFunc(s.Members, func(m Member) bool { return m.ID == id })
+	if k < 0 {
+		return fmt.Errorf("recover: %s is no member of the cluster", id)
+	}
+	_, transport := raft.NewInmemTransport(raft.ServerAddress(s.Members[k].Addr))
+	err := raft.RecoverCluster(s.config(id), &fsm{state: state.New()},
+		s.stores.logs, s.stores.stable, s.stores.snapshots, transport, votersOf([]Peer{s.Members[k].Peer}))
+	if err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
+	err = errors.Join(
+		s.stores.stable.Set([]byte(keyCluster), []byte(rand.Text())),
+		s.stores.stable.Set([]byte(keyProvisional), nil),
+	)
+	if err != nil {
+		return fmt.Errorf("recover: name the cluster: %w", err)
+	}
+	return nil
+}

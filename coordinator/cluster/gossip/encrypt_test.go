@@ -1,0 +1,57 @@
+package gossip_test
+
+import (
+	"bytes"
+	"log/slog"
+	"testing"
+	"time"
+
+	"cohort/coordinator/cluster/gossip"
+)
+
+// onLoopback starts a member with a socket that tries to join those at addrs. plain is that of its configuration.
+func onLoopback(t *testing.T, name string, keys *gossip.Keys, plain bool, addrs ...string) *gossip.Gossip {
+	t.Helper()
+	g, err := gossip.New(gossip.Config{
+		Name: name, Meta: gossip.Meta{Role: "worker"}, Bind: "127.0.0.1", Keys: keys, Plain: plain, Logger: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = g.Abandon() }) // it may have been closed
+	keepJoining(t, g, addrs)
+	return g
+}
+
+// A cluster goes over to encrypted gossip: members with keys understand those that have none, and later those that
+// take nothing else.
+func TestAClusterGoesOverToEncryptedGossip(t *testing.T) {
+	t.Parallel()
+	key := bytes.Repeat([]byte{7}, 32)
+	with := func() *gossip.Keys {
+		k := gossip.NewKeys()
+		if err := k.Set([][]byte{key}, key); err != nil {
+			t.Fatal(err)
+		}
+		return k
+	}
+	late := gossip.NewKeys()
+	old := onLoopback(t, "a", nil, false)
+	first := onLoopback(t, "b", with(), true, old.Addr())
+	second := onLoopback(t, "c", late, true, old.Addr())
+	for _, g := range []*gossip.Gossip{old, first, second} {
+		await(t, g, 20*time.Second, "worker a", "worker b", "worker c")
+	}
+	if err := old.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := late.Set([][]byte{key}, key); err != nil {
+		t.Fatal(err)
+	}
+	strict := onLoopback(t, "d", with(), false, first.Addr(), second.Addr())
+	for _, g := range []*gossip.Gossip{first, second, strict} {
+		await(t, g, 20*time.Second, "worker b", "worker c", "worker d")
+	}
+	again := onLoopback(t, "e", with(), true, strict.Addr()) // it sends plain messages at first
+	await(t, again, 20*time.Second, "worker b", "worker c", "worker d", "worker e")
+}

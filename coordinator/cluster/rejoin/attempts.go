@@ -1,0 +1,94 @@
+package rejoin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"cohort/coordinator/serving/attempts"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// batchSize is how many attempts are sent in one request at most.
+const batchSize = 1000
+
+// SendAttempts calls send for every attempt that the provisional cluster has acknowledged, in
+// batches of one student each, and for each correction by itself. A student's attempts keep the order of the log. SendAttempts returns
+// the first error of send, and how many attempts were sent before it. Attempts keep their times and
+// ids, so the cluster recognizes those that are sent twice: it is safe to call it again.
+func (p *Plan) SendAttempts(
+	ctx context.Context, blobs lake.Blobs, send func(student string, all []wire.Attempt) error,
+) (count int, err error) {
+	v, err := p.readState()
+	if err != nil {
+		return 0, err
+	}
+	sendAll := func(all []wire.Attempt) error {
+		for _, batch := range batchesByStudent(all) {
+			if err := send(batch[0].Student, batch); err != nil {
+				return err
+			}
+			count += len(batch)
+		}
+		return nil
+	}
+	for _, s := range v.AttemptSegments(0) {
+		var all []wire.Attempt
+		err := attempts.ReadSegment(ctx, blobs, s, func(a wire.Attempt) error {
+			all = append(all, a)
+			return nil
+		})
+		if err := errors.Join(err, ctx.Err()); err != nil {
+			return count, err
+		}
+		if err := sendAll(all); err != nil {
+			return count, err
+		}
+	}
+	err = sendAll(v.AttemptTail(0))
+	return count, err
+}
+
+// readState reads the provisional cluster's last state.
+func (p *Plan) readState() (*state.View, error) {
+	f, err := os.Open(filepath.Join(p.asideFolder(), stateFile))
+	if err != nil {
+		return nil, fmt.Errorf("read state that was set aside: %w", err)
+	}
+	defer f.Close() //nolint:errcheck // read only
+	s := state.New()
+	plain, err := p.Keys.Keys().NewReader(f)
+	if err == nil {
+		err = s.Restore(plain)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read state that was set aside: %w", err)
+	}
+	return s.Read(), nil
+}
+
+// batchesByStudent splits attempts into batches of one student and one model each, no longer than batchSize and
+// in the order of all. A correction is a batch of its own, whose Corrects is set. Seq is 0, since that is a position in
+// the provisional cluster's log.
+func batchesByStudent(all []wire.Attempt) (batches [][]wire.Attempt) {
+	last := map[string]int{} // student → index of the student's last batch
+	for _, a := range all {
+		if a.Student == "" { // the student was forgotten
+			continue
+		}
+		a.Seq, a.Sent = 0, 0
+		k, ok := last[a.Student]
+		if !ok || len(batches[k]) == batchSize || a.Corrects != 0 || batches[k][0].Corrects != 0 || batches[k][0].Model != a.Model {
+			k = len(batches)
+			last[a.Student] = k
+			batches = append(batches, nil)
+		}
+		batches[k] = append(batches[k], a)
+	}
+	return batches
+}

@@ -1,0 +1,156 @@
+// Package rejoin takes a coordinator back to an older cluster that has it as a member.
+//
+// A coordinator whose disk was lost founds a new cluster, which is provisional. When the older
+// cluster is found, the coordinator goes back to it. The files of the provisional cluster are moved
+// to a folder of their own. The attempts in it are sent to the older cluster, and its other writes
+// are listed for the operator.
+package rejoin
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/durable"
+)
+
+// Names in a data folder. Nothing but EraseAttempts deletes in Folder; the plan is moved there when it is
+// finished.
+const (
+	planFile = "rejoin.json"
+	// NextFolder has files that replace those of the data folder when a provisional cluster is set aside: the
+	// certificate of the older cluster, and its key.
+	NextFolder = "rejoin"
+	// Folder has a folder for each cluster that was set aside, named as the cluster.
+	Folder = "set-aside"
+
+	// Files in the folder of a cluster.
+	stateFile = "state.jsonl"
+	// WritesFile lists the writes that the older cluster does not have. It is missing if there are
+	// none.
+	WritesFile = "writes.json"
+)
+
+// clusterFolders returns the folders in a data folder whose files belong to one cluster. The
+// blobs are not among them: they are named by their content, and the other coordinators copy
+// those that they do not have. The signing key is not, either: it belongs to the coordinator.
+func clusterFolders() []string { return []string{"raft", "gateway", "stream", "audit"} }
+
+// Plan describes how a coordinator goes back to an older cluster. It is stored in the data folder
+// before any file is moved, so that a coordinator that was killed can continue it.
+type Plan struct {
+	Cluster string   `json:"cluster"` // name of the cluster to rejoin
+	Join    []string `json:"join"`    // API addresses of its coordinators, HOST:PORT
+	From    string   `json:"from"`    // name of the provisional cluster
+	Moved   bool     `json:"moved"`   // the provisional cluster's files have been moved
+
+	Keys *atrest.Keyring `json:"-"` // of the data folder; encrypt the state that is set aside
+
+	dir string // the data folder
+}
+
+// Start begins the plan: it moves the provisional cluster's files away from the data folder dir.
+// The caller must have closed everything that uses them. The last state of the cluster is v.
+func (p Plan) Start(dir string, v *state.View) error {
+	p.dir, p.Moved = dir, false
+	if err := os.MkdirAll(p.asideFolder(), 0o700); err != nil {
+		return fmt.Errorf("set provisional cluster aside: %w", err)
+	}
+	err := durable.Replace(durable.OS{}, filepath.Join(p.asideFolder(), stateFile), func(w io.Writer) error {
+		encrypted, err := p.Keys.Keys().NewWriter(w)
+		if err != nil {
+			return err
+		}
+		_, err = v.WriteTo(encrypted)
+		return errors.Join(err, encrypted.Close())
+	})
+	if err != nil {
+		return err
+	}
+	if err := p.writeList(v); err != nil {
+		return err
+	}
+	if err := p.save(); err != nil {
+		return err
+	}
+	return p.moveFolders()
+}
+
+// Resume reads the unfinished plan in a data folder, and moves the files that have not been moved
+// yet. It returns nil if there is no plan. It must be called before anything in the folder is
+// opened.
+func Resume(dir string) (*Plan, error) {
+	text, err := os.ReadFile(filepath.Join(dir, planFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil //nolint:nilnil // a missing plan is no error
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read plan to rejoin: %w", err)
+	}
+	p := &Plan{dir: dir}
+	if err := json.Unmarshal(text, p); err != nil {
+		return nil, fmt.Errorf("read %s: %w", filepath.Join(dir, planFile), err)
+	}
+	return p, p.moveFolders()
+}
+
+// Finish ends the plan. The caller must call it only when the older cluster has acknowledged all
+// attempts and the coordinator is a voter there.
+func (p *Plan) Finish() error {
+	if err := os.Rename(filepath.Join(p.dir, planFile), filepath.Join(p.asideFolder(), planFile)); err != nil {
+		return fmt.Errorf("end plan to rejoin: %w", err)
+	}
+	return durable.SyncFolder(p.dir)
+}
+
+// asideFolder returns the folder that the provisional cluster's files are moved to.
+func (p *Plan) asideFolder() string { return filepath.Join(p.dir, Folder, p.From) }
+
+func (p *Plan) save() error {
+	return writeJSON(filepath.Join(p.dir, planFile), p)
+}
+
+// moveFolders moves the provisional cluster's folders that are still in the data folder. A process
+// that was killed may have moved some of them. Nothing may be opened in the data folder before it
+// returns, since new files would be moved, too.
+func (p *Plan) moveFolders() error {
+	if p.Moved {
+		return nil
+	}
+	for _, part := range clusterFolders() {
+		err := os.Rename(filepath.Join(p.dir, part), filepath.Join(p.asideFolder(), part))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("set %s aside: %w", part, err)
+		}
+	}
+	if err := p.moveNextFiles(); err != nil {
+		return err
+	}
+	if err := errors.Join(durable.SyncFolder(p.asideFolder()), durable.SyncFolder(p.dir)); err != nil {
+		return fmt.Errorf("set provisional cluster aside: %w", err)
+	}
+	p.Moved = true
+	return p.save()
+}
+
+// moveNextFiles puts the files of NextFolder in their places, unless an earlier call did that.
+func (p *Plan) moveNextFiles() error {
+	next := filepath.Join(p.dir, NextFolder)
+	files, err := os.ReadDir(next)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, f := range files {
+		err = errors.Join(err, os.Rename(filepath.Join(next, f.Name()), filepath.Join(p.dir, f.Name())))
+	}
+	if err := errors.Join(err, os.Remove(next)); err != nil {
+		return fmt.Errorf("use the files of the older cluster: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,122 @@
+package state
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/scheduler/memory"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// MemoryFor returns how many MB of memory a task of the stage needs: what its file says, or an estimate.
+// 0 means little, or not known.
+func (v *View) MemoryFor(s *wire.Stage) int64 {
+	if s.Resources.MemoryMB > 0 || v.Level() < memory.Level {
+		return s.Resources.MemoryMB
+	}
+	return memory.Estimate(s, func() memory.Data { return v.dataOf(s) })
+}
+
+// dataOf returns the size of the data that a stage reads, or that the model to be served was trained on.
+func (v *View) dataOf(s *wire.Stage) memory.Data {
+	if s.Kind == stagekind.Serve {
+		var set wire.ServeSettings
+		if json.Unmarshal(s.Settings, &set) != nil {
+			return memory.Data{}
+		}
+		m, ok := v.Version(nil, set.Model, set.Version)
+		if !ok {
+			return memory.Data{}
+		}
+		trained, ok := v.Stage(nil, m.Job, "train")
+		if !ok {
+			return memory.Data{}
+		}
+		d := v.dataOf(trained)
+		d.Trained = trained.Settings
+		return d
+	}
+	if d := v.datasetOf(s); d != nil {
+		return memory.Data{Events: d.Events, Skills: d.Skills}
+	}
+	return memory.Data{}
+}
+
+// datasetOf returns the dataset that a stage reads, itself or through those before it; nil if it is not
+// known yet.
+func (v *View) datasetOf(s *wire.Stage) *wire.Dataset {
+	for range mostStagesBefore {
+		from := s.Inputs["dataset"]
+		for _, name := range []string{"shards", "extraction"} {
+			if from == "" {
+				from = s.Inputs[name]
+			}
+		}
+		stage, _, found := strings.Cut(from, "/")
+		if !found {
+			d, _ := v.Dataset(nil, from)
+			return d
+		}
+		before, ok := v.Stage(nil, s.Job, stage)
+		if !ok {
+			return nil
+		}
+		if d, ok := v.Dataset(nil, before.Outputs["dataset"]); ok {
+			return d
+		}
+		s = before
+	}
+	return nil
+}
+
+// mostStagesBefore bounds how far datasetOf goes back: train, shard, validate, extract.
+const mostStagesBefore = 4
+
+// tooLarge returns why no worker can take a task of the stage, however little else runs: each that is there
+// has too little memory. It is empty if one has enough, or none is there.
+func (v *View) tooLarge(w *Watch, s *wire.Stage) string {
+	need := v.MemoryFor(s)
+	if need == 0 {
+		return ""
+	}
+	var largest *wire.Node
+	for _, n := range v.Nodes(w) {
+		if n.Status != wire.NodeReady || !n.Runs(s) || stagekind.Of(s.Kind).NeedsPermission && !n.Exec {
+			continue
+		}
+		if n.Resources.MemoryMB == 0 || n.Resources.MemoryMB >= need {
+			return ""
+		}
+		if largest == nil || n.Resources.MemoryMB > largest.Resources.MemoryMB {
+			largest = n
+		}
+	}
+	if largest == nil {
+		return ""
+	}
+	return fmt.Sprintf("needs about %s of memory, the largest worker %s has %s: start a larger one, and the job goes on",
+		formatMemory(need), largest.ID, formatMemory(largest.Resources.MemoryMB))
+}
+
+// stageTooLarge names the first of a job's stages that no worker can take, and says why, long before it is
+// that stage's turn. It is empty if there is none.
+func (v *View) stageTooLarge(w *Watch, stages []*wire.Stage) string {
+	for _, s := range stages {
+		if s.Status != wire.Pending || s.Of != "" {
+			continue
+		}
+		if why := v.tooLarge(w, s); why != "" {
+			return "stage " + s.Name + " " + why
+		}
+	}
+	return ""
+}
+
+func formatMemory(mb int64) string {
+	if mb < 1<<10 {
+		return fmt.Sprintf("%d MB", mb)
+	}
+	return fmt.Sprintf("%.1f GB", float64(mb)/(1<<10))
+}

@@ -1,0 +1,205 @@
+package datasets
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/privacy"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/quality"
+	"cohort/dataplane/table"
+)
+
+const mostJobs = 100
+
+// Tracer finds the lineage of data sets for one reader.
+type Tracer struct {
+	View  *state.View
+	Watch *state.Watch
+	Blobs lake.Blobs
+	// SeesStudents is set for a reader who may see the ids of students.
+	SeesStudents bool
+}
+
+// Trace returns the lineage of a data set.
+func (t Tracer) Trace(ctx context.Context, id string) (l wire.DatasetLineage, err error) {
+	stages := t.View.DatasetStages(t.Watch, id)
+	l.Jobs, l.MoreJobs = t.jobsOf(stages)
+	if s := findStage(stages, stagekind.Import, stagekind.Extract); s != nil {
+		l.Origin, err = t.originOf(s)
+	} else if s := findStage(stages, stagekind.Validate); s != nil {
+		l.Origin, err = t.originOfValidated(ctx, s)
+	}
+	return l, err
+}
+
+// findStage returns the first of the stages that is of one of the kinds and is done, or nil.
+func findStage(stages []*wire.Stage, kinds ...stagekind.Kind) *wire.Stage {
+	for _, s := range stages {
+		if s.Status == wire.Done && slices.Contains(kinds, s.Kind) {
+			return s
+		}
+	}
+	return nil
+}
+
+// jobsOf returns the first jobs of the stages, and how many more there are.
+func (t Tracer) jobsOf(stages []*wire.Stage) (jobs []wire.DatasetJob, more int) {
+	jobs = []wire.DatasetJob{}
+	seen := map[string]bool{}
+	for _, s := range stages {
+		if seen[s.Job] {
+			continue
+		}
+		seen[s.Job] = true
+		if len(jobs) == mostJobs {
+			more++
+		} else if j, ok := t.View.Job(t.Watch, s.Job); ok {
+			jobs = append(jobs, wire.DatasetJob{ID: j.ID, Kind: j.Kind, Status: j.Status, Submitted: j.Submitted})
+		}
+	}
+	return jobs, more
+}
+
+// originOf says what an import or an extraction has read.
+func (t Tracer) originOf(s *wire.Stage) (*wire.DatasetOrigin, error) {
+	var settings wire.ExtractSettings
+	if err := json.Unmarshal(s.Settings, &settings); err != nil {
+		return nil, fmt.Errorf("settings of %s/%s: %w", s.Job, s.Name, err)
+	}
+	var result struct {
+		Dataset struct {
+			ReadAs   []string       `json:"read_as"`
+			LeftOut  []wire.LeftOut `json:"left_out"`
+			Dropped  []lake.Count   `json:"dropped"`
+			Warnings []string       `json:"warnings"`
+		} `json:"dataset"`
+	}
+	if err := decodeResult(s, &result); err != nil {
+		return nil, err
+	}
+	read := result.Dataset
+	if read.LeftOut == nil { // results of the first releases have only this
+		for _, d := range read.Dropped {
+			read.LeftOut = append(read.LeftOut, wire.LeftOut{Count: d.Rows, What: "row", Reason: d.Reason, At: d.At})
+		}
+	}
+	if !t.SeesStudents {
+		for k, form := range read.ReadAs {
+			read.ReadAs[k] = privacy.HideForm(form)
+		}
+	}
+	return &wire.DatasetOrigin{
+		Job: s.Job, Source: describeSource(&settings), Columns: columnsOf(&settings),
+		ReadAs: read.ReadAs, LeftOut: t.withoutStudents(read.LeftOut, &settings), Warnings: read.Warnings,
+	}, nil
+}
+
+func decodeResult(s *wire.Stage, into any) error {
+	if len(s.Result) == 0 {
+		return nil
+	}
+	if err := json.Unmarshal(s.Result, into); err != nil {
+		return fmt.Errorf("result of %s/%s: %w", s.Job, s.Name, err)
+	}
+	return nil
+}
+
+// originOfValidated says what the job of a validation has extracted, and adds what the validation has left out.
+func (t Tracer) originOfValidated(ctx context.Context, s *wire.Stage) (*wire.DatasetOrigin, error) {
+	extract := findStage(t.View.Stages(t.Watch, s.Job), stagekind.Extract)
+	if extract == nil {
+		return nil, nil //nolint:nilnil // nothing is known of it
+	}
+	o, err := t.originOf(extract)
+	if err != nil {
+		return nil, err
+	}
+	var settings wire.ValidateSettings
+	if err := json.Unmarshal(s.Settings, &settings); err != nil {
+		return nil, fmt.Errorf("settings of %s/%s: %w", s.Job, s.Name, err)
+	}
+	if settings.From != 0 || settings.To != 0 {
+		o.Source += ", within the run's source.from and source.to"
+	}
+	quarantined, err := t.quarantinedBy(ctx, s)
+	for _, q := range quarantined {
+		if q.Events > 0 {
+			o.LeftOut = append(o.LeftOut, wire.LeftOut{Count: q.Events, What: "event", Reason: q.Reason})
+		}
+	}
+	return o, err
+}
+
+// quarantinedBy returns the events that a validation has quarantined: by reason, unless its report was erased.
+func (t Tracer) quarantinedBy(ctx context.Context, s *wire.Stage) ([]quality.Quarantined, error) {
+	hash := s.Outputs["report"]
+	if !lake.ValidHash(hash) {
+		var result struct {
+			Validation struct {
+				Quarantined int64 `json:"quarantined"`
+			} `json:"validation"`
+		}
+		err := decodeResult(s, &result)
+		return []quality.Quarantined{{Reason: "quarantined by the checks", Events: result.Validation.Quarantined}}, err
+	}
+	var report quality.Report
+	text, err := lake.Read(ctx, t.Blobs, hash)
+	if err == nil {
+		err = json.Unmarshal(text, &report)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("report of %s/%s: %w", s.Job, s.Name, err)
+	}
+	return report.Quarantined, nil
+}
+
+// describeSource names a source. It leaves out a query, and of a URL the user and the parameters: they may hold secrets.
+func describeSource(s *wire.ExtractSettings) string {
+	switch s.Source.Kind {
+	case "":
+		return s.File
+	case "postgres":
+		return "PostgreSQL, " + s.Source.String()
+	case "kafka":
+		return "Kafka, " + s.Source.String()
+	case "lake":
+		if u, err := url.Parse(s.Source.Lake.URL); err == nil && u.Opaque == "" {
+			return "files in " + (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
+		}
+	}
+	return s.Source.String()
+}
+
+func columnsOf(s *wire.ExtractSettings) []wire.DatasetColumn {
+	columns, keys := []wire.DatasetColumn{}, table.FieldKeys()
+	for field, name := range table.NewMapper(s.Columns, nil, table.Bounds{}).Columns() {
+		if name != "" {
+			columns = append(columns, wire.DatasetColumn{Field: strings.TrimPrefix(keys[field], "columns."), Column: name})
+		}
+	}
+	return columns
+}
+
+// withoutStudents removes the locations that may name a student. They are for readers who see students, and for nobody
+// once a student is erased, since it is not known whose rows they are.
+func (t Tracer) withoutStudents(all []wire.LeftOut, s *wire.ExtractSettings) (shown []wire.LeftOut) {
+	anyPlace := t.SeesStudents && len(t.View.ForgottenStudents(t.Watch)) == 0
+	for _, l := range all {
+		if l.Reason == wire.ForgottenReason {
+			continue
+		}
+		if !anyPlace {
+			l = privacy.HidePlace(l, s)
+		}
+		shown = append(shown, l)
+	}
+	return shown
+}

@@ -1,0 +1,220 @@
+package mlflow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/mlflow/artifact"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+)
+
+type fileInfo struct {
+	Path  string `json:"path"`
+	IsDir bool   `json:"is_dir"`
+	Size  *int64 `json:"file_size,omitempty"` // nil: of a folder, or of a file that is made when it is asked for
+}
+
+// listFolder lists a folder by the names in it. Like MLflow's server it returns nothing for a file, and for what is not there.
+func (s *server) listFolder(ctx context.Context, v *state.View, folder string) ([]fileInfo, error) {
+	found := listModelFolder(v, folder)
+	entries, err := readStore(ctx, s, func(store *tracking.Store) (map[string]*tracking.File, error) { return store.Folder(folder), nil })
+	for _, name := range slices.Sorted(maps.Keys(entries)) {
+		info := fileInfo{Path: name, IsDir: entries[name] == nil}
+		if !info.IsDir {
+			info.Size = new(artifact.Size(entries[name].Parts))
+		}
+		found = append(found, info)
+	}
+	return found, err
+}
+
+func (s *server) listArtifacts(q *request) (any, error) {
+	folder, err := cleanPath(q.Path)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.listFolder(q.http.Context(), q.view, folder)
+	return listReply("files", found, ""), err
+}
+
+func (s *server) listRunArtifacts(q *request) (any, error) {
+	return s.listBelow(q, q.Path, s.locateRun)
+}
+
+func (s *server) listLoggedModelArtifacts(q *request) (any, error) {
+	return s.listBelow(q, q.http.URL.Query().Get("artifact_directory_path"), s.locateLoggedModel)
+}
+
+// listBelow lists a folder below the location of a run or a logged model, by paths from there.
+func (s *server) listBelow(q *request, folder string, locate func(*request) (string, error)) (any, error) {
+	folder, err := cleanPath(folder)
+	if err != nil {
+		return nil, err
+	}
+	location, err := locate(q)
+	if err != nil {
+		return nil, err
+	}
+	root, err := pathOnServer(location)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.listFolder(q.http.Context(), q.view, path.Join(root, folder))
+	for k := range found {
+		found[k].Path = path.Join(folder, found[k].Path)
+	}
+	reply := listReply("files", found, "")
+	reply["root_uri"] = location
+	return reply, err
+}
+
+func (s *server) downloadArtifact(w http.ResponseWriter, r *http.Request) error {
+	at, err := cleanPath(r.PathValue("path"))
+	if err != nil {
+		return err
+	}
+	if version, file := findModelFolder(s.State.Read(), at); version != nil && slices.Contains(modelFiles, file) {
+		return s.downloadModelFile(w, r, version, file)
+	}
+	f, err := readStore(r.Context(), s, func(store *tracking.Store) (*tracking.File, error) { return store.File(at), nil })
+	if err != nil {
+		return err
+	}
+	if f == nil {
+		return notFound("no artifact is at %.200q", at)
+	}
+	content := &checkedContent{SectionReader: io.NewSectionReader(artifact.NewReader(r.Context(), s.Blobs, f.Parts), 0, artifact.Size(f.Parts))}
+	if serveFile(w, r, at, content); content.failure != nil {
+		if r.Context().Err() == nil {
+			s.Log.Warn("an artifact was not read to its end", "error", content.failure)
+		}
+		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
+	}
+	return nil
+}
+
+// checkedContent remembers the error of a read, which http.ServeContent does not return.
+type checkedContent struct {
+	*io.SectionReader
+	failure error
+}
+
+func (c *checkedContent) Read(p []byte) (int, error) {
+	n, err := c.SectionReader.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		c.failure = err
+	}
+	return n, err
+}
+
+// serveFile answers with a file, or a range of it. A browser saves it and shows nothing: a client's HTML must not run as the
+// coordinator's page.
+func serveFile(w http.ResponseWriter, r *http.Request, at string, content io.ReadSeeker) {
+	name := path.Base(at)
+	kind, _, _ := strings.Cut(cmp.Or(mime.TypeByExtension(path.Ext(name)), "application/octet-stream"), ";")
+	if slices.Contains([]string{"mlmodel", "mlproject", ".txt", ".yaml", ".py"}, strings.ToLower(cmp.Or(path.Ext(name), name))) {
+		kind = "text/plain"
+	}
+	w.Header().Set("Content-Type", kind)
+	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Content-Security-Policy", "sandbox")
+	if strings.Contains(r.Header.Get("Range"), ",") { // several ranges are read by a goroutine that outlives the call, and may be ignored
+		r = r.Clone(r.Context())
+		r.Header.Del("Range")
+	}
+	http.ServeContent(w, r, "", time.Time{}, content)
+}
+
+// checkWritable returns the path of an artifact that a client may write or delete.
+func (s *server) checkWritable(at string) (string, error) {
+	at, err := cleanPath(at)
+	v, parts := s.State.Read(), strings.Split(at, "/")
+	version, _ := findModelFolder(v, at)
+	switch {
+	case err != nil:
+		return "", err
+	case at == "":
+		return "", missingField("path")
+	case version != nil || isModelFolder(v, parts):
+		return "", service.Invalid("%q is among the files of a version from a pipeline, which cohort makes itself", at)
+	case len(parts) > 1 && parts[0] == tracking.DefaultExperiment && findTraining(v, parts[1]) != nil:
+		return "", refuseTraining(parts[1])
+	}
+	return at, s.checkLevel(wire.CmdAppendJournal)
+}
+
+// requestBody is a body whose errors are the client's.
+type requestBody struct{ io.Reader }
+
+func (b requestBody) Read(p []byte) (int, error) {
+	n, err := b.Reader.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return n, service.Invalid("read request: %v", err)
+	}
+	return n, err //nolint:wrapcheck // io.EOF
+}
+
+func (s *server) uploadArtifact(w http.ResponseWriter, r *http.Request) error {
+	at, err := s.checkWritable(r.PathValue("path"))
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	parts, err := artifact.Write(r.Context(), s.Blobs, requestBody{r.Body})
+	if err == nil && time.Since(began) > wire.LeastGrace/2 { // what nothing names is removed after a time of grace
+		err = s.checkParts(r.Context(), parts)
+	}
+	if err == nil {
+		_, err = commitChange[any](r.Context(), s, tracking.Change{PutFile: &tracking.File{Path: at, Parts: parts}}, "")
+	}
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, struct{}{})
+}
+
+// checkParts makes sure that a majority has each part, which also counts as its use.
+func (s *server) checkParts(ctx context.Context, parts []artifact.Part) error {
+	for k, p := range parts {
+		if has, err := s.Blobs.Has(ctx, p.Hash); err != nil || !has {
+			return cmp.Or(err, service.Invalid("part %d of the file is not stored, or no longer: upload it again", k+1))
+		}
+	}
+	return nil
+}
+
+func (s *server) deleteArtifacts(w http.ResponseWriter, r *http.Request) error {
+	at, err := s.checkWritable(r.PathValue("path"))
+	if err == nil {
+		_, err = commitChange[any](r.Context(), s, tracking.Change{DeleteFiles: &at}, "delete artifacts in "+ownerOf(at))
+	}
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, struct{}{})
+}
+
+// ownerOf returns the folder of the run or logged model that a path leads into, or else its first part. That names no student, as
+// the name of a file may.
+func ownerOf(at string) string {
+	if folder, _, ok := strings.Cut(at+"/", "/artifacts/"); ok {
+		return folder + "/artifacts"
+	}
+	if first, _, ok := strings.Cut(at, "/"); ok {
+		return first
+	}
+	return ""
+}

@@ -1,0 +1,79 @@
+package mlflow_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/experiments/mlflow/artifact"
+)
+
+const files = " /api/2.0/mlflow-artifacts/artifacts"
+
+func TestArtifactsAreFilesInFolders(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	run := c.create("runs/create", "{}")
+	names := []string{"DIR", "0/" + run + "/artifacts", "RUN", run}
+	c.expectAll([][3]string{
+		{"PUT" + files + "/DIR/a/b/c.html", "old", "200 {}"},
+		{"PUT" + files + "/DIR/a/b/c.html", "<script>", "200 {}"},
+		{"PUT" + files + "/DIR/a/empty%20%25%3F.txt", "", "200 {}"},
+		{"PUT" + files + "/DIR/x/y/z", "gone", "200 {}"},
+		{"DELETE" + files + "/DIR/x/y", "", "200 {}"},
+		{"DELETE" + files + "/", "", "400 'path'"},
+		{"PUT" + files + "/DIR/a", "x", "400 is a folder"},
+		{"PUT" + files + "/DIR/a/b/c.html/d", "x", "400 is a file"},
+		{"PUT" + files + "/DIR/%2E%2E/a", "x", "400 Invalid path"},
+		{"PUT" + files + "/DIR/%FF", "x", "400 Invalid path"},
+	}, names...)
+	c.expectForEver([][3]string{
+		{"GET" + files + "?path=DIR", "", `200 {"files":[{"path":"a","is_dir":true}]}`},
+		{"GET" + files + "?path=DIR/a/b/c.html", "", `200 {"files":[]}`},
+		{"GET artifacts/list?run_id=RUN&path=a", "", `200 [{"path":"a/b","is_dir":true},{"path":"a/empty %?.txt","is_dir":false,"file_size":0}],"root_uri":"mlflow-artifacts:/DIR"`},
+		{"GET" + files + "/DIR/a/b/c.html", "", "200 <script>"},
+		{"GET" + files + "/DIR/a/empty%20%25%3F.txt", "", "200"},
+		{"GET" + files + "/DIR/x/y/z", "", "404 no artifact"},
+		{"GET /get-artifact?run_id=RUN&path=a/empty%20%25%3F.txt", "", "302 /DIR/a/empty%20%25%3F.txt"},
+		{"GET /get-artifact?run_id=RUN&path=../x", "", "400 Invalid path"},
+	}, names...)
+	if h := c.send("GET"+files+"/"+names[1]+"/a/b/c.html", "").Header(); h.Get("Content-Disposition") != "attachment; filename=c.html" || h.Get("Content-Security-Policy") != "sandbox" {
+		t.Errorf("a browser would show a client's page as the coordinator's: %v", h)
+	}
+}
+
+func TestAnUploadInPartsOutlivesItsLeader(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	const mpu = "POST /api/2.0/mlflow-artifacts/mpu/"
+	c.expect(mpu+"create/dir", `{"path": "/home/ann/big", "num_parts": "2"}`,
+		`200 {"headers":{"Authorization":"Bearer x"},"part_number":2,"url":"http://example.com/api/2.0/mlflow-artifacts/parts"}`, "Authorization", "Bearer x")
+	upload := func(number int, content string) string {
+		return fmt.Sprintf(`{"part_number": %d, "etag": %q}`, number, c.send("PUT /api/2.0/mlflow-artifacts/parts", content).Header().Get("ETag"))
+	}
+	first, second := upload(1, strings.Repeat("a", artifact.PartSize)+"bc"), upload(2, "def")
+	c.restart()
+	complete := func(parts ...string) string {
+		return `{"path": "C:\\data\\big", "parts": [` + strings.Join(parts, ",") + "]}"
+	}
+	c.expectAll([][3]string{
+		{mpu + "create/dir", `{"path": "big", "num_parts": 0}`, "400 'num_parts'"},
+		{mpu + "complete/dir", complete(second), "400 part 1 is missing"},
+		{mpu + "complete/dir", complete(`{"part_number": 1, "etag": "x"}`), "400 its etag"},
+		{mpu + "complete/dir", complete(`{"part_number": 1, "etag": "` + strings.Repeat("0", 64) + `-1"}`), "400 is not stored"},
+		{mpu + "complete/dir", complete(second, first), "200 {}"},
+		{mpu + "abort/dir", `{"path": "big"}`, "200 {}"},
+	})
+	if got := c.expect("GET"+files+"/dir/big", "", "206", "Range", fmt.Sprintf("bytes=%d-", artifact.PartSize-2)); got != "aabcdef" {
+		t.Errorf("the file ends with %.20q", got)
+	}
+}
+
+func TestAnUploadIsASignOfItsRunsLife(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	run := c.create("runs/create", "{}")
+	c.clock.Store(7_000_000)
+	c.expect("PUT"+files+"/0/"+run+"/artifacts/a", "x", "200")
+	c.expect("GET runs/get?run_id="+run, "", `200 "last_logged_time":70000`)
+}

@@ -1,0 +1,204 @@
+package mlflow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+)
+
+type handler func(w http.ResponseWriter, r *http.Request) error
+
+// trackingCalls returns the calls of the tracking server by their patterns, but for those that have routes of their own.
+func (s *server) trackingCalls() map[string]handler {
+	const api, files = " /api/2.0/mlflow/", " /api/2.0/mlflow-artifacts/"
+	const experiments, runs, models = api + "experiments/", api + "runs/", api + "logged-models"
+	return map[string]handler{
+		"GET" + experiments + "get":                    s.call(s.getExperiment),
+		"GET" + experiments + "get-by-name":            s.call(s.getExperimentByName),
+		"GET" + experiments + "search":                 s.call(s.searchExperiments),
+		"POST" + experiments + "search":                s.call(s.searchExperiments),
+		"POST" + experiments + "create":                handleChange(s.createExperiment),
+		"POST" + experiments + "update":                handleChange(s.renameExperiment),
+		"POST" + experiments + "delete":                handleChange(s.deleteExperiment),
+		"POST" + experiments + "restore":               handleChange(s.restoreExperiment),
+		"POST" + experiments + "set-experiment-tag":    handleChange(s.setExperimentTag),
+		"POST" + experiments + "delete-experiment-tag": handleChange(s.deleteExperimentTag),
+
+		"GET" + runs + "get":                s.call(s.getRun),
+		"POST" + runs + "search":            s.call(s.searchRuns),
+		"GET" + api + "metrics/get-history": s.call(s.getMetricHistory),
+		"POST" + runs + "create":            handleChange(s.createRun),
+		"POST" + runs + "update":            handleChange(s.updateRun),
+		"POST" + runs + "delete":            handleChange(s.deleteRun),
+		"POST" + runs + "restore":           handleChange(s.restoreRun),
+		"POST" + runs + "log-metric":        handleChange(s.logMetric),
+		"POST" + runs + "log-parameter":     handleChange(s.logParam),
+		"POST" + runs + "log-batch":         handleChange(s.logBatch),
+		"POST" + runs + "log-inputs":        handleChange(s.logInputs),
+		"POST" + runs + "outputs":           handleChange(s.logOutputs),
+		"POST" + runs + "log-model":         handleChange(s.logModel),
+		"POST" + runs + "set-tag":           handleChange(s.setRunTag),
+		"POST" + runs + "delete-tag":        handleChange(s.deleteRunTag),
+
+		"GET" + models + "/{model}":                  s.call(s.getLoggedModel),
+		"POST" + models + "/search":                  s.searchLoggedModels,
+		"POST" + models:                              handleChange(s.createLoggedModel),
+		"PATCH" + models + "/{model}":                handleChange(s.finalizeLoggedModel),
+		"DELETE" + models + "/{model}":               handleChange(s.deleteLoggedModel),
+		"POST" + models + "/{model}/params":          handleChange(s.logToLoggedModel),
+		"PATCH" + models + "/{model}/tags":           handleChange(s.logToLoggedModel),
+		"DELETE" + models + "/{model}/tags/{tag...}": handleChange(s.logToLoggedModel),
+
+		"GET" + api + "artifacts/list":                    s.call(s.listRunArtifacts),
+		"GET" + models + "/{model}/artifacts/directories": s.call(s.listLoggedModelArtifacts),
+		"GET" + models + "/{model}/artifacts/files":       s.handleLink("artifact_file_path", s.locateLoggedModel),
+		"DELETE" + files + "artifacts/{path...}":          forOperators(s.deleteArtifacts),
+		"POST" + files + "mpu/complete/{path...}":         handleChange(s.completeUpload),
+		"POST" + files + "mpu/abort/{path...}":            handleChange(abortUpload),
+
+		"GET" + api + "metrics/get-history-bulk":          s.call(s.getHistories),
+		"GET" + api + "metrics/get-history-bulk-interval": s.call(s.sampleHistories),
+		"POST" + experiments + "search-datasets":          s.call(s.searchDatasets),
+
+		"GET /api/3.0/mlflow/server-info": s.call(getServerInfo),
+		"GET /api/2.0/endpoints/{$}":      s.call(listEndpoints),
+		"GET /api/2.0/endpoints/{model}":  s.call(getEndpoint),
+
+		"/": refuseCall,
+	}
+}
+
+// call returns a handler that decodes a request for f, and answers what that returns.
+func (s *server) call(f func(*request) (any, error)) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		if r.Method != http.MethodGet { // the API does that for a GET, but this protocol also reads by POST
+			if err := s.VerifyLeader(r.Context()); err != nil {
+				return err
+			}
+		}
+		q, err := readRequest(r, s.State.Read())
+		if err != nil {
+			return err
+		}
+		reply, err := f(q)
+		if err != nil {
+			return err
+		}
+		return service.WriteJSON(w, reply)
+	}
+}
+
+// handleChange does the same for a call of operators with a body of its own. Its commit shows that the coordinator leads.
+func handleChange[T any](f func(context.Context, *T) (any, error)) handler {
+	return forOperators(func(w http.ResponseWriter, r *http.Request) error {
+		q := new(T)
+		if err := decodeBody(r, q); err != nil {
+			return err
+		}
+		if withPath, ok := any(q).(interface{ readPath(r *http.Request) }); ok {
+			withPath.readPath(r)
+		}
+		reply, err := f(r.Context(), q)
+		if err != nil {
+			return err
+		}
+		return service.WriteJSON(w, reply)
+	})
+}
+
+func forOperators(h handler) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		if err := checkOperator(r.Context()); err != nil {
+			return err
+		}
+		return h(w, r)
+	}
+}
+
+func checkOperator(ctx context.Context) error {
+	if id := access.Of(ctx); id.Role != wire.AccessOperator && id.Role != wire.AccessAdmin {
+		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " may not do this: it takes the role admin or operator"}
+	}
+	return nil
+}
+
+// readStore returns what f picks of the logged records.
+func readStore[T any](ctx context.Context, s *server, f func(*tracking.Store) (T, error)) (picked T, err error) {
+	if err := s.checkErased(); err != nil {
+		return picked, err
+	}
+	err = s.journal.Read(ctx, func(store *tracking.Store) (err error) {
+		picked, err = f(store)
+		return err
+	})
+	return picked, err
+}
+
+// checkLevel refuses a command until an upgrade is finished. A new cluster gets its level in a moment, and until then the commit
+// tells clients to try again.
+func (s *server) checkLevel(n wire.Number) error {
+	v := s.State.Read()
+	if err := service.CheckLevel(v, n); err != nil && v.Level() > 1 {
+		return &wire.Error{Code: codeUpgrading, Message: service.Fault(err).Message}
+	}
+	return nil
+}
+
+// codeUpgrading is that of checkLevel. Callers take wire.CodeConflict for a name that is taken.
+const codeUpgrading wire.Code = "upgrading"
+
+// largestEntry bounds a change in bytes, since Raft keeps thousands of them whatever their size.
+const largestEntry = 4 << 20
+
+// commitChange commits a change of the logged records, and returns its result. The audit trail records what, unless that is empty.
+func commitChange[T any](ctx context.Context, s *server, c tracking.Change, what string) (record T, err error) {
+	if err := s.checkErased(); err != nil && c.Purge == nil {
+		return record, err
+	}
+	c.Time = s.Now().UnixMilli()
+	entry, err := c.Entry()
+	if len(entry.Data) > largestEntry {
+		err = service.Invalid("the request is too large: split it")
+	}
+	if err := cmp.Or(err, s.checkLevel(wire.CmdAppendJournal)); err != nil {
+		return record, err
+	}
+	result, err := s.journal.Append(ctx, entry, what)
+	if err != nil {
+		return record, err
+	}
+	record, ok := result.(T)
+	if !ok {
+		return record, fmt.Errorf("a change has the result %T", result)
+	}
+	return record, nil
+}
+
+// commit commits a command for the sender of a request, whose view is then that after it.
+func (s *server) commit(q *request, n wire.Number, body any) error {
+	if err := s.checkLevel(n); err != nil {
+		return err
+	}
+	_, err := s.CommitAs(q.http.Context(), access.Of(q.http.Context()).Name, n, body)
+	q.view = s.State.Read()
+	return err
+}
+
+// getServerInfo says what clients may use. They send parts of files without the certificates that they have for the server, so they
+// do that only if they are told to.
+func getServerInfo(*request) (any, error) {
+	return map[string]bool{"workspaces_enabled": false, "artifact_serving_enabled": true, "multipart_uploads_enabled": false}, nil
+}
+
+func refuseCall(http.ResponseWriter, *http.Request) error {
+	return &wire.Error{
+		Code:    wire.CodeMethod,
+		Message: `cohort keeps MLflow's experiments, runs, artifacts and models, but no traces, prompts, scorers, gateways or the like: see "cohort docs mlflow"`,
+	}
+}

@@ -1,0 +1,174 @@
+package mlflow
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/experiments/mlflow/search"
+	"cohort/coordinator/experiments/mlflow/tracking"
+)
+
+// loggedModelStatuses are the statuses of a logged model by their names in the protocol.
+var loggedModelStatuses = map[string]string{ //nolint:gochecknoglobals // only read
+	"LOGGED_MODEL_PENDING": "PENDING", "LOGGED_MODEL_READY": "READY", "LOGGED_MODEL_UPLOAD_FAILED": "FAILED",
+}
+
+type loggedModelReply struct {
+	Info struct {
+		ID          string         `json:"model_id"`
+		Experiment  string         `json:"experiment_id"`
+		Name        string         `json:"name"`
+		Created     int64          `json:"creation_timestamp_ms"`
+		Updated     int64          `json:"last_updated_timestamp_ms"`
+		ArtifactURI string         `json:"artifact_uri"`
+		Status      string         `json:"status"`
+		Type        string         `json:"model_type,omitempty"`
+		Run         string         `json:"source_run_id,omitempty"`
+		Tags        tracking.Pairs `json:"tags,omitempty"`
+	} `json:"info"`
+	Data struct {
+		Params  tracking.Pairs   `json:"params,omitempty"`
+		Metrics []tracking.Point `json:"metrics,omitempty"`
+	} `json:"data"`
+}
+
+// describeLoggedModel returns a model with all points of its metrics.
+func (s *server) describeLoggedModel(ctx context.Context, m *tracking.Model) (reply loggedModelReply, err error) {
+	info := &reply.Info
+	info.ID, info.Experiment, info.Name, info.Type, info.Run = m.ID, m.Experiment, m.Name, m.Type, m.Run
+	info.Created, info.Updated, info.ArtifactURI, info.Tags, reply.Data.Params = m.Created, m.Updated, m.Location, m.Tags, m.Params
+	for name, status := range loggedModelStatuses {
+		if status == m.Status {
+			info.Status = name
+		}
+	}
+	series, err := s.journal.Series(ctx, tracking.ModelKey(m.ID))
+	if err == nil {
+		reply.Data.Metrics, err = tracking.History(series, "")
+	}
+	return reply, err
+}
+
+func (s *server) replyLoggedModel(ctx context.Context, m *tracking.Model, failed error) (any, error) {
+	if failed != nil {
+		return nil, failed
+	}
+	reply, err := s.describeLoggedModel(ctx, m)
+	return map[string]any{"model": reply}, err
+}
+
+func (s *server) findLoggedModel(ctx context.Context, id string, allowDeleted bool) (*tracking.Model, error) {
+	return readStore(ctx, s, func(store *tracking.Store) (*tracking.Model, error) { return store.Model(id, allowDeleted) })
+}
+
+func (s *server) getLoggedModel(q *request) (any, error) {
+	m, err := s.findLoggedModel(q.http.Context(), q.http.PathValue("model"), strings.EqualFold(q.http.URL.Query().Get("allow_deleted"), "true"))
+	return s.replyLoggedModel(q.http.Context(), m, err)
+}
+
+// datasetRef names a data set, or all of a name, or without a name any.
+type datasetRef struct {
+	Name   string `json:"dataset_name"`
+	Digest string `json:"dataset_digest"`
+}
+
+func (d datasetRef) has(p tracking.Point) bool {
+	return cmp.Or(d.Name, p.Dataset) == p.Dataset && cmp.Or(d.Digest, p.Digest) == p.Digest
+}
+
+// modelSearch is a search of logged models, whose order is not written as that of other searches.
+type modelSearch struct {
+	ExperimentIDs []string     `json:"experiment_ids"`
+	Filter        string       `json:"filter"`
+	Datasets      []datasetRef `json:"datasets"` // only points of these count
+	MaxResults    json.Number  `json:"max_results"`
+	PageToken     string       `json:"page_token"`
+	OrderBy       []struct {
+		Field     string `json:"field_name"`
+		Ascending *bool  `json:"ascending"`
+		datasetRef
+	} `json:"order_by"`
+}
+
+func (q *modelSearch) counts(p tracking.Point) bool {
+	return len(q.Datasets) == 0 || slices.ContainsFunc(q.Datasets, func(d datasetRef) bool { return d.has(p) })
+}
+
+// searchedModel is a model as a search sees it.
+type searchedModel struct {
+	*tracking.Model
+	search *modelSearch
+}
+
+// Lookup implements search.Record. The metric of clause k of the order has the key "#k", which no real one has.
+func (m searchedModel) Lookup(f search.Field) (search.Value, bool) {
+	if f.Kind != search.Metric {
+		return m.Model.Lookup(f)
+	}
+	key, dataset := f.Key, datasetRef{}
+	for k, clause := range m.search.OrderBy {
+		if strings.HasPrefix(f.Key, "#") && f.Key == fmt.Sprint("#", k) {
+			key, dataset = strings.TrimPrefix(clause.Field, "metrics."), clause.datasetRef
+		}
+	}
+	return m.Latest(func(p tracking.Point) bool { return p.Key == key && dataset.has(p) && m.search.counts(p) })
+}
+
+// asRequest returns the search as any other is written.
+func (q *modelSearch) asRequest() *request {
+	usual := &request{Filter: q.Filter, MaxResults: cmp.Or(q.MaxResults, "100"), PageToken: q.PageToken}
+	for k, clause := range q.OrderBy {
+		if strings.HasPrefix(clause.Field, "metrics.") {
+			clause.Field = fmt.Sprint("metrics.#", k)
+		}
+		if clause.Ascending != nil && !*clause.Ascending {
+			clause.Field += " DESC"
+		}
+		usual.OrderBy = append(usual.OrderBy, clause.Field)
+	}
+	return usual
+}
+
+func (s *server) searchLoggedModels(w http.ResponseWriter, r *http.Request) error {
+	schema := search.Schema{
+		Kinds:   []search.Kind{search.Metric, search.Param, search.Tag},
+		Texts:   []string{"model_id", "name", "experiment_id", "status", "model_type", "source_run_id", "artifact_location"},
+		Numbers: []string{"creation_timestamp_ms", "last_updated_timestamp_ms"},
+		Aliases: map[string]string{
+			"creation_time": "creation_timestamp_ms", "creation_timestamp": "creation_timestamp_ms", "last_updated_timestamp": "last_updated_timestamp_ms",
+		},
+		Ties: []string{"creation_timestamp_ms DESC", "model_id"},
+	}
+	var q modelSearch
+	if err := cmp.Or(decodeBody(r, &q), s.VerifyLeader(r.Context())); err != nil {
+		return err
+	}
+	if k := slices.IndexFunc(q.Datasets, func(d datasetRef) bool { return d.Name == "" }); k >= 0 {
+		return missingField(fmt.Sprintf("datasets[%d].dataset_name", k))
+	}
+	models, err := readStore(r.Context(), s, func(store *tracking.Store) ([]*tracking.Model, error) { return store.Models(), nil })
+	if err != nil {
+		return err
+	}
+	var all []searchedModel
+	for _, m := range models {
+		if m.Deleted == 0 && slices.Contains(q.ExperimentIDs, m.Experiment) && (len(q.Datasets) == 0 || slices.ContainsFunc(m.Metrics, q.counts)) {
+			all = append(all, searchedModel{m, &q})
+		}
+	}
+	page, next, err := searchPage(q.asRequest(), schema, all)
+	replies := make([]loggedModelReply, len(page))
+	for k := 0; k < len(page) && err == nil; k++ {
+		replies[k], err = s.describeLoggedModel(r.Context(), page[k].Model)
+	}
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, listReply("models", replies, next))
+}

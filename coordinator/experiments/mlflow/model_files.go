@@ -1,0 +1,134 @@
+package mlflow
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+	"cohort/dkt/checkpoint"
+	"cohort/dkt/onnx"
+)
+
+const (
+	artifactScheme = tracking.Scheme
+	// modelsFolder has a folder NAME/VERSION for each version.
+	modelsFolder = "models"
+)
+
+//go:embed cohort_model.py
+var loader []byte
+
+// signature declares the params of predict in MLmodel. MLflow drops params that a model does not declare.
+const signature = `signature:
+  inputs: null
+  outputs: null
+  params: '[{"name": "at", "type": "string", "default": "", "shape": null}, {"name": "zone", "type": "string", "default": "", "shape": null}]'
+`
+
+// modelFiles are those of a version's folder, which is a model of the flavour python_function.
+var modelFiles = []string{"MLmodel", "code/cohort_model.py", "model.onnx", "python_env.yaml", "requirements.txt"} //nolint:gochecknoglobals // only read
+
+// versionLocation returns where the files of a pipeline's version are.
+func versionLocation(model string, version int) string {
+	return fmt.Sprintf("%s%s/%s/%d", artifactScheme, modelsFolder, model, version)
+}
+
+// findModelFolder returns the version in whose folder a path is, and the rest of the path. A run has that of the version that
+// it has registered as "model". It returns nil where the path is in no such folder.
+func findModelFolder(v *state.View, path string) (version *wire.ModelVersion, rest string) {
+	parts := strings.Split(strings.Trim(path, "/"), "/")
+	if len(parts) >= 3 && parts[0] == modelsFolder {
+		n, _ := strconv.Atoi(parts[2]) // no version has the number 0
+		if version, _ = v.Version(nil, parts[1], n); version != nil && version.External != nil {
+			return nil, ""
+		}
+		return version, strings.Join(parts[3:], "/")
+	}
+	if len(parts) < 4 || strings.Join(parts[:4], "/") != runArtifacts(parts[1])+"/model" {
+		return nil, ""
+	}
+	if j, ok := v.Job(nil, parts[1]); ok {
+		result := decodeResult(state.JobView(v, nil, j, 0).Result)
+		version, _ = v.Version(nil, result.Model, result.Version)
+	}
+	return version, strings.Join(parts[4:], "/")
+}
+
+// listModelFolder returns what a folder has of a version's files.
+func listModelFolder(v *state.View, folder string) (found []fileInfo) {
+	version, rest := findModelFolder(v, folder)
+	if version == nil {
+		if version, rest = findModelFolder(v, folder+"/model"); version != nil && rest == "" {
+			return []fileInfo{{Path: "model", IsDir: true}}
+		}
+		return nil
+	}
+	for _, file := range modelFiles {
+		if below, ok := strings.CutPrefix(file, strings.TrimPrefix(rest+"/", "/")); ok {
+			name, _, isDir := strings.Cut(below, "/")
+			found = append(found, fileInfo{Path: name, IsDir: isDir})
+		}
+	}
+	return found
+}
+
+// downloadModelFile answers with one of modelFiles. Like the weights in any other form they are for operators.
+func (s *server) downloadModelFile(w http.ResponseWriter, r *http.Request, version *wire.ModelVersion, file string) error {
+	if err := checkOperator(r.Context()); err != nil {
+		return err
+	}
+	var content bytes.Buffer
+	switch file {
+	case "MLmodel":
+		fmt.Fprintf(&content, "run_id: %q\nflavors:\n  python_function:\n    loader_module: cohort_model\n    code: code\n"+
+			"    data: model.onnx\n    env: {virtualenv: python_env.yaml}\n", version.Job)
+		content.WriteString(signature)
+	case "python_env.yaml":
+		content.WriteString("build_dependencies: [pip]\ndependencies: [-r requirements.txt]\n")
+	case "requirements.txt":
+		content.WriteString("numpy\nonnxruntime\npandas\n")
+	case "model.onnx":
+		if err := s.export(r.Context(), &content, version); err != nil {
+			return err
+		}
+	default:
+		content.Write(loader)
+	}
+	serveFile(w, r, file, bytes.NewReader(content.Bytes()))
+	return nil
+}
+
+// export writes a version as ONNX.
+func (s *server) export(ctx context.Context, w io.Writer, v *wire.ModelVersion) error {
+	if !v.HasWeights() {
+		return service.Conflict("version %d of model %s has no weights any more: it had learned from students who are forgotten", v.Version, v.Model)
+	}
+	select {
+	case s.exporting <- struct{}{}:
+		defer func() { <-s.exporting }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	manifest, err := service.ReadManifest(ctx, s.Blobs, v)
+	if err != nil {
+		return err
+	}
+	p, m, err := checkpoint.LoadWeights(ctx, s.Blobs, v.Weights)
+	if err != nil {
+		return fmt.Errorf("weights of model %s@%d: %w", v.Model, v.Version, err)
+	}
+	about := map[string]string{"model": v.Model, "version": strconv.Itoa(v.Version), "weights_sha256": v.WeightsHash, "window": strconv.Itoa(manifest.Window)}
+	if err := onnx.WriteModel(w, p, m, manifest.Window, about); err != nil {
+		return service.Invalid("version %d of model %s can't be exported: %v", v.Version, v.Model, err)
+	}
+	return nil
+}

@@ -1,0 +1,136 @@
+package mlflow
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/experiments/mlflow/tracking"
+)
+
+// The calls here answer for many runs at once. MLflow's own page makes them, and scripts that have learnt them from it.
+
+const (
+	mostCompared    = 100    // runs or experiments of a call
+	mostBulkPoints  = 25_000 // of all runs together
+	mostSampled     = 2500   // points of each run
+	mostDatasetRows = 1000
+)
+
+type pointOfRun struct {
+	tracking.Point
+	Run string `json:"run_id"`
+}
+
+// parseCount returns max_results of a query, or the most that it may be.
+func parseCount(query url.Values, most int) (int, error) {
+	n, err := strconv.Atoi(cmp.Or(query.Get("max_results"), strconv.Itoa(most)))
+	if err != nil || n < 1 || n > most {
+		return 0, service.Invalid("max_results must be between 1 and %d", most)
+	}
+	return n, nil
+}
+
+// replyHistories answers with what pick takes of the history of each run, up to so many points in all.
+func (s *server) replyHistories(q *request, ids []string, most int, pick func([]tracking.Point) []tracking.Point) (any, error) {
+	var all []pointOfRun
+	for _, id := range ids {
+		points, err := s.readHistory(q.http.Context(), q.view, id, q.MetricKey)
+		if err != nil {
+			return nil, err
+		}
+		points = pick(points)
+		for _, p := range points[:min(len(points), most-len(all))] {
+			all = append(all, pointOfRun{p, id})
+		}
+	}
+	return listReply("metrics", all, ""), nil
+}
+
+func (s *server) getHistories(q *request) (any, error) {
+	query := q.http.URL.Query()
+	ids := slices.Compact(slices.Sorted(slices.Values(query["run_id"])))
+	most, err := parseCount(query, mostBulkPoints)
+	switch {
+	case len(ids) == 0:
+		return nil, service.Invalid("GetMetricHistoryBulk request must specify at least one run_id.")
+	case len(query["run_id"]) > mostCompared:
+		return nil, service.Invalid("GetMetricHistoryBulk request cannot specify more than %d run_ids.", mostCompared)
+	case q.MetricKey == "":
+		return nil, service.Invalid("GetMetricHistoryBulk request must specify a metric_key.")
+	case err != nil:
+		return nil, err
+	}
+	return s.replyHistories(q, ids, most, func(all []tracking.Point) []tracking.Point { return all })
+}
+
+// parseSteps returns a function that reports whether a point is outside the steps that a query asks for.
+func parseSteps(query url.Values) (isOutside func(tracking.Point) bool, err error) {
+	first, badFirst := strconv.ParseInt(query.Get("start_step"), 10, 64)
+	last, badLast := strconv.ParseInt(query.Get("end_step"), 10, 64)
+	switch {
+	case !query.Has("start_step") && !query.Has("end_step"):
+		return func(tracking.Point) bool { return false }, nil
+	case badFirst != nil || badLast != nil:
+		return nil, service.Invalid("If either start step or end step are specified, both must be specified. They are whole numbers.")
+	case first > last:
+		return nil, service.Invalid("end_step must be greater than start_step. They are %d and %d.", last, first)
+	}
+	return func(p tracking.Point) bool { return p.Step < first || p.Step > last }, nil
+}
+
+// sampleHistories answers with evenly spaced points of each run, among them its last.
+func (s *server) sampleHistories(q *request) (any, error) {
+	query := q.http.URL.Query()
+	ids := query["run_ids"]
+	if len(ids) > mostCompared {
+		return nil, service.Invalid("GetMetricHistoryBulkInterval request must specify at most %d run_ids.", mostCompared)
+	}
+	most, badCount := parseCount(query, mostSampled)
+	isOutside, badSteps := parseSteps(query)
+	if err := cmp.Or(checkGiven("run_ids", query.Get("run_ids")), checkGiven("metric_key", q.MetricKey), badCount, badSteps); err != nil {
+		return nil, err
+	}
+	return s.replyHistories(q, ids, mostCompared*most, func(all []tracking.Point) (sample []tracking.Point) {
+		all = slices.DeleteFunc(all, isOutside)
+		if slices.SortStableFunc(all, func(a, b tracking.Point) int { return cmp.Compare(a.Step, b.Step) }); len(all) <= most {
+			return all
+		}
+		for k := range most - 1 {
+			sample = append(sample, all[k*len(all)/most])
+		}
+		return append(sample, all[len(all)-1])
+	})
+}
+
+type datasetSummary struct {
+	Experiment string `json:"experiment_id"`
+	Name       string `json:"name"`
+	Digest     string `json:"digest"`
+	Context    string `json:"context,omitempty"`
+}
+
+// searchDatasets lists the data sets that the runs of some experiments have logged.
+func (s *server) searchDatasets(q *request) (any, error) {
+	switch n := len(q.ExperimentIDs); {
+	case n == 0:
+		return nil, service.Invalid("SearchDatasets request must specify at least one experiment_id.")
+	case n > mostCompared:
+		return nil, service.Invalid("SearchDatasets request cannot specify more than %d experiment_ids.", mostCompared)
+	}
+	runs, err := s.listRuns(q)
+	var all []datasetSummary
+	for _, record := range runs {
+		r := runOf(record)
+		for _, in := range r.Datasets {
+			all = append(all, datasetSummary{r.Experiment, in.Dataset.Name, in.Dataset.Digest, in.Tags.Get(tracking.ContextTag)})
+		}
+	}
+	slices.SortFunc(all, func(a, b datasetSummary) int {
+		return cmp.Or(cmp.Compare(a.Experiment, b.Experiment), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Digest, b.Digest), cmp.Compare(a.Context, b.Context))
+	})
+	all, _ = cutPage(slices.Compact(all), 0, mostDatasetRows)
+	return listReply("dataset_summaries", all, ""), err
+}

@@ -1,0 +1,215 @@
+package mlflow
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/mlflow/search"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+)
+
+// Models and versions as the client knows them.
+
+// stageNames are MLflow's names of the stages.
+var stageNames = map[wire.ModelStage]string{ //nolint:gochecknoglobals // only read
+	wire.Development: "None", wire.Staging: "Staging", wire.Production: "Production", wire.Archived: "Archived",
+}
+
+type registeredModel struct {
+	Name        string          `json:"name"`
+	Created     int64           `json:"creation_timestamp"`
+	Updated     int64           `json:"last_updated_timestamp"`
+	Description string          `json:"description"`
+	Latest      []*modelVersion `json:"latest_versions,omitempty"` // set by addLatest
+	Tags        tracking.Pairs  `json:"tags,omitempty"`
+	Aliases     []alias         `json:"aliases,omitempty"`
+
+	view    *state.View
+	changed map[int]int64 // when each version was moved or described last
+	renamed int64
+}
+
+type alias struct {
+	Alias   string `json:"alias"`
+	Version int    `json:"version,string"`
+}
+
+type modelVersion struct {
+	Name        string         `json:"name"`
+	Version     int            `json:"version,string"`
+	Created     int64          `json:"creation_timestamp"`
+	Updated     int64          `json:"last_updated_timestamp"`
+	Stage       string         `json:"current_stage"`
+	Description string         `json:"description"`
+	Source      string         `json:"source"`
+	RunID       string         `json:"run_id"`
+	RunLink     string         `json:"run_link"`
+	ModelID     string         `json:"model_id,omitempty"`
+	Status      string         `json:"status"`
+	Tags        tracking.Pairs `json:"tags,omitempty"`
+	Aliases     []string       `json:"aliases,omitempty"`
+
+	location string // of its files
+	record   *wire.ModelVersion
+}
+
+// describeModel returns a model without its versions. The times of changes follow from its history. As with MLflow, aliases and tags
+// move none of them, and a version's description does not move the model's.
+func describeModel(v *state.View, m *wire.Model) *registeredModel {
+	model := &registeredModel{Name: m.Name, Description: m.Description, Tags: sortedTags(m.Tags), view: v, changed: map[int]int64{}}
+	for _, c := range v.History(nil, m.Name) {
+		if c.What == wire.ChangeAlias {
+			continue
+		}
+		model.changed[c.Version], model.changed[c.Before] = c.Time, c.Time
+		if c.What != wire.ChangeNote {
+			model.Created, model.Updated = cmp.Or(model.Created, c.Time), c.Time
+		}
+		if c.What == wire.ChangeRenamed {
+			model.renamed = c.Time
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.Aliases)) {
+		model.Aliases = append(model.Aliases, alias{name, m.Aliases[name]})
+	}
+	return model
+}
+
+// addLatest gives a model the newest version of each stage, the newest first.
+func (m *registeredModel) addLatest() {
+	for _, record := range slices.Backward(m.view.Versions(nil, m.Name)) {
+		if !slices.ContainsFunc(m.Latest, func(newer *modelVersion) bool { return newer.record.Stage == record.Stage }) {
+			m.Latest = append(m.Latest, m.describeListed(record))
+		}
+	}
+}
+
+// describeListed returns a version as lists have it. Like those of MLflow's server they have no aliases.
+func (m *registeredModel) describeListed(record *wire.ModelVersion) *modelVersion {
+	version := &modelVersion{
+		Name: m.Name, Version: record.Version, Created: record.Created, Updated: max(record.Created, m.changed[record.Version], m.renamed),
+		Stage: stageNames[record.Stage], Description: record.Notes, Status: "READY", Tags: versionTags(m.view, record), record: record,
+	}
+	if e := record.External; e != nil {
+		version.Source, version.location = e.Source, cmp.Or(e.Location, e.Source)
+		version.RunID, version.RunLink, version.ModelID = e.Run, e.RunLink, e.LoggedModel
+	} else {
+		version.Source = versionLocation(m.Name, record.Version)
+		version.RunID, version.location = record.Job, version.Source
+	}
+	return version
+}
+
+func (m *registeredModel) describeVersion(record *wire.ModelVersion) *modelVersion {
+	version := m.describeListed(record)
+	for _, a := range m.Aliases {
+		if a.Version == record.Version {
+			version.Aliases = append(version.Aliases, a.Alias)
+		}
+	}
+	return version
+}
+
+// versionTags returns the tags that clients have set, and those that tell of a pipeline's version or of the one that a copy is of.
+func versionTags(v *state.View, record *wire.ModelVersion) tracking.Pairs {
+	tags := map[string]string{}
+	maps.Copy(tags, record.Tags)
+	if record.External != nil {
+		var isCopy bool
+		if record, isCopy = v.Version(nil, record.External.Original.Model, record.External.Original.Version); !isCopy {
+			return sortedTags(tags)
+		}
+		tags["cohort.copy_of"] = fmt.Sprintf("%s@%d", record.Model, record.Version)
+	}
+	tags["cohort.weights_sha256"] = record.WeightsHash
+	if !record.HasWeights() {
+		tags["cohort.erased"] = "its weights had learned from students who are forgotten"
+	}
+	if e, ok := v.Evaluation(nil, record.Evaluation); ok {
+		_, failed := wire.FailedGates(e.Gates)
+		tags["cohort.gates"], tags["cohort.test_auc"] = cmp.Or(failed, "passed"), fmt.Sprintf("%.4f", e.Of.AUC)
+	}
+	return sortedTags(tags)
+}
+
+// sortedTags returns all tags of a map, also those with empty values.
+func sortedTags(tags map[string]string) (all tracking.Pairs) {
+	for _, key := range slices.Sorted(maps.Keys(tags)) {
+		all = append(all, tracking.Pair{Key: key, Value: tags[key]})
+	}
+	return all
+}
+
+// Lookup implements search.Record.
+func (m *registeredModel) Lookup(f search.Field) (search.Value, bool) {
+	switch {
+	case f.Kind == search.Tag:
+		return m.Tags.Lookup(f.Key)
+	case f.Key == "creation_timestamp":
+		return search.Number(m.Created)
+	case f.Key == "last_updated_timestamp":
+		return search.Number(m.Updated)
+	}
+	return search.Text(m.Name)
+}
+
+// Lookup implements search.Record.
+func (m *modelVersion) Lookup(f search.Field) (search.Value, bool) {
+	if f.Kind == search.Tag {
+		return m.Tags.Lookup(f.Key)
+	}
+	switch f.Key {
+	case "version_number":
+		return search.Number(m.Version)
+	case "creation_timestamp":
+		return search.Number(m.Created)
+	case "last_updated_timestamp":
+		return search.Number(m.Updated)
+	case "run_id":
+		return search.Text(m.RunID)
+	case "source_path":
+		return search.Text(m.Source)
+	}
+	return search.Text(m.Name)
+}
+
+// findModelRecord returns the model of a name. Programs match on the words of its error, and of findVersion's.
+func findModelRecord(v *state.View, name string) (*wire.Model, error) {
+	if m, ok := v.Model(nil, name); ok {
+		return m, nil
+	}
+	if err := checkModelName("name", name); err != nil {
+		return nil, err
+	}
+	return nil, notFound("Registered Model with name=%s not found", name)
+}
+
+func findModel(v *state.View, name string) (*registeredModel, error) {
+	m, err := findModelRecord(v, name)
+	if err != nil {
+		return nil, err
+	}
+	return describeModel(v, m), nil
+}
+
+func findVersion(v *state.View, name, version string) (*modelVersion, error) {
+	n, err := strconv.Atoi(version)
+	if err != nil && version != "" {
+		return nil, service.Invalid("Parameter 'version' must be an integer, got '%.100s'.", version)
+	}
+	if record, ok := v.Version(nil, name, n); ok {
+		m, _ := v.Model(nil, name)
+		return describeModel(v, m).describeVersion(record), nil
+	}
+	if version != "" && checkModelName("name", name) == nil {
+		return nil, notFound("Model Version (name=%s, version=%d) not found", name, n)
+	}
+	_, err = findModelRecord(v, name)
+	return nil, cmp.Or(err, missingField("version"))
+}

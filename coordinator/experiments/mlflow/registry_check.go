@@ -1,0 +1,101 @@
+package mlflow
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/experiments/mlflow/search"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+)
+
+// What the registry takes. The limits count characters.
+const (
+	longestModelName   = 256
+	longestAlias       = 255
+	longestRegistryTag = 100_000
+
+	// ownTags begins the keys of the tags that cohort gives to versions.
+	ownTags = "cohort."
+)
+
+var (
+	aliasForm     = regexp.MustCompile(`^[\pL\pN_-]+$`)
+	reservedAlias = regexp.MustCompile(`(?i)^(latest|v\d+)$`)
+)
+
+// checkModelName takes the names that MLflow takes, but for those with control characters, which would reach people's terminals.
+func checkModelName(field, name string) error {
+	switch {
+	case strings.TrimSpace(name) == "":
+		return missingField(field)
+	case strings.ContainsAny(name, "/:") || strings.ContainsFunc(name, unicode.IsControl) || !isPlainPath(name):
+		return service.Invalid("Invalid model name %.300q: it has no '/', ':' or control character, is not '.', and does not begin with '..'", name)
+	}
+	return checkCharacters(field, name, longestModelName)
+}
+
+func checkAliasForm(alias string) error {
+	switch {
+	case alias == "":
+		return missingField("alias")
+	case !aliasForm.MatchString(alias):
+		return service.Invalid("Invalid alias name %.300q: want letters, digits, '_' and '-'", alias)
+	}
+	return checkCharacters("alias", alias, longestAlias)
+}
+
+func checkNewAlias(alias string) error {
+	if reservedAlias.MatchString(alias) {
+		return service.Invalid("alias %.300q is reserved", alias)
+	}
+	return checkAliasForm(alias)
+}
+
+func checkRegistryKey(key string) error {
+	if strings.HasPrefix(key, ownTags) {
+		return service.Invalid("tag %.300q is read-only: cohort sets those that begin with %q", key, ownTags)
+	}
+	return checkKey("key", key)
+}
+
+func checkRegistryTag(key, value string) error {
+	if key == search.PromptTag && strings.EqualFold(value, "true") {
+		return &wire.Error{Code: wire.CodeMethod, Message: "cohort's registry keeps models, not prompts"}
+	}
+	if err := checkRegistryKey(key); err != nil {
+		return err
+	}
+	return checkCharacters("value", value, longestRegistryTag)
+}
+
+// parseRegistryTags checks tags. Of several with the same key the last one holds.
+func parseRegistryTags(list tracking.Pairs) (map[string]string, error) {
+	tags := map[string]string{}
+	for _, tag := range list {
+		if err := checkRegistryTag(tag.Key, tag.Value); err != nil {
+			return nil, err
+		}
+		tags[tag.Key] = tag.Value
+	}
+	return tags, nil
+}
+
+// parseDescription returns the description of a request; one that is absent is empty.
+func parseDescription(q *request) (string, error) {
+	if q.Description == nil {
+		return "", nil
+	}
+	return *q.Description, checkCharacters("description", *q.Description, service.LongestNotes)
+}
+
+func parseStage(name string) (wire.ModelStage, error) {
+	for stage, known := range stageNames {
+		if strings.EqualFold(name, known) {
+			return stage, nil
+		}
+	}
+	return "", service.Invalid("Invalid Model Version stage %.100q; known: None, Staging, Production, Archived", name)
+}

@@ -1,0 +1,244 @@
+package mlflow
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+)
+
+// createVersion adds an external version. The server never opens its source: clients do, when they load it.
+func (s *server) createVersion(q *request) (any, error) {
+	if _, err := findModelRecord(q.view, q.Name); err != nil {
+		return nil, err
+	}
+	external, err := s.resolveSource(q)
+	if err != nil {
+		return nil, err
+	}
+	if external.Original.Version > 0 { // the client sends the original's tags along; a copy shows them as they are at the time
+		q.Tags = slices.DeleteFunc(q.Tags, func(tag tracking.Pair) bool { return strings.HasPrefix(tag.Key, ownTags) })
+	}
+	notes, badDescription := parseDescription(q)
+	tags, badTags := parseRegistryTags(q.Tags)
+	if err := cmp.Or(badDescription, badTags); err != nil {
+		return nil, err
+	}
+	if err := s.checkLevel(wire.CmdAddVersion); err != nil {
+		return nil, err
+	}
+	ctx := q.http.Context()
+	out, err := s.CommitAs(ctx, access.Of(ctx).Name, wire.CmdAddVersion, wire.AddVersion{Model: q.Name, External: external, Notes: notes, Tags: tags})
+	if err != nil {
+		return nil, err
+	}
+	if q.ModelID != "" {
+		s.noteVersion(ctx, q.ModelID, q.Name, out.ID)
+	}
+	q.view, q.Version = s.State.Read(), out.ID
+	return getVersion(q)
+}
+
+// resolveSource checks the source of a new version, and finds where its files are and what they come from.
+func (s *server) resolveSource(q *request) (e wire.External, err error) {
+	if q.Source == "" {
+		return e, missingField("source")
+	}
+	e = wire.External{Source: q.Source, Run: q.RunID, RunLink: q.RunLink, LoggedModel: q.ModelID}
+	if err := cmp.Or(checkCharacters("source", e.Source, longestAddress), checkCharacters("run_link", e.RunLink, longestAddress),
+		checkCharacters("run_id", e.Run, longestAddress), checkCharacters("model_id", e.LoggedModel, longestAddress)); err != nil {
+		return e, err
+	}
+	source := parseAddress(e.Source)
+	if !source.isLocal() && !source.isPlain() {
+		return e, invalidSource(e.Source, "If supplying a source as an http, https, or any other address, give an absolute path without '.' and '..'")
+	}
+	if source.scheme == "models" {
+		if err := resolveModelsSource(q.view, &e); err != nil {
+			return e, err
+		}
+	}
+	var folder string // of the logged model
+	if e.LoggedModel != "" && e.Location == "" {
+		logged, err := s.findLoggedModel(q.http.Context(), e.LoggedModel, false)
+		if err != nil {
+			return e, err
+		}
+		if folder, e.Run = logged.Location, cmp.Or(e.Run, logged.Run); source.scheme == "models" {
+			e.Location = folder
+		}
+	}
+	if source.isLocal() && !source.isWithin(parseAddress(folder)) && !s.isInRun(q, source) {
+		return e, invalidSource(e.Source, "To use a local path as a model version source, name the run or the logged model among whose files it is")
+	}
+	if e.Original, err = findOriginal(q.view, cmp.Or(e.Location, e.Source)); err != nil {
+		return e, err
+	}
+	if e.Original.Version > 0 { // a job that has come to the version again may be deleted
+		e.Location = versionLocation(e.Original.Model, e.Original.Version)
+	} else if source.scheme == "runs" {
+		e.Location, err = readStore(q.http.Context(), s, func(store *tracking.Store) (string, error) { return resolveRunsPath(store, source.path), nil })
+	}
+	return e, err
+}
+
+// resolveRunsPath returns where the files of an address runs:/ID/PATH are, so that they outlive the run; "": there is no such run. As
+// for a 3.x client, PATH is the name of a logged model if the run has no such files.
+func resolveRunsPath(store *tracking.Store, at string) string {
+	id, below, _ := strings.Cut(strings.TrimPrefix(at, "/"), "/")
+	r, err := store.Run(id)
+	if err != nil {
+		return ""
+	}
+	location := tracking.LocationIn(r.Location, below)
+	if folder, ours := tracking.PathOf(location); ours && len(store.FilesIn(folder)) > 0 {
+		return location
+	}
+	for _, use := range r.Outputs {
+		if m, err := store.Model(use.Model, false); err == nil && m.Name == below {
+			location = m.Location
+		}
+	}
+	return location
+}
+
+// isInRun reports whether a local address is among the files of the request's run.
+func (s *server) isInRun(q *request, source address) bool {
+	r, err := s.findRun(q.http.Context(), q.view, q.RunID)
+	return err == nil && source.isWithin(parseAddress(r.Location))
+}
+
+// invalidSource refuses a source. Programs match on the first words of the error, and on those of some reasons.
+func invalidSource(source, why string) error {
+	return service.Invalid("Invalid model version source: '%s'. %s.", source, why)
+}
+
+// resolveModelsSource fills in what a source of the scheme "models" names: a logged model by its id, or another version as
+// NAME/VERSION, NAME/STAGE or NAME@ALIAS. The source then has that version's number, since stages and aliases move.
+func resolveModelsSource(v *state.View, e *wire.External) error {
+	_, ref, _ := strings.Cut(e.Source, ":")
+	ref, ok := strings.CutPrefix(strings.TrimRight(ref, "/"), "/")
+	name, which, hasSlash := strings.Cut(ref, "/")
+	if !ok || name == "" || strings.Contains(which, "/") {
+		return invalidSource(e.Source, "Want models:/ID, models:/NAME/VERSION, models:/NAME/STAGE or models:/NAME@ALIAS")
+	}
+	var of *modelVersion
+	var err error
+	switch at := strings.LastIndex(name, "@"); {
+	case !hasSlash && at < 0:
+		if e.LoggedModel = cmp.Or(e.LoggedModel, name); e.LoggedModel != name {
+			return invalidSource(e.Source, "model_id names another logged model")
+		}
+		return nil
+	case !hasSlash:
+		of, err = findByAlias(v, name[:at], name[at+1:])
+	case strings.Trim(which, "0123456789") == "":
+		of, err = findVersion(v, name, which)
+	case strings.EqualFold(which, wire.Latest):
+		of, err = findNewest(v, name, nil)
+	default:
+		of, err = findNewest(v, name, []string{which})
+	}
+	if err != nil {
+		return err
+	}
+	if cmp.Or(e.Run, of.RunID) != of.RunID || cmp.Or(e.LoggedModel, of.ModelID) != of.ModelID {
+		return invalidSource(e.Source, "run_id and model_id must match those of the version that it names")
+	}
+	e.Source, e.Location, e.Run, e.LoggedModel = fmt.Sprintf("models:/%s/%d", of.Name, of.Version), of.location, of.RunID, of.ModelID
+	return nil
+}
+
+// artifactsRoute is where the server has the files that artifactScheme names.
+const artifactsRoute = "/api/2.0/mlflow-artifacts/artifacts/"
+
+// findOriginal returns the pipeline's version whose files are at a location, by any of their addresses; zero if they are others.
+// It refuses the place of a version that is not there yet, whose gates would else not hold for the copy.
+func findOriginal(v *state.View, location string) (wire.VersionRef, error) {
+	a := parseAddress(location)
+	file := strings.TrimPrefix(a.path, "/")
+	switch _, below, routed := strings.Cut(a.path, artifactsRoute); {
+	case a.scheme == "runs":
+		run, rest, _ := strings.Cut(file, "/")
+		file = runArtifacts(run) + "/" + rest
+	case routed:
+		file = below
+	case a.scheme+":/" != artifactScheme:
+		return wire.VersionRef{}, nil
+	}
+	if version, _ := findModelFolder(v, file); version != nil {
+		return wire.VersionRef{Model: version.Model, Version: version.Version}, nil
+	}
+	if isModelFolder(v, strings.Split(file, "/")) {
+		return wire.VersionRef{}, invalidSource(location, "No version from a pipeline has its files there")
+	}
+	return wire.VersionRef{}, nil
+}
+
+// isModelFolder reports whether the parts of a path lead into a folder that findModelFolder knows, or may know later.
+func isModelFolder(v *state.View, parts []string) bool {
+	if len(parts) >= 3 && parts[0] == modelsFolder {
+		_, err := strconv.Atoi(parts[2])
+		return err == nil
+	}
+	if len(parts) < 4 || strings.Join(parts[:4], "/") != runArtifacts(parts[1])+"/model" {
+		return false
+	}
+	_, isJob := v.Job(nil, parts[1])
+	return isJob
+}
+
+// address is a source as a client will read it. Unlike url.Parse it takes any text, as clients do.
+type address struct {
+	scheme  string // in lower case; empty for a path
+	path    string // unescaped, and without empty parts
+	decoded string // the whole text, unescaped
+}
+
+var (
+	addressParts = regexp.MustCompile(`(?s)^\s*(?:([a-zA-Z][a-zA-Z0-9+.-]+):(?://[^/?#]*)?)?([^?#]*)`) // one letter is a drive
+	percentCode  = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
+	slashes      = regexp.MustCompile(`/+`)
+)
+
+func parseAddress(text string) address {
+	parts := addressParts.FindStringSubmatch(text)
+	return address{
+		scheme: strings.ToLower(parts[1]), decoded: unescapeFully(text),
+		path: strings.TrimRight(slashes.ReplaceAllString(unescapeFully(parts[2]), "/"), "/"),
+	}
+}
+
+// unescapeFully decodes percent codes until none is left, since each program on the way may decode once.
+func unescapeFully(text string) string {
+	for percentCode.MatchString(text) {
+		text = percentCode.ReplaceAllStringFunc(text, func(code string) string {
+			b, _ := url.PathUnescape(code) // it has the form of one
+			return b
+		})
+	}
+	return text
+}
+
+func (a address) isLocal() bool { return a.scheme == "" || a.scheme == "file" }
+
+// isPlain reports whether an address has an absolute path, or none, and says where it leads without a detour.
+func (a address) isPlain() bool {
+	return (a.path == "" || path.IsAbs(a.path) && path.Clean(a.path) == a.path) &&
+		!slices.Contains(strings.Split(a.decoded, "/"), "..") && !strings.ContainsFunc(a.decoded, func(r rune) bool { return r < ' ' })
+}
+
+// isWithin reports whether a local address is a local folder, or below it.
+func (a address) isWithin(folder address) bool {
+	return folder.isLocal() && folder.path != "" && strings.HasPrefix(path.Clean(a.path)+"/", path.Clean(folder.path)+"/")
+}

@@ -1,0 +1,132 @@
+package mlflow
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+)
+
+// request is a call with the state that it meets. It has the fields of all calls that read, and of the registry's: the same
+// name means the same in each.
+type request struct {
+	http *http.Request
+	view *state.View
+
+	ExperimentID   string   `json:"experiment_id"`
+	ExperimentIDs  []string `json:"experiment_ids"`
+	ExperimentName string   `json:"experiment_name"`
+	RunID          string   `json:"run_id"`
+	RunUUID        string   `json:"run_uuid"` // what old clients call it
+	MetricKey      string   `json:"metric_key"`
+	Path           string   `json:"path"`
+
+	Key     string         `json:"key"`
+	Value   string         `json:"value"`
+	Tags    tracking.Pairs `json:"tags"` // in the client's order
+	NewName string         `json:"new_name"`
+	ModelID string         `json:"model_id"`
+
+	registryFields
+	Name        string   `json:"name"`
+	Version     string   `json:"version"`
+	Alias       string   `json:"alias"`
+	Stage       string   `json:"stage"`
+	Stages      []string `json:"stages"`
+	Description *string  `json:"description"`
+
+	Filter      string      `json:"filter"`
+	OrderBy     []string    `json:"order_by"`
+	ViewType    string      `json:"view_type"`
+	RunViewType string      `json:"run_view_type"`
+	MaxResults  json.Number `json:"max_results"` // protobuf writes some numbers as texts
+	PageToken   string      `json:"page_token"`
+}
+
+// readRequest reads the fields of a call from the query of a GET, and else from its JSON body.
+func readRequest(r *http.Request, v *state.View) (*request, error) {
+	var q request
+	var err error
+	if r.Method == http.MethodGet {
+		err = q.readQuery(r)
+	} else {
+		err = decodeBody(r, &q)
+	}
+	q.http, q.view = r, v
+	return &q, err
+}
+
+func (q *request) readQuery(r *http.Request) error {
+	fields := map[string]any{}
+	for name, values := range r.URL.Query() {
+		if fields[name] = values[0]; name == "order_by" || name == "stages" {
+			fields[name] = values
+		}
+	}
+	text, err := json.Marshal(fields)
+	if err == nil {
+		err = json.Unmarshal(text, q)
+	}
+	if err != nil {
+		return service.Invalid("decode query: %v", err)
+	}
+	return nil
+}
+
+// decodeBody decodes a JSON body, and names the field whose value is of a wrong type.
+func decodeBody(r *http.Request, into any) error {
+	text, err := io.ReadAll(requestBody{r.Body}) // the API bounds it
+	if err != nil || len(text) == 0 {
+		return err //nolint:wrapcheck // it is the answer
+	}
+	if err = json.Unmarshal(text, into); err == nil {
+		return nil
+	}
+	var fields map[string]json.RawMessage
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && json.Unmarshal(text, &fields) == nil {
+		for name := range strings.SplitSeq(wrong.Field, ".") { // it may begin with embedded types
+			if value, ok := fields[name]; ok {
+				return service.Invalid("Invalid value %.200s for parameter '%s' supplied: want %s in %s", value, name, describeType(wrong.Type), wrong.Field[strings.Index(wrong.Field, name):])
+			}
+		}
+	}
+	return service.Invalid("decode request: %v", err)
+}
+
+func describeType(t reflect.Type) string {
+	return cmp.Or(map[reflect.Kind]string{
+		reflect.String: "a text", reflect.Int64: "a whole number", reflect.Float64: "a number", reflect.Bool: "true or false", reflect.Slice: "a list",
+	}[t.Kind()], "an object")
+}
+
+// integer is a number that protobuf may write as a text.
+type integer int64
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (n *integer) UnmarshalJSON(text []byte) error {
+	digits := strings.TrimSuffix(strings.Trim(string(text), `"`), ".0")
+	parsed, err := strconv.ParseInt(digits, 10, 64)
+	if err != nil && digits != "null" {
+		return &json.UnmarshalTypeError{Value: digits, Type: reflect.TypeFor[int64]()}
+	}
+	*n = integer(parsed)
+	return nil
+}
+
+func notFound(format string, args ...any) error {
+	return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf(format, args...)}
+}
+
+func alreadyExists(format string, args ...any) error {
+	return &wire.Error{Code: tracking.CodeExists, Message: fmt.Sprintf(format, args...)}
+}

@@ -1,0 +1,130 @@
+// Package mlflow is a server for MLflow's clients: it keeps what they log, shows cohort's trainings as runs, and cohort's models as
+// its registry. See DESIGN.md.
+package mlflow
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/journal"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/lru"
+)
+
+// Config is what the service uses of its coordinator.
+type Config struct {
+	service.Core
+	// VerifyLeader confirms with a majority that this coordinator leads.
+	VerifyLeader func(ctx context.Context) error
+	// Score answers a request to /invocations.
+	Score func(w http.ResponseWriter, r *http.Request) error
+}
+
+// journalName is that of what clients have logged. It is stored.
+const journalName = "mlflow"
+
+// Service is the server.
+type Service struct{ *server }
+
+type server struct {
+	Config
+	journal   *journal.Journal[*tracking.Store]
+	ended     *lru.Cache[runKey, *tracking.Run] // jobs that have ended
+	exporting chan struct{}                     // full while a model is exported, which takes several times its size in memory
+}
+
+// New returns the service.
+func New(c Config) *Service {
+	return &Service{&server{
+		Config: c, journal: journal.New(c.Core, journalName, tracking.New), exporting: make(chan struct{}, 1), ended: lru.New(cacheBytes, sizeOfTraining),
+	}}
+}
+
+// Declare returns what a coordinator runs.
+func (s *Service) Declare() service.Service {
+	mux, calls := http.NewServeMux(), s.trackingCalls()
+	maps.Copy(calls, s.registryCalls())
+	for pattern, serve := range calls {
+		answer := func(w http.ResponseWriter, r *http.Request) {
+			if err := serve(w, r); err != nil {
+				writeError(w, s.faultOf(r, err))
+			}
+		}
+		mux.HandleFunc(pattern, answer)
+		if same := strings.Replace(pattern, " /api/", " /ajax-api/", 1); same != pattern { // as MLflow's own page calls it
+			mux.HandleFunc(same, answer)
+		}
+	}
+	serveCall := func(w http.ResponseWriter, r *http.Request) error {
+		mux.ServeHTTP(w, r)
+		return nil
+	}
+	routes := []service.Route{
+		{Pattern: "/api/", Leader: true, Serve: serveCall},
+		{Pattern: "/ajax-api/", Leader: true, Serve: serveCall},
+		{Pattern: "GET /get-artifact", Leader: true, Serve: s.handleLink("path", s.locateRun)},
+		{Pattern: "GET /model-versions/get-artifact", Leader: true, Serve: s.handleLink("path", locateVersion)},
+		{Pattern: "GET /api/2.0/mlflow-artifacts/artifacts", Leader: true, Serve: s.call(s.listArtifacts)},
+		{Pattern: "GET " + artifactsRoute + "{path...}", Leader: true, Serve: s.downloadArtifact},
+		{Pattern: "PUT " + artifactsRoute + "{path...}", Leader: true, Serve: s.uploadArtifact},
+		{Pattern: "POST /api/2.0/mlflow-artifacts/mpu/create/{path...}", Serve: handleChange(s.createUpload)},
+		{Pattern: "PUT " + partsRoute, Serve: s.uploadPart},
+		{Pattern: "POST /endpoints/{model}/invocations", Serve: s.invokeEndpoint},
+	}
+	for k := range routes {
+		routes[k].WriteError = writeError
+	}
+	return service.Service{Routes: routes, Lead: []func(context.Context){s.journal.Lead, s.purgeRegularly}}
+}
+
+func (s *server) invokeEndpoint(w http.ResponseWriter, r *http.Request) error {
+	scored := r.Clone(r.Context())
+	query := r.URL.Query()
+	query.Set("model", r.PathValue("model"))
+	scored.URL = &url.URL{Path: "/invocations", RawQuery: query.Encode()}
+	return s.Score(w, scored)
+}
+
+// faultOf returns the answer to an error, and logs one that is not the request's fault.
+func (s *server) faultOf(r *http.Request, err error) *wire.Error {
+	fault := service.Fault(err)
+	if fault.Code == wire.CodeInternal {
+		s.Log.Warn("request failed", "page", r.Pattern, "error", err)
+	}
+	return fault
+}
+
+// writeError answers as MLflow's server does. The client repeats a request after the statuses 429, 500 and 503.
+func writeError(w http.ResponseWriter, e *wire.Error) {
+	code, status := "INTERNAL_ERROR", e.Code.Status()
+	switch e.Code {
+	case wire.CodeInvalid:
+		code = "INVALID_PARAMETER_VALUE"
+	case wire.CodeNotFound:
+		code = "RESOURCE_DOES_NOT_EXIST"
+	case wire.CodeMethod:
+		code, status = "ENDPOINT_NOT_FOUND", http.StatusNotFound
+	case wire.CodeGate, wire.CodeConflict, wire.CodeRolledBack, codeUpgrading:
+		code, status = "INVALID_STATE", http.StatusBadRequest
+	case tracking.CodeExists:
+		code, status = "RESOURCE_ALREADY_EXISTS", http.StatusBadRequest
+	case wire.CodeDenied:
+		code = "PERMISSION_DENIED"
+	case wire.CodeUnauthenticated:
+		code = "UNAUTHENTICATED"
+	case wire.CodeTooMany:
+		code = "REQUEST_LIMIT_EXCEEDED"
+	case wire.CodeNoLeader:
+		code = "TEMPORARILY_UNAVAILABLE"
+	case wire.OK, wire.CodeInternal:
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(map[string]string{"error_code": code, "message": e.Message}) // it fails only if the client has gone
+}

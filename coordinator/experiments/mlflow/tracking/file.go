@@ -1,0 +1,129 @@
+package tracking
+
+import (
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/experiments/mlflow/artifact"
+)
+
+// Scheme begins the addresses of files that the client gets through its tracking server.
+const Scheme = "mlflow-artifacts:/"
+
+// PathOf returns the path of an address of this server's files; false: the client keeps these files elsewhere.
+func PathOf(location string) (string, bool) {
+	u, err := url.Parse(location)
+	if err != nil {
+		return "", false
+	}
+	rest, ours := u.Path, u.Scheme+":/" == Scheme
+	if u.Scheme == "http" || u.Scheme == "https" {
+		_, rest, ours = strings.Cut(u.Path, "/api/2.0/mlflow-artifacts/artifacts/")
+	}
+	return path.Clean("/" + rest)[1:], ours
+}
+
+// File is an artifact. Its path is clean, and has no slash at either end.
+type File struct {
+	Path  string          `json:"path"`
+	Parts []artifact.Part `json:"parts,omitempty"`
+}
+
+func (f *File) key() string { return "file/" + f.Path }
+
+func (f *File) addTo(s *Store) {
+	for at, entry := f.Path, f; at != ""; entry = nil {
+		folder, name := splitPath(at)
+		if s.folders[folder] == nil {
+			s.folders[folder] = map[string]*File{}
+		}
+		s.folders[folder][name], at = entry, folder
+	}
+}
+
+// Encode implements journal.Record.
+func (f *File) Encode() ([]byte, []string, error) { return encodeRecord(f, f.blobs()...) }
+
+func (f *File) blobs() (hashes []string) {
+	for _, p := range f.Parts {
+		hashes = append(hashes, p.Hash)
+	}
+	return hashes
+}
+
+func splitPath(at string) (folder, name string) {
+	folder, name = path.Split(at)
+	return strings.TrimSuffix(folder, "/"), name
+}
+
+// isIn reports whether a path is a folder's, or leads into it. The root counts as no folder.
+func isIn(at, folder string) bool {
+	rest, ok := strings.CutPrefix(at, folder)
+	return ok && (rest == "" || rest[0] == '/')
+}
+
+func isInAny(at string, folders []string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool { return isIn(at, folder) })
+}
+
+// File returns the file of a path, or nil.
+func (s *Store) File(at string) *File {
+	folder, name := splitPath(at)
+	return s.folders[folder][name]
+}
+
+// Folder returns what is in a folder by its names; nil stands for a folder.
+func (s *Store) Folder(at string) map[string]*File { return maps.Clone(s.folders[at]) }
+
+// FilesIn returns the file of a path, or all below it, in no order.
+func (s *Store) FilesIn(at string) (all []*File) {
+	if f := s.File(at); f != nil {
+		return []*File{f}
+	}
+	for name := range s.folders[at] {
+		all = append(all, s.FilesIn(path.Join(at, name))...)
+	}
+	return all
+}
+
+func (t *tx) putFile(f *File) error {
+	if err := t.checkNotGone(strings.Split(f.Path, "/")...); err != nil {
+		return err
+	}
+	if f.Path == "" || len(t.folders[f.Path]) > 0 {
+		return refuseInvalid("%q is a folder, and can't be a file", f.Path)
+	}
+	for folder, _ := splitPath(f.Path); folder != ""; folder, _ = splitPath(folder) {
+		if t.File(folder) != nil {
+			return refuseInvalid("%q is a file, and can't be a folder", folder)
+		}
+	}
+	t.put(f)
+	for name := range strings.SplitSeq(f.Path, "/") {
+		if r := t.runs[name]; r != nil { // its client is alive
+			heard := *r
+			heard.Logged = t.now
+			t.put(&heard)
+		}
+	}
+	return nil
+}
+
+// deleteFiles deletes the file of a path or all below it, but for those in some folders. A folder goes with its last file.
+func (t *tx) deleteFiles(at string, keep []string) {
+	for _, f := range t.FilesIn(at) {
+		if isInAny(f.Path, keep) {
+			continue
+		}
+		t.changes.Delete(f.key())
+		for gone := f.Path; gone != "" && len(t.folders[gone]) == 0; {
+			folder, name := splitPath(gone)
+			delete(t.folders, gone)
+			delete(t.folders[folder], name)
+			gone = folder
+		}
+	}
+}

@@ -1,0 +1,274 @@
+package tracking
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/experiments/mlflow/search"
+	"cohort/coordinator/wire"
+)
+
+// Tags that mean something to the server.
+const (
+	NameTag    = "mlflow.runName"
+	ContextTag = "mlflow.data.context"      // of a data set: what it was used for
+	modelsTag  = "mlflow.log-model.history" // a JSON list of the models that a 2.x client has logged
+)
+
+// Run is a run with the latest point of each metric. All points are in the journal's series of its key.
+type Run struct {
+	ID         string `json:"id"`
+	Experiment string `json:"experiment"`
+	Name       string `json:"name"`
+	User       string `json:"user,omitempty"`
+	Status     string `json:"status"`
+	Location   string `json:"location"` // of its artifacts
+	Start      int64  `json:"start"`
+	End        *int64 `json:"end,omitempty"`
+	Logged     int64  `json:"logged"` // when its client was last heard of, by the leader's clock
+	Deleted    int64  `json:"deleted,omitempty"`
+
+	Metrics  []Point        `json:"metrics,omitempty"`
+	Params   Pairs          `json:"params,omitempty"`
+	Tags     Pairs          `json:"tags,omitempty"`
+	Datasets []DatasetInput `json:"datasets,omitempty"`
+	Inputs   []ModelUse     `json:"inputs,omitempty"`
+	Outputs  []ModelUse     `json:"outputs,omitempty"`
+}
+
+// DatasetInput says that a run has read a data set.
+type DatasetInput struct {
+	Tags    Pairs   `json:"tags,omitempty"`
+	Dataset Dataset `json:"dataset"`
+}
+
+// Dataset describes data that the server does not have.
+type Dataset struct {
+	Name       string `json:"name"`
+	Digest     string `json:"digest"`
+	SourceType string `json:"source_type"`
+	Source     string `json:"source"`
+	Schema     string `json:"schema,omitempty"`
+	Profile    string `json:"profile,omitempty"`
+}
+
+// ModelUse says that a run has read or made a logged model.
+type ModelUse struct {
+	Model string `json:"model_id"`
+	Step  int64  `json:"step,omitempty"`
+}
+
+// RunKey returns the journal's key of a run.
+func RunKey(id string) string { return "run/" + id }
+
+func (r *Run) key() string { return RunKey(r.ID) }
+
+func (r *Run) addTo(s *Store) {
+	if s.runs[r.ID] == nil {
+		s.places[r.ID], s.runsOf[r.Experiment] = len(s.runsOf[r.Experiment]), append(s.runsOf[r.Experiment], nil)
+	}
+	s.runs[r.ID], s.runsOf[r.Experiment][s.places[r.ID]] = r, r
+}
+
+// removeFrom puts the last run of the experiment in this one's place.
+func (r *Run) removeFrom(s *Store) {
+	all, place := s.runsOf[r.Experiment], s.places[r.ID]
+	last := all[len(all)-1]
+	all[place], s.places[last.ID] = last, place
+	s.runsOf[r.Experiment] = slices.Delete(all, len(all)-1, len(all))
+	delete(s.runs, r.ID)
+	delete(s.places, r.ID)
+}
+
+// Encode implements journal.Record.
+func (r *Run) Encode() ([]byte, []string, error) { return encodeRecord(r) }
+
+// Lookup implements search.Record.
+func (r *Run) Lookup(f search.Field) (search.Value, bool) {
+	switch f.Kind {
+	case search.Metric:
+		if k, ok := slices.BinarySearchFunc(r.Metrics, f.Key, func(p Point, key string) int { return cmp.Compare(p.Key, key) }); ok {
+			return search.Number(r.Metrics[k].Value)
+		}
+	case search.Param:
+		return r.Params.Lookup(f.Key)
+	case search.Tag:
+		return r.Tags.Lookup(f.Key)
+	case search.Dataset:
+		return r.lookUpDatasets(f.Key)
+	case search.Attribute:
+		return r.lookUpAttribute(f.Key)
+	}
+	return search.Value{}, false
+}
+
+func (r *Run) lookUpAttribute(key string) (search.Value, bool) {
+	switch key {
+	case "start_time":
+		return search.Number(r.Start)
+	case "run_id":
+		return search.Text(r.ID)
+	case "run_name":
+		return search.Text(r.Name)
+	case "status":
+		return search.Text(r.Status)
+	case "user_id":
+		return search.Text(r.User)
+	case "artifact_uri":
+		return search.Text(r.Location)
+	}
+	if r.End == nil {
+		return search.Value{}, false
+	}
+	return search.Number(*r.End)
+}
+
+func (r *Run) lookUpDatasets(key string) (search.Value, bool) {
+	var all *search.Value
+	for _, in := range r.Datasets {
+		v, ok := search.Text(in.Dataset.Name)
+		switch key {
+		case "digest":
+			v.Text = in.Dataset.Digest
+		case "context":
+			v, ok = in.Tags.Lookup(ContextTag)
+		}
+		if ok {
+			all = &search.Value{Text: v.Text, Next: all}
+		}
+	}
+	if all == nil {
+		return search.Value{}, false
+	}
+	return *all, true
+}
+
+// Run returns a run, deleted or not.
+func (s *Store) Run(id string) (*Run, error) {
+	if r := s.runs[id]; r != nil {
+		return r, nil
+	}
+	return nil, refuseWith(wire.CodeNotFound, "Run with id=%.100s not found", id)
+}
+
+// AppendRuns appends the runs of an experiment, deleted or not, in no order.
+func (s *Store) AppendRuns(to []*Run, experiment string) []*Run {
+	return append(to, s.runsOf[experiment]...)
+}
+
+// LocationIn returns an address below another, which may have a query.
+func LocationIn(location, path string) string {
+	folder, query, hasQuery := strings.Cut(location, "?")
+	if folder = strings.TrimSuffix(folder, "/") + "/" + path; hasQuery {
+		return folder + "?" + query
+	}
+	return folder
+}
+
+func (t *tx) createRun(r *Run) (*Run, error) {
+	e, err := t.activeExperiment(r.Experiment)
+	if err != nil {
+		return nil, err
+	}
+	r.Experiment, r.Location, r.Status, r.Logged = e.ID, LocationIn(e.Location, r.ID+"/artifacts"), "RUNNING", t.now
+	r.Tags = Pairs{}.With(append(r.Tags, Pair{NameTag, r.Name})...)
+	shareTexts(nil, r.Tags)
+	t.put(r)
+	return r, nil
+}
+
+// EditRun changes what is set. All of it happens, or nothing.
+type EditRun struct {
+	ID       string         `json:"id"`
+	Status   string         `json:"status,omitempty"`
+	End      *int64         `json:"end,omitempty"`
+	Params   Pairs          `json:"params,omitempty"`
+	Tags     Pairs          `json:"tags,omitempty"` // NameTag renames the run
+	DropTag  string         `json:"drop_tag,omitempty"`
+	Model    string         `json:"model,omitempty"` // JSON that is added to modelsTag
+	Datasets []DatasetInput `json:"datasets,omitempty"`
+	Inputs   []ModelUse     `json:"inputs,omitempty"`
+	Outputs  []ModelUse     `json:"outputs,omitempty"`
+	Deleted  *bool          `json:"deleted,omitempty"` // it comes alone
+}
+
+func (t *tx) editRun(c *EditRun, points []Point) (*Run, error) {
+	old, err := t.Run(c.ID)
+	if err != nil {
+		return nil, err
+	}
+	r := *old
+	shareTexts(points, c.Params, c.Tags)
+	if c.Deleted != nil {
+		r.Deleted = t.timeOfDeletion(*c.Deleted)
+		t.put(&r)
+		return &r, nil
+	}
+	if r.Deleted != 0 {
+		return nil, refuseInvalid("The run %s must be in the 'active' state, but is deleted: restore it first", r.ID)
+	}
+	if k := slices.IndexFunc(c.Datasets, func(in DatasetInput) bool { return t.erased.hasAny(findIDs(in)) }); k >= 0 {
+		return nil, refuseWith(wire.CodeConflict, "data set %.100q has had a student who is forgotten since: delete this run, and take the data set as it is now",
+			c.Datasets[k].Dataset.Name)
+	}
+	if err := r.edit(c); err != nil {
+		return nil, err
+	}
+	if err := t.logModelPoints(points); err != nil { // the last thing that may be refused
+		return nil, err
+	}
+	var series []byte
+	for k := range points {
+		points[k].Of = nil
+		series = points[k].appendTo(series)
+	}
+	r.Metrics, r.Logged = withLatest(r.Metrics, points), t.now
+	t.put(&r, series...)
+	return &r, nil
+}
+
+// edit changes a copy of a run, and nothing that it shares with the original.
+func (r *Run) edit(c *EditRun) (err error) {
+	if len(c.Params) > 0 {
+		if r.Params, err = r.Params.withParams(c.Params, "run "+r.ID); err != nil {
+			return err
+		}
+	}
+	var had bool
+	if r.Tags, had = r.Tags.With(c.Tags...).without(c.DropTag); c.DropTag != "" && !had {
+		return refuseWith(wire.CodeNotFound, "No tag with name: %s in run %s", c.DropTag, r.ID)
+	}
+	if before := r.Tags.Get(modelsTag); c.Model != "" && !strings.Contains(before, c.Model) {
+		r.Tags = r.Tags.With(Pair{modelsTag, appendToList(before, c.Model)})
+	}
+	r.Name, r.Status, r.End = cmp.Or(r.Tags.Get(NameTag), r.Name), cmp.Or(c.Status, r.Status), cmp.Or(c.End, r.End)
+	for k, in := range c.Datasets {
+		c.Datasets[k].Tags = Pairs{}.With(in.Tags...)
+	}
+	r.Datasets = appendNew(r.Datasets, c.Datasets, func(in DatasetInput) [2]string { return [2]string{in.Dataset.Name, in.Dataset.Digest} })
+	itself := func(use ModelUse) ModelUse { return use }
+	r.Inputs, r.Outputs = appendNew(r.Inputs, c.Inputs, itself), appendNew(r.Outputs, c.Outputs, itself)
+	return nil
+}
+
+// appendToList returns a JSON list with one more element, spaced as Python does it. No text is an empty list.
+func appendToList(list, element string) string {
+	if before := strings.TrimSuffix(strings.TrimPrefix(list, "["), "]"); before != "" {
+		element = before + ", " + element
+	}
+	return "[" + element + "]"
+}
+
+// appendNew returns a list with those of more elements whose keys it does not have yet. It does not change old.
+func appendNew[T any, K comparable](old, more []T, keyOf func(T) K) (all []T) {
+	if len(more) == 0 {
+		return old
+	}
+	seen := map[K]bool{}
+	return slices.DeleteFunc(slices.Concat(old, more), func(each T) bool {
+		again := seen[keyOf(each)]
+		seen[keyOf(each)] = true
+		return again
+	})
+}

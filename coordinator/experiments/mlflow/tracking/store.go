@@ -1,0 +1,181 @@
+// Package tracking has what MLflow's clients have logged: experiments, runs, logged models and the names of artifacts. It is the
+// machine of a journal, and knows nothing of HTTP.
+package tracking
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/cluster/journal"
+	"cohort/coordinator/wire"
+)
+
+// Store has all records. They are shared: callers must not change them.
+type Store struct {
+	experiments map[string]*Experiment
+	lastID      counter
+	runs        map[string]*Run
+	// runsOf has the runs of each experiment in the order in which they came, which is about that of their memory. In a map's
+	// order a search would spend most of its time waiting for memory.
+	runsOf  map[string][]*Run
+	places  map[string]int // of each run in runsOf
+	models  map[string]*Model
+	folders map[string]map[string]*File // by the folder's path and the name in it; nil: a folder
+	held    map[string]*Held
+	erased  erasedSet
+	gone    map[string]bool // ids of erased runs and models
+}
+
+// New returns a store with nothing but the default experiment.
+func New() *Store {
+	s := &Store{
+		experiments: map[string]*Experiment{}, runs: map[string]*Run{}, runsOf: map[string][]*Run{}, places: map[string]int{},
+		models: map[string]*Model{}, folders: map[string]map[string]*File{}, held: map[string]*Held{}, erased: erasedSet{}, gone: map[string]bool{},
+	}
+	s.Load(&Experiment{ID: DefaultExperiment, Name: "Default", Location: Scheme + DefaultExperiment})
+	return s
+}
+
+// record is what the journal keeps. Its JSON is a stored format.
+type record interface {
+	journal.Record
+	key() string
+	addTo(s *Store) // in the place of the one with the same key
+}
+
+// Load implements journal.Machine.
+func (s *Store) Load(r journal.Record) { r.(record).addTo(s) }
+
+// Decode implements journal.Machine.
+func (*Store) Decode(key string, data []byte) (journal.Record, error) {
+	kind, _, _ := strings.Cut(key, "/")
+	var r record
+	switch kind {
+	case "experiment":
+		r = &Experiment{}
+	case "counter":
+		r = &counter{}
+	case "run":
+		r = &Run{}
+	case "model":
+		r = &Model{}
+	case "file":
+		r = &File{}
+	case "held":
+		r = &Held{}
+	case "gone":
+		r = &erasedOwner{}
+	case "erased":
+		r = &erasedDataset{}
+	default:
+		return nil, fmt.Errorf("records of kind %q are unknown", kind)
+	}
+	if err := json.Unmarshal(data, r); err != nil {
+		return nil, fmt.Errorf("a record of kind %s: %w", kind, err)
+	}
+	if run, ok := r.(*Run); ok {
+		shareTexts(run.Metrics, run.Params, run.Tags)
+	}
+	return r, nil
+}
+
+func encodeRecord(r record, blobs ...string) ([]byte, []string, error) {
+	data, err := json.Marshal(r)
+	return data, blobs, err
+}
+
+// Change is an entry of the journal: one of its pointers is set. Its JSON is a stored format, and what it does to records may change
+// only with a feature level, since another release may execute it again.
+type Change struct {
+	Time int64 `json:"time"` // the leader's clock, Unix milliseconds
+
+	CreateExperiment *Experiment     `json:"create_experiment,omitempty"` // without an id
+	EditExperiment   *EditExperiment `json:"edit_experiment,omitempty"`
+	CreateRun        *Run            `json:"create_run,omitempty"`
+	EditRun          *EditRun        `json:"edit_run,omitempty"`
+	CreateModel      *Model          `json:"create_model,omitempty"`
+	EditModel        *EditModel      `json:"edit_model,omitempty"`
+	PutFile          *File           `json:"put_file,omitempty"`
+	DeleteFiles      *string         `json:"delete_files,omitempty"` // the path of a file or folder
+	Purge            *Purge          `json:"purge,omitempty"`
+
+	Points []Point `json:"-"` // of EditRun
+}
+
+// Entry returns the change as a line of JSON, followed by its points.
+func (c Change) Entry() (wire.JournalEntry, error) {
+	var line bytes.Buffer
+	encoder := json.NewEncoder(&line)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(c); err != nil {
+		return wire.JournalEntry{}, fmt.Errorf("encode a change: %w", err)
+	}
+	e := wire.JournalEntry{Data: line.Bytes()}
+	for _, p := range c.Points {
+		e.Data = p.appendTo(e.Data)
+	}
+	if c.PutFile != nil {
+		e.Blobs = c.PutFile.blobs()
+	}
+	return e, nil
+}
+
+// tx executes one change.
+type tx struct {
+	*Store
+	changes *journal.Changes
+	now     int64
+}
+
+// put stores a record, and appends to its series.
+func (t *tx) put(r record, series ...byte) {
+	r.addTo(t.Store)
+	t.changes.Put(r.key(), r, series)
+}
+
+// Apply implements journal.Machine. The result is the record that was made or changed.
+func (s *Store) Apply(entry []byte, changes *journal.Changes) (result any, err error) {
+	var c Change
+	line, points, _ := bytes.Cut(entry, []byte("\n"))
+	if err = json.Unmarshal(line, &c); err == nil {
+		c.Points, err = DecodePoints(points, "")
+	}
+	t := &tx{s, changes, c.Time}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("decode a change: %w", err)
+	case c.CreateExperiment != nil:
+		return t.createExperiment(c.CreateExperiment)
+	case c.EditExperiment != nil:
+		return t.editExperiment(c.EditExperiment)
+	case c.CreateRun != nil:
+		return t.createRun(c.CreateRun)
+	case c.EditRun != nil:
+		return t.editRun(c.EditRun, c.Points)
+	case c.CreateModel != nil:
+		return t.createModel(c.CreateModel)
+	case c.EditModel != nil:
+		return t.editModel(c.EditModel)
+	case c.PutFile != nil:
+		return c.PutFile, t.putFile(c.PutFile)
+	case c.DeleteFiles != nil:
+		t.deleteFiles(*c.DeleteFiles, nil)
+	case c.Purge != nil:
+		t.purge(c.Purge)
+	}
+	return struct{}{}, nil
+}
+
+// CodeExists is the code of an error that only MLflow's protocol has: clients go on after it.
+const CodeExists wire.Code = "exists"
+
+// refuseWith returns the error of a change. Programs look for MLflow's phrases in some messages, so these have them.
+func refuseWith(code wire.Code, format string, args ...any) error {
+	return &wire.Error{Code: code, Message: fmt.Sprintf(format, args...)}
+}
+
+func refuseInvalid(format string, args ...any) error {
+	return refuseWith(wire.CodeInvalid, format, args...)
+}

@@ -1,0 +1,204 @@
+package mlflow
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/mlflow/search"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/experiments/runs"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+func isTraining(j *wire.Job) bool { return j.Kind == "train" || j.Kind == "pipeline" }
+
+// findTraining returns the job that is the run of an id, or nil.
+func findTraining(v *state.View, id string) *wire.Job {
+	if j, ok := v.Job(nil, id); ok && isTraining(j) {
+		return j
+	}
+	return nil
+}
+
+func refuseTraining(id string) error {
+	return service.Invalid("run %s is a training of cohort, which clients only read: see \"cohort job --help\" for notes and deletion", id)
+}
+
+// runArtifacts returns where the files of a job's run are, below artifactScheme.
+func runArtifacts(job string) string { return tracking.DefaultExperiment + "/" + job + "/artifacts" }
+
+// runOfJob returns a job as a run with nothing but its attributes.
+func runOfJob(j *wire.Job) *tracking.Run {
+	r := &tracking.Run{
+		ID: j.ID, Experiment: tracking.DefaultExperiment, Name: j.NicknameOrDefault(), Location: artifactScheme + runArtifacts(j.ID), Start: j.Submitted,
+		Status: map[wire.Status]string{wire.Pending: "SCHEDULED", wire.Running: "RUNNING", wire.Done: "FINISHED", wire.Failed: "FAILED", wire.Stopped: "KILLED"}[j.Status],
+	}
+	if j.Ended > 0 {
+		r.End = new(j.Ended)
+	}
+	return r
+}
+
+// training is a job in a search. Its data are read only if the search or the answer needs them.
+type training struct {
+	job  *wire.Job
+	run  *tracking.Run
+	read func(*wire.Job) *tracking.Run // nil: run has the data
+}
+
+func (t *training) load() *tracking.Run {
+	if t.read != nil {
+		t.run, t.read = t.read(t.job), nil
+	}
+	return t.run
+}
+
+// Lookup implements search.Record.
+func (t *training) Lookup(f search.Field) (search.Value, bool) {
+	if f.Kind == search.Attribute {
+		return t.run.Lookup(f)
+	}
+	return t.load().Lookup(f)
+}
+
+// cacheBytes bounds what is kept of jobs that have ended: about 30,000 of them.
+const cacheBytes = 128 << 20
+
+// runKey names a job as it stands.
+type runKey struct {
+	job      string
+	modified uint64
+	at       int64  // when it was submitted: a restored cluster has indexes again that it had before
+	erased   uint64 // the last erasure of students, which replaces data sets in jobs and does not count as their change
+}
+
+// sizeOfTraining returns about how many bytes of memory a job's run takes.
+func sizeOfTraining(_ runKey, r *tracking.Run) int64 {
+	n := 700 + 50*len(r.Metrics)
+	for _, p := range slices.Concat(r.Params, r.Tags) {
+		n += 40 + len(p.Key) + len(p.Value)
+	}
+	return int64(n)
+}
+
+// trainingReader returns the function that reads the jobs of a view as runs.
+func (s *server) trainingReader(v *state.View) func(*wire.Job) *tracking.Run {
+	erased := v.ErasedThrough()
+	return func(j *wire.Job) *tracking.Run {
+		key := runKey{j.ID, j.ModifyIndex, j.Submitted, erased}
+		r := s.ended.Get(key)
+		if r == nil {
+			if r = readTraining(v, j); j.Status.Final() {
+				s.ended.Put(key, r)
+			}
+		}
+		return r
+	}
+}
+
+// pairsOf returns the entries of a map whose values are not empty.
+func pairsOf(m map[string]string) tracking.Pairs {
+	all := make(tracking.Pairs, 0, len(m))
+	for key, value := range m {
+		if value != "" {
+			all = append(all, tracking.Pair{Key: key, Value: value})
+		}
+	}
+	slices.SortFunc(all, func(a, b tracking.Pair) int { return cmp.Compare(a.Key, b.Key) })
+	return all
+}
+
+// jobResult has the members of a job's result that its run shows.
+type jobResult struct {
+	Baselines map[string]wire.Measures
+	Model     string
+	Version   int
+	Weights   string
+}
+
+func decodeResult(members map[string]json.RawMessage) (r jobResult) {
+	for name, into := range map[string]any{"baselines": &r.Baselines, "model": &r.Model, "version": &r.Version, "weights_sha256": &r.Weights} {
+		_ = json.Unmarshal(members[name], into) // what a job has not come to is absent
+	}
+	return r
+}
+
+func readTraining(v *state.View, j *wire.Job) *tracking.Run {
+	compared, members := runs.Of(v, nil, j)
+	r, result := runOfJob(j), decodeResult(members)
+	compared.Epochs = compared.Epochs[max(0, len(compared.Epochs)-1):]
+	r.Datasets, r.Metrics = datasetsOf(v, j), pointsOf(j, compared, members)
+	slices.SortFunc(r.Metrics, func(a, b tracking.Point) int { return cmp.Compare(a.Key, b.Key) })
+	params := map[string]string{"model.kind": jobfile.DKT} // which a file need not name
+	for key, value := range runs.Settings(j, members) {
+		if s, ok := value.(string); ok {
+			params[key] = s
+		} else if text, err := json.Marshal(value); err == nil && value != nil {
+			params[key] = string(text)
+		}
+	}
+	tags := map[string]string{
+		tracking.NameTag: compared.Nickname, "mlflow.note.content": j.Marks.Note, "cohort.name": j.Name, "cohort.kind": j.Kind,
+		"cohort.schedule": j.Schedule, "cohort.weights_sha256": result.Weights,
+	}
+	if j.Marks.Starred {
+		tags["cohort.starred"] = "true"
+	}
+	if result.Version > 0 {
+		tags["cohort.model"] = fmt.Sprintf("models:/%s/%d", result.Model, result.Version)
+	}
+	r.Params, r.Tags = pairsOf(params), pairsOf(tags)
+	return r
+}
+
+// pointsOf returns the points of all metrics of a job: those of its epochs, with the epoch as the step, and those of its model.
+// Epochs have no times of their own, so all are dated by the end of the job, or by its submission until then.
+func pointsOf(j *wire.Job, r wire.ComparedRun, members map[string]json.RawMessage) (all []tracking.Point) {
+	add := func(key string, value float64, step int) {
+		all = append(all, tracking.Point{Key: key, Value: tracking.Float(value), Time: cmp.Or(j.Ended, j.Submitted), Step: int64(step)})
+	}
+	for _, e := range r.Epochs {
+		add("loss", e.Loss, e.Epoch)
+		add("valid_loss", e.ValidLoss, e.Epoch)
+		add("valid_auc", e.ValidAUC, e.Epoch)
+		add("valid_accuracy", e.ValidAccuracy, e.Epoch)
+		add("learning_rate", e.Rate, e.Epoch)
+	}
+	if r.Best != nil {
+		add("best_valid_auc", r.Best.ValidAUC, 0)
+		add("best_epoch", float64(r.Best.Epoch), 0)
+	}
+	if t := r.Test; t != nil {
+		add("test_auc", t.AUC, 0)
+		add("test_accuracy", t.Accuracy, 0)
+		add("test_f1", t.F1, 0)
+		add("test_log_loss", t.LogLoss, 0)
+		add("test_calibration_error", t.Calibration, 0)
+	}
+	baselines := decodeResult(members).Baselines
+	for _, name := range []string{"logistic", "skill_mean"} {
+		if m, ok := baselines[name]; ok {
+			add(name+"_auc", m.AUC, 0)
+		}
+	}
+	return all
+}
+
+// datasetsOf returns the data set that a job has made its shards of, if that is still there.
+func datasetsOf(v *state.View, j *wire.Job) []tracking.DatasetInput {
+	for _, s := range v.Stages(nil, j.ID) {
+		if d, ok := v.Dataset(nil, s.Resolved["dataset"]); ok && s.Kind == stagekind.Shard {
+			in := tracking.DatasetInput{Tags: tracking.Pairs{{Key: tracking.ContextTag, Value: "training"}}}
+			in.Dataset.Name, in.Dataset.Digest = d.Name, fmt.Sprintf("%.*s", tracking.DigestLength, d.ID)
+			in.Dataset.SourceType, in.Dataset.Source = "cohort", fmt.Sprintf(`{"dataset": %q}`, d.ID)
+			return []tracking.DatasetInput{in}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+// Package reports tells what jobs have found from the files that their stages have stored: the checks of the data, the test by
+// skill, and how the tests of runs differ. Viewers may read that, but not the files, which have single answers.
+//
+// It is computed when somebody asks, so it is there for every job that has these files.
+package reports
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/quality"
+	"cohort/dataplane/support/lru"
+)
+
+const (
+	cacheBytes   = 32 << 20
+	mostCompared = 500
+	// mostIntervals is how many of the compared runs are read. The summaries of so many fit the cache at 80,000 test students.
+	mostIntervals = 50
+)
+
+type reports struct {
+	service.Core
+	summaries *lru.Cache[string, *summary] // by the hash of the predictions
+	reading   chan struct{}                // full while a file is read: one at a time leaves the leader its cores and memory
+}
+
+// New returns the service.
+func New(core service.Core) service.Service {
+	s := &reports{
+		Core: core, reading: make(chan struct{}, 1),
+		summaries: lru.New(cacheBytes, func(_ string, s *summary) int64 { return s.size() }),
+	}
+	return service.Service{Routes: []service.Route{
+		{Pattern: "GET /v1/jobs/{job}/report", Leader: true, Serve: s.serveReport},
+		{Pattern: "GET /v1/compare/differences", Leader: true, Serve: s.serveDifferences},
+	}}
+}
+
+func (s *reports) serveReport(w http.ResponseWriter, r *http.Request) error {
+	v := s.State.Read()
+	j, err := service.FindJob(v, nil, r.PathValue("job"))
+	if err != nil {
+		return err
+	}
+	report := wire.JobReport{Job: j.ID}
+	if report.Checks, err = s.readChecks(r.Context(), outputOf(v, j, "report", stagekind.Validate)); err != nil {
+		return err
+	}
+	found, err := s.summaryOf(r.Context(), v, j)
+	if err != nil {
+		return err
+	}
+	report.Skills, report.SkillsLeftOut = found.skills, found.skillsLeftOut
+	return service.WriteJSON(w, report)
+}
+
+// outputOf returns the hash of an output of a job's last stage of a kind that has it, and is no fold or trial; empty if there is
+// none, or if it was erased with a student.
+func outputOf(v *state.View, j *wire.Job, output string, kind stagekind.Kind) (hash string) {
+	for _, stage := range v.Stages(nil, j.ID) {
+		if made := stage.Outputs[output]; stage.Kind == kind && stage.Of == "" && made != "" && made != wire.ErasedFile {
+			hash = made
+		}
+	}
+	return hash
+}
+
+func (s *reports) readChecks(ctx context.Context, hash string) (checks []wire.DataCheck, err error) {
+	if hash == "" {
+		return nil, nil
+	}
+	text, err := lake.Read(ctx, s.Blobs, hash)
+	if err != nil {
+		return nil, fmt.Errorf("read the checks of the data: %w", err)
+	}
+	found, err := quality.DecodeReport(text)
+	if err != nil {
+		return nil, fmt.Errorf("checks of the data %s: %w", hash, err)
+	}
+	for _, g := range found.Gates {
+		checks = append(checks, wire.DataCheck{Name: g.Name, Status: string(g.Status), Text: g.Text, Lines: g.Lines})
+	}
+	return checks, nil
+}
+
+var (
+	errNoPredictions  = errors.New("no predictions of a test are kept")
+	errBeyondTheFirst = errors.New("not among the first 50 runs")
+)
+
+// summaryOf returns the summary of the test of a job's model.
+func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*summary, error) {
+	hash := outputOf(v, j, "predictions", stagekind.Evaluate)
+	if hash == "" {
+		hash = outputOf(v, j, "predictions", stagekind.Test)
+	}
+	if hash == "" {
+		return &summary{fault: errNoPredictions}, nil
+	}
+	if found := s.summaries.Get(hash); found != nil {
+		return found, nil
+	}
+	select {
+	case s.reading <- struct{}{}:
+		defer func() { <-s.reading }()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	if found := s.summaries.Get(hash); found != nil { // another request has read it meanwhile
+		return found, nil
+	}
+	file, err := s.Blobs.Get(ctx, hash)
+	if err != nil {
+		return nil, fmt.Errorf("predictions of job %s: %w", j.ID, err)
+	}
+	defer file.Close() //nolint:errcheck // read only
+	found, err := summarize(file)
+	if err != nil {
+		return nil, fmt.Errorf("predictions of job %s: %w", j.ID, err)
+	}
+	s.summaries.Put(hash, found)
+	return found, nil
+}
+
+// serveDifferences answers how the test of each job after the first differs from that of the first.
+func (s *reports) serveDifferences(w http.ResponseWriter, r *http.Request) error {
+	refs, v := r.URL.Query()["job"], s.State.Read()
+	if len(refs) == 0 || len(refs) > mostCompared {
+		return service.Invalid("job is given %d times: name 1 to %d jobs, each with job=JOB", len(refs), mostCompared)
+	}
+	var first *summary
+	all := []wire.TestDifference{}
+	for k, ref := range refs {
+		j, err := service.FindJob(v, nil, ref)
+		if err != nil {
+			return err
+		}
+		found := &summary{fault: errBeyondTheFirst}
+		if k < mostIntervals {
+			if found, err = s.summaryOf(r.Context(), v, j); err != nil {
+				found = &summary{fault: err} // the other runs can still be compared
+			}
+		}
+		if k == 0 {
+			first = found
+			continue
+		}
+		d := wire.TestDifference{Job: j.ID}
+		if d.Interval, err = intervalOf(found, first); err != nil {
+			d.Reason = err.Error()
+		}
+		all = append(all, d)
+	}
+	return service.WriteJSON(w, all)
+}
+
+// intervalOf returns by how much the AUC of a test is higher than that of the first, or why that can't be said.
+func intervalOf(test, first *summary) (*wire.AUCInterval, error) {
+	switch {
+	case test.fault != nil:
+		return nil, test.fault
+	case first.fault != nil:
+		return nil, fmt.Errorf("of the first run %w", first.fault)
+	case test.answers != first.answers:
+		return nil, errors.New("tested on other answers")
+	}
+	difference, low, high, err := test.influence.Difference(first.influence)
+	if err != nil {
+		return nil, err
+	}
+	return &wire.AUCInterval{Difference: difference, Low: low, High: high}, nil
+}

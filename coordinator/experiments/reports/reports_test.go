@@ -1,0 +1,193 @@
+package reports_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/reports"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/format/predictions"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/quality"
+	"cohort/dkt/metric"
+)
+
+// cluster is a state with its files and the service.
+type cluster struct {
+	t     *testing.T
+	core  service.Core
+	mux   *http.ServeMux
+	index uint64
+}
+
+func newCluster(t *testing.T) *cluster {
+	t.Helper()
+	c := &cluster{t: t, core: service.Core{State: state.New(), Blobs: lake.NewMemory()}, mux: http.NewServeMux()}
+	for _, route := range reports.New(c.core).Routes {
+		c.mux.HandleFunc(route.Pattern, func(w http.ResponseWriter, r *http.Request) {
+			if err := route.Serve(w, r); err != nil {
+				http.Error(w, err.Error(), http.StatusBadRequest)
+			}
+		})
+	}
+	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w", Session: "s", Resources: wire.Resources{Cores: 9}}})
+	return c
+}
+
+func (c *cluster) apply(n wire.Number, body any) {
+	c.t.Helper()
+	env, err := state.Envelope(n, body, "test", "")
+	if err == nil {
+		c.index++
+		err = c.core.State.Apply(c.index, env).Err()
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// run has a job whose only stage ends with a file as an output.
+func (c *cluster) run(id string, kind stagekind.Kind, output string, file []byte) {
+	c.t.Helper()
+	hash, err := lake.Write(c.t.Context(), c.core.Blobs, file)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.apply(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: id, Name: id}, Stages: []wire.Stage{{Name: "s", Kind: kind, Tasks: 1}}})
+	c.apply(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: id + "/s/0", Node: "w", Session: "s"}}})
+	c.apply(wire.CmdTaskResult, wire.TaskResult{Task: id + "/s/0", Token: c.index, Outputs: map[string]string{output: hash}})
+}
+
+func (c *cluster) tested(id string, answers []predictions.Answer) {
+	c.t.Helper()
+	var file bytes.Buffer
+	if err := predictions.Write(&file, slices.Values(answers)); err != nil {
+		c.t.Fatal(err)
+	}
+	c.run(id, stagekind.Test, "predictions", file.Bytes())
+}
+
+// get reads a path into a value, or returns the error's text.
+func (c *cluster) get(path string, into any) string {
+	c.t.Helper()
+	w := httptest.NewRecorder()
+	c.mux.ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), http.MethodGet, path, nil))
+	if w.Code != http.StatusOK {
+		return w.Body.String()
+	}
+	if err := json.Unmarshal(w.Body.Bytes(), into); err != nil {
+		c.t.Fatal(err)
+	}
+	return ""
+}
+
+// predict returns the same 40,000 answers of 800 students each time, more than a record batch has. The model sees what decides
+// them through so much noise, which is drawn from the seed. It knows nothing of the skill "luck".
+func predict(noise float64, seed uint64) (answers []predictions.Answer) {
+	world, model := rand.New(rand.NewPCG(1, 1)), rand.New(rand.NewPCG(seed, 2))
+	for k := range 40_000 {
+		x := 1.5 * world.NormFloat64()
+		a := predictions.Answer{Student: fmt.Sprint("s", k/50), Skill: "sums", Right: world.Float64() < 1/(1+math.Exp(-x))}
+		if a.Logit = float32(x + noise*model.NormFloat64()); k%4 == 0 {
+			a.Skill, a.Logit = "luck", 0
+		}
+		if k < 3 {
+			a.Skill = "rare"
+		}
+		answers = append(answers, a)
+	}
+	return answers
+}
+
+func aucOf(answers []predictions.Answer) float64 {
+	var z []float32
+	var right []uint8
+	for _, a := range answers {
+		z, right = append(z, a.Logit), append(right, map[bool]uint8{true: 1}[a.Right])
+	}
+	auc, _ := metric.AUC(z, right)
+	return auc
+}
+
+func TestDifferencesTellWorseRunsFromChance(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	best, worse, backwards, others := predict(0.3, 1), predict(1, 2), predict(0.3, 1), predict(0.3, 1)
+	slices.Reverse(backwards)
+	others[7].Student = "stranger"
+	for id, answers := range map[string][]predictions.Answer{"best": best, "worse": worse, "seed": predict(0.3, 3), "backwards": backwards, "others": others} {
+		c.tested(id, answers)
+	}
+	c.run("untested", stagekind.Noop, "x", nil)
+	var got []wire.TestDifference
+	if fault := c.get("/v1/compare/differences?job=best&job=worse&job=seed&job=backwards&job=others&job=untested", &got); fault != "" || len(got) != 5 {
+		t.Fatal(fault, got)
+	}
+	if d := got[0].Interval; math.Abs(d.Difference-(aucOf(worse)-aucOf(best))) > 1e-9 || d.High >= 0 || d.Low >= d.Difference {
+		t.Errorf("a worse model: %+v", d)
+	}
+	if d := got[1].Interval; d.Low >= 0 || d.High <= 0 {
+		t.Errorf("another seed: %+v", d)
+	}
+	if d := got[2].Interval; math.Abs(d.Low)+math.Abs(d.High) > 1e-9 {
+		t.Errorf("the same predictions in another order: %+v", d)
+	}
+	want := []wire.TestDifference{{Job: "others", Reason: "tested on other answers"}, {Job: "untested", Reason: "no predictions of a test are kept"}}
+	if diff := cmp.Diff(want, got[3:]); diff != "" {
+		t.Error(diff)
+	}
+	c.run("damaged", stagekind.Test, "predictions", []byte("no Arrow"))
+	got = nil
+	c.get("/v1/compare/differences?job=best&job=damaged"+strings.Repeat("&job=worse", 49), &got)
+	if !strings.Contains(got[0].Reason, "predictions of job damaged") || got[48].Interval == nil || got[49].Reason != "not among the first 50 runs" {
+		t.Errorf("%+v", got)
+	}
+	for query, want := range map[string]string{"": "job is given 0 times", "job=best&job=none": `no job "none"`} {
+		if fault := c.get("/v1/compare/differences?"+query, &got); !strings.Contains(fault, want) {
+			t.Errorf("%q: %q, want %q", query, fault, want)
+		}
+	}
+}
+
+func TestAReportHasSkillsAndChecks(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	answers := predict(0.3, 1)
+	c.tested("train", answers)
+	var got wire.JobReport
+	if fault := c.get("/v1/jobs/train/report", &got); fault != "" || len(got.Skills) != 3 || got.Checks != nil {
+		t.Fatal(fault, got)
+	}
+	sums := slices.DeleteFunc(answers, func(a predictions.Answer) bool { return a.Skill != "sums" })
+	if s := got.Skills[0]; s.Skill != "sums" || s.Answers != int64(len(sums)) || *s.AUC != aucOf(sums) || math.Abs(s.Right-s.Predicted) > 0.02 {
+		t.Errorf("%+v", s)
+	}
+	if luck, rare := got.Skills[1], got.Skills[2]; *luck.AUC != 0.5 || luck.Predicted != 0.5 || rare.AUC != nil || rare.Answers != 3 {
+		t.Errorf("%+v, %+v", luck, rare)
+	}
+
+	checked, err := (&quality.Report{Version: 1, Gates: []quality.Gate{{Name: "nulls", Status: quality.Failed, Text: "half", Lines: []string{"skill"}}}}).Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.run("checked", stagekind.Validate, "report", checked)
+	got = wire.JobReport{}
+	c.get("/v1/jobs/checked/report", &got)
+	want := wire.JobReport{Job: "checked", Checks: []wire.DataCheck{{Name: "nulls", Status: "failed", Text: "half", Lines: []string{"skill"}}}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -1,0 +1,61 @@
+// Package runs describes a job as a run among others: by the metrics of its model, and by its settings.
+package runs
+
+import (
+	"encoding/json"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// Of returns the metrics of the model that a job trains, and the job's result.
+func Of(v *state.View, on *state.Watch, j *wire.Job) (wire.ComparedRun, map[string]json.RawMessage) {
+	run := wire.ComparedRun{ID: j.ID, Name: j.Name, Nickname: j.NicknameOrDefault(), Marks: j.Marks, Status: j.Status, Submitted: j.Submitted, Ended: j.Ended}
+	for _, s := range v.Stages(on, j.ID) {
+		if s.Kind == stagekind.Train && s.Of == "" {
+			run.Stage, run.Epochs = s.Name, v.Epochs(on, s)
+		}
+	}
+	run.Best = wire.BestEpoch(run.Epochs)
+	if n := len(run.Epochs); n > 0 {
+		run.Last = &run.Epochs[n-1]
+	}
+	result := state.JobView(v, on, j, 0).Result
+	if text := result["test"]; text != nil {
+		var test wire.Measures
+		if json.Unmarshal(text, &test) == nil {
+			run.Test = &test
+		}
+	}
+	return run, result
+}
+
+// Settings returns a job's settings by key, with those that a study has chosen. It returns nil for a
+// file that this release does not read.
+func Settings(j *wire.Job, result map[string]json.RawMessage) map[string]any {
+	spec, err := jobfile.ParseSpec("job file", []byte(j.Spec))
+	if err != nil {
+		return nil
+	}
+	var tuned struct {
+		Best map[string]json.RawMessage `json:"best"`
+	}
+	if json.Unmarshal(result["tune"], &tuned) == nil {
+		if m, t, err := jobfile.Overlay(spec.Model, spec.Train, tuned.Best); err == nil {
+			spec.Model, spec.Train = m, t
+		}
+	}
+	spec.Name = "" // a run has it in a field of its own
+	all, err := spec.Settings()
+	if err != nil {
+		return nil
+	}
+	for _, key := range []string{"train.lr", "train.batch"} {
+		if all[key] == json.Number("0") { // the training chooses it by the size of the data
+			delete(all, key)
+		}
+	}
+	return all
+}

@@ -1,0 +1,194 @@
+package alert
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/privacy"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+const (
+	// mostJobs is how many of the newest jobs are checked.
+	mostJobs = 1000
+	// failureAge is for how long, in milliseconds, the failure of a job without a schedule is a
+	// problem. Nobody may ever run it again, so it would otherwise stay one.
+	failureAge = 24 * 60 * 60 * 1000
+	// maxLeaderChanges is how many leader changes within FlapWindow are a problem.
+	maxLeaderChanges = 3
+	// longestText bounds the reason in a problem's text, in bytes.
+	longestText = 300
+)
+
+// findProblems returns all problems by condition.
+func findProblems(in Input) map[string][]problem {
+	problems := map[string][]problem{}
+	add := func(when string, f problem) { problems[when] = append(problems[when], f) }
+	findFailedJobs(in, add)
+	for _, j := range in.View.OpenJobs() {
+		checkOpenJob(in, j, add)
+	}
+	findLostWorkers(in, add)
+	findDeploymentFaults(in, add)
+	findLateBackup(in, add)
+	findLostBlobs(in, add)
+	findLostCoordinators(in, add)
+	findFullDisks(in, add)
+	findEndingCertificates(in, add)
+	findPanics(in, add)
+	if in.Facts.LeaderChanges >= maxLeaderChanges {
+		add(jobfile.WhenLeaderFlaps, problem{
+			key: "leader", text: fmt.Sprintf("the coordinators' leader changed %d times or more in %v", maxLeaderChanges, FlapWindow),
+			todo: "Look at the coordinators' logs, at their disks and at the network between them",
+		})
+	}
+	return problems
+}
+
+// findFailedJobs adds the jobs that have failed since the last successful run of the same name.
+// A job that a person stopped has not failed, and one that is retried has not ended.
+func findFailedJobs(in Input, add func(string, problem)) {
+	succeeded := map[string]bool{}
+	for _, j := range in.View.Jobs(nil, mostJobs) { // newest first
+		switch {
+		case succeeded[j.Name]:
+		case j.Status == wire.Done:
+			succeeded[j.Name] = true
+		case j.Status == wire.Failed && (j.Schedule != "" || in.Now-j.Ended < failureAge):
+			addFailedJob(in, j, add)
+		}
+	}
+}
+
+// addFailedJob adds a failed job under the condition that its cause belongs to. A model that is
+// only no improvement is no problem.
+func addFailedJob(in Input, j *wire.Job, add func(string, problem)) {
+	f := problem{key: j.ID, labels: jobLabels(j), since: j.Ended}
+	gate := failedGate(in.View, j.ID)
+	switch {
+	case gate == nil:
+		f.text = fmt.Sprintf("job %s failed: %s", j.ID, shortenLine(privacy.HideError(j.Reason)))
+		f.todo = fmt.Sprintf("\"cohort job logs %s\" shows why; once it is mended, \"cohort job retry %s\" goes on with what is not done", j.ID, j.ID)
+		add(jobfile.WhenJobFailed, f)
+	case gate.Kind == stagekind.Validate:
+		addBadData(j, gate, f, add)
+	case lacksImprovement(in.View, j.ID):
+	default:
+		f.text = fmt.Sprintf("job %s ended at a gate of stage %s: %s", j.ID, gate.Name, shortenLine(gate.Reason))
+		f.todo = fmt.Sprintf("\"cohort job status %s\" shows the numbers; look at the data or change the settings, and run it again", j.ID)
+		add(jobfile.WhenJobFailed, f)
+	}
+}
+
+// addBadData adds failed checks of the data. Drift is a condition of its own; the stage's reason
+// lists all failed checks, joined by "; and ".
+func addBadData(j *wire.Job, gate *wire.Stage, f problem, add func(string, problem)) {
+	f.todo = fmt.Sprintf("\"cohort job report %s\" shows each check; mend the source, or change the bounds in the job file, and run it again", j.ID)
+	var drift, other []string
+	for part := range strings.SplitSeq(gate.Reason, "; and ") {
+		if strings.Contains(part, "drift.") {
+			drift = append(drift, part)
+		} else {
+			other = append(other, part)
+		}
+	}
+	if len(drift) > 0 {
+		g := f
+		g.text = fmt.Sprintf("the learners of %s have changed (job %s): %s", j.Name, j.ID, shortenLine(strings.Join(drift, "; ")))
+		add(jobfile.WhenDrift, g)
+	}
+	if len(other) > 0 {
+		f.text = fmt.Sprintf("data of %s did not pass (job %s): %s", j.Name, j.ID, shortenLine(strings.Join(other, "; ")))
+		add(jobfile.WhenDataGate, f)
+	}
+}
+
+func jobLabels(j *wire.Job) map[string]string {
+	labels := map[string]string{"job": j.Name, "run": j.ID}
+	if j.Schedule != "" {
+		labels["schedule"] = j.Schedule
+	}
+	return labels
+}
+
+// failedGate returns the stage whose gate ended a job, or nil.
+func failedGate(v View, job string) *wire.Stage {
+	for _, s := range v.Stages(nil, job) {
+		if s.Status == wire.Failed && s.Cause == wire.CauseGate {
+			return s
+		}
+	}
+	return nil
+}
+
+// checkOpenJob adds a job that is late, and its stages that wait for a worker.
+func checkOpenJob(in Input, j *wire.Job, add func(string, problem)) {
+	if j.Warning != "" {
+		add(jobfile.WhenLate, problem{
+			key: j.ID, labels: jobLabels(j), text: fmt.Sprintf("job %s is late: %s", j.ID, shortenLine(j.Warning)),
+			todo: fmt.Sprintf("\"cohort job status %s\" shows what it waits for; \"cohort job stop %s\" ends it", j.ID, j.ID),
+		})
+	}
+	for _, s := range in.View.Waiting(j.ID) {
+		labels := jobLabels(j)
+		labels["stage"] = s.Name
+		add(jobfile.WhenWaiting, problem{
+			key: j.ID + "/" + s.Name, labels: labels, text: privacy.HideError(fmt.Sprintf("stage %s of job %s %s", s.Name, j.ID, shortenLine(s.Reason))),
+			todo: "\"cohort node list\" shows what is free; start another worker, or ask for less in the job file",
+		})
+	}
+}
+
+// findLostWorkers adds the workers that are lost. Those that left in order or were taken out of
+// service are not.
+func findLostWorkers(in Input, add func(string, problem)) {
+	ready := 0
+	for _, n := range in.View.Nodes(nil) {
+		if n.Status == wire.NodeReady {
+			ready++
+		}
+		if n.Status != wire.NodeDown || strings.HasPrefix(n.Reason, wire.ReasonLeft) {
+			continue
+		}
+		add(jobfile.WhenWorkerLost, problem{
+			key: n.ID, labels: map[string]string{"worker": n.ID}, text: fmt.Sprintf("worker %s is lost: %s", n.ID, shortenLine(n.Reason)),
+			todo: fmt.Sprintf("Its tasks run elsewhere. Start it again, or say with \"cohort node drain %s\" that it is gone for good", n.ID),
+		})
+	}
+	if ready == 0 {
+		add(jobfile.WhenNoWorkers, problem{
+			key: "workers", text: "no worker takes tasks",
+			todo: "Nothing runs. Start a worker, or take one back into service with \"cohort node undrain NODE\"",
+		})
+	}
+}
+
+// findLateBackup adds that there is no good backup although one was due.
+func findLateBackup(in Input, add func(string, problem)) {
+	if findIncompleteBackup(in, add) || in.Facts.BackupEvery == 0 {
+		return
+	}
+	f := problem{
+		key: "backup", text: "no backup of the cluster was ever saved",
+		todo: "The leader's log says why (\"a backup failed\"); \"cohort operator snapshot save WHERE\" saves one now",
+	}
+	if b := in.View.Backup(); b != nil {
+		if f.since = b.Taken + in.Facts.BackupEvery; f.since > in.Now {
+			return
+		}
+		f.text = "the last good backup of the cluster is from " + time.UnixMilli(b.Taken).UTC().Format("2006-01-02 15:04Z")
+	}
+	add(jobfile.WhenBackupLate, f)
+}
+
+// shortenLine returns text from elsewhere as one line of bounded length, without a final dot.
+func shortenLine(s string) string {
+	s = strings.Join(strings.Fields(s), " ")
+	if len(s) > longestText {
+		s = strings.ToValidUTF8(s[:longestText], "") + "…"
+	}
+	return strings.TrimRight(s, ".")
+}

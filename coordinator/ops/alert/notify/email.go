@@ -1,0 +1,118 @@
+package notify
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/wneessen/go-mail"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/alert"
+)
+
+// email sends notices by SMTP. Unless the receiver is marked insecure, the connection must be
+// encrypted: by STARTTLS, or by TLS from the start on port 465.
+type email struct{ jobfile.AlertReceiver }
+
+func (e *email) Send(ctx context.Context, n alert.Notice) error {
+	m := mail.NewMsg()
+	if err := errors.Join(m.From(e.From), m.To(e.To...)); err != nil {
+		return fmt.Errorf("address: %w", err)
+	}
+	m.Subject("cohort: " + noticeHeadline(n))
+	m.SetDate()
+	m.SetMessageIDWithValue(fmt.Sprintf("%s.%s.%d@cohort", n.Alert.ID, n.Kind, n.At))
+	m.SetBodyString(mail.TypeTextPlain, strings.Join(noticeLines(n), "\r\n")+"\r\n")
+	return e.deliver(m, &connection{ctx: ctx, implicitTLS: strings.HasSuffix(e.Server, ":"+strconv.Itoa(mail.DefaultPortSSL))})
+}
+
+// deliver sends a message over a connection of its own.
+func (e *email) deliver(m *mail.Msg, conn *connection) error {
+	defer conn.close()
+	c, err := e.client(conn)
+	if err != nil {
+		return err
+	}
+	return e.redactPassword(c.DialAndSendWithContext(conn.ctx, m))
+}
+
+// connection is the connection of one mail. It is closed here, since the mail library leaves it
+// open after some errors, and it gets a deadline when ctx ends, since the library waits for a
+// silent server whatever the context says.
+type connection struct {
+	ctx         context.Context //nolint:containedctx // the connection lives as long as one call
+	implicitTLS bool            // TLS from the start, without STARTTLS
+	tls         *tls.Config     // for implicitTLS; nil: the defaults
+	conn        net.Conn
+	stop        func() bool
+}
+
+func (l *connection) dial(ctx context.Context, network, addr string) (conn net.Conn, err error) {
+	if l.implicitTLS {
+		conn, err = (&tls.Dialer{Config: l.tls}).DialContext(ctx, network, addr)
+	} else {
+		conn, err = (&net.Dialer{}).DialContext(ctx, network, addr)
+	}
+	if err == nil {
+		l.conn = conn
+		l.stop = context.AfterFunc(l.ctx, func() { _ = conn.SetDeadline(time.Now()) }) //nolint:contextcheck // the whole call's, not that of dialling
+	}
+	return conn, err
+}
+
+func (l *connection) close() {
+	if l.conn != nil {
+		l.stop()
+		_ = l.conn.Close() // it may be closed already
+	}
+}
+
+func (e *email) client(l *connection) (*mail.Client, error) {
+	host, text, err := net.SplitHostPort(e.Server)
+	if err != nil {
+		return nil, fmt.Errorf("server: %w", err)
+	}
+	port, err := strconv.Atoi(text)
+	if err != nil {
+		return nil, fmt.Errorf("server: %w", err)
+	}
+	policy := mail.TLSMandatory
+	if e.NoTLS || l.implicitTLS {
+		policy = mail.NoTLS
+	}
+	options := []mail.Option{mail.WithPort(port), mail.WithTLSPolicy(policy), mail.WithDialContextFunc(l.dial)}
+	if e.User != "" {
+		password, err := resolveSecret(e.Secret)
+		if err != nil {
+			return nil, err
+		}
+		if l.implicitTLS {
+			options = append(options, mail.WithSMTPAuthCustom(&encryptedLogin{user: e.User, password: password, host: host}))
+		} else {
+			options = append(options, mail.WithSMTPAuth(mail.SMTPAuthAutoDiscover), mail.WithUsername(e.User), mail.WithPassword(password))
+		}
+	}
+	c, err := mail.NewClient(host, options...)
+	if err != nil {
+		return nil, fmt.Errorf("mail: %w", err)
+	}
+	return c, nil
+}
+
+// redactPassword removes the password from an error, and puts its text on one line.
+func (e *email) redactPassword(err error) error {
+	if err == nil {
+		return nil
+	}
+	text := err.Error()
+	if password, secretErr := resolveSecret(e.Secret); secretErr == nil && password != "" {
+		text = strings.ReplaceAll(text, password, "***")
+	}
+	return errors.New(strings.Join(strings.Fields(text), " "))
+}

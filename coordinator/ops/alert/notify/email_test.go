@@ -1,0 +1,154 @@
+package notify_test
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/alert"
+	"cohort/coordinator/ops/alert/notify"
+)
+
+// mailbox is a minimal mail server. It can refuse a password with a given answer.
+type mailbox struct {
+	addr   string
+	offers string // the way to log in
+	mails  chan string
+}
+
+func listen(t *testing.T) net.Listener {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+func newMailbox(t *testing.T, l net.Listener, offers, auth string) *mailbox {
+	t.Helper()
+	m := &mailbox{addr: l.Addr().String(), offers: offers, mails: make(chan string, 10)}
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for {
+			c, err := l.Accept()
+			if err != nil {
+				return
+			}
+			m.talk(c, auth)
+		}
+	})
+	t.Cleanup(func() { _ = l.Close(); wg.Wait() })
+	return m
+}
+
+func (m *mailbox) talk(c net.Conn, auth string) {
+	defer c.Close() //nolint:errcheck // tests
+	r := bufio.NewReader(c)
+	fmt.Fprint(c, "220 test\r\n")
+	for {
+		line, err := r.ReadString('\n')
+		if err != nil {
+			return
+		}
+		switch word := strings.ToUpper(line[:min(4, len(line))]); word {
+		case "EHLO":
+			fmt.Fprint(c, "250-test\r\n250-AUTH "+m.offers+"\r\n250 8BITMIME\r\n")
+		case "AUTH":
+			fmt.Fprint(c, auth+"\r\n")
+		case "DATA":
+			fmt.Fprint(c, "354 go on\r\n")
+			var text strings.Builder
+			for line != ".\r\n" {
+				if line, err = r.ReadString('\n'); err != nil {
+					return
+				}
+				text.WriteString(line)
+			}
+			m.mails <- text.String()
+			fmt.Fprint(c, "250 ok\r\n")
+		case "QUIT":
+			fmt.Fprint(c, "221 bye\r\n")
+			return
+		default:
+			fmt.Fprint(c, "250 ok\r\n")
+		}
+	}
+}
+
+func TestMailIsSent(t *testing.T) {
+	m := newMailbox(t, listen(t), "PLAIN", "")
+	err := send(t, jobfile.AlertReceiver{
+		Name: "mail", Kind: "email", Server: m.addr, From: "cohort@example.org", To: []string{"a@example.org", "b@example.org"}, NoTLS: true,
+	}, notice(alert.Fired))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := <-m.mails
+	for _, part := range []string{
+		"Subject: cohort: [firing] worker-lost (3)\r\n", "From: <cohort@example.org>\r\n", "<a@example.org>, <b@example.org>\r\n",
+		"worker w<1> is lost & gone. Start it again\r\n", "since 2023-11-14 22:13:20 UTC\r\n", `"cohort alert ack al-1"`,
+	} {
+		if !strings.Contains(got, part) {
+			t.Errorf("no %q in\n%s", part, got)
+		}
+	}
+}
+
+func TestMailNeedsEncryptionAndTellsNoPassword(t *testing.T) {
+	m := newMailbox(t, listen(t), "PLAIN", "535 hunter2 is wrong")
+	r := jobfile.AlertReceiver{Name: "mail", Kind: "email", Server: m.addr, From: "c@example.org", To: []string{"a@example.org"}}
+	if err := send(t, r, notice(alert.Fired)); err == nil || !strings.Contains(err.Error(), "STARTTLS") {
+		t.Errorf("without encryption: %v", err)
+	}
+	t.Setenv("MAIL_PASSWORD", "hunter2")
+	r.User, r.Secret, r.NoTLS = "joe", "env:MAIL_PASSWORD", true // the library sends PLAIN in the clear to loopback alone
+	if err := send(t, r, notice(alert.Fired)); err == nil || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "\n") {
+		t.Errorf("a wrong password: %v", err)
+	}
+	if len(m.mails) != 0 {
+		t.Error("a mail was sent")
+	}
+}
+
+func TestAMuteMailServerIsNotWaitedForLong(t *testing.T) {
+	l := listen(t)
+	defer l.Close() //nolint:errcheck // tests
+	all, err := notify.Open([]jobfile.AlertReceiver{{
+		Name: "mail", Kind: "email", Server: l.Addr().String(), From: "c@example.org", To: []string{"a@example.org"}, NoTLS: true,
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if err := all[0].Send(ctx, notice(alert.Fired)); err == nil {
+		t.Error("a mail was sent to nobody")
+	}
+}
+
+func TestALoginOverAnEncryptedConnectionTakesWhatTheServerOffers(t *testing.T) {
+	certified := httptest.NewTLSServer(nil)
+	defer certified.Close()
+	roots := x509.NewCertPool()
+	roots.AddCert(certified.Certificate())
+	t.Setenv("MAIL_PASSWORD", "hunter2")
+	for _, offers := range []string{"PLAIN", "LOGIN", "XOAUTH2 LOGIN PLAIN"} {
+		m := newMailbox(t, tls.NewListener(listen(t), &tls.Config{Certificates: certified.TLS.Certificates}), offers, "235 welcome")
+		r := jobfile.AlertReceiver{Server: m.addr, From: "c@example.org", To: []string{"a@example.org"}, User: "joe", Secret: "env:MAIL_PASSWORD"}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := notify.SendEncrypted(ctx, r, &tls.Config{RootCAs: roots}); err != nil || len(m.mails) != 1 {
+			t.Errorf("a server that offers %s has %d mails: %v", offers, len(m.mails), err)
+		}
+	}
+}

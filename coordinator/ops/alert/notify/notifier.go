@@ -1,0 +1,191 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"cohort/coordinator/ops/alert"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/panics"
+)
+
+// Pauses after a failed attempt: firstPause, then doubled each time up to lastPause.
+const (
+	firstPause = time.Second
+	lastPause  = 5 * time.Minute
+)
+
+// Notifier sends notices to receivers, each from a goroutine of its own. Its methods may be
+// called from any goroutine and do not wait for receivers, except Wait.
+type Notifier struct {
+	queues []*queue
+	wg     sync.WaitGroup
+}
+
+// Start starts a notifier, which stops when ctx ends.
+func Start(ctx context.Context, receivers []Named, log *slog.Logger) *Notifier {
+	c := &Notifier{}
+	for _, r := range receivers {
+		b := &queue{to: r, log: log.With("receiver", r.Name), wake: make(chan struct{}, 1), delivered: map[string]int64{}}
+		c.queues = append(c.queues, b)
+		c.wg.Go(func() { panics.Restart(ctx, b.run) })
+	}
+	return c
+}
+
+// Wait blocks until all goroutines have ended.
+func (c *Notifier) Wait() { c.wg.Wait() }
+
+// Receivers returns the names of the receivers.
+func (c *Notifier) Receivers() []string {
+	names := make([]string, len(c.queues))
+	for k, b := range c.queues {
+		names[k] = b.to.Name
+	}
+	return names
+}
+
+// Sync replaces the notices that are due. Earlier ones that are not in due any more are not
+// sent.
+func (c *Notifier) Sync(due []alert.Notice) {
+	for _, b := range c.queues {
+		b.sync(due)
+	}
+}
+
+// Delivered returns the notices that were delivered, or held back by a silence, and for which
+// Kept has not been called yet: receiver → incident → time in Unix milliseconds.
+func (c *Notifier) Delivered() map[string]map[string]int64 {
+	all := map[string]map[string]int64{}
+	for _, b := range c.queues {
+		b.mu.Lock()
+		all[b.to.Name] = maps.Clone(b.delivered)
+		b.mu.Unlock()
+	}
+	return all
+}
+
+// Stored forgets a delivered notice that is now stored in the state.
+func (c *Notifier) Stored(told wire.DeliveredNotice) {
+	for _, b := range c.queues {
+		if b.to.Name != told.Receiver {
+			continue
+		}
+		b.mu.Lock()
+		if b.delivered[told.ID] <= told.At {
+			delete(b.delivered, told.ID)
+		}
+		b.mu.Unlock()
+	}
+}
+
+// queue has the notices for one receiver.
+type queue struct {
+	to   Named
+	log  *slog.Logger
+	wake chan struct{}
+
+	mu        sync.Mutex // guards the fields below
+	due       []alert.Notice
+	delivered map[string]int64 // incident → At of the last notice delivered
+}
+
+// sync replaces the notices that are due and wakes run.
+func (b *queue) sync(due []alert.Notice) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.due = b.due[:0]
+	for _, n := range due {
+		switch {
+		case n.Receiver != b.to.Name:
+		case n.Held:
+			b.delivered[n.Alert.ID] = max(b.delivered[n.Alert.ID], n.At)
+		default:
+			b.due = append(b.due, n)
+		}
+	}
+	slices.SortStableFunc(b.due, func(x, y alert.Notice) int { return cmp.Compare(x.Alert.Since, y.Alert.Since) })
+	select {
+	case b.wake <- struct{}{}:
+	default:
+	}
+}
+
+// next returns the oldest notice that is due, unless its incident had a delivery since it was
+// decided.
+func (b *queue) next() (alert.Notice, bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, n := range b.due {
+		if b.delivered[n.Alert.ID] <= n.After {
+			return n, true
+		}
+	}
+	return alert.Notice{}, false
+}
+
+// run sends notices until ctx ends. wait is the pause after a failed attempt; 0 after a success.
+func (b *queue) run(ctx context.Context) {
+	wait := time.Duration(0)
+	for {
+		n, ok := b.next()
+		if !ok || wait > 0 {
+			if !b.pause(ctx, wait) {
+				return
+			}
+			if n, ok = b.next(); !ok {
+				wait = 0
+				continue
+			}
+		}
+		wait = b.deliver(ctx, n, wait)
+		if ctx.Err() != nil {
+			return
+		}
+	}
+}
+
+// pause waits for a time or, if that is 0, until sync is called. It returns false if ctx has
+// ended.
+func (b *queue) pause(ctx context.Context, wait time.Duration) bool {
+	wake := b.wake
+	var elapsed <-chan time.Time
+	if wait > 0 {
+		timer := time.NewTimer(wait)
+		defer timer.Stop()
+		wake, elapsed = nil, timer.C
+	}
+	select {
+	case <-ctx.Done():
+		return false
+	case <-wake:
+	case <-elapsed:
+	}
+	return true
+}
+
+// deliver tries once to send a notice. It returns how long to wait before the next attempt.
+func (b *queue) deliver(ctx context.Context, n alert.Notice, waited time.Duration) time.Duration {
+	timeout := b.to.Timeout
+	if timeout == 0 {
+		timeout = DefaultTimeout
+	}
+	call, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if err := b.to.Send(call, n); err != nil {
+		if ctx.Err() == nil {
+			b.log.Warn("a notice was not delivered, it is tried again", "alert", n.Alert.ID, "error", err)
+		}
+		return min(max(2*waited, firstPause), lastPause)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.delivered[n.Alert.ID] = max(b.delivered[n.Alert.ID], n.At)
+	b.log.Info("notice delivered", "alert", n.Alert.ID, "kind", string(n.Kind))
+	return 0
+}

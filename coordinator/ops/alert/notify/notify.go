@@ -1,0 +1,103 @@
+// Package notify sends notifications of incidents by webhook, Slack or mail. Each receiver has a
+// queue of its own, so one that is down does not delay the others.
+package notify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/alert"
+	"cohort/dataplane/storage/secret"
+)
+
+// Receiver sends notices. Send is called from one goroutine, may block until ctx ends, and is
+// repeated after an error. Errors are logged, so they must contain neither secrets nor the text
+// of a server's answer.
+type Receiver interface {
+	Send(ctx context.Context, n alert.Notice) error
+}
+
+// Named is a receiver with the name that rules use.
+type Named struct {
+	Receiver
+	Name    string
+	Timeout time.Duration // for one attempt; 0 means DefaultTimeout
+}
+
+// DefaultTimeout is the time for one attempt to send a notice.
+const DefaultTimeout = 10 * time.Second
+
+// Open returns the receivers of a checked configuration. It resolves each secret once to report
+// missing ones at the start, but not those whose server is down: a coordinator starts without it.
+// They are resolved again for each notice, so they may change.
+func Open(specs []jobfile.AlertReceiver) ([]Named, error) {
+	// Notices are rare, so each gets its own connection and none stays open.
+	c := &http.Client{
+		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true},
+		// After some redirects the client would repeat a POST as a GET without a body, so
+		// postNotice follows redirects itself.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	var all []Named
+	var faults []error
+	for k, r := range specs {
+		for key, text := range map[string]string{"url": r.URL, "password": r.Secret} {
+			if _, err := resolveSecret(text); err != nil && !errors.Is(err, secret.ErrUnavailable) {
+				faults = append(faults, fmt.Errorf("alerts.receivers[%d].%s: %w", k, key, err))
+			}
+		}
+		timeout, err := time.ParseDuration(r.Timeout)
+		if err != nil {
+			timeout = DefaultTimeout
+		}
+		all = append(all, Named{Receiver: openReceiver(r, c), Name: r.Name, Timeout: timeout})
+	}
+	return all, errors.Join(faults...)
+}
+
+func openReceiver(r jobfile.AlertReceiver, c *http.Client) Receiver {
+	switch r.Kind {
+	case "slack":
+		return &slack{url: r.URL, http: c}
+	case "email":
+		return &email{r}
+	default:
+		return &webhook{url: r.URL, receiver: r.Name, http: c}
+	}
+}
+
+// ResolveSetting returns the secret that text refers to, or text itself if it is no reference.
+func resolveSecret(text string) (string, error) {
+	if !secret.IsReference(text) {
+		return text, nil
+	}
+	return secret.ResolvePassword(text, "coordinator")
+}
+
+// noticeHeadline returns an incident in a few words: "[firing] worker-lost (3)".
+func noticeHeadline(n alert.Notice) string {
+	text := fmt.Sprintf("[%s] %s", n.Kind, n.Alert.Rule)
+	if n.Alert.Count > 1 {
+		text += fmt.Sprintf(" (%d)", n.Alert.Count)
+	}
+	return text
+}
+
+// noticeLines returns the body of a notice: what is wrong, since when, and what to do.
+func noticeLines(n alert.Notice) []string {
+	a := n.Alert
+	lines := []string{a.Text, "", "since " + formatTime(a.Since)}
+	if n.Kind == alert.Over {
+		lines = append(lines, "over since "+formatTime(a.Ended))
+	} else {
+		lines = append(lines, fmt.Sprintf("\"cohort alert ack %s\" says that you take care of it", a.ID))
+	}
+	return lines
+}
+
+// formatTime formats Unix milliseconds.
+func formatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05 UTC") }

@@ -1,0 +1,63 @@
+package watch
+
+import (
+	"errors"
+	"net/http"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/alert/notify"
+	"cohort/coordinator/wire"
+)
+
+// parseSettings returns the rules and receivers of stored settings. With err, which names what is wrong with secrets,
+// both are returned, too: another coordinator may have these secrets.
+func parseSettings(text string) (rules []jobfile.AlertRule, receivers []notify.Named, err error) {
+	a, err := jobfile.ParseAlerts("alerts", []byte(text))
+	if err != nil {
+		return nil, nil, err //nolint:wrapcheck // it names each fault
+	}
+	receivers, err = notify.Open(a.Receivers)
+	return a.Filled().Rules, receivers, err //nolint:wrapcheck // likewise
+}
+
+// effective returns the settings that hold: those of this coordinator's file under those that are stored.
+func (c *Config) effective(file Settings, stored wire.AlertSettings) Settings {
+	if stored.Text == "" {
+		return file
+	}
+	rules, receivers, err := parseSettings(stored.Text)
+	if err != nil {
+		c.Log.Warn("this coordinator can't notify everybody whom the settings of alerts name", "error", err)
+	}
+	file.Rules, file.Receivers = rules, receivers
+	return file
+}
+
+func (c *Config) getSettings(w http.ResponseWriter, _ *http.Request) error {
+	return service.WriteJSON(w, c.State.Read().AlertSettings())
+}
+
+func (c *Config) putSettings(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.PutAlertSettings](r)
+	if err != nil {
+		return err
+	}
+	if c.State.Read().Level() < wire.CmdPutAlertSettings.Level() {
+		return service.Conflict("alerts can be set once the upgrade is finished: see \"cohort operator upgrade status\"")
+	}
+	if q.Text != "" {
+		if _, _, err := parseSettings(q.Text); err != nil {
+			return service.Invalid("%v", err)
+		}
+	}
+	out, err := c.CommitAs(r.Context(), access.Of(r.Context()).Name, wire.CmdPutAlertSettings, q)
+	if reply, ok := errors.AsType[*wire.Error](err); ok {
+		return reply
+	}
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, out)
+}

@@ -1,0 +1,188 @@
+// Package watch evaluates the alert rules while a coordinator leads, and notifies the receivers.
+package watch
+
+import (
+	"context"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/ops/alert"
+	"cohort/coordinator/ops/alert/notify"
+	"cohort/coordinator/wire"
+)
+
+// tick is how often the leader evaluates the alert rules and looks for notices that are due.
+const tick = time.Second
+
+// Settings are what may change while a coordinator runs.
+type Settings struct {
+	Rules       []jobfile.AlertRule // conditions that open incidents; none: there are no incidents
+	Receivers   []notify.Named      // are notified of incidents
+	BackupEvery time.Duration       // how often a snapshot of the cluster is due; 0: never
+}
+
+// Config is what the service uses of its coordinator.
+type Config struct {
+	service.Core
+	Term  func() uint64 // Raft's
+	Leads func() bool
+
+	Coordinators func() []wire.Coordinator
+	CheckUp      func(ctx context.Context, addr string) (wire.Checkup, error) // asks a coordinator at its HTTP address
+	Machine      func(worker string) *wire.MachineUse                         // nil: not known
+	// Settings calls f with the settings of the moment, and again after each change, until ctx ends. The context of f
+	// ends with ctx or when the settings change.
+	Settings func(ctx context.Context, f func(ctx context.Context, now Settings))
+}
+
+// New returns what a coordinator runs.
+func New(c Config) service.Service {
+	return service.Service{
+		Run: []func(context.Context){func(ctx context.Context) {
+			c.Settings(ctx, func(ctx context.Context, now Settings) {
+				for ctx.Err() == nil {
+					runWatcher(ctx, c, now)
+				}
+			})
+		}},
+		Routes: []service.Route{
+			{Pattern: "GET /v1/alert-settings", Leader: true, Serve: c.getSettings},
+			{Pattern: "PUT /v1/alert-settings", Leader: true, Serve: c.putSettings},
+		},
+	}
+}
+
+// watcher evaluates the rules with some settings. It has a goroutine of its own, so that it never delays other work of
+// the leader.
+type watcher struct {
+	Config
+	settings Settings
+	notifier *notify.Notifier
+	seen     map[string]int64 // see alert.Decision; nil while this coordinator does not lead
+	term     uint64           // Raft's term at the last tick
+	changes  []int64          // when the term changed, Unix milliseconds, within alert.FlapWindow
+
+	began    time.Time               // when this coordinator began to lead; zero: it does not
+	asked    time.Time               // when the coordinators were asked last
+	checkups map[string]wire.Checkup // what they answered, by id
+}
+
+// settleTime is how long after it has begun to lead a coordinator waits until it judges. By then workers have told it how
+// their machines are: an incident must not end because nothing is known.
+const settleTime = 6 * time.Second
+
+// runWatcher runs a watcher until ctx ends or other settings are stored. file has the settings of this coordinator.
+func runWatcher(ctx context.Context, c Config, file Settings) {
+	ctx, cancel := context.WithCancel(ctx)
+	stored := c.State.Read().AlertSettings()
+	now := c.effective(file, stored)
+	w := &watcher{Config: c, settings: now, notifier: notify.Start(ctx, now.Receivers, c.Log), term: c.Term()}
+	defer w.notifier.Wait()
+	defer cancel()
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			if c.State.Read().AlertSettings().ModifyIndex != stored.ModifyIndex {
+				return
+			}
+			if len(now.Rules) > 0 {
+				w.checkRules(ctx, time.Now())
+			}
+		}
+	}
+}
+
+func (w *watcher) checkRules(ctx context.Context, now time.Time) {
+	w.countLeaderChanges(now)
+	v := w.State.Read()
+	if !w.Leads() || v.Level() < wire.CmdPutAlerts.Level() {
+		w.seen, w.began, w.asked = nil, time.Time{}, time.Time{}
+		w.notifier.Sync(nil)
+		return
+	}
+	if w.began.IsZero() {
+		w.began = now
+	}
+	w.askCoordinators(ctx, now)
+	if now.Sub(w.began) < settleTime {
+		return
+	}
+	w.evaluate(ctx, v, now.UnixMilli())
+	w.notify(ctx, w.State.Read(), now.UnixMilli())
+}
+
+// countLeaderChanges records a change of the term, and forgets those before alert.FlapWindow.
+func (w *watcher) countLeaderChanges(now time.Time) {
+	if term := w.Term(); term != w.term {
+		w.term = term
+		w.changes = append(w.changes, now.UnixMilli())
+	}
+	for len(w.changes) > 0 && now.UnixMilli()-w.changes[0] > alert.FlapWindow.Milliseconds() {
+		w.changes = w.changes[1:]
+	}
+}
+
+// evaluate proposes the incidents that open, change or end now, the time in Unix milliseconds.
+func (w *watcher) evaluate(ctx context.Context, v *state.View, now int64) {
+	d := alert.Evaluate(alert.Input{
+		View: v, Facts: w.facts(v), Rules: w.settings.Rules, Now: now, Seen: w.seen,
+	})
+	w.seen = d.Seen
+	if len(d.Changes) == 0 {
+		return
+	}
+	for _, a := range d.Changes {
+		w.Log.Info("incident", "alert", a.ID, "rule", a.Rule, "status", string(a.Status), "text", a.Text)
+	}
+	w.Try(ctx, wire.CmdPutAlerts, wire.PutAlerts{Alerts: d.Changes})
+}
+
+// facts returns what the rules need and the state does not have. BackupEvery stays 0, so that no
+// backup counts as late, while the state cannot record backups or there is nothing to save.
+func (w *watcher) facts(v *state.View) alert.Facts {
+	f := alert.Facts{
+		LeaderChanges: len(w.changes), Coordinators: w.Coordinators(), Checkups: w.checkups, Machines: map[string]*wire.MachineUse{},
+	}
+	for _, n := range v.Nodes(nil) {
+		if n.Status != wire.NodeDown {
+			f.Machines[n.ID] = w.Machine(n.ID)
+		}
+	}
+	if v.Level() >= wire.CmdPutBackup.Level() && !v.Empty() {
+		f.BackupEvery = w.settings.BackupEvery.Milliseconds()
+	}
+	return f
+}
+
+// maxEnded is how many of the newest ended incidents are checked for notices. Older ones
+// ended long ago.
+const maxEnded = 200
+
+// notify gives the notifier the notices that are due, and commits which ones were delivered. If
+// this coordinator fails between the delivery and the commit, the next leader sends the notice again.
+func (w *watcher) notify(ctx context.Context, v *state.View, now int64) {
+	delivered := w.notifier.Delivered()
+	w.notifier.Sync(alert.Due(alert.Mail{
+		Open: v.OpenAlerts(nil), Ended: v.EndedAlerts(nil, maxEnded), Silences: v.Silences(nil),
+		Rules: w.settings.Rules, Receivers: w.notifier.Receivers(), Told: delivered, Now: now,
+	}))
+	var uncommitted []wire.DeliveredNotice
+	for receiver, incidents := range delivered {
+		for id, at := range incidents {
+			if a, ok := v.Alert(nil, id); !ok || a.Notified[receiver] >= at {
+				w.notifier.Stored(wire.DeliveredNotice{ID: id, Receiver: receiver, At: at})
+				continue
+			}
+			uncommitted = append(uncommitted, wire.DeliveredNotice{ID: id, Receiver: receiver, At: at})
+		}
+	}
+	if len(uncommitted) > 0 {
+		w.Try(ctx, wire.CmdPutAlerts, wire.PutAlerts{Told: uncommitted})
+	}
+}

@@ -1,0 +1,206 @@
+package audit
+
+import (
+	"context"
+	"crypto/rand"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
+)
+
+// headInterval is how often the head of the audit trail is committed if it has changed.
+const headInterval = time.Minute
+
+// maxKeyWait is the longest that a line of a new cluster's trail waits for the key.
+const maxKeyWait = 5 * time.Second
+
+// AwaitKey returns the key of the hashes of students' ids. It waits for that of a new cluster,
+// whose leader takes attempts a moment before it has published one. It returns nil if none comes,
+// or the cluster's feature level is too low for one.
+func AwaitKey(s *state.Store) []byte {
+	for late := time.After(maxKeyWait); ; {
+		changed := s.Changed() // before the state is read, so that no change is missed
+		v := s.Read()
+		if key := v.AuditKey(); key != nil || v.Level() < wire.CmdPutAudit.Level() {
+			return key
+		}
+		select {
+		case <-changed:
+		case <-late:
+			return nil
+		}
+	}
+}
+
+// ServiceConfig is what the service uses of its coordinator.
+type ServiceConfig struct {
+	service.Core
+	Trail     *Log
+	Consensus interface {
+		RaftLog
+		Cluster() string
+	}
+	// PutHead has the leader commit the head of this coordinator's trail.
+	PutHead func(ctx context.Context, c wire.PutAudit) error
+	Rules   Rules
+}
+
+// Service records writes in the trail, and answers for it.
+type Service struct {
+	c      ServiceConfig
+	copied map[string]bool // names of copies that are there; only for copyFiles
+	full   []fullFile      // of the trail; only for retire
+}
+
+// NewService returns what a coordinator runs. Each one answers for its own trail.
+func NewService(c ServiceConfig) service.Service {
+	s := &Service{c: c}
+	return service.Service{
+		Routes: []service.Route{
+			{Pattern: "GET /v1/audit", Serve: s.serveTrail},
+			{Pattern: "GET /v1/audit/verify", Serve: s.serveCheck},
+			{Pattern: "POST /v1/audit/head", Leader: true, Serve: s.serveHead},
+		},
+		Run: []func(context.Context){
+			func(ctx context.Context) {
+				s.c.Trail.Run(ctx, Commands{RaftLog: s.c.Consensus, Changed: s.c.State.Changed, Result: s.c.State.Result})
+			},
+			s.commitHeads,
+		},
+		Lead:    []func(context.Context){func(ctx context.Context) { s.c.OnChange(ctx, s.publishKey) }},
+		Metrics: s.c.Trail.Metrics(),
+	}
+}
+
+// commitHeads commits the head of the trail every minute, and then applies the rules for old files, until ctx ends.
+func (s *Service) commitHeads(ctx context.Context) {
+	for sleep.For(ctx, headInterval) {
+		if err := s.commitHead(ctx); err != nil && ctx.Err() == nil {
+			s.c.Log.Warn("the head of the audit trail was not committed; this is tried again", "error", err)
+			continue
+		}
+		if err := s.retire(ctx); err != nil && ctx.Err() == nil {
+			s.c.Log.Warn("old files of the audit trail were not copied or removed; this is tried again", "to", s.c.Rules.To, "error", err)
+		}
+	}
+}
+
+// commitHead commits the head of this coordinator's trail unless the cluster knows it. The
+// one that the cluster knows must be in the trail; else the trail was cut or rewritten.
+func (s *Service) commitHead(ctx context.Context) error {
+	if s.c.State.Read().Level() < wire.CmdPutAudit.Level() {
+		return nil
+	}
+	head, err := s.c.Trail.DurableHead()
+	if err != nil || head.Seq == 0 {
+		return err
+	}
+	head.Time = time.Now().UnixMilli()
+	c := wire.PutAudit{Coordinator: s.c.ID, Cluster: s.c.Consensus.Cluster(), Head: &head}
+	if known := s.knownTrail(); known != nil {
+		if known.Head.Seq == head.Seq && known.Head.Hash == head.Hash {
+			return nil
+		}
+		has, err := s.c.Trail.Has(known.Head)
+		if err != nil {
+			return err
+		}
+		if c.After, c.Lost = known.Head.Seq, !has; c.Lost {
+			s.c.Log.Error("the audit trail was cut or rewritten, or its disk was lost: \"cohort audit verify\" says where", "line", known.Head.Seq)
+		}
+	}
+	return s.c.PutHead(ctx, c)
+}
+
+// knownTrail returns what the cluster knows of this coordinator's trail, or nil. A state that was
+// restored from a snapshot knows the trails of another cluster.
+func (s *Service) knownTrail() *wire.AuditTrail {
+	known, ok := s.c.State.Read().AuditTrail(s.c.ID)
+	if !ok || known.Cluster != s.c.Consensus.Cluster() {
+		return nil
+	}
+	return known
+}
+
+// publishKey adds a random key for the hashes of students' ids to the state, unless there is one or the cluster's
+// feature level is too low.
+func (s *Service) publishKey(ctx context.Context, v *state.View) {
+	if v.AuditKey() != nil || v.Level() < wire.CmdPutAudit.Level() {
+		return
+	}
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // never fails
+	s.c.Try(ctx, wire.CmdPutAudit, wire.PutAudit{Key: key})
+}
+
+// Limits of a page of the trail.
+const (
+	pageLength = 1000 // lines
+	maxWait    = time.Minute
+)
+
+// serveTrail answers a page of the trail: the lines from number from on or, if that is not given,
+// the newest ones.
+func (s *Service) serveTrail(w http.ResponseWriter, r *http.Request) error {
+	query := r.URL.Query()
+	var numbers [3]uint64
+	for k, name := range []string{"from", "last", "since"} {
+		text := query.Get(name)
+		if text == "" {
+			continue
+		}
+		var err error
+		if numbers[k], err = strconv.ParseUint(text, 10, 63); err != nil {
+			return invalidParameter(query, name, "no whole number of 0 or more")
+		}
+	}
+	q := Query{From: numbers[0], Since: int64(numbers[2]), Student: query.Get("student"), Limit: pageLength}
+	if head := s.c.Trail.Head().Seq; numbers[1] > 0 && head > numbers[1] {
+		q.From = max(q.From, head-numbers[1]+1)
+	}
+	if text := query.Get("wait"); text != "" {
+		var err error
+		if q.Wait, err = time.ParseDuration(text); err != nil || q.Wait < 0 {
+			return invalidParameter(query, "wait", "no duration such as 30s")
+		}
+		q.Wait = min(q.Wait, maxWait)
+	}
+	page, err := s.c.Trail.Read(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, page)
+}
+
+func invalidParameter(q url.Values, name, why string) error {
+	return service.Invalid("%s %q is %s", name, q.Get(name), why)
+}
+
+// serveCheck checks the whole trail.
+func (s *Service) serveCheck(w http.ResponseWriter, _ *http.Request) error {
+	check, err := s.c.Trail.Verify(s.knownTrail())
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, check)
+}
+
+// serveHead commits the head of a coordinator's trail.
+func (s *Service) serveHead(w http.ResponseWriter, r *http.Request) error {
+	c, err := service.ReadJSON[wire.PutAudit](r)
+	if err != nil {
+		return err
+	}
+	c.Key = nil // only the leader chooses it
+	out, err := s.c.Commit(r.Context(), wire.CmdPutAudit, c)
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, wire.SubmitReply{Index: out.Index})
+}

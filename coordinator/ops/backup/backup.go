@@ -1,0 +1,186 @@
+// Package backup saves snapshots of a whole cluster and restores them. A snapshot has the
+// replicated state, which includes the students' attempts and the public signing keys, and every
+// blob.
+//
+// Snapshots are stored in a folder, a bucket or a zip file, with these files:
+//
+//	snapshots/TIME-CHECKSUM.json  a Manifest; written last, so that all files that it lists exist
+//	blobs/AB/ABCD…                the cluster's blobs, named by their SHA-256
+//	parts/AB/ABCD…                parts of the states and of the lists of blobs, compressed by
+//	                              zstd and named by the SHA-256 of the compressed bytes
+//	key-ID/…                      the same, encrypted with the key of that id
+//	forgotten/HASH.json           lists of forgotten students
+//	locks/…                       locks of the processes that save or prune
+//
+// Files are never changed. So a save that fails does not damage earlier snapshots, and each save adds
+// only the files that are not there yet.
+//
+// A save checks the snapshot against the blobs that its state needs (package blobrefs). If the cluster has lost one, the
+// rest is saved, and the manifest lists what is missing. Such a snapshot is incomplete and never replaces a complete one.
+//
+// Only Prune removes files. No snapshot that stays, or is being saved, loses one, because
+//
+//   - a save relies on the files that it finds when it begins, and a prune begins only while no save is under way.
+//     Their locks exclude each other. The lock of a killed process expires; a save that lives longer than its lock
+//     finds that out before it stores its manifest;
+//   - a prune reads the manifests and lists of all snapshots that stay before it removes anything. If one can't be
+//     read, it removes nothing;
+//   - it removes manifests first, durably. If it is killed, each snapshot is complete or gone, and the next prune
+//     removes the files that are left;
+//   - releases that know no locks may save to the same place. So recent files stay although no snapshot needs them, and
+//     what the newest snapshot needs stays for LeastKeep after the next one was saved, which is longer than a save takes.
+//     Only a file that was needed by older snapshots alone when such a save began may be missing from its snapshot.
+package backup
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// Format is the version of the manifest and of what it names.
+const Format = 1
+
+// ErrDamaged means that a part of a snapshot is missing or differs from what was saved.
+var ErrDamaged = errors.New("snapshot is damaged")
+
+// Manifest describes a snapshot.
+type Manifest struct {
+	Format int `json:"format"`
+	wire.SnapshotPoint
+	State    Text  `json:"state"`     // lines of JSON
+	BlobList Text  `json:"blob_list"` // a line "HASH SIZE" for each blob, sorted by hash
+	Bytes    int64 `json:"bytes"`     // size of all files that the snapshot needs, without the manifest
+	// Damaged has the hashes of blobs that could not be read undamaged from any coordinator. They
+	// are not in the snapshot.
+	Damaged []string `json:"damaged,omitempty"`
+	// Missing has the blobs that the state needs and the snapshot lacks. A snapshot with any is incomplete.
+	Missing []wire.LostBlob `json:"missing,omitempty"`
+
+	Name string `json:"-"` // the manifest's file name, without the folder and .json
+}
+
+// Text describes a text that is stored in compressed parts.
+type Text struct {
+	SHA256 string   `json:"sha256"` // of the whole text
+	Bytes  int64    `json:"bytes"`  // size of the whole text
+	Parts  []string `json:"parts"`  // SHA-256 of each compressed part, in order
+}
+
+// Reader reads files from a place that has snapshots. Names have slashes. Both methods may be
+// called from several goroutines. For a missing file the error of Open, or of the first Read,
+// wraps fs.ErrNotExist. Package archive implements it.
+type Reader interface {
+	Open(ctx context.Context, name string) (io.ReadCloser, error)
+	// List calls visit for each file whose name begins with prefix.
+	List(ctx context.Context, prefix string, visit func(name string, size int64)) error
+}
+
+// Writer writes files to a place for snapshots. Put may be called from several goroutines. After
+// a failed Put, List must not return an incomplete file in a later save, since the save would not
+// store the file again. Package archive implements it.
+type Writer interface {
+	Put(ctx context.Context, name string, r io.Reader) error
+	// List calls visit for each file whose name begins with prefix.
+	List(ctx context.Context, prefix string, visit func(name string, size int64)) error
+}
+
+const (
+	manifestFolder = "snapshots/"
+	manifestSuffix = ".json"
+	// nameTimeLayout makes the names of manifests sort by time.
+	nameTimeLayout = "20060102T150405.000Z"
+)
+
+func blobFile(hash string) string { return "blobs/" + hash[:2] + "/" + hash }
+func partFile(hash string) string { return "parts/" + hash[:2] + "/" + hash }
+
+func hashOf(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
+}
+
+// checksumLength is how many hex digits of a manifest's SHA-256 are in its name.
+const checksumLength = 16
+
+// encode returns the manifest as JSON, and sets its Name to the time of the snapshot and the
+// checksum of the JSON text.
+func (m *Manifest) encode() ([]byte, error) {
+	text, err := json.MarshalIndent(m, "", "  ")
+	if err != nil {
+		return nil, fmt.Errorf("encode manifest: %w", err)
+	}
+	m.Name = time.UnixMilli(m.Taken).UTC().Format(nameTimeLayout) + "-" + hashOf(text)[:checksumLength]
+	return text, nil
+}
+
+// List returns the names of the snapshots in a place, oldest first.
+func List(ctx context.Context, from Reader) (names []string, err error) {
+	err = from.List(ctx, manifestFolder, func(name string, _ int64) {
+		if name, ok := strings.CutSuffix(strings.TrimPrefix(name, manifestFolder), manifestSuffix); ok {
+			names = append(names, name)
+		}
+	})
+	slices.Sort(names)
+	if err == nil && len(names) == 0 {
+		err = checkKeys(ctx, from)
+	}
+	return names, err
+}
+
+// Read reads and checks the manifest of a snapshot. An empty name stands for the newest snapshot.
+// The error wraps ErrDamaged if the manifest is damaged, and is a wire.Error with CodeNotFound if
+// there is no snapshot at all.
+func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
+	if name == "" {
+		names, err := List(ctx, from)
+		if err != nil {
+			return nil, err
+		}
+		if len(names) == 0 {
+			return nil, &wire.Error{
+				Code:    wire.CodeNotFound,
+				Message: "there is no snapshot: one that was not saved to its end does not count",
+			}
+		}
+		name = names[len(names)-1]
+	}
+	r, err := from.Open(ctx, manifestFolder+name+manifestSuffix)
+	if err != nil {
+		return nil, fmt.Errorf("snapshot %s: %w", name, err)
+	}
+	defer r.Close() //nolint:errcheck // read only
+	text, err := io.ReadAll(r)
+	if err != nil {
+		return nil, fmt.Errorf("snapshot %s: %w", name, err)
+	}
+	if !strings.HasSuffix(name, "-"+hashOf(text)[:checksumLength]) {
+		return nil, fmt.Errorf("%w: the manifest of %s was altered", ErrDamaged, name)
+	}
+	m := &Manifest{Name: name}
+	if err := json.Unmarshal(text, m); err != nil {
+		return nil, fmt.Errorf("%w: the manifest of %s: %w", ErrDamaged, name, err)
+	}
+	if m.Format > Format {
+		return nil, &wire.Error{
+			Code:    wire.CodeConflict,
+			Message: fmt.Sprintf("snapshot %s has format %d, this binary reads %d: use a newer one", name, m.Format, Format),
+		}
+	}
+	for _, hash := range slices.Concat(m.State.Parts, m.BlobList.Parts) {
+		if !lake.ValidHash(hash) {
+			return nil, fmt.Errorf("%w: the manifest of %s names %q, which is no hash", ErrDamaged, name, hash)
+		}
+	}
+	return m, nil
+}

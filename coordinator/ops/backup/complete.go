@@ -1,0 +1,105 @@
+package backup
+
+import (
+	"archive/zip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/blobrefs"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// ErrIncomplete means that a snapshot lacks blobs that its state needs.
+var ErrIncomplete = errors.New("snapshot is incomplete")
+
+// Incomplete returns an error that wraps ErrIncomplete and names the missing blobs, or nil if none is missing.
+func (m *Manifest) Incomplete() error {
+	if len(m.Missing) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s lacks %s", ErrIncomplete, m.Name, wire.LostBlobs{Count: len(m.Missing), Blobs: m.Missing}.Describe())
+}
+
+// findMissing returns the blobs that a state needs, and of which the cluster has no good copy. held are the blobs that the
+// cluster has listed and that are stored by now. A blob that an earlier save has stored counts as missing, too: the
+// admin must learn of the loss before that snapshot is pruned.
+func (s *saver) findMissing(ctx context.Context, v *state.View, m *Manifest, held map[string]bool) (missing []wire.LostBlob, err error) {
+	all, err := blobrefs.List(ctx, v, s.from.GetBlob)
+	if err != nil {
+		return nil, err
+	}
+	for _, hash := range m.Checkpoints {
+		listed := slices.ContainsFunc(all, func(b blobrefs.Blob) bool { return b.Hash == hash })
+		if !listed && !v.IsErased(hash) && !v.IsWrittenOff(hash) {
+			all = append(all, blobrefs.Blob{Hash: hash, What: "checkpoint " + hash})
+		}
+	}
+	suspect := map[string]bool{}
+	for _, b := range v.LostBlobs().Blobs {
+		suspect[b.Hash] = true
+	}
+	for _, b := range all {
+		if held[b.Hash] && !suspect[b.Hash] && !b.Unreadable {
+			continue
+		}
+		err := s.copyBlob(ctx, b.Hash)
+		if err != nil && !isLost(err) {
+			return nil, err
+		}
+		if held[b.Hash] = err == nil && !b.Unreadable; !held[b.Hash] {
+			missing = append(missing, wire.LostBlob{Hash: b.Hash, What: b.What})
+		}
+	}
+	return missing, nil
+}
+
+// isLost reports whether an error of a Cluster means that it has no good copy of a blob.
+func isLost(err error) bool {
+	return errors.Is(err, lake.ErrNotFound) || errors.Is(err, lake.ErrCorrupt)
+}
+
+// listMissing returns the blobs that the state of a snapshot needs, and that are not on its list of blobs.
+func listMissing(ctx context.Context, from Reader, v *state.View, blobs []blob) (missing []wire.LostBlob, err error) {
+	listed := make(map[string]bool, len(blobs))
+	for _, b := range blobs {
+		listed[b.hash] = true
+	}
+	all, err := blobrefs.List(ctx, v, func(ctx context.Context, hash string) (io.ReadCloser, error) {
+		if !listed[hash] {
+			return nil, lake.ErrNotFound
+		}
+		return from.Open(ctx, blobFile(hash))
+	})
+	for _, b := range all {
+		if !listed[b.Hash] {
+			missing = append(missing, wire.LostBlob{Hash: b.Hash, What: b.What})
+		}
+	}
+	return missing, err
+}
+
+// RestoreBlob copies one blob from any snapshot in a place to a cluster. The error wraps fs.ErrNotExist if no snapshot has
+// the blob, and ErrDamaged if its file is corrupt. The cluster refuses a blob that it has erased.
+func RestoreBlob(ctx context.Context, from Reader, hash string, to Target) error {
+	if !lake.ValidHash(hash) {
+		return fmt.Errorf("%q is not the hash of a blob", hash)
+	}
+	r, err := from.Open(ctx, blobFile(hash))
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.Discard, lake.Verify(r, hash))
+	_ = r.Close() // read only
+	switch {
+	case errors.Is(err, lake.ErrCorrupt), errors.Is(err, zip.ErrChecksum):
+		return fmt.Errorf("%w: %s was altered", ErrDamaged, blobFile(hash))
+	case err != nil:
+		return err
+	}
+	return to.PutBlob(ctx, hash, func() (io.ReadCloser, error) { return from.Open(ctx, blobFile(hash)) })
+}

@@ -1,0 +1,291 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"cohort/coordinator/client"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/support/panics"
+)
+
+// Cluster is the cluster that a snapshot is taken of.
+type Cluster interface {
+	// Snapshot starts a snapshot of the cluster as it is now. The caller closes it.
+	Snapshot(ctx context.Context) (*client.Snapshot, error)
+	// GetBlob opens a blob. It returns lake.ErrNotFound if there is none, and the reader returns
+	// lake.ErrCorrupt if the blob is damaged. It is called from several goroutines.
+	GetBlob(ctx context.Context, hash string) (io.ReadCloser, error)
+}
+
+const (
+	// maxTransfers is how many blobs are copied at the same time.
+	maxTransfers = 8
+	// maxTries is how often Save starts a snapshot. It must start again if the leader changes, or if the cluster
+	// removes a blob that the state refers to before it is copied, as training does with checkpoints.
+	maxTries = 5
+)
+
+// errChanged means that the snapshot cannot be completed because the cluster has changed.
+var errChanged = errors.New("the cluster changed while the snapshot was taken")
+
+// Report is called after each file with the number of files and bytes so far. The calls come from
+// several goroutines, but one at a time. It must not block, since the other transfers wait for it.
+type Report func(files int, bytes int64)
+
+// Saved describes a snapshot that was saved.
+type Saved struct {
+	*Manifest
+	Files int   // number of files that were added
+	Added int64 // their size in bytes
+	// Beside is the zip file that has an incomplete snapshot, if SaveTo has kept an existing file at the location.
+	Beside string
+}
+
+// Backup returns the record by which the cluster remembers a snapshot that was saved to a location.
+func (s Saved) Backup(location string) wire.Backup {
+	return wire.Backup{Taken: s.Taken, Index: s.Index, To: PlaceName(location), Bytes: s.Bytes}
+}
+
+// Save takes a snapshot of the cluster and stores the files that are not there yet. After an error
+// the earlier snapshots are as before. If the error wraps ErrIncomplete, the snapshot is saved and Saved describes it.
+func Save(ctx context.Context, from Cluster, to Writer, report Report) (Saved, error) {
+	s := &saver{from: from, to: to, report: report, stored: map[string]int64{}}
+	for _, prefix := range []string{"blobs/", "parts/"} {
+		if err := to.List(ctx, prefix, func(name string, size int64) { s.stored[name] = size }); err != nil {
+			return Saved{}, err
+		}
+	}
+	var before []wire.LostBlob
+	for try := 1; ; try++ {
+		m, err := s.storeFiles(ctx)
+		if err != nil {
+			if !errors.Is(err, errChanged) || try == maxTries || ctx.Err() != nil {
+				return Saved{}, err
+			}
+			continue
+		}
+		// A blob is lost, and not just removed in the meantime, if a later state still needs it.
+		lost := slices.ContainsFunc(m.Missing, func(b wire.LostBlob) bool { return slices.Contains(before, b) })
+		switch {
+		case len(m.Missing) == 0 || lost:
+			return s.storeManifest(ctx, m)
+		case try == maxTries:
+			return Saved{}, fmt.Errorf("%w: %s is gone", errChanged, m.Missing[0].What)
+		}
+		before = m.Missing
+	}
+}
+
+// saver saves one snapshot; its fields keep what several attempts have in common.
+type saver struct {
+	from   Cluster
+	to     Writer
+	report Report
+
+	mu      sync.Mutex       // guards below
+	stored  map[string]int64 // files that are there, by name
+	files   int
+	added   int64
+	damaged map[string]bool // blobs that were corrupt when they were last read
+}
+
+// storeFiles takes a snapshot and stores all of its files but the manifest.
+func (s *saver) storeFiles(ctx context.Context) (*Manifest, error) {
+	snapshot, err := s.from.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer snapshot.Close() //nolint:errcheck // read only
+	m := &Manifest{Format: Format, SnapshotPoint: snapshot.SnapshotPoint}
+	s.damaged = map[string]bool{}
+	v, err := s.saveAndLoadState(ctx, m, snapshot.State)
+	if err != nil {
+		return nil, err
+	}
+	// Checkpoints are copied first, since training may remove them at any time.
+	hashes := slices.Concat(m.Checkpoints, snapshot.Hashes)
+	for _, some := range [][]string{m.Checkpoints, snapshot.Hashes} {
+		if err := s.copyBlobs(ctx, some); err != nil {
+			return nil, err
+		}
+	}
+	held := make(map[string]bool, len(hashes))
+	for _, hash := range hashes {
+		_, held[hash] = s.storedSize(blobFile(hash))
+	}
+	if m.Missing, err = s.findMissing(ctx, v, m, held); err != nil {
+		return nil, err
+	}
+	m.Damaged = slices.Sorted(maps.Keys(s.damaged))
+	return m, s.saveBlobList(ctx, m, held)
+}
+
+func (s *saver) storeManifest(ctx context.Context, m *Manifest) (Saved, error) {
+	text, err := m.encode()
+	if err == nil {
+		err = s.to.Put(ctx, manifestFolder+m.Name+manifestSuffix, bytes.NewReader(text))
+	}
+	if err != nil {
+		return Saved{}, err
+	}
+	return Saved{Manifest: m, Files: s.files, Added: s.added}, m.Incomplete()
+}
+
+// saveAndLoadState stores the state's text, adds it to the manifest, and returns the state.
+func (s *saver) saveAndLoadState(ctx context.Context, m *Manifest, text io.Reader) (v *state.View, err error) {
+	r, w := io.Pipe()
+	loaded := state.New()
+	var loader errgroup.Group
+	loader.Go(func() error {
+		defer io.Copy(io.Discard, r) //nolint:errcheck // it only keeps the writer from blocking
+		return loaded.Restore(r)
+	})
+	m.State, m.Bytes, err = s.saveState(ctx, io.TeeReader(text, w))
+	_ = w.Close() // always nil
+	if loadErr := loader.Wait(); err == nil && loadErr != nil {
+		err = fmt.Errorf("read the state to check the snapshot: %w", loadErr)
+	}
+	return loaded.Read(), err
+}
+
+// put stores a file and adds it to the sums of the Report.
+func (s *saver) put(ctx context.Context, name string, r io.Reader) error {
+	counted := &countReader{r: r}
+	if err := s.to.Put(ctx, name, counted); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stored[name] = counted.n
+	s.files++
+	s.added += counted.n
+	if s.report != nil {
+		s.report(s.files, s.added)
+	}
+	return nil
+}
+
+type countReader struct {
+	r io.Reader
+	n int64
+}
+
+func (c *countReader) Read(p []byte) (int, error) {
+	n, err := c.r.Read(p)
+	c.n += int64(n)
+	return n, err
+}
+
+// storedSize returns the size of a file in the place of the snapshots, and whether it is there.
+func (s *saver) storedSize(name string) (int64, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	size, ok := s.stored[name]
+	return size, ok
+}
+
+// saveState stores the state's lines of JSON. It returns their Text and the compressed size in
+// bytes. If the state is incomplete, the leader has changed, and the error wraps errChanged.
+func (s *saver) saveState(ctx context.Context, r io.Reader) (Text, int64, error) {
+	w, err := newTextWriter(ctx, s)
+	if err != nil {
+		return Text{}, 0, err
+	}
+	complete, writeErr := false, error(nil)
+	err = forEachLine(r, func(line []byte) error {
+		complete = state.IsLastLine(line)
+		writeErr = w.addLine(line)
+		return writeErr
+	})
+	text, finishErr := w.finish()
+	switch {
+	case writeErr != nil || finishErr != nil:
+		return text, 0, errors.Join(writeErr, finishErr)
+	case err != nil:
+		return text, 0, fmt.Errorf("%w: %w", errChanged, err)
+	case !complete:
+		return text, 0, fmt.Errorf("%w: the state ends too early", errChanged)
+	}
+	return text, w.packed, nil
+}
+
+// copyBlobs stores the blobs that are not there yet, and skips those of which the cluster has no good copy.
+func (s *saver) copyBlobs(ctx context.Context, hashes []string) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxTransfers)
+	for _, hash := range hashes {
+		if _, there := s.storedSize(blobFile(hash)); there {
+			continue
+		}
+		group.Go(func() error {
+			if err := panics.Catch(ctx, func() error { return s.copyBlob(ctx, hash) }); !isLost(err) {
+				return err
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+// copyBlob stores a blob, or only reads it if it is stored already. It tries twice, since a coordinator that
+// reads a corrupt blob replaces it with another coordinator's copy.
+func (s *saver) copyBlob(ctx context.Context, hash string) error {
+	err := s.copyBlobOnce(ctx, hash)
+	if errors.Is(err, lake.ErrCorrupt) {
+		err = s.copyBlobOnce(ctx, hash)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if delete(s.damaged, hash); errors.Is(err, lake.ErrCorrupt) {
+		s.damaged[hash] = true
+	}
+	return err
+}
+
+func (s *saver) copyBlobOnce(ctx context.Context, hash string) error {
+	r, err := s.from.GetBlob(ctx, hash)
+	if err != nil {
+		return err
+	}
+	defer r.Close() //nolint:errcheck // read only
+	if _, there := s.storedSize(blobFile(hash)); there {
+		_, err := io.Copy(io.Discard, r)
+		return err
+	}
+	return s.put(ctx, blobFile(hash), r)
+}
+
+// saveBlobList stores the list of the blobs that the snapshot has, and adds their number and size
+// to the manifest.
+func (s *saver) saveBlobList(ctx context.Context, m *Manifest, held map[string]bool) error {
+	w, err := newTextWriter(ctx, s)
+	if err != nil {
+		return err
+	}
+	m.Blobs = 0
+	for _, hash := range slices.Sorted(maps.Keys(held)) {
+		if !held[hash] {
+			continue
+		}
+		size, _ := s.storedSize(blobFile(hash))
+		m.Blobs++
+		m.Bytes += size
+		if err := w.addLine(fmt.Appendf(nil, "%s %d\n", hash, size)); err != nil {
+			return errors.Join(err, w.zstd.Close())
+		}
+	}
+	m.BlobList, err = w.finish()
+	m.Bytes += w.packed
+	return err
+}

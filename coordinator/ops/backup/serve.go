@@ -1,0 +1,241 @@
+package backup
+
+import (
+	"bufio"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/atrest"
+)
+
+// serveSnapshot writes everything that the cluster has acknowledged, except the content of blobs.
+// The response has a wire.SnapshotPoint as a line of JSON, then the hash of each blob on a line
+// of its own, then the state.
+func (s *Service) serveSnapshot(w http.ResponseWriter, r *http.Request) error {
+	if s.Files == nil {
+		return service.Conflict("coordinator %s has no blobs of its own to list", s.ID)
+	}
+	if err := s.Barrier(r.Context()); err != nil {
+		return err
+	}
+	s.Hold(holdTime) // the caller will read the files that are listed below
+	v := s.State.Read()
+	// After Sync this node has every blob that the state refers to, so its own list is complete.
+	if err := s.Files.Sync(r.Context()); err != nil {
+		return err
+	}
+	hashes, err := s.ownBlobs()
+	if err != nil {
+		return err
+	}
+	point := wire.SnapshotPoint{
+		Taken: time.Now().UnixMilli(), Cluster: s.Cluster(), Version: s.Version,
+		Level: v.Level(), Index: v.Index(), Contents: v.Contents(), Blobs: len(hashes),
+	}
+	for _, c := range v.Checkpoints() {
+		point.Checkpoints = append(point.Checkpoints, c.Hash)
+	}
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	if err := writeSnapshot(w, point, hashes, v); err != nil {
+		s.Log.Warn("a snapshot broke off", "error", err)
+		panic(http.ErrAbortHandler) // cuts the connection, so that the client sees an incomplete response
+	}
+	return nil
+}
+
+func writeSnapshot(w io.Writer, point wire.SnapshotPoint, hashes []string, v *state.View) error {
+	b := bufio.NewWriter(w)
+	err := json.NewEncoder(b).Encode(point)
+	for _, hash := range hashes {
+		if err != nil {
+			return err
+		}
+		_, err = b.WriteString(hash + "\n")
+	}
+	if err == nil {
+		_, err = v.WriteBackup(b)
+	}
+	return errors.Join(err, b.Flush())
+}
+
+// ownBlobs returns the hashes of the blobs in this coordinator's own store.
+func (s *Service) ownBlobs() (all []string, err error) {
+	const pageSize = 10_000
+	for after := ""; ; after = all[len(all)-1] {
+		page, err := s.Files.Own.List(after, pageSize)
+		if err != nil || len(page) == 0 {
+			return all, err
+		}
+		all = append(all, page...)
+	}
+}
+
+// serveSaved returns a handler that records a backup with a command, so that metrics and alerts know of it.
+func (s *Service) serveSaved(command wire.Number) func(http.ResponseWriter, *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		b, err := service.ReadJSON[wire.Backup](r)
+		if err != nil {
+			return err
+		}
+		s.Hold(0)
+		out, err := s.record(r.Context(), command, b)
+		if err != nil {
+			return err
+		}
+		return service.WriteJSON(w, wire.SubmitReply{Index: out.Index})
+	}
+}
+
+// record stores in the state that a backup was saved. It does nothing while the cluster's
+// feature level is too low, since coordinators of the previous release could not read the command.
+func (s *Service) record(ctx context.Context, command wire.Number, b wire.Backup) (wire.Outcome, error) {
+	if s.State.Read().Level() < command.Level() {
+		return wire.Outcome{}, nil
+	}
+	return s.Commit(ctx, command, wire.PutBackup{Backup: b})
+}
+
+// checkEmpty returns an error unless the state is empty: a snapshot must not replace anything that
+// the cluster has acknowledged.
+func (s *Service) checkEmpty() error {
+	v := s.State.Read()
+	if v.Empty() {
+		return nil
+	}
+	c := v.Contents()
+	return service.Conflict("a snapshot is restored into an empty cluster; this one has %d jobs, %d schedules, "+
+		"%d versions of models and %d attempts: start coordinators on new data folders",
+		c.Jobs, c.Schedules, c.Versions, c.Attempts)
+}
+
+// serveRestore replaces the state of an empty cluster by the one in the request's body. With
+// ?check=true it only checks that the cluster is empty.
+func (s *Service) serveRestore(w http.ResponseWriter, r *http.Request) error {
+	if err := s.checkEmpty(); err != nil {
+		return err
+	}
+	if r.URL.Query().Get("check") == "true" {
+		return service.WriteJSON(w, wire.RestoreReply{Index: s.State.Read().Index()})
+	}
+	index, err := strconv.ParseUint(r.URL.Query().Get("index"), 10, 64)
+	if err != nil {
+		return service.Invalid("index is not that of a snapshot")
+	}
+	reply, err := s.restore(r.Context(), r.Body, index, r.URL.Query().Get("sha256"))
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, reply)
+}
+
+// restore replaces the state on all members by a snapshot, whose SHA-256 must be hash. It first
+// loads the snapshot from a temporary file, because Raft ends a process that cannot load its
+// state.
+func (s *Service) restore(
+	ctx context.Context, from io.Reader, index uint64, hash string,
+) (reply wire.RestoreReply, err error) {
+	sum, next := sha256.New(), state.New()
+	f, err := atrest.CopyToTemp(s.DataDir, io.TeeReader(from, sum))
+	if err != nil {
+		return reply, fmt.Errorf("keep snapshot: %w", err)
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	if got := hex.EncodeToString(sum.Sum(nil)); got != hash {
+		return reply, &wire.Error{
+			Code: wire.CodeInvalid, Message: fmt.Sprintf("the state that was sent hashes to %s, not %s", got, hash),
+		}
+	}
+	if err := next.Restore(f.Reader()); err != nil {
+		return reply, &wire.Error{Code: wire.CodeInvalid, Message: err.Error()}
+	}
+	if err := s.forgetAgain(next); err != nil {
+		return reply, err
+	}
+	v := next.Read()
+	for _, c := range s.Coordinators() {
+		if c.Voter && c.Level < v.Level() {
+			return reply, service.Conflict("the snapshot has feature level %d, coordinator %s knows %d: upgrade it",
+				v.Level(), c.ID, c.Level)
+		}
+	}
+	if err := s.writeOffNodes(next); err != nil {
+		return reply, err
+	}
+	merged, err := s.mergeRestored(next.Read())
+	if err != nil {
+		return reply, err
+	}
+	defer func() { err = errors.Join(err, merged.Close()) }()
+	if err := s.Restore(ctx, merged.Reader(), index, merged.Size(), s.checkEmpty); err != nil {
+		return reply, err
+	}
+	if _, err := s.Confirm(); err != nil {
+		return reply, err
+	}
+	s.Log.Info("a snapshot was restored", "index", index, "bytes", f.Size())
+	return wire.RestoreReply{Index: index, StateHash: v.Hash(), Contents: v.Contents()}, nil
+}
+
+// forgetAgain has the state of a backup forget the students whom this cluster is to forget. Those who were
+// forgotten before the backup was taken are not in it.
+func (s *Service) forgetAgain(restored *state.Store) error {
+	var c wire.ForgetStudents
+	for _, s := range s.State.Read().ForgottenStudents(nil) {
+		c.Students = append(c.Students, *s)
+	}
+	if len(c.Students) == 0 {
+		return nil
+	}
+	return s.applyTo(restored, wire.CmdForgetStudents, c)
+}
+
+// writeOffNodes marks the workers of a backup as down, until they register in this cluster. They may still serve the
+// cluster that they belong to, or another program may answer at their addresses now.
+func (s *Service) writeOffNodes(restored *state.Store) error {
+	for _, n := range restored.Read().Nodes(nil) {
+		if n.Status == wire.NodeDown {
+			continue
+		}
+		c := wire.SetNodeStatus{Node: n.ID, Status: wire.NodeDown, Reason: "has not registered since the snapshot was restored"}
+		if err := s.applyTo(restored, wire.CmdNodeStatus, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// applyTo changes the state of a backup, before it is that of this cluster.
+func (s *Service) applyTo(restored *state.Store, n wire.Number, body any) error {
+	env, err := state.Envelope(n, body, "leader", "")
+	if err != nil {
+		return err
+	}
+	env.Time = s.Now().UnixMilli()
+	return restored.Apply(restored.Read().Index(), env).Err()
+}
+
+// mergeRestored returns the state of a backup with what this cluster keeps of its own.
+func (s *Service) mergeRestored(v *state.View) (*atrest.Temp, error) {
+	r, w := io.Pipe()
+	go func() {
+		_, err := v.WriteRestored(w, s.State.Read())
+		w.CloseWithError(err) //nolint:errcheck // always nil
+	}()
+	merged, err := atrest.CopyToTemp(s.DataDir, r)
+	r.Close() //nolint:errcheck // always nil; ends the writer after an error
+	if err != nil {
+		return nil, fmt.Errorf("keep snapshot: %w", err)
+	}
+	return merged, nil
+}

@@ -1,0 +1,96 @@
+// Package blobrefs lists the blobs that a state needs, with a description of what each belongs to.
+//
+// Retention searches records and manifests for the hashes of blobs that exist, which cannot reveal that one is missing:
+// most hashes in a record are not blobs. This package knows which fields refer to blobs. It must list only blobs that
+// retention keeps, or a healthy cluster would report a loss.
+package blobrefs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/dataplane/lake"
+)
+
+// Blob is a blob that a state needs.
+type Blob struct {
+	Hash string
+	What string // the first record found that needs it: "attempts 1 to 300"
+	// Unreadable is set for a manifest that is missing or corrupt. The blobs that only it refers to are not listed.
+	Unreadable bool
+}
+
+// Open opens a blob, like Get of lake.Blobs.
+type Open func(ctx context.Context, hash string) (io.ReadCloser, error)
+
+// List returns each blob that the records of a state refer to, directly or through manifests, whether it exists or not.
+// Erased and written-off blobs are not needed, although manifests still refer to them. Only manifests are read.
+func List(ctx context.Context, v *state.View, open Open) ([]Blob, error) {
+	return new(Lister).List(ctx, v, open)
+}
+
+// Lister is List for repeated use: it reads each manifest once. Its zero value is ready for use by one goroutine.
+type Lister struct {
+	manifests map[link][]link // the links in each manifest of the last call
+}
+
+// List is like the function List. A manifest that an earlier call has read is not Unreadable.
+func (l *Lister) List(ctx context.Context, v *state.View, open Open) ([]Blob, error) {
+	w := &walk{view: v, open: open, cached: l.manifests, manifests: map[link][]link{}, position: map[string]int{}}
+	roots := findRoots(v)
+	for _, root := range roots.links {
+		what := roots.what[root.hash]
+		if err := w.visit(ctx, root, what, what); err != nil {
+			return nil, err
+		}
+	}
+	l.manifests = w.manifests
+	return w.blobs, nil
+}
+
+// walk is one call of List.
+type walk struct {
+	view              *state.View
+	open              Open
+	cached, manifests map[link][]link
+	blobs             []Blob
+	position          map[string]int // in blobs, by hash
+}
+
+// visit adds a blob and the blobs that it refers to. owner describes the record at which the walk began.
+func (w *walk) visit(ctx context.Context, l link, what, owner string) error {
+	if !lake.ValidHash(l.hash) || w.view.IsErased(l.hash) || w.view.IsWrittenOff(l.hash) {
+		return nil
+	}
+	if _, listed := w.position[l.hash]; !listed {
+		w.position[l.hash] = len(w.blobs)
+		w.blobs = append(w.blobs, Blob{Hash: l.hash, What: what})
+	}
+	blob := &w.blobs[w.position[l.hash]]
+	if _, visited := w.manifests[l]; visited || l.format == opaque || blob.Unreadable {
+		return nil
+	}
+	links, ok := w.cached[l]
+	if !ok {
+		var err error
+		links, err = readLinks(ctx, w.open, l)
+		if errors.Is(err, lake.ErrNotFound) || errors.Is(err, lake.ErrCorrupt) {
+			blob.Unreadable = true
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("read manifest %s (%s): %w", l.hash, what, err)
+		}
+	}
+	w.manifests[l] = links
+	what = "a file referenced by " + owner
+	for _, next := range links {
+		if err := w.visit(ctx, next, what, owner); err != nil {
+			return err
+		}
+	}
+	return nil
+}

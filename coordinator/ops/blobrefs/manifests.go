@@ -1,0 +1,125 @@
+package blobrefs
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// format says how to find the blobs that a blob refers to.
+type format int
+
+const (
+	opaque   format = iota // refers to no blob
+	partList               // a dataset, or the list of a journal segment's files
+	shardSet
+	featureSet
+	modelManifest
+	extraction
+	// baseExtraction is an extraction that a later one continues. Only its plans are needed: the later one has all events.
+	baseExtraction
+	plan
+)
+
+// link refers to a blob. Its hash may be empty.
+type link struct {
+	hash   string
+	format format
+}
+
+// readLinks returns the links in a manifest. It tries twice, because a coordinator that reads a corrupt blob replaces it
+// with another coordinator's copy.
+func readLinks(ctx context.Context, open Open, l link) ([]link, error) {
+	text, err := readObject(ctx, open, l.hash)
+	if errors.Is(err, lake.ErrCorrupt) {
+		text, err = readObject(ctx, open, l.hash)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return parseLinks(text, l.format), nil
+}
+
+// readObject checks a blob against its hash, and returns its content if it may be a JSON object.
+func readObject(ctx context.Context, open Open, hash string) ([]byte, error) {
+	r, err := open(ctx, hash)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close() //nolint:errcheck // read only
+	b := bufio.NewReader(lake.Verify(r, hash))
+	first, err := b.Peek(1)
+	switch {
+	case errors.Is(err, io.EOF):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case first[0] == '{':
+		return io.ReadAll(b)
+	}
+	_, err = io.Copy(io.Discard, b)
+	return nil, err
+}
+
+func parseLinks(text []byte, f format) (links []link) {
+	add := func(f format, hashes ...string) {
+		for _, hash := range hashes {
+			links = append(links, link{hash, f})
+		}
+	}
+	switch f {
+	case opaque:
+	case partList:
+		for _, p := range decode[lake.Manifest](text).Parts {
+			add(opaque, p.Hash)
+		}
+	case shardSet:
+		s := decode[lake.ShardSet](text)
+		add(partList, s.Dataset)
+		add(opaque, s.Items)
+		if s.Inputs != nil {
+			add(opaque, s.Inputs.Items)
+		}
+		for _, shard := range s.Shards {
+			add(opaque, shard.Hash)
+		}
+	case featureSet:
+		s := decode[lake.FeatureSet](text)
+		add(partList, s.Dataset)
+		add(opaque, s.Settings.Folds)
+		for _, t := range s.Tables {
+			for _, p := range t.Parts {
+				add(opaque, p.Hash)
+			}
+		}
+	case modelManifest:
+		m := decode[wire.ModelManifest](text)
+		add(opaque, m.Weights, m.Folds)
+		add(partList, m.Dataset)
+		add(shardSet, m.Shards)
+		add(featureSet, m.Features)
+		add(extraction, m.Extraction)
+	case extraction, baseExtraction:
+		e := decode[lake.Extraction](text)
+		if f == extraction {
+			add(partList, e.Dataset, e.Written)
+			add(opaque, e.Rejects...)
+		}
+		add(plan, e.Plan)
+		add(baseExtraction, e.Base)
+	case plan:
+		add(baseExtraction, decode[lake.Plan](text).Base)
+	}
+	return links
+}
+
+// decode returns the fields of T that a text has. A command's output may be named like a manifest without being one.
+func decode[T any](text []byte) (v T) {
+	_ = json.Unmarshal(text, &v)
+	return v
+}

@@ -1,0 +1,45 @@
+package blobrefs
+
+import (
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+)
+
+// Dependents returns a blob's hash and the hashes of the manifests of the last List that are unusable without that blob,
+// sorted. An extraction can be continued without its rejected rows and without earlier extractions.
+func (l *Lister) Dependents(hash string) []string {
+	users := map[string][]string{}
+	for from, links := range l.manifests {
+		for _, to := range links {
+			if from.format == plan || from.format == baseExtraction || from.format == extraction && to.format != partList && to.format != plan {
+				continue
+			}
+			users[to.hash] = append(users[to.hash], from.hash)
+		}
+	}
+	found := []string{hash}
+	for k := 0; k < len(found); k++ {
+		found = append(found, users[found[k]]...)
+		delete(users, found[k])
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}
+
+// Restorable returns the written-off blobs that may be restored from a backup. List omits them. Once a student was erased
+// without a blob, only a journal's records may return: the journal is not served until the student is erased from it.
+func Restorable(v *state.View) (blobs []Blob) {
+	lastErasure := uint64(0)
+	for _, f := range v.ForgottenStudents(nil) {
+		if lastErasure = max(lastErasure, f.ModifyIndex); f.Erased == 0 {
+			lastErasure = v.Index() + 1
+		}
+	}
+	for _, w := range v.WrittenOffBlobs() {
+		if v.HasJournalRecords(w.Hash) || w.CreateIndex > lastErasure && !v.IsErased(w.Hash) {
+			blobs = append(blobs, Blob{Hash: w.Hash, What: w.What})
+		}
+	}
+	return blobs
+}

@@ -1,0 +1,107 @@
+package erasure
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
+)
+
+// Disk is what a coordinator's disk has of students beside the files that the state names.
+type Disk struct {
+	// Begun is called whenever students were erased, with the index of the last such command.
+	Begun func(through uint64)
+	// Compacted returns the index up to which Raft's log is gone.
+	Compacted func() uint64
+	// Clean removes what one part of the coordinator has of the students, in this order. An error means that it is to
+	// be tried again.
+	Clean []func(ctx context.Context, v *state.View, through uint64) error
+	// Report tells the leader that the disk is clean.
+	Report func(ctx context.Context, d wire.CleanedDisk) error
+}
+
+const (
+	// cleanRetry is how long a coordinator waits before it tries again to clean its disk, or restAfterCleaning times as long
+	// as the last try took.
+	cleanRetry        = 2 * time.Second
+	restAfterCleaning = 10
+)
+
+// cleanDisk removes from this coordinator's disk what it has of forgotten students, whenever the state has less of
+// them, until ctx ends. See DESIGN.md.
+func (s *Service) cleanDisk(ctx context.Context) {
+	for lastLogged := ""; ctx.Err() == nil; {
+		var change state.Watch
+		v := s.State.Read()
+		v.WatchErased(&change)
+		began := time.Now()
+		s.Disk.Begun(v.ErasedThrough())
+		err := s.removeFiles(v)
+		if err == nil {
+			err = s.cleanRest(ctx, v)
+		}
+		if err == nil {
+			lastLogged = ""
+			_ = change.Wait(ctx) // the only error is that of ctx
+			continue
+		}
+		if err.Error() != lastLogged && ctx.Err() == nil {
+			lastLogged = err.Error()
+			s.Log.Info("data of forgotten students may be on this disk; this is tried again", "reason", err)
+		}
+		sleep.For(ctx, max(cleanRetry, restAfterCleaning*time.Since(began)))
+	}
+}
+
+// removeFiles removes the files that held data of forgotten students.
+func (s *Service) removeFiles(v *state.View) error {
+	for _, hash := range v.ErasedFiles() {
+		if err := s.RemoveBlob(hash); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// cleanRest removes all else that this coordinator's disk has of the students who are erased, and reports that.
+// It does nothing if that is done.
+func (s *Service) cleanRest(ctx context.Context, v *state.View) error {
+	through := v.ErasedThrough()
+	// A coordinator that has lost its disk since may have got old entries of the log again.
+	if through == 0 || s.hasReportedClean(v, through) && s.Disk.Compacted() >= through {
+		return nil
+	}
+	for _, clean := range s.Disk.Clean {
+		if err := clean(ctx, v, through); err != nil {
+			return err
+		}
+	}
+	s.Log.Info("nothing of the erased students is on this disk any more", "through", through)
+	return s.Disk.Report(ctx, wire.CleanedDisk{Coordinator: s.ID, Through: through})
+}
+
+func (s *Service) hasReportedClean(v *state.View, through uint64) bool {
+	for _, d := range v.CleanedDisks() {
+		if d.Coordinator == s.ID {
+			return d.Through >= through
+		}
+	}
+	return false
+}
+
+// serveCleanedDisk commits what a coordinator has reported.
+func (s *Service) serveCleanedDisk(w http.ResponseWriter, r *http.Request) error {
+	d, err := service.ReadJSON[wire.CleanedDisk](r)
+	if err != nil {
+		return err
+	}
+	out, err := s.Commit(r.Context(), wire.CmdCleanedDisk, d)
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, wire.SubmitReply{Index: out.Index})
+}

@@ -1,0 +1,71 @@
+package erasure
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// serveFind answers what the cluster has of students. It changes nothing.
+func (s *Service) serveFind(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.ForgetStudentsRequest](r)
+	if err != nil {
+		return err
+	}
+	if _, err := s.commandOf(s.State.Read(), q); err != nil { // it can't be forgotten then
+		return err
+	}
+	found, err := s.find(r.Context(), q.Students)
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, wire.FoundStudents{Students: found})
+}
+
+func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]wire.FoundStudent, error) {
+	v, found := s.State.Read(), make([]wire.FoundStudent, len(students))
+	whose := map[string]map[string][]int{} // by the fingerprint of the mask key: whose a masked id is, as places in found
+	for k, student := range students {
+		s.NoteStudent(ctx, student.Student)
+		attempts, err := s.Attempts(ctx, student.Student)
+		if err != nil {
+			return nil, err
+		}
+		found[k] = wire.FoundStudent{
+			Student: student.Student, Attempts: attempts, Datasets: []string{}, Forgotten: v.IsForgotten(student.Student),
+		}
+		for _, id := range idsOf(student.Student) {
+			eachMaskedID(id, s.maskKeys(), student.Masked, func(mask, masked string) {
+				if whose[mask] == nil {
+					whose[mask] = map[string][]int{}
+				}
+				whose[mask][masked] = append(whose[mask][masked], k)
+			})
+		}
+	}
+	blobs := &searchedBlobs{Blobs: s.Blobs, view: v}
+	for _, d := range v.Datasets(nil) {
+		masked := slices.Collect(maps.Keys(whose[d.Mask]))
+		in, err := lake.FindStudents(ctx, blobs, d.ID, masked)
+		if _, lost := errors.AsType[*lostError](err); lost || errors.Is(err, lake.ErrWrittenOff) {
+			in, err = masked, nil // the students may be in the lost file
+		}
+		if err != nil {
+			return nil, err //nolint:wrapcheck // it names the data set
+		}
+		for _, masked := range in {
+			for _, k := range whose[d.Mask][masked] {
+				if !slices.Contains(found[k].Datasets, d.ID) { // she may have several ids in it
+					found[k].Datasets = append(found[k].Datasets, d.ID)
+				}
+			}
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,125 @@
+package erasure
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/blobrefs"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// lostError means that a needed blob is missing and not written off. Erasure waits, because the blob may have data of the
+// student and may yet be restored.
+type lostError struct{ blobrefs.Blob }
+
+func (e *lostError) Error() string {
+	return fmt.Sprintf("blob %s (%s) is lost: restore it with \"cohort operator verify --from BACKUP\", or give it up with \"cohort operator write-off\"", e.Hash, e.What)
+}
+
+// searchedBlobs is a store whose Get tells apart why a blob is missing: lake.ErrWrittenOff, a *lostError, or
+// lake.ErrNotFound if the blob is erased or not needed. It is for one goroutine.
+type searchedBlobs struct {
+	lake.Blobs
+	view   *state.View
+	needed []blobrefs.Blob // nil until a blob is missing
+}
+
+// Get implements lake.Blobs.
+func (b *searchedBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
+	if b.view.IsWrittenOff(hash) {
+		data, err := lake.Read(ctx, b.Blobs, hash) // it may be stored again
+		if errors.Is(err, lake.ErrNotFound) || errors.Is(err, lake.ErrCorrupt) {
+			return nil, fmt.Errorf("%w: %s", lake.ErrWrittenOff, hash)
+		}
+		return io.NopCloser(bytes.NewReader(data)), err
+	}
+	r, err := b.Blobs.Get(ctx, hash)
+	if !errors.Is(err, lake.ErrNotFound) || b.view.IsErased(hash) || b.view.Level() < wire.LevelSafeguards {
+		return r, err
+	}
+	if b.needed == nil {
+		var failed error
+		if b.needed, failed = blobrefs.List(ctx, b.view, b.Blobs.Get); failed != nil {
+			return nil, failed
+		}
+	}
+	if k := slices.IndexFunc(b.needed, func(n blobrefs.Blob) bool { return n.Hash == hash }); k >= 0 {
+		return nil, &lostError{b.needed[k]}
+	}
+	return nil, err
+}
+
+// pendingStudents returns the record IDs of the students whose erasure has not ended.
+func pendingStudents(v *state.View) (ids []string) {
+	for _, s := range v.ForgottenStudents(nil) {
+		if s.Erased == 0 {
+			ids = append(ids, s.ID)
+		}
+	}
+	return ids
+}
+
+// studentsIn returns the record IDs of the forgotten students who are in a dataset, or may be in its lost files.
+func (f *finder) studentsIn(ctx context.Context, dataset string) ([]string, error) {
+	students, err := f.eraser.StudentsIn(ctx, dataset)
+	if err != nil && !errors.Is(err, lake.ErrWrittenOff) {
+		return nil, err
+	}
+	if f.incomplete[dataset] {
+		students = append(students, pendingStudents(f.view)...)
+		slices.Sort(students)
+	}
+	return slices.Compact(students), nil
+}
+
+// remainingWithoutManifest is remainingData for a version whose manifest is written off. Its job tells which dataset it was
+// trained on, but it cannot be trained again.
+func (f *finder) remainingWithoutManifest(ctx context.Context, v *wire.ModelVersion) (r *wire.RemainingData, students []string, err error) {
+	dataset := ""
+	for _, s := range f.view.Stages(nil, v.Job) {
+		if s.Kind == stagekind.Register {
+			dataset = inputsOf(s)["dataset"]
+		}
+	}
+	if students = pendingStudents(f.view); lake.ValidHash(dataset) {
+		if successor, err := f.look(ctx, stagekind.ContentDataset, dataset); err != nil || successor == dataset {
+			return nil, nil, err
+		}
+		students, err = f.studentsIn(ctx, dataset)
+	}
+	if err != nil || len(students) == 0 {
+		return nil, nil, err
+	}
+	return &wire.RemainingData{Since: f.now.UnixMilli(), Dataset: wire.ErasedFile}, students, nil
+}
+
+// hasRunsToErase reports whether MLflow's runs were left for later, and their journal can be read now.
+func hasRunsToErase(v *state.View) bool {
+	return len(v.DeferredRuns()) > 0 && v.AwaitedSegment() == ""
+}
+
+// eraseOrDeferRuns erases the MLflow runs of datasets and of those deferred earlier. While the journal waits for a restore,
+// it has the command record the datasets instead.
+func (s *Service) eraseOrDeferRuns(ctx context.Context, v *state.View, datasets []string, c *wire.Erase) error {
+	if v.AwaitedSegment() != "" {
+		c.DeferredRuns = datasets
+		return nil
+	}
+	c.ErasedRuns = v.DeferredRuns()
+	return s.EraseRuns(ctx, slices.Concat(datasets, c.ErasedRuns))
+}
+
+// lostFiles lists the written-off blobs for a certificate.
+func lostFiles(v *state.View) (files []wire.LostFile) {
+	for _, w := range v.WrittenOffBlobs() {
+		files = append(files, wire.LostFile{Hash: w.Hash, What: w.What})
+	}
+	return files
+}

@@ -1,0 +1,27 @@
+package erasure_test
+
+import (
+	"testing"
+
+	"cohort/coordinator/ops/erasure"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/mask"
+)
+
+// Data sets have ids that differ only in what nobody sees as one student or, where they were begun earlier, as several.
+func TestAStudentIsFoundHoweverDatasetsHaveTheID(t *testing.T) {
+	t.Parallel()
+	key, id := []byte("k"), "ann\u00a0lee\u200b"
+	record := erasure.NewRecord([]byte("salt"), id, [][]byte{key}, nil, 1)
+	forgotten := wire.NewForgottenSet([]*wire.ForgottenStudent{&record})
+	today, before := mask.New(key), mask.New(key)
+	before.Unseen = true
+	for _, m := range []*mask.Masker{today, before} {
+		if forgotten.FindMasked(m.Fingerprint(), m.Mask(id)) == "" {
+			t.Errorf("the student is not found as %s", m.Mask(id))
+		}
+	}
+	if forgotten.FindMasked(today.Fingerprint(), today.Mask("bo")) != "" || !forgotten.Has(id) {
+		t.Error("another student is found")
+	}
+}

@@ -1,0 +1,196 @@
+package erasure
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/ops/privacy"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
+)
+
+// startRedacting makes the pass also remove the students' ids from file names and messages.
+func (f *finder) startRedacting() {
+	f.found.Redactions = &wire.Redactions{}
+	f.redactor = &blobRedactor{
+		blobs: f.blobs, names: mask.NewRedactor(f.forgotten.Has), isErased: f.view.IsErased,
+		successors: map[string]string{}, holding: map[string]bool{}, links: map[string][]string{},
+	}
+	f.eraser.EditExtraction = f.redactor.editExtraction
+}
+
+// redactAll finds the ids of the students in the texts of records, and in the blobs that name files. It runs last: a blob
+// that is only redacted does not make anything that was computed from it personal data.
+func (f *finder) redactAll(ctx context.Context, jobs []*wire.Job) error {
+	if f.redactor == nil {
+		return nil
+	}
+	read := map[string]bool{}
+	for _, j := range jobs {
+		if err := f.redactJob(ctx, j, read); err != nil {
+			return fmt.Errorf("redact job %s: %w", j.ID, err)
+		}
+	}
+	for _, latest := range f.view.LatestResults() {
+		if _, err := f.redactBlob(ctx, latest.Plan, f.redactor.rewritePlan, true); err != nil {
+			return err
+		}
+	}
+	if err := f.noteManifests(ctx); err != nil {
+		return err
+	}
+	f.redactResultsAndAlerts()
+	for _, hash := range slices.Sorted(maps.Keys(f.redactor.holding)) {
+		if f.redactor.holding[hash] && !read[hash] && !f.view.IsErased(hash) {
+			f.found.Removed = append(f.found.Removed, hash)
+		}
+	}
+	return nil
+}
+
+// redactJob redacts a job that has ended. Any other job keeps its blobs, which are added to read, and the erasure waits for
+// it if it has an id.
+func (f *finder) redactJob(ctx context.Context, j *wire.Job, read map[string]bool) error {
+	stages, ended := f.view.Stages(nil, j.ID), j.Status.Final()
+	texts := &wire.Redactions{}
+	if ended {
+		texts = f.found.Redactions
+	}
+	f.redactTexts(j, stages, texts)
+	hasID := !texts.Empty()
+	for _, s := range stages {
+		for hash, rewrite := range f.namingBlobs(s) {
+			changed, err := f.redactBlob(ctx, hash, rewrite, ended)
+			if err != nil {
+				return err
+			}
+			hasID = hasID || changed
+		}
+		if !ended {
+			for _, hash := range slices.Concat([]string{s.Plan}, slices.Collect(maps.Values(inputsOf(s))), slices.Collect(maps.Values(s.Outputs))) {
+				f.redactor.reach(hash, read)
+			}
+		}
+	}
+	if !ended && hasID && !slices.Contains(f.found.Waiting, j.ID) {
+		f.found.Waiting = append(f.found.Waiting, j.ID)
+	}
+	return nil
+}
+
+// namingBlobs returns the blobs of a stage that name files, except extractions, which look has found.
+func (f *finder) namingBlobs(s *wire.Stage) map[string]rewrite {
+	switch s.Kind {
+	case stagekind.Extract:
+		return map[string]rewrite{s.Plan: f.redactor.rewritePlan, s.Outputs["difference"]: f.redactor.rewriteText}
+	case stagekind.Validate:
+		return map[string]rewrite{s.Outputs["report"]: f.redactor.rewriteReport, s.Outputs["quarantine"]: f.redactor.rewriteRejects}
+	default:
+		return nil
+	}
+}
+
+// redactBlob reports whether a blob has a redacted successor. With replace, the successor takes its place, unless the blob
+// is erased as a whole.
+func (f *finder) redactBlob(ctx context.Context, hash string, r rewrite, replace bool) (changed bool, err error) {
+	if successor, ok := f.found.Replaced[hash]; ok && successor == "" {
+		return true, nil
+	}
+	successor, err := f.redactor.successor(ctx, hash, r)
+	if err != nil || successor == hash {
+		return false, err
+	}
+	if replace {
+		f.found.Replaced[hash] = successor
+	}
+	return true, nil
+}
+
+// redactTexts adds to texts the records of a job that contain an id.
+func (f *finder) redactTexts(j *wire.Job, stages []*wire.Stage, texts *wire.Redactions) {
+	errs := f.errorReplacer(stages)
+	if reason := errs.Replace(j.Reason); reason != j.Reason {
+		texts.Jobs = append(texts.Jobs, wire.Job{ID: j.ID, Reason: reason, Meta: j.Meta})
+	}
+	for _, s := range stages {
+		reason, result := errs.Replace(s.Reason), s.Result
+		if privacy.ReadsRawData(s.Kind) {
+			result = privacy.RedactResult(f.redactor.names, result)
+		}
+		if reason != s.Reason || !bytes.Equal(result, s.Result) {
+			texts.Stages = append(texts.Stages, wire.Stage{Job: s.Job, Name: s.Name, Reason: reason, Result: result, Meta: s.Meta})
+		}
+		for _, k := range f.view.Tasks(nil, s.Job, s.Name) {
+			if reason, text := errs.Replace(k.Reason), errs.Replace(k.Error); reason != k.Reason || text != k.Error {
+				texts.Tasks = append(texts.Tasks, wire.Task{ID: k.ID, Reason: reason, Error: text, Meta: k.Meta})
+			}
+		}
+	}
+}
+
+// errorReplacer redacts the errors of the stages that read raw data. The reasons of a job and its other stages quote them.
+func (f *finder) errorReplacer(stages []*wire.Stage) *strings.Replacer {
+	var pairs []string
+	for _, s := range stages {
+		if !privacy.ReadsRawData(s.Kind) {
+			continue
+		}
+		for _, k := range f.view.Tasks(nil, s.Job, s.Name) {
+			if redacted := f.redactor.names.Text(k.Error); redacted != k.Error {
+				pairs = append(pairs, k.Error, redacted)
+			}
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+func (f *finder) redactResultsAndAlerts() {
+	texts := f.found.Redactions
+	for _, k := range f.view.CachedResults() {
+		if k.Outputs["extraction"] == "" {
+			continue
+		}
+		if result := privacy.RedactResult(f.redactor.names, k.Result); !bytes.Equal(result, k.Result) {
+			texts.Results = append(texts.Results, wire.CachedResult{Key: k.Key, Result: result, Meta: k.Meta})
+		}
+	}
+	// Alerts of releases below feature level 15 quote errors. They may be cut in the middle of an id, so the whole error goes.
+	for _, a := range slices.Concat(f.view.OpenAlerts(nil), f.view.EndedAlerts(nil, 0)) {
+		if text := privacy.HideError(a.Text); text != a.Text {
+			texts.Alerts = append(texts.Alerts, wire.Alert{ID: a.ID, Text: text, Meta: a.Meta})
+		}
+	}
+}
+
+// noteManifests finds ids in the extractions that only the manifests of versions still refer to.
+func (f *finder) noteManifests(ctx context.Context) error {
+	for _, v := range f.view.AllVersions() {
+		if !lake.ValidHash(v.Manifest) {
+			continue
+		}
+		var m wire.ModelManifest
+		text, err := lake.Read(ctx, f.blobs, v.Manifest)
+		if err == nil {
+			err = json.Unmarshal(text, &m)
+		}
+		if err == nil {
+			err = f.redactor.noteExtraction(ctx, m.Extraction)
+		}
+		if err != nil && !isGone(err) {
+			return fmt.Errorf("redact the extraction of model %s@%d: %w", v.Model, v.Version, err)
+		}
+	}
+	return nil
+}
+
+// namesStudent reports whether the result of a stage has a file name with the id of one of the students, or had one.
+func (f *finder) namesStudent(s *wire.Stage) bool {
+	return f.redactor != nil && bytes.Contains(privacy.RedactResult(f.redactor.names, s.Result), []byte(mask.Redacted))
+}

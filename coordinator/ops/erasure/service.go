@@ -1,0 +1,225 @@
+package erasure
+
+import (
+	"context"
+	"crypto/rand"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/mask"
+	"cohort/dataplane/support/sleep"
+)
+
+// Config is what the service uses of its coordinator.
+type Config struct {
+	service.Core
+	MaskKey []byte // that students are masked with in data; empty: only the default key is known
+	// Coordinators returns the ids of all coordinators.
+	Coordinators func() ([]string, error)
+	// Attempts returns how many attempts of a student are in the attempt log.
+	Attempts func(ctx context.Context, student string) (uint64, error)
+	// NoteStudent has a student named in the record of the request of ctx.
+	NoteStudent func(ctx context.Context, student string)
+	Disk        Disk
+	// EraseRuns removes what clients have logged of their work on data sets, by the ids of these.
+	EraseRuns func(ctx context.Context, datasets []string) error
+	// ListUnsearched returns the files of clients in which students are not looked for.
+	ListUnsearched func(ctx context.Context) ([]wire.UnsearchedFiles, error)
+}
+
+// Service forgets students: in the state, in models, and on this coordinator's disk.
+type Service struct {
+	Config
+	waiting atomic.Pointer[[]string] // jobs that the erasure waits for; nil: none, or this coordinator has not led
+	blocked atomic.Pointer[error]    // the result of the last pass; nil: there was none
+}
+
+// New returns what a coordinator runs to forget students.
+func New(c Config) service.Service {
+	s := &Service{Config: c}
+	return service.Service{
+		Routes: []service.Route{
+			{Pattern: "POST /v1/forgotten", Leader: true, Serve: s.serveForget},
+			{Pattern: "POST /v1/forgotten/found", Leader: true, Serve: s.serveFind},
+			{Pattern: "GET /v1/forgotten", Leader: true, Serve: s.serveForgotten},
+			{Pattern: "POST /v1/coordinators/cleaned", Leader: true, Serve: s.serveCleanedDisk},
+		},
+		Run:  []func(context.Context){s.cleanDisk},
+		Lead: []func(context.Context){s.eraseFiles, s.retrain},
+	}
+}
+
+const (
+	// restFactor is how many times as long as it has looked for data of forgotten students the leader waits
+	// before it looks again, if jobs that read them are still running.
+	restFactor = 10
+	// uploadsEvery is how often the leader looks for new files of clients that have forgotten students.
+	uploadsEvery = time.Hour
+)
+
+// eraseFiles erases what the state names of forgotten students, while this coordinator leads.
+func (s *Service) eraseFiles(ctx context.Context) {
+	lastUploads := time.Time{}
+	for sleep.For(ctx, time.Second) {
+		v := s.State.Read()
+		if len(v.ForgottenStudents(nil)) == 0 {
+			continue
+		}
+		due := IsDue(v)
+		if !due && time.Since(lastUploads) > uploadsEvery {
+			lastUploads, due = time.Now(), HasUploads(v)
+		}
+		if !due {
+			continue
+		}
+		began := time.Now()
+		again, err := s.eraseFound(ctx)
+		s.blocked.Store(&err)
+		if err != nil && ctx.Err() == nil {
+			s.Log.Warn("data of forgotten students were not erased; this is tried again", "error", err)
+		}
+		if !again {
+			sleep.For(ctx, min(restFactor*time.Since(began), time.Minute))
+		}
+	}
+}
+
+// eraseFound erases what can be erased now. again reports whether the rest can be looked for at once.
+func (s *Service) eraseFound(ctx context.Context) (again bool, err error) {
+	v := s.State.Read()
+	found, err := Find(ctx, v, s.Blobs, s.Now())
+	if err != nil {
+		return false, err
+	}
+	s.waiting.Store(&found.Waiting)
+	if found.Nothing() && !hasRunsToErase(v) {
+		return false, nil
+	}
+	datasets := slices.DeleteFunc(slices.Sorted(maps.Keys(found.Replaced)), func(hash string) bool {
+		_, isDataset := v.Dataset(nil, hash)
+		return !isDataset
+	})
+	// Runs go first: afterwards nobody knows these ids, and Raft's log is cleaned up to the command below.
+	if err := s.eraseOrDeferRuns(ctx, v, datasets, &found.Erase); err != nil {
+		return false, err
+	}
+	if _, err := s.Commit(ctx, wire.CmdErase, found.Erase); err != nil {
+		return false, err
+	}
+	s.Log.Info("data of forgotten students were erased", "files", len(found.Removed), "segments", len(found.Segments),
+		"model_versions", len(found.Learned), "students_done", len(found.Students), "waiting_for_jobs", len(found.Waiting))
+	return true, nil
+}
+
+func (s *Service) serveForget(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.ForgetStudentsRequest](r)
+	if err != nil {
+		return err
+	}
+	for _, student := range q.Students {
+		s.NoteStudent(r.Context(), student.Student)
+	}
+	v := s.State.Read()
+	if err := service.CheckLevel(v, wire.CmdDeleteJobs); err != nil {
+		return err
+	}
+	c, err := s.commandOf(v, q)
+	if err != nil {
+		return err
+	}
+	if _, err := s.CommitAs(r.Context(), access.Of(r.Context()).Name, wire.CmdForgetStudents, c); err != nil {
+		return err
+	}
+	reply, err := s.list()
+	if err != nil {
+		return err
+	}
+	reply.Students = slices.DeleteFunc(reply.Students, func(f *wire.ForgottenStudent) bool {
+		return !slices.ContainsFunc(q.Records, func(asked wire.ForgottenStudent) bool { return f.ID == asked.ID }) &&
+			!slices.ContainsFunc(q.Students, func(asked wire.StudentToForget) bool { return f.ID == wire.HashStudent(f.Salt, asked.Student) })
+	})
+	return service.WriteJSON(w, reply)
+}
+
+// maskKeys returns the keys that this coordinator knows.
+func (s *Service) maskKeys() [][]byte {
+	keys := [][]byte{[]byte(mask.DefaultKey)}
+	if len(s.MaskKey) > 0 {
+		keys = append(keys, s.MaskKey)
+	}
+	return keys
+}
+
+// commandOf returns the command for a request. It refuses while there are data sets in which the students can't be
+// found.
+func (s *Service) commandOf(v *state.View, q wire.ForgetStudentsRequest) (c wire.ForgetStudents, err error) {
+	keys := s.maskKeys()
+	known := map[string]bool{}
+	for _, key := range keys {
+		known[mask.New(key).Fingerprint()] = true
+	}
+	salt := make([]byte, 16)
+	_, _ = rand.Read(salt) // never fails
+	if earlier := v.ForgottenStudents(nil); len(earlier) > 0 {
+		salt = earlier[0].Salt
+	}
+	c.Students = q.Records
+	if len(q.Students)+len(q.Records) == 0 {
+		return c, service.Invalid("students is empty: name at least one")
+	}
+	for k, student := range q.Students {
+		if strings.TrimSpace(student.Student) == "" {
+			return c, service.Invalid("students[%d].student is empty", k)
+		}
+		for _, d := range v.Datasets(nil) {
+			if !known[d.Mask] && student.Masked[d.Mask] == "" {
+				return c, service.Conflict("data set %s (%s) is masked with a key that the coordinators do not know, so nobody is found in it: "+
+					"name the key with --mask-key, or as mask.key in the coordinators' files", d.ID, d.Name)
+			}
+		}
+		for _, id := range idsOf(student.Student) {
+			c.Students = append(c.Students, NewRecord(salt, id, keys, student.Masked, s.Now().UnixMilli()))
+		}
+	}
+	return c, nil
+}
+
+func (s *Service) serveForgotten(w http.ResponseWriter, _ *http.Request) error {
+	reply, err := s.list()
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, reply)
+}
+
+// list returns the forgotten students, and what their erasure waits for.
+func (s *Service) list() (r wire.ForgottenReply, err error) {
+	v := s.State.Read()
+	r = wire.ForgottenReply{Students: v.ForgottenStudents(nil), Waiting: []string{}, Disks: []string{}}
+	if waiting := s.waiting.Load(); waiting != nil {
+		r.Waiting = append(r.Waiting, *waiting...)
+	}
+	if failed := s.blocked.Load(); failed != nil && *failed != nil && IsDue(v) {
+		r.Blocked = (*failed).Error()
+	}
+	r.MLflowUnsearched = v.AwaitedSegment() != ""
+	through, clean := v.ErasedThrough(), map[string]bool{}
+	for _, d := range v.CleanedDisks() {
+		clean[d.Coordinator] = d.Through >= through
+	}
+	all, err := s.Coordinators()
+	for _, id := range all {
+		if through > 0 && !clean[id] {
+			r.Disks = append(r.Disks, id)
+		}
+	}
+	return r, err
+}

@@ -1,0 +1,46 @@
+package metrics
+
+import (
+	"strconv"
+
+	"cohort/coordinator/cluster/state"
+)
+
+// collectDeployments exports, for each deployed version, its share of the traffic, its replicas,
+// and what the gateways measured.
+func (s *scrape) collectDeployments() {
+	for k, d := range s.v.Deployments(nil) {
+		if k == mostNames {
+			return
+		}
+		live := s.Live(d.Model)
+		for _, v := range state.DeploymentView(s.v, nil, d).Versions {
+			labels := []string{d.Model, strconv.Itoa(v.Version)}
+			s.put("deployment_traffic_percent", float64(v.Percent), labels...)
+			s.put("deployment_replicas_wanted", float64(v.Wanted), labels...)
+			s.put("deployment_replicas_ready", float64(v.Ready), labels...)
+			l := live[v.Version]
+			if l.Requests > 0 {
+				s.put("live_error_rate", l.ErrorRate(), labels...)
+				s.put("live_p99_seconds", l.P99MS/1000, labels...)
+			}
+			if l.Answers > 0 {
+				s.put("live_calibration_error", l.Calibration(), labels...)
+			}
+			if l.AUC != nil {
+				s.put("live_auc", *l.AUC, labels...)
+			}
+		}
+	}
+}
+
+// collectAttempts exports the size of the attempt log.
+func (s *scrape) collectAttempts() {
+	log, bytes := s.v.AttemptLog(), int64(0)
+	for _, g := range s.v.AttemptSegments(0) {
+		bytes += g.Bytes
+	}
+	s.put("attempt_log_attempts_total", float64(log.Last))
+	s.put("attempt_log_unsealed", float64(log.Last-log.Sealed))
+	s.put("attempt_log_sealed_bytes", float64(bytes))
+}

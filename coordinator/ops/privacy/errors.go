@@ -1,0 +1,54 @@
+// Package privacy knows where student ids can appear in what jobs report: in the names of files, and in errors about
+// them. It hides these parts from viewers, and removes the ids of erased students. See coordinator/ops/erasure/DESIGN.md.
+package privacy
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// HiddenError replaces an error that may name a student.
+const HiddenError = "the details may name students, so only operators see them, in the job's status"
+
+// ReadsRawData reports whether the errors of a kind of stage may quote file names, keys or header cells of a source.
+func ReadsRawData(k stagekind.Kind) bool {
+	return k == stagekind.Import || k == stagekind.Extract || k == stagekind.Compare
+}
+
+// errorIntro matches the words with which reasons and alerts introduce the error of such a stage. "data" is the stage that
+// compares a reproduced dataset.
+const errorIntro = `(stage (?:import|extract|data) (?:of job [\w.-]+ )?(?:failed|lost its worker)[^:"]*: )`
+
+var (
+	errorInText = regexp.MustCompile(`(?s)` + errorIntro + `(.*)`)
+	errorInJSON = regexp.MustCompile(errorIntro + `((?:[^"\\]|\\.)*)`)
+)
+
+// HideError returns the reason of a job, or the text of an alert, without an error that may name a student.
+func HideError(text string) string { return string(hideErrors(errorInText, []byte(text))) }
+
+// HideErrorsInJSON applies HideError to every string of a JSON document.
+func HideErrorsInJSON(document []byte) []byte { return hideErrors(errorInJSON, document) }
+
+func hideErrors(pattern *regexp.Regexp, text []byte) []byte {
+	return pattern.ReplaceAllFunc(text, func(match []byte) []byte {
+		parts := pattern.FindSubmatch(match)
+		if bytes.HasPrefix(parts[2], []byte(HiddenError)) {
+			return match // an alert continues with what to do
+		}
+		return []byte(string(parts[1]) + HiddenError)
+	})
+}
+
+// HideStageError returns the reason of a stage that reads raw data, or of one of its tasks, without its error.
+func HideStageError(status wire.Status, reason string) string {
+	if status == wire.Failed {
+		return HiddenError
+	}
+	const intro = "stage import "
+	return strings.TrimPrefix(HideError(intro+reason), intro)
+}

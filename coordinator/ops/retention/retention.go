@@ -1,0 +1,59 @@
+// Package retention finds what nothing needs any more. See DESIGN.md.
+package retention
+
+import (
+	"fmt"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// Expired returns the jobs that the rules delete at a time, the newest first. Those that other records
+// need are not among them.
+func Expired(v *state.View, rules wire.Retention, now time.Time) []wire.DeletedJob {
+	expired := []wire.DeletedJob{}
+	needed := v.NeededJobs()
+	ended := map[string]int{} // by name
+	for _, j := range v.Jobs(nil, 0) {
+		if !j.Status.Final() {
+			continue
+		}
+		ended[j.Name]++
+		age := now.Sub(time.UnixMilli(j.Ended))
+		why := ""
+		switch {
+		case age < rules.Grace || needed[j.ID] != "" || j.Marks.Starred:
+			continue
+		case rules.Jobs > 0 && age >= rules.Jobs:
+			why = "it ended more than " + periodText(rules.Jobs) + " ago"
+		case rules.Newest > 0 && ended[j.Name] > rules.Newest:
+			why = fmt.Sprintf("%d newer ones of its name have ended", ended[j.Name]-1)
+		default:
+			continue
+		}
+		expired = append(expired, wire.DeletedJob{ID: j.ID, Name: j.Name, Ended: j.Ended, Why: why})
+	}
+	return expired
+}
+
+// UnusedSince returns since when a file that nothing names must be unused to be removed. That is the time of
+// grace, or longer while a job runs: it names what it has stored only when a stage ends.
+func UnusedSince(v *state.View, grace time.Duration, now time.Time) time.Time {
+	since := now.Add(-grace)
+	for _, j := range v.Jobs(nil, 0) {
+		if began := time.UnixMilli(j.Submitted); !j.Status.Final() && j.Kind != string(stagekind.Serve) && began.Before(since) {
+			since = began
+		}
+	}
+	return since
+}
+
+// periodText writes a duration in days where it is a number of them.
+func periodText(d time.Duration) string {
+	if days := d / (24 * time.Hour); days > 1 && d%(24*time.Hour) == 0 {
+		return fmt.Sprintf("%d days", days)
+	}
+	return d.String()
+}

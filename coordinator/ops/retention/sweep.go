@@ -1,0 +1,105 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/blobrefs"
+	"cohort/dataplane/lake"
+)
+
+// Files are those of a coordinator's own blob store.
+type Files interface {
+	List(after string, most int) ([]string, error)
+	Usage(hash string) (lake.Usage, error)
+}
+
+// Sums counts files.
+type Sums struct {
+	Files int
+	Bytes int64
+}
+
+func (s *Sums) add(u lake.Usage) {
+	s.Files++
+	s.Bytes += u.Bytes
+}
+
+// Found is what a coordinator holds.
+type Found struct {
+	Unneeded []string // files that nothing needs, and nobody has used since the time of grace began
+	Gone     Sums     // of Unneeded
+	Fresh    Sums     // needed by nothing either, but used since
+	Needed   Sums
+
+	FirstUse time.Time // the earliest last use of a file in Fresh; zero: there is none
+}
+
+// page is how many files are listed at once.
+const page = 10_000
+
+// Find divides a coordinator's files into those that the state needs and others. The caller must read
+// the state after Find calls view, and not before: what is named in the meantime was used lately.
+func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, view func() *state.View) (f Found, err error) {
+	held := map[string]lake.Usage{}
+	for after := ""; ; {
+		hashes, err := files.List(after, page)
+		if err != nil {
+			return f, err
+		}
+		if len(hashes) == 0 {
+			break
+		}
+		for _, hash := range hashes {
+			u, err := files.Usage(hash)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return f, err
+			}
+			if err == nil {
+				held[hash] = u
+			}
+		}
+		after = hashes[len(hashes)-1]
+	}
+	v := view()
+	keep, err := Needed(ctx, v, blobs, func(hash string) bool { _, ok := held[hash]; return ok })
+	if err != nil {
+		return f, err
+	}
+	for hash, u := range held {
+		switch {
+		case keep[hash]:
+			f.Needed.add(u)
+		case u.Last.After(since):
+			f.Fresh.add(u)
+			if f.FirstUse.IsZero() || u.Last.Before(f.FirstUse) {
+				f.FirstUse = u.Last
+			}
+		default:
+			f.Gone.add(u)
+			f.Unneeded = append(f.Unneeded, hash)
+		}
+	}
+	if len(f.Unneeded) > 0 {
+		if err := checkManifests(ctx, v, blobs); err != nil {
+			return Found{}, err
+		}
+	}
+	return f, nil
+}
+
+// checkManifests returns an error if a manifest is lost. The blobs that it refers to look unneeded then, and removing them
+// would turn the loss of one small file into the loss of a dataset.
+func checkManifests(ctx context.Context, v *state.View, blobs lake.Blobs) error {
+	all, err := blobrefs.List(ctx, v, blobs.Get)
+	for _, b := range all {
+		if b.Unreadable {
+			return fmt.Errorf(`no blobs are removed while the manifest %s (%s) is lost; see "cohort operator verify"`, b.Hash, b.What)
+		}
+	}
+	return err
+}

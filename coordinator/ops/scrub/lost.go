@@ -1,0 +1,117 @@
+package scrub
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/ops/blobrefs"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/support/sleep"
+)
+
+// The leader looks for lost blobs every checkInterval, but rests at least checkRestFactor times as long as it looked.
+const (
+	checkInterval   = 15 * time.Second
+	checkRestFactor = 10
+)
+
+// watchLost keeps the state's list of lost blobs current while this coordinator leads.
+func (s *scrubber) watchLost(ctx context.Context) {
+	for rest := checkInterval; sleep.For(ctx, rest); {
+		began := time.Now()
+		if _, err := s.recordLost(ctx); err != nil && ctx.Err() == nil {
+			s.Log.Warn("the search for lost blobs failed and will be retried", "error", err)
+		}
+		rest = max(checkInterval, checkRestFactor*time.Since(began))
+	}
+}
+
+// findings is the result of a search for lost blobs.
+type findings struct {
+	needed, repaired int
+	lost             []wire.LostBlob
+}
+
+// recordLost searches for lost blobs, and commits their list if it has changed.
+func (s *scrubber) recordLost(ctx context.Context) (findings, error) {
+	s.checking.Lock()
+	defer s.checking.Unlock()
+	f, err := s.findLost(ctx)
+	if err != nil {
+		return f, err
+	}
+	v := s.State.Read()
+	before, now := v.LostBlobs(), wire.LostBlobs{Count: len(f.lost), Blobs: f.lost[:min(len(f.lost), wire.MaxLostBlobs)]}
+	if now.Count == before.Count && slices.Equal(now.Blobs, before.Blobs) {
+		return f, nil
+	}
+	if now.Count > 0 {
+		s.Log.Error("no coordinator has a good copy of needed blobs", "count", now.Count, "blobs", now.Describe())
+	}
+	if v.Level() >= wire.CmdPutLostBlobs.Level() {
+		s.Try(ctx, wire.CmdPutLostBlobs, now)
+	}
+	return f, nil
+}
+
+// findLost repairs the needed blobs that are missing here or known to be corrupt, and lists those that it cannot repair.
+// The caller holds s.checking.
+func (s *scrubber) findLost(ctx context.Context) (f findings, err error) {
+	verify := func(ctx context.Context, hash string) error {
+		repaired, err := s.Files.Verify(ctx, hash, io.Discard)
+		if repaired {
+			f.repaired++
+		}
+		return err
+	}
+	open := func(ctx context.Context, hash string) (io.ReadCloser, error) {
+		if err := verify(ctx, hash); errors.Is(err, blobs.ErrLost) {
+			return nil, lake.ErrNotFound
+		} else if err != nil {
+			return nil, err
+		}
+		return s.Files.Own.Get(ctx, hash)
+	}
+	v := s.State.Read()
+	all, err := s.lister.List(ctx, v, open)
+	if err != nil {
+		return f, err
+	}
+	wasLost, lost := map[string]bool{}, map[string]bool{}
+	for _, b := range v.LostBlobs().Blobs {
+		wasLost[b.Hash] = true
+	}
+	for _, b := range all {
+		if _, err := s.Files.Own.Usage(b.Hash); err == nil && !wasLost[b.Hash] && !s.Files.IsCorrupt(b.Hash) {
+			continue
+		}
+		if err := verify(ctx, b.Hash); errors.Is(err, blobs.ErrLost) {
+			lost[b.Hash] = true
+		} else if err != nil {
+			return f, fmt.Errorf("repair %s: %w", b.What, err)
+		}
+	}
+	if len(lost) > 0 { // a blob may have been removed because the state has stopped needing it
+		if all, err = s.lister.List(ctx, s.State.Read(), open); err != nil {
+			return f, err
+		}
+	}
+	f.needed, f.lost = len(all), describeLost(all, lost)
+	return f, nil
+}
+
+func describeLost(all []blobrefs.Blob, lost map[string]bool) []wire.LostBlob {
+	described := []wire.LostBlob{}
+	for _, b := range all {
+		if lost[b.Hash] {
+			described = append(described, wire.LostBlob{Hash: b.Hash, What: b.What})
+		}
+	}
+	return described
+}

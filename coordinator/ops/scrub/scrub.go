@@ -1,0 +1,131 @@
+// Package scrub finds blobs that are corrupt or missing, and repairs them from other coordinators.
+//
+// Each coordinator reads all of its blobs at a limited rate. The leader also checks often that it has every blob that the
+// state needs, which takes no reading. It commits the list of those that it cannot repair, so that the alert survives
+// restarts and leader changes. The leader's view is enough: if any coordinator has a good copy, the leader can repair its
+// own, and then all others can.
+package scrub
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"iter"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/ops/blobrefs"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
+)
+
+const (
+	// bytesPerSecond limits how fast the background scrub reads.
+	bytesPerSecond = 8 << 20
+	// openCost is how many bytes the opening of a file counts as, which limits the files per second.
+	openCost = 64 << 10
+	// After a pass the scrub rests for restFactor times its duration, but between minRest and maxRest.
+	restFactor = 50
+	minRest    = 30 * time.Second
+	maxRest    = 24 * time.Hour
+)
+
+// Config is what the service uses of its coordinator.
+type Config struct {
+	service.Core
+	Files        *blobs.Store // nil: this coordinator has no blobs of its own
+	Coordinators func() []wire.Coordinator
+	// VerifyAt calls another coordinator at its HTTP address.
+	VerifyAt func(ctx context.Context, addr string, q wire.VerifyCopiesRequest) (wire.VerifiedCopies, error)
+}
+
+type scrubber struct {
+	Config
+	checking sync.Mutex // held during a search for lost blobs; guards lister
+	lister   blobrefs.Lister
+}
+
+// New returns what a coordinator runs.
+func New(c Config) service.Service {
+	s := &scrubber{Config: c}
+	d := service.Service{Routes: []service.Route{
+		{Pattern: "POST /v1/verify", Leader: true, Serve: s.serveVerify},
+		{Pattern: "POST /v1/copies/verify", Serve: s.serveVerifyCopies},
+	}}
+	if c.Files != nil {
+		d.Run, d.Lead = append(d.Run, s.scrub), append(d.Lead, s.watchLost)
+	}
+	return d
+}
+
+// scrub verifies this coordinator's blobs again and again until ctx ends. The first pass starts at a random hash, so that
+// frequent restarts do not leave the same blobs unread.
+func (s *scrubber) scrub(ctx context.Context) {
+	start := fmt.Sprintf("%02x", rand.N(256))
+	for rest := minRest; sleep.For(ctx, rest); {
+		began := time.Now()
+		err := errors.Join(s.scrubRange(ctx, start, "g"), s.scrubRange(ctx, "", start)) // "g" sorts after all hashes
+		if err != nil && ctx.Err() == nil {
+			s.Log.Warn("blobs could not be listed for scrubbing", "error", err)
+		}
+		rest = min(max(restFactor*time.Since(began), minRest), maxRest)
+	}
+}
+
+// scrubRange verifies the blobs between two hashes at the limited rate.
+func (s *scrubber) scrubRange(ctx context.Context, after, before string) error {
+	limit := &throttle{pause: func(d time.Duration) { sleep.For(ctx, d) }}
+	for hash, err := range s.ownBlobs(after) {
+		if err != nil || hash >= before || ctx.Err() != nil {
+			return err
+		}
+		limit.charge(openCost)
+		_, _ = s.Files.Verify(ctx, hash, limit) // the store logs and remembers what it cannot repair
+	}
+	return nil
+}
+
+// ownBlobs yields the hashes of this coordinator's blobs after a hash, in ascending order. It skips blobs that were
+// removed since they were listed, so that they are not copied back.
+func (s *scrubber) ownBlobs(after string) iter.Seq2[string, error] {
+	const pageSize = 1000
+	return func(yield func(string, error) bool) {
+		for {
+			page, err := s.Files.Own.List(after, pageSize)
+			if err != nil {
+				yield("", err)
+			}
+			if err != nil || len(page) == 0 {
+				return
+			}
+			for _, after = range page {
+				if _, err := s.Files.Own.Usage(after); !errors.Is(err, fs.ErrNotExist) && !yield(after, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// throttle is a writer that discards at most bytesPerSecond.
+type throttle struct {
+	pause func(time.Duration)
+	bytes int // since the last pause
+}
+
+func (t *throttle) Write(p []byte) (int, error) {
+	t.charge(len(p))
+	return len(p), nil
+}
+
+func (t *throttle) charge(bytes int) {
+	const burst = 1 << 20
+	if t.bytes += bytes; t.bytes >= burst {
+		t.pause(time.Duration(t.bytes) * time.Second / bytesPerSecond)
+		t.bytes = 0
+	}
+}

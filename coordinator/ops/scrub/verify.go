@@ -1,0 +1,146 @@
+package scrub
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/ops/blobrefs"
+	"cohort/coordinator/wire"
+)
+
+const (
+	// stepTime is how long a coordinator reads blobs for one request. It finishes the blob that it has begun.
+	stepTime = 2 * time.Second
+	// stepTimeout limits the wait for a coordinator that has stopped responding.
+	stepTimeout = 10 * time.Minute
+)
+
+// serveVerify has the coordinators take one step of a verification. After the last one it lists the lost blobs.
+func (s *scrubber) serveVerify(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.VerifyRequest](r)
+	if err != nil {
+		return err
+	}
+	if s.Files == nil {
+		return s.errNoBlobs()
+	}
+	reply := wire.VerifyReply{Coordinators: s.stepAll(r.Context(), q), Next: map[string]string{}, Lost: []wire.LostBlob{}}
+	for _, c := range reply.Coordinators {
+		if c.Next != "" {
+			reply.Next[c.Coordinator] = c.Next
+		}
+	}
+	if len(reply.Next) == 0 {
+		f, err := s.recordLost(r.Context())
+		if err != nil {
+			return err
+		}
+		reply.Needed, reply.Lost = f.needed, f.lost
+		reply.WrittenOff = s.listWrittenOff()
+	}
+	return service.WriteJSON(w, reply)
+}
+
+// listWrittenOff returns the written-off blobs that may be stored again.
+func (s *scrubber) listWrittenOff() (all []wire.LostBlob) {
+	for _, b := range blobrefs.Restorable(s.State.Read()) {
+		all = append(all, wire.LostBlob{Hash: b.Hash, What: b.What})
+	}
+	return all
+}
+
+func (s *scrubber) errNoBlobs() error {
+	return service.Conflict("coordinator %s has no blobs of its own to verify", s.ID)
+}
+
+// stepAll has the coordinators that have not finished take a step, all at the same time.
+func (s *scrubber) stepAll(ctx context.Context, q wire.VerifyRequest) []wire.VerifiedCopies {
+	members := slices.DeleteFunc(slices.Clone(s.Coordinators()), func(c wire.Coordinator) bool {
+		return c.Raft == "" || len(q.Next) > 0 && q.Next[c.ID] == ""
+	})
+	results := make([]wire.VerifiedCopies, len(members))
+	var calls sync.WaitGroup
+	for k, c := range members {
+		calls.Go(func() {
+			result, err := s.stepAt(ctx, c, wire.VerifyCopiesRequest{After: q.Next[c.ID], Quick: q.Quick})
+			if result.Coordinator = c.ID; err != nil {
+				result.Next, result.Error = "", err.Error()
+			}
+			results[k] = result
+		})
+	}
+	calls.Wait()
+	return results
+}
+
+func (s *scrubber) stepAt(ctx context.Context, c wire.Coordinator, q wire.VerifyCopiesRequest) (wire.VerifiedCopies, error) {
+	if c.ID == s.ID {
+		return s.step(ctx, q)
+	}
+	if !c.Alive || c.HTTP == "" {
+		return wire.VerifiedCopies{}, errors.New("it is down")
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	return s.VerifyAt(ctx, c.HTTP, q)
+}
+
+func (s *scrubber) serveVerifyCopies(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.VerifyCopiesRequest](r)
+	if err != nil {
+		return err
+	}
+	if s.Files == nil {
+		return s.errNoBlobs()
+	}
+	result, err := s.step(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, result)
+}
+
+// step verifies this coordinator's blobs at full speed for stepTime. After the last blob it repairs those that are missing.
+func (s *scrubber) step(ctx context.Context, q wire.VerifyCopiesRequest) (wire.VerifiedCopies, error) {
+	result := wire.VerifiedCopies{Coordinator: s.ID}
+	if !q.Quick {
+		if err := s.readBlobs(ctx, q.After, &result); err != nil || result.Next != "" {
+			return result, err
+		}
+	}
+	s.checking.Lock()
+	defer s.checking.Unlock()
+	f, err := s.findLost(ctx)
+	result.Repaired += f.repaired
+	return result, err
+}
+
+func (s *scrubber) readBlobs(ctx context.Context, after string, result *wire.VerifiedCopies) error {
+	began := time.Now()
+	for hash, err := range s.ownBlobs(after) {
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return err
+		}
+		// The store remembers what it cannot repair, and findLost tries again.
+		if repaired, _ := s.Files.Verify(ctx, hash, byteCounter{&result.Bytes}); repaired {
+			result.Repaired++
+		}
+		if result.Blobs++; time.Since(began) >= stepTime {
+			result.Next = hash
+			break
+		}
+	}
+	return nil
+}
+
+type byteCounter struct{ bytes *int64 }
+
+func (c byteCounter) Write(p []byte) (int, error) {
+	*c.bytes += int64(len(p))
+	return len(p), nil
+}

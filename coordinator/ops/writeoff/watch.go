@@ -1,0 +1,51 @@
+package writeoff
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/support/sleep"
+)
+
+// checkInterval is how often coordinators look for copies of written-off blobs.
+const checkInterval = 2 * time.Second
+
+// reinstateRestored ends the write-off of each blob that is stored again, while this coordinator leads. A repair from a
+// backup can store it, and so can a job that produces the same bytes.
+func (s *Service) reinstateRestored(ctx context.Context) {
+	for sleep.For(ctx, checkInterval) {
+		v := s.State.Read()
+		for _, w := range v.WrittenOffBlobs() {
+			if v.IsErased(w.Hash) {
+				continue
+			}
+			if good, _ := blobs.IsGood(ctx, s.Blobs.Get, w.Hash); !good { // after an error, the next check decides
+				continue
+			}
+			if replicated, _ := s.Blobs.Has(ctx, w.Hash); replicated {
+				s.Log.Info("a blob that was written off is stored again", "hash", w.Hash, "what", w.What)
+				s.Try(ctx, wire.CmdReinstateBlob, wire.ReinstateBlob{Hash: w.Hash})
+			}
+		}
+	}
+}
+
+// removeCorruptCopies deletes this coordinator's corrupt copies of written-off blobs, until ctx ends. No erasure can search
+// them, and they would keep a good copy from being uploaded.
+func (s *Service) removeCorruptCopies(ctx context.Context) {
+	for s.Files != nil && sleep.For(ctx, checkInterval) {
+		for _, w := range s.State.Read().WrittenOffBlobs() {
+			began := time.Now()
+			if err := blobs.Check(ctx, s.Files.Own.Get, w.Hash); !errors.Is(err, lake.ErrCorrupt) {
+				continue
+			}
+			if _, err := s.Files.Own.RemoveUnused(w.Hash, began); err != nil {
+				s.Log.Warn("a corrupt copy of a written-off blob was not removed; retrying", "hash", w.Hash, "error", err)
+			}
+		}
+	}
+}

@@ -1,0 +1,134 @@
+// Package writeoff lets an admin tell the cluster to continue without a blob of which no good copy is left. See DESIGN.md.
+package writeoff
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/blobrefs"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// Config is what the service uses of its coordinator.
+type Config struct {
+	service.Core
+	Files *blobs.Store // nil: all coordinators share one store
+}
+
+// Service writes off blobs, and reinstates those that are stored again.
+type Service struct{ Config }
+
+// New returns what a coordinator runs.
+func New(c Config) service.Service {
+	s := &Service{c}
+	return service.Service{
+		Routes: []service.Route{{Pattern: "POST /v1/blobs/{hash}/write-off", Leader: true, Serve: s.serveWriteOff}},
+		Run:    []func(context.Context){s.removeCorruptCopies},
+		Lead:   []func(context.Context){s.reinstateRestored},
+	}
+}
+
+// maxReasonBytes limits the reason, which is stored in the state and in the audit trail.
+const maxReasonBytes = 1000
+
+func (s *Service) serveWriteOff(w http.ResponseWriter, r *http.Request) error {
+	q, err := service.ReadJSON[wire.WriteOffRequest](r)
+	if err != nil {
+		return err
+	}
+	hash := r.PathValue("hash")
+	switch q.Reason = strings.TrimSpace(q.Reason); {
+	case !lake.ValidHash(hash):
+		return service.Invalid("%q is not the hash of a blob: give all 64 hexadecimal digits, as \"cohort operator verify\" prints them", hash)
+	case q.Reason == "" && !q.DryRun:
+		return service.Invalid("reason is empty: say why the blob is written off, for the audit trail")
+	case len(q.Reason) > maxReasonBytes:
+		return service.Invalid("reason has %d bytes: the maximum is %d", len(q.Reason), maxReasonBytes)
+	}
+	reply, err := s.writeOff(r.Context(), hash, q)
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, reply)
+}
+
+func (s *Service) writeOff(ctx context.Context, hash string, q wire.WriteOffRequest) (reply wire.WriteOffReply, err error) {
+	v := s.State.Read()
+	if err := service.CheckLevel(v, wire.CmdWriteOffBlob); err != nil {
+		return reply, err
+	}
+	for _, done := range v.WrittenOffBlobs() {
+		if done.Hash == hash {
+			return wire.WriteOffReply{Hash: hash, What: done.What, Effects: []string{}, WrittenOff: true}, nil
+		}
+	}
+	var lister blobrefs.Lister
+	all, err := lister.List(ctx, v, s.Blobs.Get)
+	if err != nil {
+		return reply, err
+	}
+	k := slices.IndexFunc(all, func(b blobrefs.Blob) bool { return b.Hash == hash })
+	if k < 0 {
+		return reply, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf(
+			"the cluster does not need a blob %s: \"cohort operator verify\" lists the lost blobs", hash)}
+	}
+	if err := s.checkLost(ctx, hash); err != nil {
+		return reply, err
+	}
+	c := wire.WriteOffBlob{Hash: hash, What: all[k].What, Reason: q.Reason, Outputs: lister.Dependents(hash)}
+	reply = wire.WriteOffReply{Hash: hash, What: c.What, Effects: describeEffects(v, hash, c.Outputs)}
+	if q.DryRun {
+		return reply, nil
+	}
+	if segment, ok := findSegment(v, hash); ok {
+		placeholder, err := attempts.WritePlaceholder(ctx, s.Blobs, segment)
+		if err != nil {
+			return reply, err
+		}
+		if placeholder.Hash == hash {
+			return reply, service.Conflict("blob %s needs no write-off: it had only empty attempts, and was written again", hash)
+		}
+		c.Placeholder = &placeholder
+	}
+	if _, err := s.CommitAs(ctx, access.Of(ctx).Name, wire.CmdWriteOffBlob, c); err != nil {
+		return reply, err
+	}
+	s.Log.Warn("a lost blob was written off", "hash", hash, "what", c.What)
+	reply.WrittenOff = true
+	return reply, nil
+}
+
+// checkLost returns nil only if every coordinator has responded, and none has a good copy of a blob.
+func (s *Service) checkLost(ctx context.Context, hash string) error {
+	if s.Files == nil {
+		return service.Conflict("coordinator %s has no blobs of its own to check", s.ID)
+	}
+	holder, err := s.Files.FindGoodCopy(ctx, hash)
+	switch {
+	case holder != "":
+		return service.Conflict("blob %s is not lost: coordinator %s has a good copy, from which \"cohort operator verify\" repairs the others", hash, holder)
+	case err != nil:
+		return service.Conflict("blob %s is not written off, because a good copy may be left: %v. "+
+			"Start that coordinator, or remove it from the cluster if it is gone for good", hash, err)
+	}
+	return nil
+}
+
+// findSegment returns the segment of the attempt log that is stored in a blob.
+func findSegment(v *state.View, hash string) (wire.AttemptSegment, bool) {
+	for _, s := range v.AttemptSegments(0) {
+		if s.Hash == hash {
+			return s, true
+		}
+	}
+	return wire.AttemptSegment{}, false
+}

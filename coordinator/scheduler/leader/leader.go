@@ -1,0 +1,230 @@
+// Package leader decides for the cluster while its coordinator leads: who runs what, which schedules fire, which
+// deployments move, and which workers are gone.
+package leader
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/gossip"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/panics"
+)
+
+// Config is what the leader uses of its coordinator.
+type Config struct {
+	service.Core
+	Level        int // the newest feature level that the binary knows
+	Coordinators func() []wire.Coordinator
+
+	Events <-chan gossip.Event // of workers and coordinators that come and go; nil: there is no gossip
+	Moved  func()              // called when a coordinator has come or gone
+
+	Live        placement.Live
+	Unreachable func() map[string]bool // replicas that do not answer a gateway, by their tasks
+	Found       <-chan struct{}        // receives a value when there is another one
+}
+
+// Leader is what a coordinator keeps in memory while it leads.
+type Leader struct {
+	*Leadership
+	*Leases
+	*Rounds
+}
+
+// New returns the memory of a coordinator that does not lead yet. A lease lasts for a length of time.
+func New(c *consensus.Node, s *state.Store, lease time.Duration) *Leader {
+	return &Leader{&Leadership{consensus: c}, newLeases(c, s, lease), newRounds()}
+}
+
+// Declare returns what a coordinator runs.
+func (l *Leader) Declare(c Config) service.Service {
+	return service.Service{Run: []func(context.Context){(&loop{Config: c, leader: l, paused: map[int]pausedStep{}}).run}}
+}
+
+// loop makes the leader's decisions.
+type loop struct {
+	Config
+	leader *Leader
+	health placement.Health   // see placement.Rollout
+	moves  placement.Moves    // see placement.MoveReplicas
+	paused map[int]pausedStep // see runStep
+}
+
+// tick is how often the leader looks for expired leases.
+const tick = 250 * time.Millisecond
+
+// run runs until ctx ends. While this node leads, it proposes the leader's commands:
+// whenever the state or the requests change, when a wait ends, and at each tick. Leader or not,
+// it reads the events of gossip.
+func (l *loop) run(ctx context.Context) {
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	due := time.NewTimer(time.Hour)
+	defer due.Stop()
+	defer l.leader.stop()
+	studies := map[string]placement.Looked{} // see placement.Trials
+	rounds := placement.Rounds{}
+	for {
+		changed, ticks := l.State.Changed(), ticker.C // before the state is read, so that no change is missed
+		if l.updateLeadership(ctx) {
+			if wait := l.decide(ctx, studies, rounds); wait > 0 {
+				due.Reset(wait)
+			}
+		} else {
+			clear(rounds)
+			changed = nil // a follower need not wake up for changes: it decides nothing
+			if !l.leader.Leadership.consensus.IsLeader() {
+				ticks = nil // Changes tells when it is elected
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case e := <-l.Events:
+			if e.Member.Role == string(wire.RoleWorker) {
+				l.leader.recordGossip(e.Member.Name, e.Alive)
+			} else {
+				l.Moved()
+			}
+		case <-l.leader.added:
+		case <-l.Found:
+		case <-l.leader.Leadership.consensus.Changes():
+		case <-changed:
+		case <-due.C:
+		case <-ticks:
+		}
+	}
+}
+
+// decide proposes the commands that are due, and returns how long to wait at most before the next call; 0: no limit.
+func (l *loop) decide(ctx context.Context, studies map[string]placement.Looked, rounds placement.Rounds) (wait time.Duration) {
+	noWait := func(step func()) func(context.Context) time.Duration {
+		return func(context.Context) time.Duration { step(); return 0 }
+	}
+	for k, step := range []func(context.Context) time.Duration{
+		noWait(func() { l.expireLeases(ctx) }),
+		noWait(func() { l.raiseFeatureLevel(ctx) }),
+		noWait(func() { l.extendStudies(ctx, studies) }),
+		l.fireSchedules,
+		l.rollOutDeployments,
+		func(ctx context.Context) time.Duration { return l.formRounds(ctx, rounds) },
+		l.moveReplicas,
+		l.placeTasks,
+	} {
+		wait = shorterWait(wait, l.runStep(ctx, k, step))
+	}
+	return wait
+}
+
+// pausedStep is a step of decide that has panicked.
+type pausedStep struct {
+	backoff panics.Backoff
+	until   time.Time
+}
+
+// runStep runs the k-th step of decide. A step that panics is paused while the others continue. The node keeps leading,
+// so that the alert is raised and an operator can stop the job that triggers the panic.
+func (l *loop) runStep(ctx context.Context, k int, step func(context.Context) time.Duration) (wait time.Duration) {
+	paused := l.paused[k]
+	if time.Now().Before(paused.until) {
+		return 0
+	}
+	if panics.Catch(ctx, func() error { wait = step(ctx); return nil }) != nil {
+		paused.until = time.Now().Add(paused.backoff.Next())
+		l.paused[k] = paused
+	}
+	return wait
+}
+
+// updateLeadership reports whether this node leads. When it has just become the leader, it
+// resets what the leader keeps in memory.
+func (l *loop) updateLeadership(ctx context.Context) bool {
+	leads, isNew := l.leader.begin(ctx)
+	if isNew {
+		l.leader.reset()
+		l.health, l.moves = nil, placement.Moves{}
+		l.Log.Info("leads")
+	}
+	return leads
+}
+
+// expireLeases marks the workers whose leases have expired as down, which frees their tasks.
+func (l *loop) expireLeases(ctx context.Context) {
+	l.leader.extendAfterPause()
+	for node, reason := range l.leader.findExpired(l.State.Read()) {
+		if strings.HasPrefix(reason, wire.ReasonLeft) {
+			l.Log.Info("a worker leaves", "worker", node.ID, "reason", reason)
+		} else {
+			l.Log.Warn("worker lost", "worker", node.ID, "reason", reason)
+		}
+		l.Try(ctx, wire.CmdNodeStatus, wire.SetNodeStatus{
+			Node: node.ID, Session: node.Session, Status: wire.NodeDown, Reason: reason,
+		})
+	}
+}
+
+// formRounds proposes the next rounds of elastic stages. It returns how long to wait until the
+// next call, or 0 if only a change of the state or a new request needs one.
+func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Duration {
+	v, now := l.State.Read(), l.leader.now()
+	decisions, next := placement.FormRounds(v, l.leader.pending(v), failed, now)
+	for _, d := range decisions {
+		l.Try(ctx, d.Number, d.Body)
+	}
+	if next == 0 {
+		return 0
+	}
+	return time.Duration(max(next-now, 1)) * time.Millisecond
+}
+
+// extendStudies proposes the next trials of studies, and the end of those that are complete.
+func (l *loop) extendStudies(ctx context.Context, studies map[string]placement.Looked) {
+	for _, d := range placement.Trials(l.State.Read(), studies) {
+		l.Try(ctx, d.Number, d.Body)
+	}
+}
+
+// fireSchedules proposes the firings of schedules and the runs of backfills that are due. It
+// returns how long to wait until the next one is due, or 0 if none is known.
+func (l *loop) fireSchedules(ctx context.Context) time.Duration {
+	now := l.Now().UnixMilli()
+	decisions, next := placement.Due(l.State.Read(), now)
+	for _, d := range decisions {
+		if w, ok := d.Body.(wire.WarnJob); ok {
+			l.Log.Warn("a run is late", "job", w.Job, "warning", w.Warning)
+		}
+		l.Try(ctx, d.Number, d.Body)
+	}
+	if next == 0 {
+		return 0
+	}
+	return time.Duration(next-now) * time.Millisecond
+}
+
+// shorterWait returns the shorter of two waits; 0 means no wait.
+func shorterWait(a, b time.Duration) time.Duration {
+	if a == 0 || b != 0 && b < a {
+		return b
+	}
+	return a
+}
+
+// placeTasks proposes the placement of tasks on workers. It returns how long to wait until a
+// task that is paused can be placed, or 0 if there is none.
+func (l *loop) placeTasks(ctx context.Context) time.Duration {
+	now := l.Now().UnixMilli()
+	decisions, next := placement.Decide(l.State.Read(), now)
+	for _, d := range decisions {
+		l.Try(ctx, d.Number, d.Body)
+	}
+	if next == 0 {
+		return 0
+	}
+	return time.Duration(next-now) * time.Millisecond
+}

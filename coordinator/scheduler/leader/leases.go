@@ -1,0 +1,221 @@
+package leader
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// Leases records when each worker last renewed its lease. It exists only in the leader's memory.
+type Leases struct {
+	consensus *consensus.Node
+	state     *state.Store
+	length    time.Duration
+	erased    atomic.Uint64 // see SetErased
+
+	mu         sync.Mutex           // guards below
+	renewed    map[string]time.Time // node → its last renewal or registration
+	expired    map[string]string    // node → the session whose lease has expired
+	gossipDead map[string]bool      // nodes that gossip has declared dead
+	machines   map[string]wire.MachineUse
+	checked    time.Time // of the last call of extendAfterPause; zero: none since the last reset
+}
+
+func newLeases(c *consensus.Node, s *state.Store, length time.Duration) *Leases {
+	return &Leases{
+		consensus: c, state: s, length: length,
+		renewed: map[string]time.Time{}, expired: map[string]string{}, gossipDead: map[string]bool{},
+		machines: map[string]wire.MachineUse{},
+	}
+}
+
+// SetErased sets the last erasure of students that workers are to follow, see wire.RenewReply.
+func (l *Leases) SetErased(through uint64) { l.erased.Store(through) }
+
+// Length returns how long a lease lasts after a renewal.
+func (l *Leases) Length() time.Duration { return l.length }
+
+// reset gives every worker a full lease. A new leader must do this, since it does not know of
+// the renewals that its predecessor received.
+func (l *Leases) reset() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.renewed)
+	clear(l.expired)
+	clear(l.gossipDead)
+	clear(l.machines)
+	l.checked = time.Time{}
+}
+
+// longestTurn is the longest time between two checks of a leader that is well.
+const longestTurn = 4 * tick
+
+// extendAfterPause must be called before each search for expired leases. If the leader itself did
+// nothing for a while, as a process that was paused, it could not take renewals either, and gives
+// that time back to all workers.
+func (l *Leases) extendAfterPause() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	if pause := now.Sub(l.checked); !l.checked.IsZero() && pause > longestTurn {
+		for id, at := range l.renewed {
+			if at = at.Add(pause); at.After(now) {
+				at = now
+			}
+			l.renewed[id] = at
+		}
+	}
+	l.checked = now
+}
+
+// Registered starts the lease of a worker that has just registered.
+func (l *Leases) Registered(id string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.renewed[id] = time.Now()
+	delete(l.gossipDead, id)
+}
+
+// Renew renews a worker's lease and returns those of its tasks that the state does not assign to
+// it: the worker must stop them. The reply says Gone if the worker must register again, since
+// the state knows no such session or its lease has expired.
+func (l *Leases) Renew(ctx context.Context, id string, r wire.RenewRequest) (wire.RenewReply, error) {
+	if err := l.consensus.VerifyLeader(ctx); err != nil {
+		return wire.RenewReply{}, err
+	}
+	v := l.state.Read()
+	n, ok := v.Node(nil, id)
+	if !ok || n.Session != r.Session || n.Status == wire.NodeDown || !l.renew(id, r.Session) {
+		return wire.RenewReply{Gone: true}, nil
+	}
+	l.recordMachine(id, r.Machine)
+	reply := wire.RenewReply{Lost: []wire.TokenOf{}, Level: v.Level(), Erased: l.erased.Load()}
+	for _, held := range r.Tasks {
+		k, ok := v.Task(nil, held.Task)
+		if !ok || k.Status != wire.Running || k.Node != id || k.Token != held.Token {
+			reply.Lost = append(reply.Lost, held)
+		}
+	}
+	return reply, nil
+}
+
+// renew records a renewal and returns true, unless the session's lease was found to have
+// expired: the command that marks the worker as down is then already on its way.
+func (l *Leases) renew(id, session string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.expired[id] == session {
+		return false
+	}
+	l.renewed[id] = time.Now()
+	delete(l.gossipDead, id)
+	return true
+}
+
+// recordMachine records how busy the machine of a worker is. nil means that it does not know.
+func (l *Leases) recordMachine(id string, use *wire.MachineUse) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if use == nil {
+		delete(l.machines, id)
+		return
+	}
+	l.machines[id] = *use
+}
+
+// Machine returns how busy the machine of a worker is, or nil if that is not known.
+func (l *Leases) Machine(id string) *wire.MachineUse {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if use, ok := l.machines[id]; ok {
+		return &use
+	}
+	return nil
+}
+
+// recordGossip records whether gossip considers a worker to be alive.
+func (l *Leases) recordGossip(id string, alive bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if alive {
+		delete(l.gossipDead, id)
+		return
+	}
+	l.gossipDead[id] = true
+}
+
+// lastRenewal returns when a worker last renewed its lease. If that is not known, a full lease
+// begins now. The caller holds mu.
+func (l *Leases) lastRenewal(id string) time.Time {
+	if _, ok := l.renewed[id]; !ok {
+		l.renewed[id] = time.Now()
+	}
+	return l.renewed[id]
+}
+
+// IsHeld reports whether a worker's lease has not expired.
+func (l *Leases) IsHeld(id string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	at, known := l.renewed[id] // that of a worker which is down is not
+	return known && time.Since(at) < l.length
+}
+
+// gossipMargin is how late the renewal of a worker must be before gossip's report that it is dead
+// is believed. Workers renew their lease after each third of it.
+const gossipMargin = time.Second
+
+// findExpired returns the workers whose leases have expired, each with the reason.
+//
+// If gossip reports a worker as dead, its lease ends early if all of its tasks train together
+// with tasks of other workers, which wait for it. A worker that runs any other task keeps its
+// lease to the end, since it may only be unreachable by gossip and finish the task in time.
+func (l *Leases) findExpired(v *state.View) map[*wire.Node]string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	reasons := map[*wire.Node]string{}
+	for _, n := range v.Nodes(nil) {
+		if n.Status == wire.NodeDown {
+			delete(l.renewed, n.ID)
+			delete(l.expired, n.ID)
+			delete(l.machines, n.ID)
+			continue
+		}
+		silent := time.Since(l.lastRenewal(n.ID))
+		switch {
+		case silent > l.length:
+			reasons[n] = "no renewal for " + silent.Round(100*time.Millisecond).String()
+		case l.gossipDead[n.ID] && silent > l.length/3+gossipMargin && trainsWithOthers(v, n.ID):
+			reasons[n] = "gossip says that it is gone, and it does not renew"
+		default:
+			continue
+		}
+		if n.Status == wire.NodeDraining {
+			reasons[n] = wire.ReasonLeft + ": " + n.Reason
+		}
+		l.expired[n.ID] = n.Session
+	}
+	return reasons
+}
+
+// trainsWithOthers reports whether every task of a worker trains together with tasks of others.
+func trainsWithOthers(v *state.View, node string) bool {
+	for _, k := range v.TasksOf(nil, node) {
+		others := false
+		if s, ok := v.Stage(nil, k.Job, k.Stage); ok && (s.Run == jobfile.Gang || s.Run == jobfile.Elastic) {
+			for o := range v.Held(k.Job, k.Stage) {
+				others = others || o.Node != node
+			}
+		}
+		if !others {
+			return false
+		}
+	}
+	return true
+}

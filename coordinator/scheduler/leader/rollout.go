@@ -1,0 +1,48 @@
+package leader
+
+import (
+	"context"
+	"time"
+
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+)
+
+// rollOutDeployments proposes the next steps of deployments: moves of traffic and the end of
+// replicas. It returns how long to wait until the next step may be due, or 0 if none is known.
+func (l *loop) rollOutDeployments(ctx context.Context) time.Duration {
+	now := l.Now().UnixMilli()
+	decisions, next, health := placement.Rollout(l.State.Read(), now, l.Live, l.health)
+	l.health = health
+	for _, d := range decisions {
+		switch c := d.Body.(type) {
+		case wire.MoveTraffic:
+			l.Log.Info("traffic moves", "model", c.Model, "rollback", c.Rollback, "reason", c.Reason)
+		case wire.StopDeployment:
+			l.Log.Info("replicas end", "model", c.Model, "version", c.Version, "reason", c.Reason)
+		}
+		l.Try(ctx, d.Number, d.Body)
+	}
+	if next == 0 {
+		return 0
+	}
+	return time.Duration(next-now) * time.Millisecond
+}
+
+// moveReplicas proposes which replicas move to other workers. It returns how long to wait until the
+// next move may be due, or 0 if none is known.
+func (l *loop) moveReplicas(ctx context.Context) time.Duration {
+	now := time.Now().UnixMilli()
+	decisions, next, moves := placement.MoveReplicas(l.State.Read(), now, l.Unreachable(), l.moves)
+	l.moves = moves
+	for _, d := range decisions {
+		if c, ok := d.Body.(wire.MoveReplica); ok {
+			l.Log.Info("a replica moves", "replica", c.Replica.Task, "to", c.Node)
+		}
+		l.Try(ctx, d.Number, d.Body)
+	}
+	if next == 0 {
+		return 0
+	}
+	return time.Duration(next-now) * time.Millisecond
+}

@@ -1,0 +1,85 @@
+package placement
+
+import (
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/cron"
+	"cohort/coordinator/wire"
+)
+
+// MostBackfill bounds the runs of a backfill.
+const MostBackfill = 10_000
+
+// belowLive is how much lower the default priority of a backfill is than that of its schedule.
+const belowLive = 50
+
+// BackfillPriority returns the default priority of a backfill of a schedule with the given
+// priority.
+func BackfillPriority(schedule int) int { return max(schedule-belowLive, -100) }
+
+// stepBackfills returns the next step of each backfill that has one now.
+func stepBackfills(v *state.View) []Decision {
+	var all []Decision
+	for _, b := range v.OpenBackfills() {
+		if c, ok := stepBackfill(v, b); ok {
+			all = append(all, Decision{wire.CmdStepBackfill, c})
+		}
+	}
+	return all
+}
+
+// stepBackfill returns the command that counts ended runs and starts the next one, and whether
+// there is anything to do.
+func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
+	c := wire.StepBackfill{ID: b.ID}
+	open := 0
+	for _, id := range b.Active {
+		if j, ok := v.Job(nil, id); ok && !j.Status.Final() {
+			open++
+		}
+	}
+	ended := open < len(b.Active)
+	if b.Next == 0 || open >= b.Parallel || HeldBack(v, b) != nil {
+		return c, ended
+	}
+	zone, err := cron.Zone(b.Zone)
+	if err != nil {
+		return c, ended
+	}
+	times, err := cron.Parse(b.Cron, zone)
+	if err != nil {
+		return c, ended
+	}
+	c.At = b.Next
+	if after := times.Next(c.At); after < b.To {
+		c.Next = after
+	}
+	if c.Job, c.Stages, err = expandAt(wire.Job{
+		ID: b.ID + "-" + cron.Stamp(c.At), Name: b.Schedule, Kind: b.Kind, Priority: b.Priority,
+		Spec: b.Spec, SpecHash: b.SpecHash, At: c.At, Schedule: b.Schedule,
+	}, Run{At: c.At, Backfill: true, Level: v.Level()}); err != nil {
+		c.Error = err.Error()
+	}
+	return c, true
+}
+
+// HeldBack returns a job that is more important than a backfill and has a task without a node,
+// or nil. While there is one, the backfill starts no runs. Priorities alone are not enough: as
+// small runs end one by one, the next ones would take the room that a large gang is waiting for.
+func HeldBack(v *state.View, b *wire.Backfill) *wire.Job {
+	for _, j := range v.OpenJobs() {
+		if j.Priority > b.Priority && hasPendingTask(v, j) {
+			return j
+		}
+	}
+	return nil
+}
+
+// hasPendingTask reports whether a job has a task that could run and has no node.
+func hasPendingTask(v *state.View, j *wire.Job) bool {
+	for s := range v.Ready(j.ID) {
+		for range v.Pending(j.ID, s.Name) {
+			return true
+		}
+	}
+	return false
+}

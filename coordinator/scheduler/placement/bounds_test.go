@@ -1,0 +1,77 @@
+package placement_test
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+	"time"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+)
+
+// Bounds that move with each run are applied by the validation, also when a model is made again.
+// The extraction reads everything, so its settings stay the same.
+func TestBoundsMoveWithTheRuns(t *testing.T) {
+	spec, err := jobfile.ParseSpec("job.yaml", []byte("name: weekly\nkind: pipeline\nsource: {kind: lake, from: run-672h, to: run, lake: {url: /lake}}\nregister: {model: dkt}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const weeks = 4 * 7 * 24 * 3600_000
+	run := placement.Run{At: weeks + 5}
+	made, err := placement.Expand(spec, run)
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, err := placement.Reproduce(spec, run, wire.ModelManifest{Model: "dkt"}, "manifest")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, stages := range [][]wire.Stage{made, again} {
+		var extract wire.ExtractSettings
+		var validate wire.ValidateSettings
+		for name, into := range map[string]any{"extract": &extract, "validate": &validate} {
+			k := slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Name == name })
+			if err := json.Unmarshal(stages[k].Settings, into); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if extract.Source.From != "" || extract.Source.To != "" || validate.From != 5000 || validate.To != (weeks+5)*1000 {
+			t.Errorf("extract %+v, validate %+v", extract.Source, validate)
+		}
+	}
+}
+
+// Windows of calendar days fit together where the clock changes, also in a run that is repeated later.
+func TestWindowsOfDaysGoByTheSchedulesClock(t *testing.T) {
+	spec, err := jobfile.ParseSpec("job.yaml", []byte("name: weekly\nkind: pipeline\nschedule: {cron: '0 3 * * 1', zone: Europe/Berlin}\n"+
+		"source: {kind: lake, from: run-7d, to: run, lake: {url: /lake}}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	line, err := spec.Schedule.Line()
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, hours := int64(0), map[int64]int{}
+	for _, at := range line.Between(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli(), 100) {
+		stages, err := placement.Expand(spec, placement.Run{At: at, Backfill: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		k := slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Name == "validate" })
+		var set wire.ValidateSettings
+		if err := json.Unmarshal(stages[k].Settings, &set); err != nil {
+			t.Fatal(err)
+		}
+		if before != 0 && set.From != before || set.To != at*1000 {
+			t.Errorf("the run for %v reads from %v, the one before read up to %v", time.UnixMilli(at).UTC(), time.UnixMicro(set.From).UTC(), time.UnixMicro(before).UTC())
+		}
+		before = set.To
+		hours[(set.To-set.From)/3600_000_000]++
+	}
+	if hours[167] != 1 || hours[168] != 50 || hours[169] != 1 {
+		t.Errorf("weeks by their hours: %v", hours)
+	}
+}

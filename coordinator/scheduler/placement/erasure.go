@@ -1,0 +1,117 @@
+package placement
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// LearnedModel is a model of which versions have learned from a forgotten student.
+type LearnedModel struct {
+	Name      string
+	Forgotten []*wire.ModelVersion // those versions
+	Current   *wire.ModelVersion   // in production; nil: none
+}
+
+// LearnedModels returns the models that have learned from a forgotten student, and what still has to happen
+// before that can be certified, in words; nothing: all of it has.
+func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedModel, missing []string) {
+	if f.Erased == 0 {
+		missing = append(missing, "files with the student's data are being replaced")
+	}
+	for _, m := range v.Models(nil) {
+		learned := LearnedModel{Name: m.Name}
+		for _, version := range v.Versions(nil, m.Name) {
+			if !version.HasLearned(f) {
+				continue
+			}
+			learned.Forgotten = append(learned.Forgotten, version)
+			if why := whyLearned(v, version); why != "" {
+				missing = append(missing, why)
+			}
+		}
+		if len(learned.Forgotten) == 0 {
+			continue
+		}
+		learned.Current, _ = v.Version(nil, m.Name, m.Production)
+		if c := learned.Current; c != nil && c.Remaining != nil && !c.HasLearned(f) {
+			missing = append(missing, fmt.Sprintf("%s@%d is in production, and is trained again without other students", c.Model, c.Version))
+		}
+		models = append(models, learned)
+	}
+	return models, missing
+}
+
+// whyLearned returns why a version that has learned from a forgotten student still has its weights; empty:
+// it has none.
+func whyLearned(v *state.View, version *wire.ModelVersion) string {
+	ref := fmt.Sprintf("%s@%d", version.Model, version.Version)
+	use := v.VersionInUse(version)
+	switch j, tried := v.Job(nil, version.Remaining.Job); {
+	case !version.HasWeights():
+		return ""
+	case use == "":
+		return fmt.Sprintf("the weights of %s are about to be deleted", ref)
+	case version.Remaining.Dataset == wire.ErasedFile || v.IsWrittenOff(version.Manifest):
+		return fmt.Sprintf("%s %s, and cannot be retrained because its data or its manifest are gone: replace it with a new version", ref, use)
+	case tried && !j.Status.Final():
+		return fmt.Sprintf("%s %s until job %s has trained the next version", ref, use, j.ID)
+	case tried && version.Stage == wire.Production:
+		return fmt.Sprintf("%s %s, and the version that job %s trained has not taken its place: \"cohort job status %s\" says why", ref, use, j.ID, j.ID)
+	}
+	return fmt.Sprintf("%s %s", ref, use)
+}
+
+// DueErasures returns the forgotten students whose certificates can be made now, at most so many.
+func DueErasures(v *state.View, most int) (due []*wire.ForgottenStudent) {
+	for _, f := range v.ForgottenStudents(nil) {
+		if _, made := v.Erasure(nil, f); made || f.Erased == 0 {
+			continue
+		}
+		if _, missing := LearnedModels(v, f); len(missing) == 0 {
+			due = append(due, f)
+		}
+		if len(due) == most {
+			break
+		}
+	}
+	return due
+}
+
+// RemainingEvents is the name of the file of events in job files of certificates.
+const RemainingEvents = "events.csv"
+
+// besideEvents returns the name that an uploaded file had, without its folder, or another one if it is not known.
+func besideEvents(name, otherwise string) string {
+	if name == "" {
+		return otherwise
+	}
+	return filepath.Base(name)
+}
+
+// CheckingJob returns the job file that produces the weights of a version from a file of its events. made is
+// the job that made the version, and m its manifest.
+func CheckingJob(made *wire.Job, m wire.ModelManifest) (string, error) {
+	spec, _, err := ParseStored(made)
+	if err != nil {
+		return "", err
+	}
+	check := jobfile.DefaultSpec()
+	check.Name, check.Kind = m.Model, spec.Kind
+	check.Data, check.Mask, check.Split = spec.Data, spec.Mask, spec.Split
+	check.Data.Events, check.Data.EventsName = RemainingEvents, ""
+	if spec.Split.File != "" {
+		check.Split.File, check.Split.FileName = besideEvents(spec.Split.FileName, "folds.csv"), ""
+	}
+	if spec.Data.Lookup.File != "" {
+		check.Data.Lookup.File, check.Data.Lookup.FileName = besideEvents(spec.Data.Lookup.FileName, "lookup.csv"), ""
+	}
+	check.Validate = jobfile.ValidateSpec{Skew: spec.Validate.Skew} // the data passed the other checks at the time
+	workers, gpu := check.Train.Workers, spec.Train.GPU
+	check.Model, check.Train = m.Spec, m.Train
+	check.Train.Workers, check.Train.GPU = workers, gpu
+	return check.Text()
+}

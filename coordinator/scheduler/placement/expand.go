@@ -1,0 +1,285 @@
+// Package placement makes the leader's decisions: how a job's file becomes a graph of stages,
+// which pending tasks run on which nodes, when schedules fire, and how elastic stages, studies
+// and deployments go on. All of it is pure functions of a state.View and arguments such as the
+// time; the leader proposes the commands that they return.
+package placement
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// Run is what a job's stages depend on besides its file.
+type Run struct {
+	At       int64 // the time that the run is for, Unix milliseconds
+	Backfill bool  // the run is for a past time, so it does not build on other runs, nor they on it
+	Level    int   // the cluster's feature level, which determines the versions of stages; 0 means 1
+}
+
+// Expand returns the stages of a job, each after those that it waits for. It rejects a job that is too large. Only
+// the leader calls it, before it proposes the job, so the limits never affect the replay of a log.
+func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
+	stages, err := expandKind(spec, run)
+	if err != nil {
+		return nil, err
+	}
+	size := spec.SearchSize()
+	for _, s := range stages {
+		size.AddStage(s.Tasks, len(s.After))
+	}
+	if err := size.Check(); err != nil {
+		return nil, err
+	}
+	return stages, nil
+}
+
+// expandKind returns the stages for the job's kind, if the cluster's feature level supports the job.
+func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
+	if run.Level < stagekind.Clocks {
+		spec.Train = spec.Train.WithoutFalling()
+	}
+	if (spec.Model.Kind != "" || spec.Gates.Logistic) && run.Level < stagekind.ModelKinds {
+		return nil, errors.New("model.kind and gates.logistic need the cluster's upgrade to be finished: cohort operator upgrade")
+	}
+	if (spec.Data.HasForms() || spec.Source.HasForms()) && run.Level < stagekind.DataForms || spec.Data.HasNames() && run.Level < stagekind.LocalTimes {
+		return nil, errors.New("data or source has keys that the release before does not know: finish the cluster's upgrade first, with cohort operator upgrade")
+	}
+	if spec.Mastered.Right > 0 && run.Level < stagekind.Clocks {
+		return nil, errors.New("mastered needs the cluster's upgrade to be finished: cohort operator upgrade")
+	}
+	if percent, _ := spec.GPUNeed(); percent > 0 && spec.Model.Kind == jobfile.ReKT && run.Level < stagekind.ReKTOnGPUs {
+		return nil, errors.New("train.gpu for a model of kind rekt needs the cluster's upgrade to be finished: cohort operator upgrade")
+	}
+	if spec.Train.BF16OnCPU() && run.Level < stagekind.BF16OnCPUs {
+		return nil, errors.New("train.precision bf16 with train.gpu none needs the cluster's upgrade to be finished: cohort operator upgrade")
+	}
+	if rules := spec.NamedRules(); len(rules) > 0 && run.Level < stagekind.ReliablePredictions {
+		return nil, fmt.Errorf("%s requires a finished cluster upgrade; run cohort operator upgrade", rules[0])
+	}
+	if spec.Course != "" && run.Level < wire.LevelCourses {
+		return nil, errors.New("course requires a finished cluster upgrade; run cohort operator upgrade")
+	}
+	if trains := spec.Kind == "train" || spec.Kind == "pipeline"; trains && spec.Model.ReadsItems() && spec.Data.Columns.Item == "" &&
+		!strings.HasPrefix(spec.Data.Events, "dataset:") && run.Level < stagekind.ReliablePredictions {
+		return nil, errors.New("model.kind rekt without data.columns.item requires a finished cluster upgrade; run cohort operator upgrade")
+	}
+	switch spec.Kind {
+	case "train":
+		return expandTrain(spec)
+	case "pipeline":
+		return expandPipeline(spec, run)
+	case "import":
+		b := builder{}
+		b.add(importStage(spec))
+		return b.stages, b.err
+	case "graph":
+		return expandGraph(graphNodes(spec), run)
+	}
+	return nil, fmt.Errorf("kind %q is unknown, want train, import, graph or pipeline", spec.Kind)
+}
+
+// Names of inputs and outputs of stages.
+const (
+	events  = "events"
+	folds   = "folds"
+	lookup  = "lookup"
+	dataset = "dataset"
+	shards  = "shards"
+	weights = "weights"
+)
+
+// taskRetries is how often a built-in stage is retried after a failure that its task caused.
+const taskRetries = 2
+
+func expandTrain(spec jobfile.Spec) ([]wire.Stage, error) {
+	b := builder{}
+	data := map[string]string{}
+	if id, ok := strings.CutPrefix(spec.Data.Events, "dataset:"); ok {
+		if spec.Split.File != "" {
+			return nil, errors.New("split.file needs data.events to be a file: fold tables are masked when events are imported")
+		}
+		data[dataset] = id
+	} else {
+		b.add(importStage(spec))
+		data[dataset] = "import/" + dataset
+	}
+	split, inputs := splitSettings(spec, "import")
+	if from := inputs[folds]; from != "" {
+		data[folds] = from
+	}
+	b.add(shardStage(&b, spec, split, data))
+	b.add(trainStage(&b, spec, split, inputs))
+	b.add(testStage(&b, "test", spec, split, inputs))
+	return b.stages, b.err
+}
+
+func trainStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
+	return withGPU(spec, wire.Stage{
+		Name: "train", Kind: stagekind.Train, Run: jobfile.Elastic, Tasks: spec.Train.Workers.Max, Min: spec.Train.Workers.Min, Inputs: inputs,
+		Settings: b.settings(trainSettings(spec, split)),
+	})
+}
+
+// withGPU returns the stage with the GPU share that the job file asks for.
+func withGPU(spec jobfile.Spec, s wire.Stage) wire.Stage {
+	s.GPU, s.OrCPU = spec.GPUNeed()
+	return s
+}
+
+func testStage(b *builder, name string, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
+	tested := map[string]string{weights: "train/" + weights}
+	maps.Copy(tested, inputs)
+	return wire.Stage{
+		Name: name, Kind: stagekind.Test, Inputs: tested,
+		Settings: b.settings(testSettings(spec, split)),
+	}
+}
+
+func trainSettings(spec jobfile.Spec, split wire.Split) wire.TrainSettings {
+	return wire.TrainSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: withoutLayout(spec.Train), Mastered: spec.Mastered}
+}
+
+func testSettings(spec jobfile.Spec, split wire.Split) wire.TestSettings {
+	return wire.TestSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: withoutLayout(spec.Train), Baselines: true}
+}
+
+// withoutLayout leaves out the number of workers and the use of GPUs. They do not change a bit
+// of the result, so the same training with others has the same key and cached result. But in bf16 it
+// matters whether processors train.
+func withoutLayout(t jobfile.TrainSpec) jobfile.TrainSpec {
+	if t.Workers = (jobfile.Workers{}); !t.BF16OnCPU() {
+		t.GPU = ""
+	}
+	return t
+}
+
+// shardStage returns the stage that cuts a dataset into shards. If the model has inputs that are
+// fitted on training students, the stage also depends on the split. Otherwise one set of shards
+// serves every split.
+func shardStage(b *builder, spec jobfile.Spec, split wire.Split, data map[string]string) wire.Stage {
+	s := wire.ShardSettings{MultiSkill: spec.Data.MultiSkill, Shards: spec.Data.Shards, Inputs: spec.Model.Inputs, Items: spec.Model.ReadsItems()}
+	inputs := map[string]string{dataset: data[dataset]}
+	if len(s.Inputs) > 0 {
+		s.Split, inputs = &split, data
+	}
+	return wire.Stage{Name: "shard", Kind: stagekind.Shard, Inputs: inputs, Settings: b.settings(s)}
+}
+
+func importStage(spec jobfile.Spec) wire.Stage {
+	b := builder{}
+	s := wire.ImportSettings{Name: spec.Name, File: spec.Data.EventsName, Columns: spec.Data.Columns, MaskKey: spec.Mask.Key}
+	s.Layout, s.Encoding, s.Lookup = spec.Data.Layout, spec.Data.Encoding, spec.Data.Lookup
+	inputs := map[string]string{events: strings.TrimPrefix(spec.Data.Events, "sha256:")}
+	if spec.Data.Lookup.File != "" {
+		inputs[lookup], s.Lookup.File = strings.TrimPrefix(spec.Data.Lookup.File, "sha256:"), ""
+	}
+	if spec.Split.File != "" {
+		inputs[folds] = strings.TrimPrefix(spec.Split.File, "sha256:")
+		s.FoldFile, s.FoldStudent, s.FoldColumn = spec.Split.FileName, spec.Split.Student, spec.Split.Column
+	}
+	return wire.Stage{Name: "import", Kind: stagekind.Import, Inputs: inputs, Settings: b.settings(s)}
+}
+
+// builder collects stages. add makes a chain, in which each stage waits for the one before.
+type builder struct {
+	stages []wire.Stage
+	err    error
+}
+
+// settings returns the JSON of a stage's settings. An error is collected in b.err.
+func (b *builder) settings(v any) json.RawMessage {
+	text, err := json.Marshal(v)
+	b.err = errors.Join(b.err, err)
+	return text
+}
+
+// add appends a stage with defaults for what is not set.
+func (b *builder) add(s wire.Stage) {
+	if s.Run == "" {
+		s.Run = jobfile.Batch
+	}
+	s.Tasks = max(s.Tasks, 1)
+	if s.Retries == 0 {
+		s.Retries = taskRetries
+	}
+	s.Resources = wire.Resources{Cores: 1}
+	if n := len(b.stages); n > 0 && s.After == nil {
+		s.After = []string{b.stages[n-1].Name}
+	}
+	b.stages = append(b.stages, s)
+}
+
+// expandGraph returns the stages of a job of kind graph, sorted.
+func expandGraph(nodes []jobfile.GraphNode, run Run) ([]wire.Stage, error) {
+	if len(nodes) == 0 {
+		return nil, errors.New("stages is empty: a job of kind graph needs at least one")
+	}
+	stages := make([]wire.Stage, len(nodes))
+	for k, n := range nodes {
+		s, err := graphStage(n, run)
+		if err != nil {
+			return nil, err
+		}
+		stages[k] = s
+	}
+	return sortStages(stages)
+}
+
+// sortStages sorts stages so that each comes after those that it waits for (see jobfile.Order).
+// It refuses names that exist twice, unknown ones, and cycles.
+func sortStages(stages []wire.Stage) ([]wire.Stage, error) {
+	at := make(map[string]int, len(stages))
+	for k, s := range stages {
+		if _, exists := at[s.Name]; exists {
+			return nil, fmt.Errorf("stage %s exists twice", s.Name)
+		}
+		at[s.Name] = k
+	}
+	waits := make([][]int, len(stages))
+	for k, s := range stages {
+		for _, a := range s.After {
+			before, ok := at[a]
+			if !ok {
+				return nil, fmt.Errorf("stage %s waits for %q, which is no stage", s.Name, a)
+			}
+			waits[k] = append(waits[k], before)
+		}
+	}
+	order, inCycle := jobfile.Order(waits)
+	if inCycle >= 0 {
+		return nil, fmt.Errorf("stage %s waits for itself in a circle", stages[inCycle].Name)
+	}
+	sorted := make([]wire.Stage, len(order))
+	for k, n := range order {
+		sorted[k] = stages[n]
+	}
+	return sorted, nil
+}
+
+func graphStage(n jobfile.GraphNode, run Run) (wire.Stage, error) {
+	s := wire.Stage{
+		Name: n.Name, Kind: n.Kind, Run: n.Run, After: n.After, Tasks: max(n.Tasks, 1), Resources: wire.Resources{Cores: 1},
+	}
+	if s.Run == "" {
+		s.Run = jobfile.Batch
+		if stagekind.Of(s.Kind).Service {
+			s.Run = jobfile.Service
+		}
+	}
+	if err := setLimits(&s, n); err != nil {
+		return s, err
+	}
+	if s.Kind == stagekind.Exec {
+		return s, execStage(&s, n.Exec, run)
+	}
+	var err error
+	s.Settings, err = n.KindSettings()
+	return s, err
+}

@@ -1,0 +1,232 @@
+package placement
+
+import (
+	"fmt"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/cron"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// firingLevel is the feature level from which on schedules exist.
+const firingLevel = 2
+
+// grace is how late a firing may be and still count as in time, in milliseconds. It is much
+// longer than a cluster takes to elect a leader.
+const grace = 60_000
+
+// mostFirings bounds the firings in one command.
+const mostFirings = 1000
+
+// Due returns what schedules and backfills have to do at time now, which is the leader's clock
+// in Unix milliseconds. There is at most one command for each, since the next depends on what
+// this one changes. v accepts every command returned. next is the earliest time at which there
+// is more to do, or 0.
+func Due(v *state.View, now int64) (decisions []Decision, next int64) {
+	if v.Level() < firingLevel {
+		return nil, 0
+	}
+	wake := func(at int64) {
+		if at > now && (next == 0 || at < next) {
+			next = at
+		}
+	}
+	for _, s := range v.Schedules(nil) {
+		run := findRunningJob(v, s)
+		if d, ok := warnOfLateRun(s, run, now, wake); ok {
+			decisions = append(decisions, d)
+		}
+		if !s.Paused {
+			wake(s.Next)
+		}
+		if d, ok := fireDue(s, run, now); ok {
+			decisions = append(decisions, d)
+		} else if d, ok := startWaiting(s, run, v.Level()); ok {
+			decisions = append(decisions, d)
+		}
+	}
+	return append(decisions, stepBackfills(v)...), next
+}
+
+// findRunningJob returns the schedule's last run if it has not ended, or nil.
+func findRunningJob(v *state.View, s *wire.Schedule) *wire.Job {
+	j, ok := v.Job(nil, s.Run)
+	if !ok || j.Status.Final() {
+		return nil
+	}
+	return j
+}
+
+// warnOfLateRun warns, once, of a run that should have ended (finish_by). wake is called with
+// its deadline.
+func warnOfLateRun(s *wire.Schedule, run *wire.Job, now int64, wake func(int64)) (Decision, bool) {
+	if run == nil || run.Warning != "" {
+		return Decision{}, false
+	}
+	by := s.When.Deadline(run.At)
+	wake(by)
+	if by == 0 || now < by {
+		return Decision{}, false
+	}
+	text := fmt.Sprintf("goes on %s after the time that it is for (finish_by: %s)", s.When.FinishBy, s.When.FinishBy)
+	return Decision{wire.CmdWarnJob, wire.WarnJob{Job: run.ID, Warning: text}}, true
+}
+
+// fireDue returns the command that records the firings that are due. Those that were missed,
+// since there was no leader at the time, are treated by the catch-up policy.
+func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
+	if s.Paused || s.Next == 0 || s.Next > now {
+		return Decision{}, false
+	}
+	line, err := s.When.Line()
+	if err != nil {
+		return Decision{}, false // only a newer binary knows the time zone; the firing stays due until one leads
+	}
+	due, most := []int64{s.Next}, mostFirings
+	if s.When.Catchup == jobfile.CatchupAll {
+		most = wire.KeepFirings - len(s.Waiting) // the others stay due until some of these have started
+	}
+	after := line.Next(s.Next)
+	for ; after != 0 && after <= now && len(due) < most; after = line.Next(after) {
+		due = append(due, after)
+	}
+	complete := after == 0 || after > now
+	if most <= 0 {
+		return Decision{}, false
+	}
+	c := wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: after}
+	inTime := complete && len(due) == 1 && now-s.Next <= grace
+	switch {
+	case inTime:
+		c.Firings = applyOverlap(s, run, due[0])
+	case s.When.Catchup == jobfile.CatchupAll:
+		for _, at := range due {
+			c.Firings = append(c.Firings, wire.Firing{At: at, By: wire.ByCatchup, State: wire.FiringWaiting})
+		}
+	default:
+		c.Firings = catchUp(s, run, due, complete, now)
+	}
+	return Decision{wire.CmdFireSchedule, c}, true
+}
+
+// catchUp records missed firings. The last one still runs if the policy says so, or if it is not
+// late. complete says that due ends with the newest firing.
+func catchUp(s *wire.Schedule, run *wire.Job, due []int64, complete bool, now int64) []wire.Firing {
+	last := due[len(due)-1]
+	missed := due
+	runLast := complete && (s.When.Catchup == jobfile.CatchupLast || now-last <= grace)
+	if runLast {
+		missed = due[:len(due)-1]
+	}
+	var all []wire.Firing
+	for k, at := range missed[max(0, len(missed)-wire.KeepFirings):] {
+		f := wire.Firing{At: at, By: wire.ByCron, State: wire.FiringMissed, Reason: "nobody led at that time (catchup: " + s.When.Catchup + ")"}
+		if more := len(missed) - wire.KeepFirings; k == 0 && more > 0 {
+			f.Reason += fmt.Sprintf("; so were %d before it", more)
+		}
+		all = append(all, f)
+	}
+	switch {
+	case runLast && now-last <= grace:
+		all = append(all, applyOverlap(s, run, last)...)
+	case runLast:
+		made := applyOverlap(s, run, last)
+		made[len(made)-1].By = wire.ByCatchup
+		all = append(all, made...)
+	}
+	return all
+}
+
+// applyOverlap returns what becomes of a new firing if the run before has not ended, and of
+// waiting firings that it replaces.
+func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
+	f := wire.Firing{At: at, By: wire.ByCron, State: wire.FiringWaiting}
+	if run == nil && len(s.Waiting) == 0 {
+		return []wire.Firing{f}
+	}
+	if countKeptFirings(s) >= wire.KeepFirings { // they were caught up under another policy
+		f.State, f.Reason = wire.FiringSkipped, fmt.Sprintf("%d firings wait already", wire.KeepFirings)
+		return []wire.Firing{f}
+	}
+	switch s.When.Overlap {
+	case jobfile.OverlapQueue:
+		var all []wire.Firing
+		for _, w := range s.Waiting {
+			if w.By == wire.ByCron {
+				w.State, w.Reason = wire.FiringSkipped, "a newer firing took its place in the queue (overlap: queue)"
+				all = append(all, w)
+			}
+		}
+		return append(all, f)
+	case jobfile.OverlapStop:
+		return []wire.Firing{f}
+	}
+	f.State, f.Reason = wire.FiringSkipped, "runs before it wait (overlap: skip)"
+	if run != nil {
+		f.Reason = run.ID + " goes on (overlap: skip)"
+	}
+	return []wire.Firing{f}
+}
+
+// countKeptFirings counts the waiting firings that a new one does not replace.
+func countKeptFirings(s *wire.Schedule) int {
+	n := 0
+	for _, w := range s.Waiting {
+		if w.By != wire.ByCron || s.When.Overlap != jobfile.OverlapQueue {
+			n++
+		}
+	}
+	return n
+}
+
+// startWaiting starts the first of the waiting firings, if it may start now.
+func startWaiting(s *wire.Schedule, run *wire.Job, level int) (Decision, bool) {
+	if len(s.Waiting) == 0 {
+		return Decision{}, false
+	}
+	f := s.Waiting[0]
+	if s.Paused && f.By != wire.ByTrigger {
+		return Decision{}, false
+	}
+	c := wire.StartRun{Schedule: s.Name, At: f.At, By: f.By}
+	if run != nil {
+		// Firings that are caught up run one after the other; otherwise each would stop the one
+		// before.
+		if s.When.Overlap != jobfile.OverlapStop || f.By == wire.ByCatchup {
+			return Decision{}, false
+		}
+		c.Stop = run.ID
+	}
+	var err error
+	if c.Job, c.Stages, err = RunOf(s, f, level); err != nil {
+		c.Error = err.Error()
+	}
+	return Decision{wire.CmdStartRun, c}, true
+}
+
+// RunOf returns the job of a firing and its stages. Its id is the schedule's name and the
+// firing's time, so that no firing can start two jobs. level is the feature level that
+// determines the versions of its stages.
+func RunOf(s *wire.Schedule, f wire.Firing, level int) (wire.Job, []wire.Stage, error) {
+	prefix := ""
+	if f.By == wire.ByTrigger {
+		prefix = "t"
+	}
+	return expandAt(wire.Job{
+		ID: s.Name + "-" + prefix + cron.Stamp(f.At), Name: s.Name, Kind: s.Kind, Priority: s.Priority,
+		Spec: s.Spec, SpecHash: s.SpecHash, At: f.At, Schedule: s.Name,
+	}, Run{At: f.At, Level: level})
+}
+
+// expandAt parses the job's file and returns the job with its stages.
+func expandAt(j wire.Job, run Run) (wire.Job, []wire.Stage, error) {
+	s, err := Submit(j.Spec, run)
+	if err != nil {
+		return j, nil, err
+	}
+	if s.Text != j.Spec {
+		j.Spec, j.SpecHash = s.Text, s.Hash()
+	}
+	return j, s.Stages, nil
+}

@@ -1,0 +1,92 @@
+package placement_test
+
+import (
+	"strings"
+	"testing"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// nodeWithCapabilities registers a worker with one GPU for each compute capability.
+func (c *cluster) nodeWithCapabilities(id string, capabilities ...float64) {
+	n := wire.Node{ID: id, Session: "s", Resources: wire.Resources{Cores: 8, MemoryMB: 1 << 20}, Stages: stagekind.Versions()}
+	for k, capability := range capabilities {
+		n.Resources.GPUs[k] = 100
+		n.GPUs = append(n.GPUs, wire.GPU{Name: "card", Capability: capability})
+	}
+	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
+}
+
+// trainingStage returns the training stage of a job file with these overrides, ready to run.
+func trainingStage(t *testing.T, set ...string) wire.Stage {
+	t.Helper()
+	spec, err := jobfile.ParseSpec("job.yaml", []byte("name: n\ndata: {events: e.csv}\n"), set...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stages, err := placement.Expand(spec, placement.Run{Level: wire.FeatureLevel})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := stages[2]
+	s.After, s.Inputs = nil, nil
+	return s
+}
+
+func TestDecide_GrantsOnlyGPUsThatCanRunTheTask(t *testing.T) {
+	waits := [2]int{-1}
+	for name, tc := range map[string]struct {
+		set          string
+		capabilities []float64
+		want         [2]int
+	}{
+		"bf16 skips an older GPU":       {"train.precision=bf16", []float64{8.9, 9}, [2]int{0, 100}},
+		"bf16 runs on a newer GPU":      {"train.precision=bf16", []float64{12}, [2]int{100, 0}},
+		"bf16 waits":                    {"train.precision=bf16", []float64{8, 8.6}, waits},
+		"unreported capability":         {"train.precision=bf16", []float64{0}, [2]int{100, 0}},
+		"fp32 runs on an older GPU":     {"train.gpu=0.5", []float64{7}, [2]int{50, 0}},
+		"fp32 waits below the minimum":  {"train.gpu=0.5", []float64{6.1}, waits},
+		"auto falls back to the CPU":    {"train.gpu=auto", []float64{6.1}, [2]int{0, 0}},
+		"bf16 on the CPU needs nothing": {"train={precision: bf16, gpu: none}", []float64{8}, [2]int{0, 0}},
+	} {
+		c := newCluster(t)
+		c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+		c.nodeWithCapabilities("w", tc.capabilities...)
+		c.submit("j", 0, trainingStage(t, tc.set))
+		c.decide()
+		c.expect(name, tc.want, c.gpus("j"))
+	}
+}
+
+func TestJobView_NamesTheMissingCapabilityUntilAWorkerHasIt(t *testing.T) {
+	c := newCluster(t)
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.nodeWithCapabilities("ampere", 8, 8.6)
+	c.submit("j", 0, trainingStage(t, "train.precision=bf16"))
+	c.decide()
+	j, _ := c.s.Read().Job(nil, "j")
+	view := state.JobView(c.s.Read(), nil, j, state.AllStages)
+	for _, reason := range []string{view.Reason, view.Stages[0].Reason} {
+		for _, want := range []string{"9.0", "bf16", "ampere", "8.6"} {
+			if !strings.Contains(reason, want) {
+				t.Errorf("got reason %q, want %q in it", reason, want)
+			}
+		}
+	}
+	c.nodeWithCapabilities("hopper", 9)
+	c.decide()
+	c.expect("the new worker's GPU", [2]int{100, 0}, c.gpus("j"))
+}
+
+func TestRegisterNode_StoresNoCapabilityBeforeTheUpgrade(t *testing.T) {
+	c := newCluster(t)
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelSafeguards - 1})
+	c.nodeWithCapabilities("w", 8)
+	if n, _ := c.s.Read().Node(nil, "w"); n.GPUs[0].Capability != 0 {
+		t.Errorf("got capability %v, want none", n.GPUs[0].Capability)
+	}
+}

@@ -1,0 +1,108 @@
+package placement_test
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// submitAsCLI submits a job file with its defaults written out, as the CLI does.
+func submitAsCLI(t *testing.T, file string, level int) placement.Submission {
+	t.Helper()
+	spec, err := jobfile.ParseSpec("job.yaml", []byte(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := spec.Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := placement.Submit(text, placement.Run{Level: level})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestSubmit_ChoosesLengthOnlyIfTheFileSetsNoEpochs(t *testing.T) {
+	const level = stagekind.ReliablePredictions
+	for _, c := range []struct {
+		train            string
+		level, maxEpochs int
+	}{
+		{"{}", level, 27},
+		{"{length: auto}", level, 27},
+		{"{}", level - 1, 6},
+		{"{epochs: 6}", level, 6},
+		{"{epochs: 2}", level, 2},
+		{"{length: fixed}", level, 6},
+		{"{schedule: constant}", level, 200},
+	} {
+		s := submitAsCLI(t, rektFile+"train: "+c.train, c.level)
+		stored, _, err := placement.ParseStored(&wire.Job{Spec: s.Text})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.Spec.Train.MaxEpochs(); got != c.maxEpochs || stored.Train != s.Spec.Train {
+			t.Errorf("%+v: got at most %d epochs; submitted %+v, stored %+v", c, got, s.Spec.Train, stored.Train)
+		}
+		if c.level < level && strings.Contains(s.Text, "length:") {
+			t.Errorf("level %d: the file has a key that the previous release rejects:\n%s", c.level, s.Text)
+		}
+	}
+}
+
+func TestSubmit_KeepsSixEpochsForAnEarlierJobWithoutEpochs(t *testing.T) {
+	stored, _, err := placement.ParseStored(&wire.Job{Spec: rektFile})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := stored.WithEarlierRules().Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	again := submitAsCLI(t, text, stagekind.ReliablePredictions).Spec
+	if a, b := stored.Train.MaxEpochs(), again.Train.MaxEpochs(); a != 6 || b != 6 {
+		t.Errorf("got at most %d epochs as stored and %d when submitted again, want 6", a, b)
+	}
+}
+
+func TestSubmit_RejectsContradictionsOfLength(t *testing.T) {
+	for _, file := range []string{
+		rektFile + "train: {length: auto, epochs: 6}",
+		rektFile + "train: {length: auto, schedule: cosine}",
+		rektFile + "train: {length: long}",
+		strings.Replace(rektFile, "rekt", "dkt", 1) + "train: {length: auto}",
+	} {
+		_, err := placement.Submit(file, placement.Run{Level: stagekind.ReliablePredictions})
+		if err == nil || !strings.Contains(err.Error(), "train.length") {
+			t.Errorf("got %v, want an error about train.length for:\n%s", err, file)
+		}
+	}
+}
+
+func TestSubmit_ChoosesLengthOnceForTrialsAndFolds(t *testing.T) {
+	file := rektFile + "cross_validate: {folds: 2}\ntune: {trials: 2, space: {train.lr: {values: [0.01, 0.02]}}}\n"
+	stages := map[string]wire.Stage{}
+	for _, s := range submitAsCLI(t, file, stagekind.ReliablePredictions).Stages {
+		stages[s.Name] = s
+	}
+	var search wire.TuneSettings
+	if err := json.Unmarshal(stages[jobfile.StudyStage].Settings, &search); err != nil {
+		t.Fatal(err)
+	}
+	if got := search.Train.Train.MaxEpochs(); got != 6 {
+		t.Errorf("trials train at most %d epochs, want 6", got)
+	}
+	for k := 1; k <= 2; k++ {
+		if fold := stages[jobfile.FoldStage(k)]; fold.Inputs["length"] != "train/length" || !slices.Contains(fold.After, "train") {
+			t.Errorf("fold %d has inputs %v after %v, want the length of stage train", k, fold.Inputs, fold.After)
+		}
+	}
+}

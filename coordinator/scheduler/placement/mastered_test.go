@@ -1,0 +1,48 @@
+package placement_test
+
+import (
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// The training and the version know of a promise of mastery. Trials and folds do without, so that they are the same as before.
+func TestOnlyTheModelItselfPromisesMastery(t *testing.T) {
+	t.Parallel()
+	file := `name: a
+kind: pipeline
+data: {events: "sha256:` + strings.Repeat("ab", 32) + `", columns: {student: u, item: i, skill: s, correct: c, time: t}}
+model: {kind: rekt}
+register: {model: m}
+cross_validate: {folds: 2}
+tune: {trials: 2, space: {train.lr: {low: 0.001, high: 0.01}}}
+`
+	for _, promised := range []bool{true, false} {
+		if promised {
+			file += "mastered: {right: 0.85}\n"
+		} else {
+			file = strings.ReplaceAll(file, "mastered: {right: 0.85}\n", "")
+		}
+		spec, err := jobfile.ParseSpec("job.yaml", []byte(file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		stages, err := placement.Expand(spec, placement.Run{Level: wire.FeatureLevel})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range stages {
+			want := promised && (s.Name == "train" || s.Name == "register")
+			if got := strings.Contains(string(s.Settings), `"mastered"`); got != want {
+				t.Errorf("promised %t, stage %s: %s", promised, s.Name, s.Settings)
+			}
+		}
+		if _, err := placement.Expand(spec, placement.Run{Level: stagekind.Clocks - 1}); (err != nil) != promised {
+			t.Errorf("promised %t, before the upgrade: %v", promised, err)
+		}
+	}
+}

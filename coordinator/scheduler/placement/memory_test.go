@@ -1,0 +1,125 @@
+package placement_test
+
+import (
+	"slices"
+	"testing"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/memory"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// sized adds a worker with 8 cores and that many GB of memory.
+func (c *cluster) sized(id string, gb int64) {
+	c.t.Helper()
+	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
+		ID: id, Session: "s", Stages: stagekind.Versions(), Resources: wire.Resources{Cores: 8, MemoryMB: gb << 10},
+	}})
+}
+
+// dataset makes a dataset known.
+func (c *cluster) dataset(id string, events int64) {
+	c.t.Helper()
+	c.node("importer", 1)
+	c.submit("import-"+id, 0, stage("import", jobfile.Batch, 1))
+	c.decide()
+	for _, k := range c.running() {
+		c.apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token, Dataset: &wire.Dataset{ID: id, Events: events, Skills: 100}})
+	}
+	c.apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "importer", Status: wire.NodeDown})
+}
+
+// train submits a training on a dataset.
+func (c *cluster) train(job, dataset string) {
+	c.t.Helper()
+	spec := jobfile.DefaultSpec()
+	spec.Name, spec.Kind, spec.Data.Events, spec.Train.Workers = job, "train", "dataset:"+dataset, jobfile.Workers{Min: 1, Max: 1}
+	stages, err := placement.Expand(spec, placement.Run{Level: c.s.Read().Level()})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.submit(job, 0, stages...)
+}
+
+// where lists the tasks that run, each with its node.
+func (c *cluster) where() (all []string) {
+	for _, k := range c.running() {
+		all = append(all, k.ID+" on "+k.Node)
+	}
+	slices.Sort(all)
+	return all
+}
+
+func (c *cluster) runs(when string, want ...string) {
+	c.t.Helper()
+	c.decide()
+	if got := c.where(); !slices.Equal(got, want) {
+		c.t.Errorf("%s: %v run, want %v", when, got, want)
+	}
+}
+
+func (c *cluster) reason(job string) string {
+	v := c.s.Read()
+	j, _ := v.Job(nil, job)
+	return state.JobView(v, nil, j, state.AllStages).Reason
+}
+
+func TestTwoBigTasksDoNotLandOnOneMachine(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.dataset("large", 100e6)
+	c.dataset("small", 1e5)
+	c.sized("a", 6)
+	c.train("one", "large")
+	c.train("two", "large")
+	c.train("tiny", "small")
+	c.runs("one machine", "one/shard/0 on a", "tiny/shard/0 on a")
+	if got, want := c.s.Read().Waiting("two")[0].Reason, "waits for a worker with free cores and 3929 MB of free memory"; got != want {
+		t.Errorf("the second one %s, want %s", got, want)
+	}
+	c.sized("b", 6)
+	c.runs("two machines", "one/shard/0 on a", "tiny/shard/0 on a", "two/shard/0 on b")
+	c.finish()
+	c.runs("trainings", "one/train/0 on a", "tiny/train/0 on a", "two/train/0 on b")
+}
+
+func TestAJobThatFitsNowhereSaysSoAndStartsWhenItDoes(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.dataset("large", 100e6)
+	c.sized("w1", 1)
+	c.sized("w2", 2)
+	c.train("big", "large")
+	c.runs("small machines")
+	const want = "stage shard needs about 3.8 GB of memory, the largest worker w2 has 2.0 GB: start a larger one, and the job goes on"
+	if got := c.reason("big"); got != want {
+		t.Errorf("the job waits because:\n%s, want\n%s", got, want)
+	}
+	c.sized("w3", 12)
+	c.runs("a large machine", "big/shard/0 on w3")
+	if got := c.reason("big"); got != "" {
+		t.Errorf("it runs, and says: %s", got)
+	}
+	c.apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "w3", Status: wire.NodeDown})
+	c.sized("unknown", 0) // as on a system that does not tell its memory
+	c.runs("a machine of unknown size", "big/shard/0 on unknown")
+}
+
+// Replicas of the release before would place the same tasks.
+func TestEstimatesCountOnceTheUpgradeIsFinished(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: memory.Level - 1})
+	c.dataset("large", 100e6)
+	c.sized("a", 1)
+	c.train("one", "large")
+	c.runs("before", "one/shard/0 on a")
+	if k := c.running()[0]; k.Granted.MemoryMB != 0 || c.reason("one") != "" {
+		t.Errorf("granted %+v, %s", k.Granted, c.reason("one"))
+	}
+}

@@ -1,0 +1,169 @@
+package placement_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// moving is a cluster that serves one version with two replicas, and whose leader decides every second.
+type moving struct {
+	*cluster
+	moves       placement.Moves
+	unreachable map[string]bool
+	loading     bool // new replicas never get ready
+	commands    int  // that moved replicas so far
+	fewest      int  // ready replicas, since all were ready
+}
+
+// deployTo serves a version on those of two nodes that are named.
+func deployTo(t *testing.T, nodes ...string) (*moving, *traffic) {
+	t.Helper()
+	h := newTraffic(t, 1)
+	for _, n := range []string{"n1", "n2"} {
+		if !slices.Contains(nodes, n) {
+			h.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: n, Status: wire.NodeDown})
+		}
+	}
+	h.start(1, jobfile.DefaultDeploy())
+	h.pass(2 * time.Second)
+	if h.deployment().Status != wire.Live {
+		t.Fatalf("not live: %+v", h.deployment())
+	}
+	return &moving{cluster: h.cluster, unreachable: map[string]bool{}, fewest: 2}, h
+}
+
+// on returns how many replicas run on each node, such as "n1 2".
+func (m *moving) on() string {
+	var parts []string
+	for _, n := range m.s.Read().Nodes(nil) {
+		if k := len(m.s.Read().TasksOf(nil, n.ID)); k > 0 {
+			parts = append(parts, fmt.Sprint(n.ID, " ", k))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// pass lets a time go by, in steps of a second.
+func (m *moving) pass(h *traffic, d time.Duration) {
+	m.t.Helper()
+	for end := m.now + d.Milliseconds(); m.now < end; m.now += 1000 {
+		var decisions []placement.Decision
+		decisions, _, m.moves = placement.MoveReplicas(m.s.Read(), m.now, m.unreachable, m.moves)
+		for _, d := range decisions {
+			m.must(d.Number, d.Body)
+			m.commands++
+		}
+		m.decide()
+		if !m.loading {
+			h.ready()
+		}
+		m.fewest = min(m.fewest, len(m.s.Read().Replicas(rasch)[1]))
+	}
+}
+
+func (m *moving) wants(when, want string) {
+	m.t.Helper()
+	if got := m.on(); got != want {
+		m.t.Errorf("%s: replicas are on %q, want %q", when, got, want)
+	}
+}
+
+func TestReplicasSpreadAgain(t *testing.T) {
+	m, h := deployTo(t, "n1")
+	m.pass(h, time.Minute)
+	m.wants("with one node", "n1 2")
+	m.node("n2", 4)
+	m.pass(h, 4*time.Second)
+	m.wants("a node that has just come", "n1 2")
+	m.loading = true
+	m.pass(h, time.Minute)
+	m.wants("while the new one loads", "n1 2, n2 1")
+	m.loading = false
+	m.pass(h, 5*time.Second)
+	m.wants("afterwards", "n1 1, n2 1")
+	moves := m.commands
+	m.node("n3", 4)
+	m.pass(h, time.Hour)
+	m.wants("with a third node", "n1 1, n2 1")
+	if m.commands != moves || moves != 2 || m.fewest != 2 {
+		t.Errorf("%d commands, then %d; at least %d replicas were ready", moves, m.commands, m.fewest)
+	}
+}
+
+// A worker that comes and goes gets its replica back after ever longer times.
+func TestAFlappingNodeIsGivenFewReplicas(t *testing.T) {
+	m, h := deployTo(t, "n1", "n2")
+	given := 0
+	const flaps = 60
+	for k := range flaps {
+		m.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "n2", Status: wire.NodeDown})
+		m.pass(h, 5*time.Second)
+		m.wants("without n2", "n1 2")
+		m.must(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
+			ID: "n2", Session: fmt.Sprint(k), Resources: wire.Resources{Cores: 4, MemoryMB: 1000}, Stages: stagekind.Versions(),
+		}})
+		m.pass(h, time.Minute)
+		if m.on() != "n1 2" {
+			given++
+		}
+	}
+	if given == 0 || given > 5 {
+		t.Errorf("a node that stays for a minute was given a replica %d of %d times, want 1 to 5", given, flaps)
+	}
+	m.pass(h, 15*time.Minute)
+	m.wants("once it stays", "n1 1, n2 1")
+}
+
+func TestADrainedNodeIsLeftByItsReplicas(t *testing.T) {
+	m, h := deployTo(t, "n1")
+	drain := func(node string) {
+		m.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: node, Status: wire.NodeDraining, Reason: "drained by ann"})
+	}
+	reason := func(node string) string {
+		n, _ := m.s.Read().Node(nil, node)
+		return state.DrainReason(m.s.Read(), nil, n)
+	}
+	drain("n1")
+	m.pass(h, time.Minute)
+	m.wants("with nowhere to go", "n1 2")
+	if got := reason("n1"); !strings.HasPrefix(got, "drained by ann; replicas serve on until other workers can take them: ") {
+		t.Errorf("the node says %q", got)
+	}
+	m.node("n2", 4)
+	m.loading = true
+	m.pass(h, time.Minute)
+	m.wants("while the first one loads", "n1 2, n2 1")
+	m.loading = false
+	m.pass(h, 10*time.Second)
+	m.wants("afterwards", "n2 2")
+	if got := reason("n1"); got != "drained by ann" || m.fewest != 2 {
+		t.Errorf("the empty node says %q; at least %d replicas were ready, want 2", got, m.fewest)
+	}
+}
+
+// Nobody reaches the only node with replicas, whose lease goes on: another one starts at once, and no
+// lease has to end for it.
+func TestUnreachableReplicasAreReplacedAtOnce(t *testing.T) {
+	m, h := deployTo(t, "n1")
+	m.node("n2", 4)
+	for _, addr := range m.s.Read().Replicas(rasch)[1] {
+		m.unreachable[addr] = true
+		if len(m.unreachable) == 1 {
+			m.pass(h, 2*time.Second)
+			m.wants("while one answers", "n1 2")
+		}
+	}
+	m.pass(h, time.Second)
+	m.wants("at once", "n1 2, n2 1")
+	m.pass(h, time.Second)
+	m.wants("as soon as it serves", "n1 1, n2 1")
+}

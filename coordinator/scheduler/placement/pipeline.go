@@ -1,0 +1,170 @@
+package placement
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/settings"
+)
+
+// expandPipeline returns the stages of a pipeline: extract → validate → features, shard → train
+// → evaluate, and what the file adds to them. Features are made in parallel with the training. A
+// model that has a name is registered, and promoted if the file says so.
+func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
+	b := builder{}
+	b.addAfter(extractStage(&b, spec, run))
+	b.addAfter(validateStage(&b, spec, run), "extract")
+	split, inputs := splitSettings(spec, "extract")
+	b.addAfter(featuresStage(&b, spec, run, split), "validate")
+	data := map[string]string{dataset: "validate/" + dataset}
+	if from := inputs[folds]; from != "" {
+		data[folds] = from
+	}
+	b.addAfter(shardStage(&b, spec, split, data), "validate")
+	after := b.addStudy(spec, split, inputs)
+	b.addAfter(trainStage(&b, spec, split, inputs), after)
+	b.addModelStages(spec, run, split, inputs)
+	b.addFolds(spec, split, data, inputs, after)
+	for _, n := range graphNodes(spec) {
+		s, err := graphStage(n, run)
+		b.err = errors.Join(b.err, err)
+		b.stages = append(b.stages, s)
+	}
+	if b.err != nil {
+		return nil, b.err
+	}
+	for k := range b.stages {
+		s := &b.stages[k]
+		s.Fresh = spec.Fresh
+		if s.Kind != stagekind.Exec && stagekind.Of(s.Kind).Reusable {
+			// Whether a command's result is cached depends on its inputs and outputs, see
+			// execStage.
+			s.Version = run.version(s.Kind)
+		}
+		if run.Backfill {
+			s.Line = ""
+		}
+	}
+	return sortStages(b.stages)
+}
+
+// version returns the version that a kind's stages have in the run.
+func (r Run) version(k stagekind.Kind) int { return stagekind.VersionAt(k, max(r.Level, 1)) }
+
+// addAfter adds a stage that waits for the stages named.
+func (b *builder) addAfter(s wire.Stage, after ...string) {
+	if s.After = after; after == nil {
+		s.After = []string{}
+	}
+	b.add(s)
+}
+
+// sourceRetries is enough for an outage of a source of about two minutes, as the pauses double
+// up to one minute.
+const sourceRetries = 7
+
+// extractStage returns the stage that reads events from a file or a source.
+func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
+	from := importStage(spec)
+	var in wire.ImportSettings
+	b.err = errors.Join(b.err, json.Unmarshal(from.Settings, &in))
+	s := wire.Stage{Name: "extract", Kind: stagekind.Extract, Inputs: from.Inputs}
+	set := wire.ExtractSettings{ImportSettings: in, Source: spec.Source}
+	// Time bounds that move with each run are applied by the validate stage. The extraction reads
+	// events outside them too, so that the next run can build on it.
+	if set.Source.To == jobfile.Run {
+		set.Source.To = ""
+	}
+	if _, moves := jobfile.ParseWindow(set.Source.From); moves {
+		set.Source.From = ""
+	}
+	if spec.Source.Kind == settings.Attempts {
+		set.Attempts.Course = spec.Course
+		if spec.KeepHistory {
+			set.Attempts.HistoryOf = spec.Register.Model
+		}
+	}
+	s.Settings = b.settings(set)
+	if spec.Source.Kind == "" {
+		return s
+	}
+	delete(s.Inputs, events)
+	s.Retries = sourceRetries
+	// The series does not depend on the stage's version: what was read before may be gone from
+	// the source.
+	sum := sha256.Sum256(append([]byte{1}, s.Settings...))
+	s.Line = "extract/" + spec.Name + "/" + hex.EncodeToString(sum[:8])
+	if !spec.Fresh && !run.Backfill {
+		s.Inputs["base"] = "~extraction"
+	}
+	return s
+}
+
+// validateStage returns the stage that checks the extracted events and makes the dataset.
+func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
+	set := wire.ValidateSettings{Name: spec.Name, Spec: spec.Validate, Columns: spec.Data.Columns}
+	if spec.Source.Kind == settings.Attempts {
+		// Some attempts have these fields, and a job file can't leave them out.
+		set.Columns.Item, set.Columns.Elapsed = "", ""
+	}
+	setMovingBounds(&set, spec, run)
+	s := wire.Stage{
+		Name: "validate", Kind: stagekind.Validate, Line: "validate/" + spec.Name,
+		Inputs: map[string]string{"extraction": "extract/extraction"}, Settings: b.settings(set),
+	}
+	if spec.Validate.Drift && !run.Backfill {
+		s.Inputs["reference"] = "^profile"
+	}
+	return s
+}
+
+// setMovingBounds sets the time bounds that move with each run, in Unix microseconds.
+func setMovingBounds(set *wire.ValidateSettings, spec jobfile.Spec, run Run) {
+	if from, moves := spec.WindowStart(run.At); moves {
+		set.From = from * 1000
+	}
+	if run.Backfill || spec.Source.To == jobfile.Run {
+		set.To = run.At * 1000
+	}
+}
+
+// featuresStage returns the stage that computes the feature set.
+func featuresStage(b *builder, spec jobfile.Spec, run Run, split wire.Split) wire.Stage {
+	set := wire.FeaturesSettings{Name: spec.Name, Spec: spec.Features, Split: split}
+	switch cut := spec.Features.Cut; {
+	case cut == jobfile.Run:
+		set.Cut = run.At * 1000
+	case cut != "":
+		t, err := jobfile.ParseBound(cut)
+		b.err = errors.Join(b.err, err)
+		set.Cut = t.UnixMicro()
+	}
+	s := wire.Stage{
+		Name: "features", Kind: stagekind.Features, Line: "features/" + spec.Name,
+		Inputs: map[string]string{dataset: "validate/" + dataset}, Settings: b.settings(set),
+	}
+	if !run.Backfill {
+		s.Inputs["base"] = "~features"
+	}
+	if spec.Split.File != "" {
+		s.Inputs[folds] = "extract/" + folds
+	}
+	return s
+}
+
+// splitSettings returns how students are split, and the inputs of the stages that need the
+// split. from is the stage that a file of folds comes from.
+func splitSettings(spec jobfile.Spec, from string) (wire.Split, map[string]string) {
+	split := wire.Split{Column: spec.Split.Column, Test: spec.Split.Test, Valid: spec.Split.Valid, Seed: spec.Split.Seed}
+	inputs := map[string]string{shards: "shard/" + shards}
+	if spec.Split.File != "" {
+		split.File = folds
+		inputs[folds] = from + "/" + folds
+	}
+	return split, inputs
+}

@@ -1,0 +1,99 @@
+package placement
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"maps"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// Names of stages, inputs and outputs that follow the training.
+const (
+	evaluate   = "evaluate"
+	register   = "register"
+	report     = "report"
+	manifest   = "manifest"
+	extraction = "extraction"
+	features   = "features"
+	cross      = "cross"
+	production = "production"
+)
+
+// addModelStages adds what follows the training. A model without a name is only tested.
+// Otherwise it is evaluated against the one in production, registered and, if the file says so,
+// promoted. The model of a backfill is registered but not promoted, since it is for a past time.
+func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, inputs map[string]string) {
+	if spec.Register.Model == "" {
+		b.addAfter(testStage(b, evaluate, spec, split, inputs), "train")
+		return
+	}
+	after := []string{"train"}
+	if spec.CrossValidate.Folds > 0 {
+		after = append(after, jobfile.CrossStage)
+	}
+	b.addAfter(evaluateStage(b, spec, split, inputs), after...)
+	b.addAfter(registerStage(b, spec, split, inputs), evaluate, features)
+	if spec.Register.Promote && !run.Backfill {
+		b.addPromotion(spec)
+	}
+}
+
+// addPromotion adds the promote stage. A deployment asks for no cores, because it only waits for replicas.
+func (b *builder) addPromotion(spec jobfile.Spec) {
+	b.addAfter(promoteStage(b, spec), register)
+	if spec.Deploys() {
+		b.stages[len(b.stages)-1].Resources = wire.Resources{}
+	}
+}
+
+// evaluateStage returns a test stage that also compares with the model in production.
+func evaluateStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
+	s := testStage(b, evaluate, spec, split, inputs)
+	s.Kind = stagekind.Evaluate
+	s.Inputs[dataset], s.Inputs[report] = "validate/"+dataset, "validate/"+report
+	s.Inputs[production] = wire.ModelInput + spec.Register.Model
+	if spec.CrossValidate.Folds > 0 {
+		s.Inputs[cross] = jobfile.CrossStage + "/" + cross
+	}
+	s.Settings = b.settings(wire.EvaluateSettings{
+		TestSettings: testSettings(spec, split),
+		Name:         spec.Register.Model, Gates: spec.Gates,
+	})
+	return s
+}
+
+// registerStage returns the stage that makes a signed version of the model.
+func registerStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
+	text, err := spec.Text()
+	b.err = errors.Join(b.err, err)
+	sum := sha256.Sum256([]byte(text))
+	from := map[string]string{
+		weights: "train/" + weights, dataset: "validate/" + dataset, extraction: "extract/" + extraction, features: features + "/" + features,
+	}
+	maps.Copy(from, inputs)
+	return wire.Stage{
+		Name: register, Kind: stagekind.Register, Inputs: from,
+		Settings: b.settings(wire.RegisterSettings{
+			TrainSettings:  trainSettings(spec, split),
+			CourseSettings: wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory},
+			Name:           spec.Register.Model, MultiSkill: spec.Data.MultiSkill, JobSpec: hex.EncodeToString(sum[:]), Evaluation: evaluate,
+		}),
+	}
+}
+
+// promoteStage returns the stage that puts the version into production, or deploys it.
+func promoteStage(b *builder, spec jobfile.Spec) wire.Stage {
+	set := wire.PromoteSettings{Name: spec.Register.Model, Gates: spec.Gates}
+	if spec.Deploys() {
+		set.Deploy = &spec.Deploy
+	}
+	return wire.Stage{
+		Name: spec.PromoteStage(), Kind: stagekind.Promote,
+		Inputs:   map[string]string{manifest: register + "/" + manifest, "evaluation": evaluate + "/" + report},
+		Settings: b.settings(set),
+	}
+}

@@ -1,0 +1,121 @@
+package placement
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dkt/tune"
+)
+
+// best is the output of a study with the best settings, and the input of stages that use them.
+const best = "best"
+
+// length is the output of a training that has chosen its number of epochs, and the input of the folds.
+const length = "length"
+
+// addStudy adds the study if the file has one, and adds its best settings to inputs, which are
+// those of the training stages. after is the stage that these wait for.
+func (b *builder) addStudy(spec jobfile.Spec, split wire.Split, inputs map[string]string) (after string) {
+	if spec.Tune.Trials == 0 {
+		return "shard"
+	}
+	spec.Mastered = jobfile.MasteredSpec{} // trials promise nothing
+	spec.Train.Length = ""                 // trials are compared at equal length; the final training chooses its own
+	b.addAfter(withGPU(spec, wire.Stage{
+		Name: jobfile.StudyStage, Kind: stagekind.Tune, Fan: true,
+		Settings: b.settings(wire.TuneSettings{Tune: spec.Tune, Train: trainSettings(spec, split), Inputs: maps.Clone(inputs)}),
+	}), "shard")
+	inputs[best] = jobfile.StudyStage + "/" + best
+	return jobfile.StudyStage
+}
+
+// addFolds adds the cross-validation if the file has one: a training and a test for each fold,
+// and a stage that gathers their results. If the model has inputs that are fitted on students,
+// each fold fits them on its own training students.
+func (b *builder) addFolds(spec jobfile.Spec, split wire.Split, data, inputs map[string]string, after string) {
+	k := spec.CrossValidate.Folds
+	if k == 0 {
+		return
+	}
+	cross := wire.Stage{
+		Name: jobfile.CrossStage, Kind: stagekind.Cross, Inputs: map[string]string{},
+		Settings: b.settings(wire.CrossSettings{Folds: k}),
+	}
+	var tests []string
+	for fold := 1; fold <= k; fold++ {
+		test := b.addFold(spec, split, data, inputs, after, fold)
+		cross.Inputs[jobfile.FoldStage(fold)] = test + "/test"
+		tests = append(tests, test)
+	}
+	b.addAfter(cross, tests...)
+}
+
+// addFold adds the stages of one fold, numbered from 1, and returns the name of its test.
+func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[string]string, after string, fold int) (test string) {
+	name := jobfile.FoldStage(fold)
+	spec.Mastered = jobfile.MasteredSpec{} // models that are only tested promise nothing
+	split.Folds, split.Fold = spec.CrossValidate.Folds, fold
+	waits, inputs := []string{after}, maps.Clone(inputs)
+	if len(spec.Model.Inputs) > 0 {
+		s := shardStage(b, spec, split, data)
+		s.Name, s.Of = name+".shard", jobfile.CrossStage
+		b.addAfter(s, "validate")
+		inputs[shards] = s.Name + "/" + shards
+		waits = append(waits, s.Name)
+	}
+	train := trainStage(b, spec, split, inputs)
+	train.Name, train.Of, train.Tasks = name, jobfile.CrossStage, 1
+	if spec.Train.Length == jobfile.LengthAuto { // the final training chooses the length for all folds
+		train.Inputs = maps.Clone(inputs)
+		train.Inputs[length], waits = "train/"+length, append(waits, "train")
+	}
+	b.addAfter(train, waits...)
+	s := testStage(b, name+".test", spec, split, inputs)
+	s.Of, s.Inputs[weights] = jobfile.CrossStage, name+"/"+weights
+	set := testSettings(spec, split)
+	set.Baselines = false
+	s.Settings = b.settings(set)
+	b.addAfter(s, name)
+	return s.Name
+}
+
+// Study returns the search that a study's settings describe.
+func Study(s wire.TuneSettings) tune.Study {
+	t := s.Tune
+	study := tune.Study{
+		Sampler: t.Sampler, Startup: t.Startup, Lag: max(t.Lag, 1), Seed: t.Seed, Trials: t.Trials,
+		Rungs: t.Rungs, Reduction: t.Reduction, Epochs: trialEpochs(s),
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.Space)) {
+		study.Space = append(study.Space, tuneParameter(name, t.Space[name]))
+	}
+	return study
+}
+
+// trialEpochs returns the most epochs that a trial may train.
+func trialEpochs(s wire.TuneSettings) int {
+	if s.Tune.Epochs > 0 {
+		return s.Tune.Epochs
+	}
+	return s.Train.Train.Epochs
+}
+
+func tuneParameter(name string, d jobfile.TuneDomain) tune.Param {
+	p := tune.Param{Name: name, Step: d.Step, Log: d.Log, Int: d.Int}
+	for _, v := range d.Values {
+		text, err := json.Marshal(v)
+		if err != nil {
+			panic(fmt.Sprintf("schedule: value of %s: %v", name, err)) // it came in as JSON
+		}
+		p.Values = append(p.Values, text)
+	}
+	if d.Low != nil && d.High != nil {
+		p.Low, p.High = *d.Low, *d.High
+	}
+	return p
+}

@@ -1,0 +1,223 @@
+package placement
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// DueRetrainings returns the versions that answer, or are in production, though they have learned from
+// forgotten students, and whose models are to be trained again now: one for each model. A model waits
+// while such a job or a deployment of it is under way, since another deployment would be refused. What was
+// tried with the same remaining data is not tried again.
+func DueRetrainings(v *state.View) (due []*wire.ModelVersion) {
+	if v.Level() < wire.CmdRetrainModel.Level() {
+		return nil
+	}
+	for _, m := range v.Models(nil) {
+		old := findLearned(v, m)
+		if old == nil || old.Remaining.Dataset == wire.ErasedFile || old.Remaining.Job == retrainingID(old) || isRetraining(v, m.Name) {
+			continue
+		}
+		if d, ok := v.Deployment(nil, m.Name); ok && d.Status != wire.Ended && d.Next != 0 {
+			continue
+		}
+		due = append(due, old)
+	}
+	return due
+}
+
+// findLearned returns the version of a model that has learned from forgotten students: the one in
+// production or, if that has not, another one with traffic. It returns nil if there is none.
+func findLearned(v *state.View, m *wire.Model) *wire.ModelVersion {
+	answers := []int{m.Production}
+	if d, ok := v.Deployment(nil, m.Name); ok && d.Status != wire.Ended {
+		for _, r := range d.Routes {
+			answers = append(answers, r.Version)
+		}
+	}
+	for _, n := range answers {
+		if version, ok := v.Version(nil, m.Name, n); ok && version.Remaining != nil {
+			return version
+		}
+	}
+	return nil
+}
+
+// isRetraining reports whether a job that trains a model again has not ended.
+func isRetraining(v *state.View, model string) bool {
+	for _, version := range v.Versions(nil, model) {
+		if version.Remaining == nil {
+			continue
+		}
+		if j, ok := v.Job(nil, version.Remaining.Job); ok && !j.Status.Final() {
+			return true
+		}
+	}
+	return false
+}
+
+// retrainingID returns the id of the job that trains a model again from the remaining data of a version.
+func retrainingID(old *wire.ModelVersion) string {
+	sum := sha256.Sum256([]byte(old.Remaining.Dataset + "/" + old.Remaining.Folds))
+	return fmt.Sprintf("forget-%s-%s", wire.ServeName(old.Model, old.Version), hex.EncodeToString(sum[:4]))
+}
+
+// Retrain returns the job that trains a model again from the remaining data of a version: shard → train →
+// evaluate → register → promote or deploy, and features if the version had them. m is the version's
+// manifest. The weights are those that the job file of the version produces, with the settings that a study
+// chose, on a log without the forgotten students.
+func Retrain(v *state.View, old *wire.ModelVersion, m wire.ModelManifest) (c wire.RetrainModel, err error) {
+	made, ok := v.Job(nil, old.Job)
+	if !ok {
+		return c, fmt.Errorf("job %s, which made %s@%d, is gone", old.Job, old.Model, old.Version)
+	}
+	spec, _, err := ParseStored(made)
+	if err != nil {
+		return c, err
+	}
+	run := OriginalRun(v, made)
+	r := retraining{old: old, m: m, spec: retrainingSpec(v, spec, run, m), run: run}
+	if err := r.build(evaluationQuality(v, old)); err != nil {
+		return c, err
+	}
+	text, err := storedText(r.spec)
+	if err != nil {
+		return c, err
+	}
+	sum := sha256.Sum256([]byte(text))
+	return wire.RetrainModel{
+		Model: old.Model, Version: old.Version, CheckIndex: old.ModifyIndex, Stages: r.b.stages, Job: wire.Job{
+			ID: retrainingID(old), Name: "forget-" + old.Model, Kind: made.Kind, Priority: made.Priority, At: made.At,
+			Spec: text, SpecHash: hex.EncodeToString(sum[:]),
+		},
+	}, nil
+}
+
+// evaluationQuality returns what the checks found of the data that a version was trained from. They are not
+// repeated for the remaining ones, which are a part of them.
+func evaluationQuality(v *state.View, old *wire.ModelVersion) string {
+	if e, ok := v.Evaluation(nil, old.Evaluation); ok {
+		return e.Quality
+	}
+	return ""
+}
+
+// retrainingSpec returns the job file of a retraining: that of the version, with the settings that it was
+// trained with. The new version is deployed if the model is, and asked for no gain.
+func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManifest) jobfile.Spec {
+	layout := spec.Train
+	spec.Model, spec.Train = m.Spec, m.Train
+	spec.Train.Workers, spec.Train.GPU = layout.Workers, layout.GPU
+	spec.Tune, spec.CrossValidate = jobfile.TuneSpec{}, jobfile.CrossValidateSpec{}
+	spec.FixWindow(run.At)
+	spec.Schedule, spec.Stages, spec.Fresh = jobfile.ScheduleSpec{}, nil, false
+	spec.Gates.Improvement, spec.Gates.FoldSpread = 0, 0
+	spec.Register.Promote = true
+	if run.Backfill && spec.Source.To == "" {
+		spec.Source.To = jobfile.Run // the job itself is none, and later events are left out all the same
+	}
+	d, ok := v.Deployment(nil, spec.Register.Model)
+	switch deployed := ok && d.Status != wire.Ended; {
+	case !deployed:
+		spec.Deploy = jobfile.DeploySpec{}
+	case !spec.Deploys():
+		spec.Deploy = d.Spec
+	}
+	if spec.Source.Kind == "" {
+		spec.Data.Events = erasedUpload
+	}
+	if spec.Split.File != "" {
+		spec.Split.File = erasedUpload
+	}
+	return spec
+}
+
+// retraining builds the stages of a job that trains a model again.
+type retraining struct {
+	b    builder
+	old  *wire.ModelVersion
+	m    wire.ModelManifest
+	spec jobfile.Spec
+	run  Run
+}
+
+// build adds the stages. quality is what is known of the data's checks.
+func (r *retraining) build(quality string) error {
+	data, inputs := map[string]string{dataset: r.old.Remaining.Dataset}, map[string]string{shards: "shard/" + shards}
+	if hash := r.old.Remaining.Folds; hash != "" {
+		data[folds], inputs[folds] = hash, hash
+	}
+	b, spec, split := &r.b, r.spec, r.m.Split
+	b.addAfter(shardStage(b, spec, split, data))
+	after := []string{evaluate}
+	if r.m.Features != "" {
+		b.addAfter(r.featuresStage(data))
+		after = append(after, features)
+	}
+	b.addAfter(trainStage(b, spec, split, inputs), "shard")
+	b.addAfter(r.evaluateStage(inputs, quality), "train")
+	b.addAfter(r.registerStage(inputs), after...)
+	b.addPromotion(spec)
+	for k := range b.stages {
+		if s := &b.stages[k]; stagekind.Of(s.Kind).Reusable {
+			s.Version = r.run.version(s.Kind)
+		}
+	}
+	return b.err
+}
+
+func (r *retraining) featuresStage(data map[string]string) wire.Stage {
+	s := featuresStage(&r.b, r.spec, r.run, r.m.Split)
+	s.Inputs, s.Line = data, "" // the series is that of the job file's own runs
+	return s
+}
+
+func (r *retraining) evaluateStage(inputs map[string]string, quality string) wire.Stage {
+	s := evaluateStage(&r.b, r.spec, r.m.Split, inputs)
+	s.Inputs[dataset] = r.old.Remaining.Dataset
+	delete(s.Inputs, report)
+	s.Settings = r.b.settings(wire.EvaluateSettings{
+		TestSettings: testSettings(r.spec, r.m.Split), Name: r.old.Model,
+		Gates: r.spec.Gates, Margin: wire.ForgettingMargin, Quality: quality,
+	})
+	return s
+}
+
+func (r *retraining) registerStage(inputs map[string]string) wire.Stage {
+	s := registerStage(&r.b, r.spec, r.m.Split, inputs)
+	s.Inputs[dataset] = r.old.Remaining.Dataset
+	if s.Inputs[extraction] = r.old.Remaining.Extraction; r.old.Remaining.Extraction == "" {
+		delete(s.Inputs, extraction)
+	}
+	if r.m.Features == "" {
+		delete(s.Inputs, features)
+	}
+	return s
+}
+
+const (
+	// erasedName is how job files in the state name an upload that held data of forgotten students.
+	erasedName = "sha256:" + wire.ErasedFile
+	// erasedUpload stands for it in a parsed file: names of uploads have 64 digits.
+	erasedUpload = "sha256:0000000000000000000000000000000000000000000000000000000000000000"
+)
+
+// ParseStored parses the file of a job that the state has. erased reports whether its upload of events was
+// removed because it held data of forgotten students.
+func ParseStored(j *wire.Job) (spec jobfile.Spec, erased bool, err error) {
+	spec, err = jobfile.ParseSpec("job file of "+j.ID, []byte(strings.ReplaceAll(j.Spec, erasedName, erasedUpload)))
+	return spec, spec.Data.Events == erasedUpload || spec.Split.File == erasedUpload, err
+}
+
+// storedText returns a job file as the state has it.
+func storedText(spec jobfile.Spec) (string, error) {
+	text, err := spec.Text()
+	return strings.ReplaceAll(text, erasedUpload, erasedName), err
+}

@@ -1,0 +1,216 @@
+package placement
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// How long a rollout waits, in milliseconds.
+const (
+	startWithin  = 10 * 60_000 // for all replicas of a new version to become ready
+	keepPrevious = 60 * 60_000 // once a new version has all traffic: before it ends the replicas for a rollback
+	keepOthers   = 60_000      // before it ends other replicas without traffic: they answer their last requests
+)
+
+// Live returns, by version, what the gateways measured for a model.
+type Live func(model string) map[int]wire.LiveStats
+
+// Rollout returns the next step of each deployment: more traffic for the new version, a
+// rollback, or an end of replicas. now is the leader's clock in Unix milliseconds. Each decision
+// carries the deployment's index, so it is refused if a person has changed the deployment in the
+// meantime; and none is returned that v would refuse.
+//
+// last is the Health that the call before returned, current the one for the next call. next is the
+// earliest time at which there is more to do, or 0.
+func Rollout(v *state.View, now int64, live Live, last Health) (decisions []Decision, next int64, current Health) {
+	current, next = Health{}, math.MaxInt64
+	for _, d := range v.Deployments(nil) {
+		r := &rollout{v: v, now: now, d: d, next: math.MaxInt64}
+		if d.Status == wire.Ended {
+			continue
+		}
+		r.checkBounds(live, last, current)
+		for _, step := range []func(){r.rollBack, r.advanceTraffic, r.endUnused} {
+			if r.decision == nil {
+				step()
+			}
+		}
+		if r.decision != nil {
+			decisions = append(decisions, *r.decision)
+		}
+		next = min(next, r.next)
+	}
+	if next == math.MaxInt64 {
+		next = 0
+	}
+	return decisions, next, current
+}
+
+// rollout decides the next step of one deployment.
+type rollout struct {
+	v        *state.View
+	now      int64
+	next     int64
+	d        *wire.Deployment
+	broken   string // the bound that the candidate breaks now, as text; empty: none
+	overdue  bool   // it has been broken for long enough to roll back
+	decision *Decision
+}
+
+// isDue reports whether a time has come. If it has not, Rollout's next is no later than it.
+func (r *rollout) isDue(when int64) bool {
+	if when > r.now {
+		r.next = min(r.next, when)
+	}
+	return when <= r.now
+}
+
+// candidate returns the version whose bounds are checked: the new version once it has traffic,
+// or the one in production while it can still be rolled back; 0 if there is none.
+func (r *rollout) candidate() int {
+	switch {
+	case r.d.Next != 0 && r.d.Share(r.d.Next) > 0:
+		return r.d.Next
+	case r.d.Next == 0 && r.d.Status == wire.Live && r.d.Previous != 0:
+		return r.d.Routes[0].Version
+	}
+	return 0
+}
+
+// rollBack rolls the traffic back if the candidate has broken a bound for long enough.
+func (r *rollout) rollBack() {
+	if r.overdue {
+		// If it is refused, the next call tries again.
+		_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: fmt.Sprintf("version %d: %s", r.candidate(), r.broken)})
+	}
+}
+
+// moveTraffic decides to move traffic, or returns why the state would refuse it.
+func (r *rollout) moveTraffic(c wire.MoveTraffic) *wire.Error {
+	c.Model, c.Auto, c.CheckIndex = r.d.Model, true, r.d.ModifyIndex
+	if refused := r.v.Refused(c); refused != nil {
+		return refused
+	}
+	r.decision = &Decision{wire.CmdMoveTraffic, c}
+	return nil
+}
+
+// endReplicas decides to end the replicas of a version.
+func (r *rollout) endReplicas(version int, reason string) {
+	r.decision = &Decision{wire.CmdStopDeployment, wire.StopDeployment{
+		Model: r.d.Model, Version: version, Reason: reason, CheckIndex: r.d.ModifyIndex,
+	}}
+}
+
+// advanceTraffic moves the next share of the traffic to the new version when its replicas are
+// ready and the last step has lasted long enough. A version that can't take the traffic is
+// ended, or rolled back if it has some.
+func (r *rollout) advanceTraffic() {
+	d := r.d
+	if d.Next == 0 {
+		return
+	}
+	share := r.d.Share(d.Next)
+	if !r.allReady() {
+		if share == 0 {
+			r.endUnready()
+		}
+		return
+	}
+	if !d.Auto || share > 0 && (r.broken != "" || !r.isDue(d.Moved+d.Spec.HoldMS())) {
+		return
+	}
+	c := r.nextTraffic(share)
+	refused := r.moveTraffic(c)
+	if refused == nil || r.lacksReplica(c.Routes) { // replicas may become ready again
+		return
+	}
+	reason := fmt.Sprintf("version %d does not take the traffic: %s", d.Next, refused.Message)
+	if share == 0 {
+		r.endReplicas(d.Next, reason)
+		return
+	}
+	_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: reason}) // if it is refused, the next call tries again
+}
+
+// nextTraffic returns the next division of the traffic, given the new version's present share in
+// percent.
+func (r *rollout) nextTraffic(share int) wire.MoveTraffic {
+	base, next := r.d.Base(), r.d.Next
+	if r.d.Spec.Strategy == "canary" && base != 0 {
+		for _, percent := range r.d.Spec.Canary {
+			if percent > share {
+				return wire.MoveTraffic{
+					Routes: []wire.Route{{Version: base, Percent: 100 - percent}, {Version: next, Percent: percent}},
+					Reason: fmt.Sprintf("canary: %d %% for version %d", percent, next),
+				}
+			}
+		}
+	}
+	return wire.MoveTraffic{Routes: []wire.Route{{Version: next, Percent: 100}}, Reason: fmt.Sprintf("%s: version %d has all of the traffic", r.d.Spec.Strategy, next)}
+}
+
+// lacksReplica reports whether a version in routes has no ready replica.
+func (r *rollout) lacksReplica(routes []wire.Route) bool {
+	ready := r.v.Replicas(r.d.Model)
+	return slices.ContainsFunc(routes, func(route wire.Route) bool { return len(ready[route.Version]) == 0 })
+}
+
+// nextTasks returns the replicas of the new version, without those that are to take another's place.
+func (r *rollout) nextTasks() []*wire.Task {
+	return state.WantedReplicas(r.v.Tasks(nil, r.d.Jobs[r.d.Next], state.ServeStage))
+}
+
+// allReady reports whether all replicas of the new version are ready.
+func (r *rollout) allReady() bool {
+	tasks := r.nextTasks()
+	return len(tasks) > 0 && !slices.ContainsFunc(tasks, func(k *wire.Task) bool { return !k.Serves() })
+}
+
+// endUnready ends a new version whose replicas fail too often or take too long to become ready.
+func (r *rollout) endUnready() {
+	tasks, retries, fresh := r.nextTasks(), 0, false
+	if s, ok := r.v.Stage(nil, r.d.Jobs[r.d.Next], state.ServeStage); ok {
+		retries = s.Retries
+	}
+	if j, ok := r.v.Job(nil, r.d.Jobs[r.d.Next]); ok {
+		fresh = j.Submitted == r.d.Started // the failures counted belong to this deployment
+	}
+	ready, reason := 0, ""
+	for _, k := range tasks {
+		switch {
+		case k.Serves():
+			ready++
+		case fresh && (k.Cause == wire.CauseFatal || k.Failures > retries):
+			r.endReplicas(r.d.Next, fmt.Sprintf("replica %s failed %d times: %s", k.ID, k.Failures, k.Error))
+			return
+		case reason == "" && k.Reason != "":
+			reason = ": " + k.Reason
+		}
+	}
+	if r.isDue(r.d.Started + startWithin) {
+		r.endReplicas(r.d.Next, fmt.Sprintf("%d of %d replicas ready after %d minutes%s", ready, len(tasks), startWithin/60_000, reason))
+	}
+}
+
+// endUnused ends replicas that have had no traffic for long enough.
+func (r *rollout) endUnused() {
+	for _, version := range slices.Sorted(maps.Keys(r.d.Jobs)) {
+		if version == r.d.Next || r.d.Share(version) > 0 {
+			continue
+		}
+		keep, reason := int64(keepOthers), "has no traffic any more"
+		if version == r.d.Previous {
+			keep, reason = keepPrevious, "the next version has answered for an hour"
+		}
+		if r.isDue(r.d.Moved + keep) {
+			r.endReplicas(version, reason)
+			return
+		}
+	}
+}

@@ -1,0 +1,276 @@
+package placement
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// PendingRequest is the latest round request of a task of an elastic stage, and when it arrived,
+// in milliseconds of the clock of FormRounds.
+type PendingRequest struct {
+	wire.RoundRequest
+	At int64
+}
+
+// How long FormRounds waits, in milliseconds.
+const (
+	requestWait   = 100   // after a round broke, for the requests of its other members
+	joinWait      = 100   // for tasks that are still loading, while others train
+	firstJoinWait = 1000  // the same, while no task trains
+	exclusionTime = 1000  // first exclusion of a member that lets rounds fail; it doubles each time
+	maxExclusion  = 60000 // the longest exclusion
+)
+
+// Rounds is the leader's memory of failed rounds, by job and stage. It is not replicated: a new
+// leader starts with an empty one. FormRounds changes it.
+type Rounds map[[2]string]*roundFailures
+
+// roundFailures is the memory of one stage.
+type roundFailures struct {
+	failedRounds int                  // rounds in a row that broke before a training step was completed
+	exclusions   map[string]exclusion // by task id
+}
+
+// exclusion keeps a task out of rounds until a time. times counts the exclusions so far.
+type exclusion struct {
+	until int64
+	times int
+}
+
+// FormRounds returns the next round of each elastic stage that needs one. Its members are the
+// members of the newest round that still run, and the tasks outside it that have asked to join.
+// requests is by task id; now is the time in milliseconds, on a clock that never jumps. next is the earliest
+// time at which a decision may change without a new request, or 0.
+//
+// If two rounds in a row break before a step is completed, the member that most others accuse of
+// being unreachable (among equals the newest) is excluded from the next one, and returns after a
+// while. So, however the network is partitioned, every second round either completes a step or
+// is followed by a smaller one.
+func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds, now int64) (decisions []Decision, next int64) {
+	next = math.MaxInt64
+	known := map[[2]string]bool{}
+	for _, j := range v.OpenJobs() {
+		for s := range v.Running(j.ID) {
+			if s.Run != jobfile.Elastic {
+				continue
+			}
+			key := [2]string{s.Job, s.Name}
+			known[key] = true
+			if memory[key] == nil {
+				memory[key] = &roundFailures{exclusions: map[string]exclusion{}}
+			}
+			a := inspectRound(v, s, requests, memory[key], now)
+			if d, wait := a.decideRound(); d != nil {
+				decisions = append(decisions, Decision{wire.CmdFormRound, *d})
+			} else if wait > 0 {
+				next = min(next, wait)
+			}
+		}
+	}
+	for key := range memory {
+		if !known[key] {
+			delete(memory, key)
+		}
+	}
+	if next == math.MaxInt64 {
+		next = 0
+	}
+	return decisions, next
+}
+
+// roundState is what is known of the tasks of an elastic stage.
+type roundState struct {
+	s      *wire.Stage
+	now    int64
+	memory *roundFailures
+
+	members []*wire.Task              // of the newest round, in rank order, as far as they still run
+	lost    int                       // members of the newest round that no longer run
+	ready   []*wire.Task              // not in the round, and have asked to join
+	loading int                       // not in the round, and have not asked yet
+	leaving int                       // recalled and not in the round: they are saving their state
+	broken  map[string]PendingRequest // requests of members, which mean that the round is broken
+	since   int64                     // when the first request in broken arrived
+	waiting int64                     // when the first request of a ready task arrived
+}
+
+// inspectRound sorts the tasks of a stage that run by their part in the newest round.
+func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingRequest, memory *roundFailures, now int64) *roundState {
+	a := &roundState{s: s, now: now, memory: memory, broken: map[string]PendingRequest{}, since: math.MaxInt64, waiting: math.MaxInt64}
+	held := map[string]*wire.Task{}
+	for k := range v.Held(s.Job, s.Name) {
+		held[k.ID] = k
+	}
+	request := func(k *wire.Task) (PendingRequest, bool) {
+		w, ok := requests[k.ID]
+		return w, ok && w.Token == k.Token && w.Round == s.Round
+	}
+	if r, ok := v.Round(nil, s.Job, s.Name); ok && r.Number == s.Round {
+		for _, m := range r.Members {
+			k := held[m.Task]
+			if k == nil || k.Token != m.Token {
+				a.lost++
+				continue
+			}
+			delete(held, m.Task)
+			a.members = append(a.members, k)
+			if w, ok := request(k); ok {
+				a.broken[k.ID], a.since = w, min(a.since, w.At)
+			}
+		}
+	}
+	for _, k := range held {
+		switch w, ok := request(k); {
+		case k.Recalled != "":
+			a.leaving++
+		case now < memory.exclusions[k.ID].until:
+		case ok:
+			a.ready, a.waiting = append(a.ready, k), min(a.waiting, w.At)
+		default:
+			a.loading++
+		}
+	}
+	slices.SortFunc(a.ready, func(a, b *wire.Task) int { return cmp.Compare(a.Index, b.Index) })
+	return a
+}
+
+// decideRound returns the next round, or else the time at which to look again; 0 means after the
+// next request.
+func (a *roundState) decideRound() (d *wire.FormRound, wait int64) {
+	if wait := a.waitUntil(); wait > 0 {
+		return nil, wait
+	}
+	broken := a.isBroken()
+	next := append(a.stayingMembers(), a.ready...)
+	switch {
+	case !broken && len(a.ready) == 0 && len(next) == len(a.members):
+		return nil, a.nextExclusionEnd() // the round goes on as it is
+	case len(next) < max(a.s.Min, 1):
+		next = nil
+		if len(a.members) == 0 || broken && !a.hasRecalled() {
+			return nil, a.nextExclusionEnd() // too few tasks: those there are wait for more
+		}
+	case len(a.members) == 0 && a.leaving > 0:
+		return nil, 0 // the next round starts from what they are saving
+	}
+	d = &wire.FormRound{Job: a.s.Job, Stage: a.s.Name, After: a.s.Round, Orderly: !broken, Lost: a.lost + a.countSilent()}
+	for _, k := range next {
+		d.Members = append(d.Members, tokenOf(k))
+	}
+	return d, 0
+}
+
+// isBroken reports whether the newest round can't go on.
+func (a *roundState) isBroken() bool { return a.lost > 0 || len(a.broken) > 0 }
+
+// waitUntil returns until when to wait for further requests, or 0.
+func (a *roundState) waitUntil() int64 {
+	until := int64(0)
+	switch {
+	case a.countSilent() > 0:
+		until = a.since + requestWait
+	case len(a.ready) > 0 && a.loading > 0 && (len(a.members) == 0 || !a.isBroken()):
+		until = a.waiting + a.gatherTime()
+	}
+	if until <= a.now {
+		return 0
+	}
+	return until
+}
+
+// stayingMembers returns the members of the newest round that should be in the next one.
+func (a *roundState) stayingMembers() []*wire.Task {
+	stay := slices.DeleteFunc(slices.Clone(a.members), func(k *wire.Task) bool {
+		_, asked := a.broken[k.ID]
+		return k.Recalled != "" || a.countSilent() > 0 && !asked
+	})
+	if a.isBroken() {
+		return a.excludeAccused(stay)
+	}
+	return stay
+}
+
+// gatherTime returns how long ready tasks wait for those that are still loading, in
+// milliseconds.
+func (a *roundState) gatherTime() int64 {
+	if len(a.members) > 0 {
+		return joinWait
+	}
+	return firstJoinWait
+}
+
+// hasRecalled reports whether a member is recalled.
+func (a *roundState) hasRecalled() bool {
+	return slices.ContainsFunc(a.members, func(k *wire.Task) bool { return k.Recalled != "" })
+}
+
+// countSilent counts the members that have sent no request although the round is broken.
+func (a *roundState) countSilent() int {
+	if a.lost > 0 || len(a.broken) == 0 {
+		return 0
+	}
+	return len(a.members) - len(a.broken)
+}
+
+// nextExclusionEnd returns when the next exclusion ends, or 0.
+func (a *roundState) nextExclusionEnd() int64 {
+	at := int64(0)
+	for _, b := range a.memory.exclusions {
+		if b.until > a.now && (at == 0 || b.until < at) {
+			at = b.until
+		}
+	}
+	return at
+}
+
+// excludeAccused returns stay without the most accused member if rounds keep breaking before a
+// step is completed.
+func (a *roundState) excludeAccused(stay []*wire.Task) []*wire.Task {
+	accused := map[string]int{}
+	for _, w := range a.broken {
+		if w.Steps > 0 {
+			a.memory.failedRounds = 0
+			for _, k := range a.members {
+				delete(a.memory.exclusions, k.ID)
+			}
+			return stay
+		}
+		accused[w.Accused]++
+	}
+	if a.lost > 0 {
+		a.memory.failedRounds = 0
+		return stay
+	}
+	if a.countSilent() > 0 { // exclude silent members for a while, or they would be back in the next round
+		for _, k := range a.members {
+			if _, asked := a.broken[k.ID]; !asked {
+				a.exclude(k)
+			}
+		}
+		return stay
+	}
+	if a.memory.failedRounds++; len(stay) < 2 {
+		return stay
+	}
+	worst := slices.MaxFunc(stay, func(x, y *wire.Task) int {
+		return cmp.Or(cmp.Compare(accused[x.ID], accused[y.ID]), cmp.Compare(x.Token, y.Token), cmp.Compare(x.Index, y.Index))
+	})
+	if a.memory.failedRounds < 2 && a.memory.exclusions[worst.ID].times == 0 {
+		return stay
+	}
+	a.exclude(worst)
+	return slices.DeleteFunc(stay, func(k *wire.Task) bool { return k == worst })
+}
+
+// exclude keeps a task out of rounds for a while, each time twice as long.
+func (a *roundState) exclude(k *wire.Task) {
+	b := a.memory.exclusions[k.ID]
+	b.until = a.now + min(int64(exclusionTime)<<min(b.times, 10), maxExclusion)
+	b.times++
+	a.memory.exclusions[k.ID] = b
+}

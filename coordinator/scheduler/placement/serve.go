@@ -1,0 +1,60 @@
+package placement
+
+import (
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// servePriority places replicas before all jobs that people submit.
+const servePriority = 100
+
+// Serve returns the job, of one stage, whose tasks are the replicas of a version. They ask for
+// no cores: between requests they are idle, and on a small cluster the training of the next
+// version would otherwise find no room beside them.
+func Serve(v *wire.ModelVersion, public []byte, spec jobfile.DeploySpec, id string) (wire.Job, []wire.Stage, error) {
+	b := builder{}
+	b.add(wire.Stage{
+		Name: state.ServeStage, Kind: stagekind.Serve, Run: jobfile.Service, Tasks: spec.Replicas,
+		Inputs:   map[string]string{weights: v.Weights, "manifest": v.Manifest},
+		Settings: b.settings(wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature, Public: public}),
+	})
+	b.stages[0].Resources = wire.Resources{}
+	job := wire.Job{ID: id, Name: wire.ServeName(v.Model, v.Version), Kind: "serve", Priority: servePriority}
+	return job, b.stages, b.err
+}
+
+// countReplicas returns the number of a stage's running tasks on each node. The caller adds
+// those that it assigns.
+func (p *planner) countReplicas(s *wire.Stage) map[string]int {
+	key := s.Job + "/" + s.Name
+	if p.replicas[key] == nil {
+		count := map[string]int{}
+		for _, k := range p.v.Tasks(nil, s.Job, s.Name) {
+			if k.Status == wire.Running {
+				count[k.Node]++
+			}
+		}
+		p.replicas[key] = count
+	}
+	return p.replicas[key]
+}
+
+// better reports whether n suits a stage's next task better than another node. Replicas go where
+// there are fewest of them; then a task that asks for a GPU goes where it gets one; then the
+// node with more free cores wins.
+func (p *planner) better(s *wire.Stage, n, than *wire.Node) bool {
+	if stagekind.Of(s.Kind).Apart {
+		if on := p.countReplicas(s); on[n.ID] != on[than.ID] {
+			return on[n.ID] < on[than.ID]
+		}
+	}
+	if s.GPU > 0 {
+		mine, _ := grantResources(s, n, p.free[n.ID])
+		if other, _ := grantResources(s, than, p.free[than.ID]); (mine.GPUs == wire.GPUs{}) != (other.GPUs == wire.GPUs{}) {
+			return mine.GPUs != wire.GPUs{}
+		}
+	}
+	return p.free[n.ID].Cores > p.free[than.ID].Cores
+}

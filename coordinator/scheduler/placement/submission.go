@@ -1,0 +1,44 @@
+package placement
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// Submission is a job file as a new job stores it.
+type Submission struct {
+	Spec   jobfile.Spec
+	Text   string // parses to Spec
+	Stages []wire.Stage
+}
+
+// Hash returns the SHA-256 of the text, in hex.
+func (s Submission) Hash() string {
+	sum := sha256.Sum256([]byte(s.Text))
+	return hex.EncodeToString(sum[:])
+}
+
+// Submit parses the file of a new job and returns its stages. It writes the current training rules into the file, so
+// that the job is repeated with the same rules when their defaults have changed. A scheduled run is a new job, too.
+func Submit(text string, run Run) (Submission, error) {
+	spec, err := jobfile.ParseSpec("job file", []byte(text))
+	if err != nil {
+		return Submission{}, err
+	}
+	s := Submission{Spec: spec, Text: text}
+	if run.Level >= stagekind.ReliablePredictions {
+		s.Spec = spec.WithCurrentRules()
+	}
+	if !slices.Equal(s.Spec.NamedRules(), spec.NamedRules()) {
+		if s.Text, err = s.Spec.Text(); err != nil {
+			return Submission{}, err
+		}
+	}
+	s.Stages, err = Expand(s.Spec, run)
+	return s, err
+}

@@ -1,0 +1,85 @@
+package placement_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+const rektFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: rekt}\n"
+
+func TestSubmit_WritesCurrentRulesFromTheirFeatureLevelOn(t *testing.T) {
+	for level, want := range map[int]string{stagekind.ReliablePredictions - 1: "", stagekind.ReliablePredictions: jobfile.ForgettingBounded} {
+		s, err := placement.Submit(rektFile, placement.Run{Level: level})
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored, _, err := placement.ParseStored(&wire.Job{Spec: s.Text})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := stored.Model.Forgetting; got != want {
+			t.Errorf("level %d: stored model.forgetting = %q, want %q", level, got, want)
+		}
+		if d := cmp.Diff(s.Spec, stored); d != "" {
+			t.Errorf("level %d: the stored file differs from the job (-job +stored):\n%s", level, d)
+		}
+	}
+}
+
+func TestSubmit_KeepsEarlierRulesThatTheFileNames(t *testing.T) {
+	stored, _, err := placement.ParseStored(&wire.Job{Spec: rektFile})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := stored.WithEarlierRules().Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := placement.Submit(text, placement.Run{Level: stagekind.ReliablePredictions})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if m, tr := s.Spec.Model, s.Spec.Train; m.Forgetting != jobfile.ForgettingUnbounded || tr.FirstAnswers != jobfile.FirstAnswersExcluded {
+		t.Errorf("got forgetting %q and first answers %q, want the earlier rules", m.Forgetting, tr.FirstAnswers)
+	}
+	if _, err := placement.Submit(text, placement.Run{Level: stagekind.ReliablePredictions - 1}); err == nil {
+		t.Error("a file with keys that the previous release cannot parse was accepted before the upgrade was finished")
+	}
+}
+
+func TestRunOf_GivesAScheduledRunTheCurrentRules(t *testing.T) {
+	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: rektFile}, wire.Firing{At: 1}, stagekind.ReliablePredictions)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, _, err := placement.ParseStored(&j)
+	if err != nil || stored.Train.FirstAnswers != jobfile.FirstAnswersIncluded {
+		t.Errorf("got train.first_answers %q, %v; want %q", stored.Train.FirstAnswers, err, jobfile.FirstAnswersIncluded)
+	}
+}
+
+func TestSubmit_AcceptsCourseAfterTheUpgrade(t *testing.T) {
+	const file = "name: j\nkind: pipeline\nsource: {kind: attempts}\ncourse: algebra\n"
+	if _, err := placement.Submit(file, placement.Run{Level: wire.LevelCourses - 1}); err == nil {
+		t.Error("a course was accepted before the upgrade was finished")
+	}
+	if _, err := placement.Submit(file, placement.Run{Level: wire.LevelCourses}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestSubmit_ReKTWithoutItemsRequiresUpgrade(t *testing.T) {
+	t.Parallel()
+	text := rektFile + "data: {columns: {item: ''}}\n"
+	for level, want := range map[int]bool{stagekind.ReliablePredictions - 1: false, stagekind.ReliablePredictions: true} {
+		if _, err := placement.Submit(text, placement.Run{Level: level}); (err == nil) != want {
+			t.Errorf("level %d: got error %v, want accepted %t", level, err, want)
+		}
+	}
+}

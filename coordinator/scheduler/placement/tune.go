@@ -1,0 +1,171 @@
+package placement
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dkt/tune"
+)
+
+// Trials returns the next step of each open study that has one: new trials, or their next rungs,
+// are added to its job, or the study is closed. What a study starts depends only on the results
+// of its trials, so every leader adds the same. At most as many rungs run at once as the study's
+// lag. last is the caller's memory, which Trials changes: a study whose trials have not changed
+// is not looked at again.
+func Trials(v *state.View, last map[string]Looked) []Decision {
+	if v.Level() < wire.CmdCloseFan.Level() {
+		return nil
+	}
+	var decisions []Decision
+	open := map[string]bool{}
+	for _, j := range v.OpenJobs() {
+		for _, fan := range v.Fans(j.ID) {
+			id := j.ID + "/" + fan.Name
+			open[id] = true
+			parts := v.Parts(nil, j.ID, fan.Name)
+			seen := last[id]
+			if seen.made != fan.ModifyIndex {
+				seen = Looked{made: fan.ModifyIndex, parts: -1}
+			}
+			n := countEnded(parts)
+			if fan.Kind != stagekind.Tune || seen.parts == len(parts) && seen.ended == n || !fanIsReady(v, fan) {
+				continue
+			}
+			if d, ok := stepStudy(v, fan, parts, &seen); ok {
+				decisions = append(decisions, d)
+			} else {
+				seen.parts, seen.ended = len(parts), n
+			}
+			last[id] = seen
+		}
+	}
+	maps.DeleteFunc(last, func(id string, _ Looked) bool { return !open[id] })
+	return decisions
+}
+
+// Looked remembers how far Trials has gone through a study.
+type Looked struct {
+	made         uint64 // the study's ModifyIndex: a retry of the job starts anew
+	parts, ended int    // counts of trials' stages when there was no next step
+	walk         *tune.Walk
+}
+
+// countEnded counts the stages that have ended.
+func countEnded(parts []*wire.Stage) (n int) {
+	for _, p := range parts {
+		if p.Status.Final() {
+			n++
+		}
+	}
+	return n
+}
+
+// fanIsReady reports whether all that a fan waits for, besides its parts, is done.
+func fanIsReady(v *state.View, fan *wire.Stage) bool {
+	return !slices.ContainsFunc(fan.After, func(name string) bool {
+		s, ok := v.Stage(nil, fan.Job, name)
+		return !ok || s.Status != wire.Done
+	})
+}
+
+// stepStudy returns the next step of one study, if there is one now.
+func stepStudy(v *state.View, fan *wire.Stage, parts []*wire.Stage, seen *Looked) (Decision, bool) {
+	var set wire.TuneSettings
+	if json.Unmarshal(fan.Settings, &set) != nil {
+		return Decision{}, false // written by a newer release
+	}
+	s := Study(set)
+	if s.Check() != nil {
+		return closeFan(fan, nil), true // once closed, the study's own stage runs and reports what is wrong
+	}
+	known, running := map[string]bool{}, 0
+	var results []tune.Result
+	for _, p := range parts {
+		known[p.Name] = true
+		if r, ok := rungResult(p); ok {
+			results = append(results, r)
+		} else {
+			running++
+		}
+	}
+	if running >= s.Lag {
+		return Decision{}, false
+	}
+	if seen.walk == nil {
+		seen.walk = s.Walk()
+	}
+	start, done := seen.walk.Next(results)
+	var added []wire.Stage
+	for _, a := range start {
+		if running+len(added) < s.Lag && !known[jobfile.TrialStage(fan.Name, a.Number, a.Rung)] {
+			added = append(added, trialStage(v, fan, set, a))
+		}
+	}
+	switch {
+	case len(added) > 0:
+		return Decision{wire.CmdAddStages, wire.AddStages{Job: fan.Job, Stages: added}}, true
+	case done && running == 0:
+		return closeFan(fan, parts), true
+	}
+	return Decision{}, false
+}
+
+// rungResult returns the result of a rung that has ended. A rung that is not done counts as
+// failed, so that the search avoids its settings.
+func rungResult(p *wire.Stage) (r tune.Result, ok bool) {
+	if !p.Status.Final() {
+		return r, false
+	}
+	var set wire.TrialSettings
+	var result wire.Trial
+	failed := json.Unmarshal(p.Settings, &set) != nil || p.Status != wire.Done || json.Unmarshal(p.Result, &result) != nil
+	return tune.Result{Number: set.Number, Rung: set.Rung, Value: result.Value, Failed: failed}, true
+}
+
+// trialStage returns the stage of one rung of a trial. It is a gang of one task with one core,
+// so that several fit on a machine. It continues from the state of the rung before.
+func trialStage(v *state.View, fan *wire.Stage, set wire.TuneSettings, a tune.Action) wire.Stage {
+	trial := wire.TrialSettings{TrainSettings: set.Train, Number: a.Number, Rung: a.Rung, Epochs: a.Epochs, Params: a.Params}
+	trial.Train.Epochs = trialEpochs(set)
+	text, err := json.Marshal(trial)
+	if err != nil {
+		panic(fmt.Sprintf("schedule: settings of trial %d: %v", a.Number, err)) // they result in as JSON
+	}
+	s := wire.Stage{
+		Name: jobfile.TrialStage(fan.Name, a.Number, a.Rung), Kind: stagekind.Trial, Run: jobfile.Gang, Of: fan.Name,
+		After: fan.After, Inputs: maps.Clone(set.Inputs), Settings: text, Tasks: 1, Retries: taskRetries,
+		Resources: wire.Resources{Cores: 1}, Version: stagekind.VersionAt(stagekind.Trial, v.Level()), Fresh: runsAfresh(v, fan),
+		GPU: fan.GPU, OrCPU: fan.OrCPU,
+	}
+	if a.Rung > 0 {
+		before := jobfile.TrialStage(fan.Name, a.Number, a.Rung-1)
+		s.After, s.Inputs["state"] = []string{before}, before+"/state"
+	}
+	return s
+}
+
+// runsAfresh reports whether trials run even if there are cached results: that is so if the
+// whole job runs afresh, but not if only the study does.
+func runsAfresh(v *state.View, fan *wire.Stage) bool {
+	return fan.Fresh && !slices.ContainsFunc(fan.After, func(name string) bool {
+		s, ok := v.Stage(nil, fan.Job, name)
+		return !ok || !s.Fresh
+	})
+}
+
+// closeFan closes a study and gives it the results of the trials that are done.
+func closeFan(fan *wire.Stage, parts []*wire.Stage) Decision {
+	inputs := map[string]string{}
+	for _, p := range parts {
+		if p.Status == wire.Done {
+			inputs[p.Name] = p.Name + "/trial"
+		}
+	}
+	return Decision{wire.CmdCloseFan, wire.CloseFanOut{Job: fan.Job, Stage: fan.Name, Inputs: inputs}}
+}

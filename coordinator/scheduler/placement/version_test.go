@@ -1,0 +1,62 @@
+package placement_test
+
+import (
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// A task waits for a worker that runs its version, and does not delay other tasks.
+func TestATaskGoesOnlyToAWorkerOfItsVersion(t *testing.T) {
+	c := newCluster(t)
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	worker := func(id string, stages map[stagekind.Kind][]int) {
+		c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: id, Session: "s", Resources: wire.Resources{Cores: 8}, Stages: stages}})
+	}
+	stage := func(kind stagekind.Kind, version int) wire.Stage {
+		return wire.Stage{Name: "s", Kind: kind, Run: jobfile.Batch, Tasks: 1, Version: version, Resources: wire.Resources{Cores: 1}}
+	}
+	placed := func(when string, want map[string]string) {
+		t.Helper()
+		c.decide()
+		for job, node := range want {
+			if k, _ := c.s.Read().Task(nil, job+"/s/0"); k.Node != node {
+				t.Errorf("%s: the task of %s is on %q, want %q", when, job, k.Node, node)
+			}
+		}
+	}
+	worker("silent", nil)
+	worker("old", map[stagekind.Kind][]int{stagekind.Shard: {1}})
+	c.submit("next", 9, stage(stagekind.Shard, 2))
+	c.submit("same", 1, stage(stagekind.Shard, 1))
+	placed("without a worker of the version", map[string]string{"next": "", "same": "old"})
+	worker("new", map[stagekind.Kind][]int{stagekind.Shard: {1, 2}})
+	placed("with one", map[string]string{"next": "new", "same": "old"})
+}
+
+// Until an upgrade is finished, the stages of a job have the versions of the release before.
+func TestStagesHaveTheVersionsOfTheLevel(t *testing.T) {
+	spec, err := jobfile.ParseSpec("job", []byte("name: p\nkind: pipeline\ndata: {events: sha256:"+strings.Repeat("a", 64)+"}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for level := 1; level <= wire.FeatureLevel; level++ {
+		stages, err := placement.Expand(spec, placement.Run{Level: level})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range stages {
+			want := 0
+			if stagekind.Of(s.Kind).Reusable {
+				want = stagekind.VersionAt(s.Kind, level)
+			}
+			if s.Version != want {
+				t.Errorf("level %d: stage %s has version %d, want %d", level, s.Name, s.Version, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package attempts
+
+import (
+	"context"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/wire"
+)
+
+// maxBatch is the number of attempts from which on a command takes no further request. A command
+// may have more, since requests are not split.
+const maxBatch = 256
+
+// request has the attempts of one call of Record that are yet to be committed.
+type request struct {
+	ctx      context.Context //nolint:containedctx // the request is skipped if its client has gone
+	attempts []wire.Attempt
+	sender   wire.Sender
+	done     chan commitResult // has a buffer of one, so that the sender never blocks
+}
+
+// commitResult is the result of a command: its Raft index, or why it failed.
+type commitResult struct {
+	index uint64
+	err   error
+}
+
+// append commits attempts and returns the Raft index of the command that holds them. Requests that
+// arrive while another command is being committed are put into the next command together.
+func (l *Log) append(ctx context.Context, attempts []wire.Attempt) (uint64, error) {
+	id := access.Of(ctx)
+	p := &request{ctx, attempts, wire.Sender{Who: id.Name, Role: id.Role, From: id.From}, make(chan commitResult, 1)}
+	select {
+	case l.requests <- p:
+	case <-ctx.Done():
+		return 0, context.Cause(ctx)
+	}
+	select {
+	case c := <-p.done:
+		return c.index, c.err
+	case <-ctx.Done():
+		return 0, context.Cause(ctx) // the attempts may be committed all the same: a repeated request counts them once
+	}
+}
+
+// commitRequests commits one batch of requests after another until ctx ends.
+func (l *Log) commitRequests(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case p := <-l.requests:
+			l.commitBatch(ctx, l.gather(p))
+		}
+	}
+}
+
+// gather returns p together with the other requests that are waiting, up to about maxBatch
+// attempts.
+func (l *Log) gather(p *request) []*request {
+	batch, n := []*request{p}, len(p.attempts)
+	for n < maxBatch {
+		select {
+		case p := <-l.requests:
+			batch = append(batch, p)
+			n += len(p.attempts)
+		default:
+			return batch
+		}
+	}
+	return batch
+}
+
+// commitBatch commits the attempts of a batch in one command, and gives the result to each request.
+func (l *Log) commitBatch(ctx context.Context, batch []*request) {
+	var command wire.AppendAttempts
+	level := l.State.Read().Level()
+	for _, p := range batch {
+		if p.ctx.Err() != nil {
+			continue
+		}
+		command.Attempts = append(command.Attempts, p.attempts...)
+		if level >= wire.LevelCorrections {
+			command.Requests = append(command.Requests, len(p.attempts))
+		}
+		if level >= wire.LevelSenders {
+			command.Senders = append(command.Senders, p.sender)
+		}
+	}
+	c := commitResult{}
+	if len(command.Attempts) > 0 {
+		c.index, c.err = l.commit(ctx, wire.CmdAppendAttempts, command)
+	}
+	for _, p := range batch {
+		p.done <- c
+	}
+}

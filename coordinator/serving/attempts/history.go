@@ -1,0 +1,237 @@
+package attempts
+
+import (
+	"context"
+	"sort"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+)
+
+// updateIndex adds the sealed segments of v that the index lacks. On a leader these are segments
+// that earlier leaders sealed: Seal adds its own attempts to the index before it commits their
+// segment.
+func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
+	through, err := l.index.through()
+	if err != nil || indexFits(through, v) {
+		return err
+	}
+	l.indexing.Lock()
+	defer l.indexing.Unlock()
+	if through, err = l.index.through(); err != nil {
+		return err
+	}
+	// An index that is ahead of the log belongs to another log, whose data were lost.
+	if through > v.AttemptLog().Last && through > l.State.Read().AttemptLog().Last {
+		if err := l.index.reset(); err != nil {
+			return err
+		}
+	}
+	return l.addSegments(ctx, l.index, v)
+}
+
+// indexFits reports whether an index that goes up to a Seq has all segments of v, and nothing that v lacks.
+func indexFits(through uint64, v *state.View) bool {
+	now := v.AttemptLog()
+	return now.Sealed <= through && through <= now.Last
+}
+
+// addSegments adds the sealed segments of v that an index lacks.
+func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
+	through, err := to.through()
+	if err != nil {
+		return err
+	}
+	for _, s := range v.AttemptSegments(through) {
+		var all []wire.Attempt
+		err := ReadSegment(ctx, l.Blobs, s, func(a wire.Attempt) error {
+			all = append(all, a)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if err := l.addToIndex(to, all); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// history is a student's entries in the order of the log: first those in the index, then those of the log's tail.
+// A position is the number of a student's entries that come before one.
+type history struct {
+	index   index
+	Student string
+	// Lost is the number of written-off attempts that the index was built without. Histories with different values may
+	// differ anywhere.
+	Lost    uint64
+	count   uint64         // number of the student's entries in the index
+	through uint64         // Seq of the last entry in the index, of any student
+	tail    []entry        // the student's entries with a Seq above through
+	ids     map[string]int // last entry of tail with a wire.AttemptKey
+	sum     progress       // of all entries
+
+	scope      *Scope
+	selected   selection // the entries in the scope
+	selections *selectionCache
+	// unreadable says why selected is incomplete. New attempts are stored all the same, but nothing is predicted.
+	unreadable error
+}
+
+// historyOf returns a student's history at the time of v. It brings the index up to date where that is needed.
+func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, student string) (h *history, err error) {
+	h = &history{index: l.index, Student: student, Lost: l.lost.Load(), ids: map[string]int{}, selections: l.selections}
+	if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
+		return nil, err
+	}
+	if !indexFits(h.through, v) {
+		if err := l.updateIndex(ctx, v); err != nil {
+			return nil, err
+		}
+		if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
+			return nil, err
+		}
+	}
+	tail := v.AttemptsOf(student)
+	h.tail = make([]entry, 0, len(tail))
+	for k := range tail {
+		if a := &tail[k]; a.Seq > h.through {
+			if a.Corrects != 0 && v.AttemptLog().Lost > 0 { // as in addToIndex
+				corrected, _, err := h.newestOf(a.Key())
+				if err != nil {
+					return nil, err
+				}
+				a.Corrects = corrected.Seq
+			}
+			e := entryOf(a, h.sum)
+			h.sum, h.ids[a.Key()] = e.progress, len(h.tail)
+			h.tail = append(h.tail, e)
+		}
+	}
+	h.unreadable = h.setScope(scope)
+	return h, nil
+}
+
+// total returns how many entries the student has.
+func (h *history) total() uint64 { return h.count + uint64(len(h.tail)) }
+
+// position returns the position of the first entry with at least the given Seq.
+func (h *history) position(seq uint64) (uint64, error) {
+	if seq <= h.through {
+		return h.index.position(h.Student, seq)
+	}
+	k := sort.Search(len(h.tail), func(k int) bool { return h.tail[k].Seq >= seq })
+	return h.count + uint64(k), nil
+}
+
+// entries returns the entries at the positions from ≤ position < to.
+func (h *history) entries(from, to uint64) ([]entry, error) {
+	found := make([]entry, 0, to-min(from, to))
+	err := h.visit(from, to, func(e entry) { found = append(found, e) })
+	return found, err
+}
+
+// visit calls add with each entry at the positions from ≤ position < to. add must not use the index.
+func (h *history) visit(from, to uint64, add func(entry)) error {
+	if from > to || to > h.total() {
+		return missingAttempts(from, to)
+	}
+	if from < h.count {
+		if err := h.index.window(h.Student, from, min(to, h.count), add); err != nil {
+			return err
+		}
+	}
+	for at := max(from, h.count); at < to; at++ {
+		add(h.tail[at-h.count])
+	}
+	return nil
+}
+
+// entryAt returns the student's entry with a Seq.
+func (h *history) entryAt(seq uint64) (e entry, err error) {
+	at, err := h.position(seq)
+	if err != nil {
+		return e, err
+	}
+	found, err := h.entries(at, at+1)
+	if err != nil {
+		return e, err
+	}
+	return found[0], nil
+}
+
+// newestOf returns the newest entry with a wire.AttemptKey. ok is false if there is none.
+func (h *history) newestOf(key string) (e entry, ok bool, err error) {
+	if k, ok := h.ids[key]; ok {
+		return h.tail[k], true, nil
+	}
+	seq, ok, err := h.index.seqOf(h.Student, key)
+	if err != nil || !ok || seq > h.through { // the index has grown since, by entries that tail would have
+		return e, false, err
+	}
+	e, err = h.entryAt(seq)
+	return e, err == nil, err
+}
+
+// lookUp returns the newest entry that an ID means in a request to the scope's model. An attempt that the scope includes
+// from another course counts too, so that a retry or a correction finds it after the model's course has changed.
+func (h *history) lookUp(id string) (e entry, ok bool, err error) {
+	own := h.scope.course()
+	if e, ok, err = h.newestOf(wire.AttemptKey(id, own)); err != nil || ok && h.scope.includesEntry(&e) {
+		return e, ok, err
+	}
+	for _, course := range h.selected.courses {
+		if course == own {
+			continue
+		}
+		if other, found, err := h.newestOf(wire.AttemptKey(id, course)); err != nil || found && h.scope.includesEntry(&other) {
+			return other, found, err
+		}
+	}
+	return e, ok, nil
+}
+
+// versionsOf returns the entries with an id, the newest first: the attempt, and what corrects it.
+func (h *history) versionsOf(id string) (all []entry, err error) {
+	e, ok, err := h.lookUp(id)
+	for ok && err == nil {
+		all = append(all, e)
+		if ok = e.Corrects != 0; ok {
+			e, err = h.entryAt(e.Corrects)
+		}
+	}
+	return all, err
+}
+
+// Newest returns the Seq of the student's newest entry; 0 if there is none.
+func (h *history) Newest() (uint64, error) {
+	n := h.total()
+	if n == 0 {
+		return 0, nil
+	}
+	last, err := h.entries(n-1, n)
+	if err != nil {
+		return 0, err
+	}
+	return last[0].Seq, nil
+}
+
+// Begin returns the time of the first attempt in the scope that came in, in Unix microseconds. ok is false if there is none
+// whose time can be right.
+func (h *history) Begin() (at int64, ok bool, err error) {
+	const page = 100
+	for from, n := uint64(0), h.selected.count; from < n; from += page {
+		found, err := h.selectedEntries(from, min(from+page, n))
+		if err != nil {
+			return 0, false, err
+		}
+		for _, e := range found {
+			if value.Clock(e.Time) {
+				return e.Time, true, nil
+			}
+		}
+	}
+	return 0, false, nil
+}

@@ -1,0 +1,124 @@
+package attempts
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"sync"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/wire"
+)
+
+// memoryIndex is an index in memory, for simulations.
+type memoryIndex struct {
+	mu      sync.RWMutex         // guards the fields below
+	newest  uint64               // Seq of the last attempt
+	ids     map[[2]string]uint64 // Seq by student and id
+	entries map[string][]entry   // by student, in order
+	maskKey []byte
+}
+
+func newMemoryIndex() *memoryIndex {
+	return &memoryIndex{ids: map[[2]string]uint64{}, entries: map[string][]entry{}}
+}
+
+func (m *memoryIndex) through() (uint64, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.newest, nil
+}
+
+func (m *memoryIndex) add(attempts []wire.Attempt) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, a := range attempts {
+		if a.Seq <= m.newest {
+			continue
+		}
+		if a.Seq != m.newest+1 {
+			return gapError(m.newest, a.Seq)
+		}
+		m.newest = a.Seq
+		if a.Student == "" {
+			continue
+		}
+		m.ids[[2]string{a.Student, a.Key()}] = a.Seq
+		all := m.entries[a.Student]
+		m.entries[a.Student] = append(all, entryOf(&a, lastProgress(all)))
+	}
+	return nil
+}
+
+func (m *memoryIndex) seqOf(student, id string) (uint64, bool, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	seq, ok := m.ids[[2]string{student, id}]
+	return seq, ok, nil
+}
+
+// lastProgress returns what a student's entries came to.
+func lastProgress(all []entry) progress {
+	if len(all) == 0 {
+		return progress{}
+	}
+	return all[len(all)-1].progress
+}
+
+func (m *memoryIndex) last(student string) (uint64, progress, uint64, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	all := m.entries[student]
+	return uint64(len(all)), lastProgress(all), m.newest, nil
+}
+
+func (m *memoryIndex) position(student string, seq uint64) (uint64, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	k, _ := slices.BinarySearchFunc(m.entries[student], seq, func(e entry, seq uint64) int { return cmp.Compare(e.Seq, seq) })
+	return uint64(k), nil
+}
+
+func (m *memoryIndex) window(student string, from, to uint64, visit func(entry)) error {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	all := m.entries[student]
+	if to > uint64(len(all)) || from > to {
+		return missingAttempts(from, to)
+	}
+	for _, e := range all[from:to] {
+		visit(e)
+	}
+	return nil
+}
+
+func (m *memoryIndex) reset() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.newest = 0
+	clear(m.ids)
+	clear(m.entries)
+	return nil
+}
+
+func (m *memoryIndex) maskWith(key []byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.maskKey = key
+	return nil
+}
+
+func (m *memoryIndex) students(after []byte, limit int) (found []maskedStudent, through uint64, err error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	for student, all := range m.entries {
+		s := maskedStudent{access.MaskStudent(m.maskKey, student), uint64(len(all)) - lastProgress(all).Corrections, lastProgress(all).Newest}
+		if bytes.Compare(s.mask, after) > 0 {
+			found = append(found, s)
+		}
+	}
+	slices.SortFunc(found, compareMasks)
+	return found[:min(limit, len(found))], m.newest, nil
+}
+
+func (m *memoryIndex) close() error { return nil }

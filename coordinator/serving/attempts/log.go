@@ -1,0 +1,97 @@
+// Package attempts keeps the log of students' attempts. The attempts of a request are committed
+// through Raft before the request is answered. The newest attempts are part of the coordinators'
+// state. Older ones are sealed into segments, which are blobs, and each coordinator finds them with
+// an index of its own.
+//
+// All courses share one log and one index. A model version reads the attempts in its Scope.
+package attempts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/atrest"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/support/lru"
+	"cohort/dataplane/support/panics"
+)
+
+// Config has what a Log needs. Each coordinator has one Log.
+type Config struct {
+	Dir   string          // of the index of sealed attempts; empty: keep the index in memory
+	Keys  *atrest.Keyring // encrypt the index; nil: it is plain
+	State *state.Store
+	Blobs lake.Blobs
+	// Propose commits a command through Raft and waits until it is applied here. Serving reports
+	// whether this node is the leader, and returns a context that ends when it no longer is.
+	Propose func(ctx context.Context, env wire.Envelope) (wire.Outcome, error)
+	Serving func() (context.Context, bool)
+	Now     func() time.Time // this machine's clock; nil: time.Now
+	Logger  *slog.Logger
+}
+
+// Log is the attempt log as one coordinator sees it. Record and Seal work on the leader only. They
+// may be called from any goroutine; Record blocks unless Run is running.
+type Log struct {
+	Config
+	requests chan *request
+	index    index
+	indexing sync.Mutex // held while the index is brought up to date
+	sealing  sync.Mutex // held by Seal
+
+	rebuilding sync.Mutex    // held by RebuildIndex
+	lost       atomic.Uint64 // the index's lostCount
+
+	scopes     *lru.Cache[string, *loadedScope] // by the hash of the version's manifest
+	selections *selectionCache
+}
+
+// Open opens the index of sealed attempts. The caller starts Run and, after it has returned, calls
+// Close.
+func Open(c Config) (*Log, error) {
+	if c.Now == nil {
+		c.Now = time.Now
+	}
+	i, err := openIndex(c.Dir, c.Keys)
+	if err != nil {
+		return nil, fmt.Errorf("attempts: %w", err)
+	}
+	lost, err := i.lostCount()
+	if err != nil {
+		return nil, fmt.Errorf("attempts: %w", errors.Join(err, i.close()))
+	}
+	l := &Log{Config: c, requests: make(chan *request), index: i, scopes: newScopeCache(), selections: newSelectionCache()}
+	l.lost.Store(lost)
+	return l, nil
+}
+
+// Close closes the index. Run must have returned.
+func (l *Log) Close() error { return l.index.close() }
+
+// Run commits the attempts that Record is given, and seals the log regularly, until ctx ends.
+func (l *Log) Run(ctx context.Context) {
+	var loops sync.WaitGroup
+	loops.Go(func() { panics.Restart(ctx, l.commitRequests) })
+	loops.Go(func() { panics.Restart(ctx, l.sealRegularly) })
+	loops.Go(func() { panics.Restart(ctx, l.rebuildAfterLosses) })
+	loops.Wait()
+}
+
+// commit commits a command through Raft and returns the Raft index of its entry.
+func (l *Log) commit(ctx context.Context, n wire.Number, command any) (uint64, error) {
+	env, err := state.Envelope(n, command, "gateway", "")
+	if err != nil {
+		return 0, err
+	}
+	env.Time = l.Now().UnixMilli()
+	out, err := l.Propose(ctx, env)
+	return out.Index, cmp.Or(err, out.Err())
+}

@@ -1,0 +1,96 @@
+package attempts
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"slices"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// HistoryOf returns all attempts of a student in a scope. The Recorded covers none of them: From and End are the
+// place of the student's next attempt.
+func (l *Log) HistoryOf(ctx context.Context, scope *Scope, student string) (*Recorded, error) {
+	h, err := l.historyOf(ctx, l.State.Read(), scope, student)
+	if err != nil {
+		return nil, err
+	}
+	if h.unreadable != nil {
+		return nil, h.unreadable
+	}
+	return h.all()
+}
+
+// MaskedID returns the masked id of a student; empty if the cluster has no key for it yet.
+func (l *Log) MaskedID(student string) string {
+	key := l.State.Read().AuditKey()
+	if key == nil {
+		return ""
+	}
+	return hex.EncodeToString(access.MaskStudent(key, student))
+}
+
+// Students returns a page of the students who have attempts, in the order of their masked ids. after is
+// the masked id that the page follows; empty: it is the first page.
+func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.StudentsReply, err error) {
+	from, err := hex.DecodeString(after)
+	if err != nil || len(from) != 0 && len(from) != access.MaskBytes {
+		return r, apiError(wire.CodeInvalid, "after is no masked id, as the page before has it in next")
+	}
+	v := l.State.Read()
+	key := v.AuditKey()
+	if key == nil {
+		return r, apiError(wire.CodeConflict, "students can be listed once all coordinators run this release: \"cohort node coordinators\" says which do")
+	}
+	if err := l.updateIndex(ctx, v); err != nil {
+		return r, err
+	}
+	if err := l.index.maskWith(key); err != nil {
+		return r, err
+	}
+	page, through, err := l.index.students(from, limit+1)
+	if err != nil {
+		return r, err
+	}
+	page = addTail(v, key, page, from, through)
+	r.Students = make([]wire.StudentSummary, 0, min(limit, len(page)))
+	for _, s := range page[:min(limit, len(page))] {
+		r.Students = append(r.Students, wire.StudentSummary{ID: hex.EncodeToString(s.mask), Answers: s.count, Last: s.last})
+	}
+	if len(page) > limit {
+		r.Next = r.Students[limit-1].ID
+	}
+	return r, nil
+}
+
+// addTail adds the attempts that are not in the index to a page of students, which follows the mask after.
+// through is the Seq of the last attempt in the index. More students than before may be on the page.
+func addTail(v *state.View, key []byte, page []maskedStudent, after []byte, through uint64) []maskedStudent {
+	tail := map[string]maskedStudent{}
+	for _, a := range v.AttemptTail(0) {
+		if a.Seq <= through || a.Student == "" {
+			continue
+		}
+		s := tail[a.Student]
+		if s.last = max(s.last, a.Time); a.Corrects == 0 {
+			s.count++
+		}
+		tail[a.Student] = s
+	}
+	indexed := slices.Clone(page)
+	for student, s := range tail {
+		s.mask = access.MaskStudent(key, student)
+		at, found := slices.BinarySearchFunc(indexed, s, compareMasks)
+		switch {
+		case found:
+			page[at].count, page[at].last = page[at].count+s.count, max(page[at].last, s.last)
+		case bytes.Compare(s.mask, after) > 0:
+			page = append(page, s)
+		}
+	}
+	slices.SortFunc(page, compareMasks)
+	return page
+}

@@ -1,0 +1,19 @@
+package gateway
+
+import (
+	"time"
+
+	"cohort/coordinator/serving/scoring"
+)
+
+// parseDate is scoring.ParseDate for the students' API, which rejects dates in the past.
+func parseDate(text, zone string, now time.Time) (time.Time, error) {
+	at, _, err := scoring.ParseDate(text, zone, now)
+	switch {
+	case err != nil:
+		return now, invalidRequest("%v", err)
+	case at.Before(now.Truncate(time.Second)):
+		return now, invalidRequest("at is %s, which is over: what a student will know is said of dates from today on", text)
+	}
+	return at, nil
+}

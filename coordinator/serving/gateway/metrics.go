@@ -1,0 +1,74 @@
+package gateway
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/wire"
+)
+
+// metrics are the Prometheus metrics of this gateway.
+type metrics struct {
+	requests        *prometheus.CounterVec   // by path, model, version and status
+	seconds         *prometheus.HistogramVec // by path and model
+	replicaRequests *prometheus.CounterVec   // requests to replicas, by model, version and outcome
+}
+
+func newMetrics() *metrics {
+	return &metrics{
+		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "cohort_gateway_requests_total", Help: "Requests, by path, the model and version that answered, and HTTP status.",
+		}, []string{"path", "model", "version", "code"}),
+		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name: "cohort_gateway_request_seconds", Help: "Time from a request's header to the end of its answer, by path and model.",
+			Buckets: []float64{.0005, .001, .002, .003, .005, .0075, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
+		}, []string{"path", "model"}),
+		replicaRequests: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "cohort_gateway_replica_requests_total", Help: "Requests to replicas, by model, version and outcome: answered, or failed, after which another replica is asked.",
+		}, []string{"model", "version", "outcome"}),
+	}
+}
+
+// Metrics returns the gateway's metrics, which the coordinator registers.
+func (g *Gateway) Metrics() []prometheus.Collector {
+	return []prometheus.Collector{g.metrics.requests, g.metrics.seconds, g.metrics.replicaRequests}
+}
+
+// recorder remembers the status of a response.
+type recorder struct {
+	http.ResponseWriter
+	status int
+}
+
+// WriteHeader implements http.ResponseWriter.
+func (r *recorder) WriteHeader(status int) {
+	r.status = status
+	r.ResponseWriter.WriteHeader(status)
+}
+
+// instrument wraps a handler so that its requests are counted and timed. The labels of model and
+// version come from the response's headers: a request may name anything, which would create any
+// number of time series.
+func (g *Gateway) instrument(path string, serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		rec, start := &recorder{w, http.StatusOK}, time.Now()
+		err := serve(rec, r)
+		if err != nil {
+			rec.status = service.Fault(err).Code.Status()
+		}
+		model := w.Header().Get(wire.HeaderModel)
+		g.metrics.requests.WithLabelValues(path, model, w.Header().Get(headerVersion), strconv.Itoa(rec.status)).Inc()
+		g.metrics.seconds.WithLabelValues(path, model).Observe(time.Since(start).Seconds())
+		return err
+	}
+}
+
+// setVersionHeaders tells the client which version of a model has answered.
+func setVersionHeaders(w http.ResponseWriter, model string, version int) {
+	w.Header().Set(wire.HeaderModel, model)
+	w.Header().Set(headerVersion, strconv.Itoa(version))
+}

@@ -1,0 +1,233 @@
+package gateway
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/wire"
+)
+
+// chooseFrom answers a request for the next question of a student whose model says p of the questions and
+// of the skills that others need.
+func chooseFrom(t *testing.T, body string, shown map[string]wire.Mastery, p ...float64) wire.NextReply {
+	t.Helper()
+	q, err := parseNext(httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(body)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := newChoice(q)
+	if n := len(c.asked); n != len(p) {
+		t.Fatalf("%d questions for the model, want %d", n, len(p))
+	}
+	c.heedPromise(0)
+	r := c.choose(p, shown)
+	r.Reason = reasonOf(&r, c, false)
+	return r
+}
+
+func TestTheNearestQuestionIsNext(t *testing.T) {
+	mastery := map[string]wire.Mastery{"1": {P: 0.9}, "2": {P: 0.5}}
+	for _, c := range []struct {
+		name, body string
+		p          []float64
+		want       string // skill and item of the question
+		reason     string // a part of it
+	}{
+		{"nearest to 0.75", `{"skills":["1","2","3"]}`, []float64{0.9, 0.7, 0.5}, "2 ", "P = 0.70, the nearest to the wanted 0.75 of 3 questions"},
+		{"nearest to the target", `{"skills":["1","2","3"],"target":0.5}`, []float64{0.9, 0.7, 0.5}, "3 ", "wanted 0.50"},
+		{"one of equals", `{"items":[{"item":"b","skill":"1"},{"item":"a","skill":"1"}]}`, []float64{0.5, 0.5}, "1 b", "About as near: 1 other question."},
+		{"above and below are equals", `{"skills":["1","2"],"target":0.5}`, []float64{0.75, 0.25}, "2 ", "About as near"},
+		{"a skill that is mastered frees others", `{"skills":["3"],"after":{"3":["1"]}}`, []float64{0.2, 0.1}, "3 ", "of 1 question that"},
+		{"one that is not blocks them", `{"skills":["3","4"],"after":{"3":["1","2"]}}`, []float64{0.75, 0.1, 0.99, 0.99}, "4 ", "Skill 3 waits until 2 is mastered: 0.50, and 0.80 is wanted."},
+		{"one that was never met counts by its P", `{"skills":["3"],"after":{"3":["5"]}}`, []float64{0.75, 0.81}, "3 ", "nearest"},
+		{"less may be enough", `{"skills":["3"],"after":{"3":["2"]},"mastered":0.5}`, []float64{0.75, 0.1}, "3 ", "nearest"},
+		{"nothing is left", `{"skills":["3","4"],"after":{"3":["2"],"4":["x"]}}`, []float64{0.75, 0.75, 0.1, -1}, "", "In all 2 skills wait: see blocked."},
+		{"unknown skills are left out", `{"skills":["x","1","x"]}`, []float64{-1, 0.1, -1}, "1 ", "The model does not know 1 skill, such as x."},
+	} {
+		r, got := chooseFrom(t, c.body, mastery, c.p...), ""
+		if r.Next != nil {
+			got = r.Next.Skill + " " + r.Next.Item
+		}
+		if got != c.want || !strings.Contains(r.Reason, c.reason) {
+			t.Errorf("%s: %q, want %q: %s", c.name, got, c.want, r.Reason)
+		}
+	}
+	r := chooseFrom(t, `{"skills":["3","4","3"],"after":{"3":["x","2"]}}`, mastery, 0.1, 0.2, 0.3, 0.4, -1)
+	half := 0.5
+	want := []wire.BlockedSkill{{Skill: "3", Needs: []wire.NeededSkill{{Skill: "2", Mastery: &half}, {Skill: "x"}}}}
+	if d := cmp.Diff(want, r.Blocked); d != "" || r.Considered != 1 {
+		t.Errorf("%d questions considered, blocked: %s", r.Considered, d)
+	}
+}
+
+// Some kinds of model have P(correct) of skills that they do not know. Their names may be misspelt all the same.
+func TestUnknownSkillsAreNamedWhereverTheyStand(t *testing.T) {
+	body := `{"skills":["1","sest",2.0],"after":{"2.0":["1","mpas"],"stes":["1"]}}`
+	q, err := parseNext(httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(body)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := newChoice(q)
+	if d := cmp.Diff([]wire.Question{{Skill: "1"}, {Skill: "sest"}, {Skill: "2"}, {Skill: "1"}, {Skill: "mpas"}, {Skill: "stes"}}, c.asked); d != "" {
+		t.Fatal(d)
+	}
+	c.noteUnknown([]int{1, 4, 5})
+	r := c.choose([]float64{0.2, 0.75, 0.3, 0.2, 0.9, 0.5}, nil)
+	if d := cmp.Diff([]string{"sest", "mpas", "stes"}, r.Unknown); d != "" || r.Next.Skill != "sest" {
+		t.Errorf("%+v %s", r, d)
+	}
+}
+
+func TestWrongRequestsForTheNextQuestionNameTheField(t *testing.T) {
+	o := newFakeCluster(t, "")
+	for body, want := range map[string]string{
+		``:              "the body",
+		`[]`:            "the body: want a request",
+		`{}`:            "which questions may be asked",
+		`{"skills":[]}`: "which questions may be asked",
+		`{"skills":["1"],"items":[{"item":"a","skill":"1"}]}`: "which questions may be asked",
+		`{"skills":"1"}`:                                               "skills is a string, want a list",
+		`{"skills":["1",""]}`:                                          "skills[1] is empty",
+		`{"items":[{"item":"a"}]}`:                                     "items[0].skill is empty",
+		`{"skills":["1"],"target":1.5}`:                                "target is 1.5",
+		`{"skills":["1"],"target":"high"}`:                             "target is a string, want a number",
+		`{"skills":["1"],"mastered":-1}`:                               "mastered is -1",
+		`{"skills":["1"],"goal":1}`:                                    "goal is unknown; known: skills",
+		`{"skills":["1"]} {}`:                                          "goes on",
+		`{"skills":["1"],"after":{"1":[""]}}`:                          "a skill of after",
+		`{"skills":["1"` + strings.Repeat(`,"1"`, maxQuestions) + `]}`: "1001 questions",
+	} {
+		status, text, _ := o.send("/v1/students/ann/next", body)
+		if status != http.StatusBadRequest || !strings.Contains(text, want) || strings.Contains(text, "ann") {
+			t.Errorf("%.60s: %d %q, want %q", body, status, text, want)
+		}
+	}
+	if status, text, _ := o.send("/v1/students/ann/next", `{"skills":["1"]}`); status != http.StatusNotFound || !strings.Contains(text, "no model is deployed") {
+		t.Errorf("%d %s", status, text)
+	}
+	f := newFake(t)
+	o.deploy(deployed(trafficRoutes(100), []*fake{f}))
+	f.kill()
+	if status, text, _ := o.send("/v1/students/ann/next", `{"skills":["1"]}`); status != http.StatusServiceUnavailable {
+		t.Errorf("%d %s", status, text)
+	}
+}
+
+// get reads a JSON answer.
+func readAs[T any](t *testing.T, o *fakeCluster, path string) (v T) {
+	t.Helper()
+	status, text, _ := o.get(path)
+	if err := json.Unmarshal([]byte(text), &v); err != nil || status != http.StatusOK {
+		t.Fatalf("%s: %d %s", path, status, text)
+	}
+	return v
+}
+
+// What is read of a student is what the last answer said, page by page, and reading changes nothing.
+func TestAStudentIsReadWithoutAnAnswer(t *testing.T) {
+	o := newFakeCluster(t, "")
+	if v := readAs[wire.StudentView](t, o, "/v1/students/ann"); v.Answers != 0 || v.History == nil || v.Model != nil || !strings.Contains(v.Why, "no model") {
+		t.Errorf("before the first answer: %+v", v)
+	}
+	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
+	var last wire.AttemptsReply
+	for k := range 7 {
+		_, last = o.attempt("ann", fmt.Sprint(k), fmt.Sprint("s", 1+k%2), k%3 == 0)
+		if k == 3 {
+			if err := o.Attempts.Seal(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	index := o.State.Read().Index()
+	var places []uint64
+	for before := uint64(7); before > 0; {
+		v := readAs[wire.StudentView](t, o, fmt.Sprintf("/v1/students/ann?limit=3&before=%d", before))
+		if d := cmp.Diff(last.P, v.P); d != "" || v.Answers != 7 || *v.Next != *last.Next || *v.Model != *last.Model {
+			t.Fatalf("%+v %s", v, d)
+		}
+		for _, a := range v.History {
+			places = append(places, a.At)
+			if a.Skill != fmt.Sprint("s", 1+a.At%2) || a.Correct != (a.At%3 == 0) || a.Time == 0 || a.P == nil != (a.At%fakeWindow == 0) {
+				t.Errorf("%+v", a)
+			}
+		}
+		before = v.Older
+	}
+	if d := cmp.Diff([]uint64{6, 5, 4, 3, 2, 1, 0}, places); d != "" || o.State.Read().Index() != index {
+		t.Error(d)
+	}
+	status, text, _ := o.send("/v1/students/ann/next", `{"skills":["s1","s2","odd"]}`)
+	var next wire.NextReply
+	if err := json.Unmarshal([]byte(text), &next); err != nil || status != http.StatusOK || next.Next.P != last.P[next.Next.Skill] || next.Unknown[0] != "odd" {
+		t.Errorf("%d %s", status, text)
+	}
+	for _, query := range []string{"limit=0", "limit=-1", "limit=x", "before=-1"} {
+		if status, text, _ := o.get("/v1/students/ann?" + query); status != http.StatusBadRequest {
+			t.Errorf("%s: %d %s", query, status, text)
+		}
+	}
+}
+
+// A student who gets everything right is asked each question once before one comes again, and the neighbour is asked
+// them in another order. A request that is sent again gets the same question.
+func TestNoQuestionComesAgainWhileOthersAreLeft(t *testing.T) {
+	o := newFakeCluster(t, "")
+	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
+	var items []string
+	for k := range 10 {
+		items = append(items, fmt.Sprintf(`{"item":"q%d","skill":"s1"}`, k))
+	}
+	ask := func(student string) string {
+		status, text, _ := o.send("/v1/students/"+student+"/next", `{"items":[`+strings.Join(items, ",")+`]}`)
+		var r wire.NextReply
+		if err := json.Unmarshal([]byte(text), &r); err != nil || status != http.StatusOK || r.Next == nil {
+			t.Fatalf("%d %s", status, text)
+		}
+		return r.Next.Item
+	}
+	orders := map[string][]string{}
+	for _, student := range []string{"ann", "bob"} {
+		for k := range 3 * len(items) {
+			item := ask(student)
+			if again := ask(student); again != item {
+				t.Errorf("%s is asked %s, and %s when the request is sent again", student, item, again)
+			}
+			left := len(items) - 1
+			if k >= len(items) {
+				left = len(items) / 2 // of those that were all asked lately
+			}
+			before := orders[student]
+			if slices.Contains(before[len(before)-min(len(before), left):], item) {
+				t.Errorf("%s is asked %s again after %v", student, item, before)
+			}
+			orders[student] = append(before, item)
+			o.answer(student, fmt.Sprintf(`{"id":"%d","item":%q,"skill":"s1","correct":true}`, k, item))
+		}
+	}
+	if slices.Equal(orders["ann"], orders["bob"]) {
+		t.Error("neighbours are asked the same questions in the same order")
+	}
+}
+
+// Items that are scanned and those that are decoded in the usual way give the same request.
+func TestItemsAreReadHoweverTheyAreWritten(t *testing.T) {
+	t.Parallel()
+	want := wire.NextRequest{Items: []wire.Question{{Item: "7", Skill: "é"}, {Item: "1.5", Skill: "b"}}, Target: 0.5}
+	for _, items := range []string{
+		`[{"item":7,"skill":"é"},{"skill":"b","item":"1.5"}]`,
+		`[{"item":"7","skill":"\u00e9"},{"Skill":"b","item":1.5}]`,
+	} {
+		got, err := decodeNext([]byte(`{"items":` + items + strings.Repeat(" ", 5000) + `,"target":0.5}`))
+		if d := cmp.Diff(want, got); err != nil || d != "" {
+			t.Errorf("%s: %v %s", items, err, d)
+		}
+	}
+}

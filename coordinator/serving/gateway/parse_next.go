@@ -1,0 +1,186 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+)
+
+// Defaults and limits of a request for the next question.
+const (
+	// defaultTarget is the P(correct) that replicas aim at, too: see package worker/serve.
+	defaultTarget = 0.75
+	// defaultMastered is the share of right answers from which on a topic counts as learnt in mastery
+	// learning (Bloom 1968, Learning for Mastery).
+	defaultMastered = 0.8
+	// defaultMaxConsecutive is the number of consecutive answers on one skill after which another skill is asked.
+	defaultMaxConsecutive = 5
+	maxQuestions          = 1000
+	maxNeeded             = 1000 // pairs in after
+)
+
+// nextFields are those of wire.NextRequest, with names that may be numbers.
+type nextFields struct {
+	Skills []wire.SkillName `json:"skills"`
+	Items  []struct {
+		Item  wire.SkillName `json:"item"`
+		Skill wire.SkillName `json:"skill"`
+	} `json:"items"`
+	Target   float64                     `json:"target"`
+	After    map[string][]wire.SkillName `json:"after"`
+	Mastered float64                     `json:"mastered"`
+	At       string                      `json:"at"`
+	Zone     string                      `json:"zone"`
+
+	MaxConsecutive int `json:"max_consecutive"`
+}
+
+func (f *nextFields) request() wire.NextRequest {
+	q := wire.NextRequest{Skills: textsOf(f.Skills), Target: f.Target, Mastered: f.Mastered, At: f.At, Zone: f.Zone, MaxConsecutive: f.MaxConsecutive}
+	for _, i := range f.Items {
+		q.Items = append(q.Items, wire.Question{Item: string(i.Item), Skill: string(i.Skill)})
+	}
+	if len(f.After) > 0 {
+		q.After = make(map[string][]string, len(f.After))
+	}
+	for skill, needs := range f.After {
+		q.After[skill] = textsOf(needs)
+	}
+	return q
+}
+
+func textsOf(names []wire.SkillName) (texts []string) {
+	for _, n := range names {
+		texts = append(texts, string(n))
+	}
+	return texts
+}
+
+// decodeNext decodes a request for the next question. Its items are scanned if they can be; if not, or if anything is wrong, the
+// body is decoded once more, with errors that name the place.
+func decodeNext(body []byte) (q wire.NextRequest, err error) {
+	var usual struct {
+		nextFields
+		Items json.RawMessage `json:"items"` // hides those of nextFields
+	}
+	if decodeNextInto(body, &usual) == nil {
+		if items, ok := wire.ScanQuestions(usual.Items); ok || usual.Items == nil {
+			q = usual.request()
+			q.Items = items
+			return q, nil
+		}
+	}
+	var f nextFields
+	err = decodeNextInto(body, &f)
+	return f.request(), err
+}
+
+// decodeNextInto decodes a body of one object that has no other fields than those of to.
+func decodeNextInto(body []byte, to any) error {
+	d := json.NewDecoder(bytes.NewReader(body))
+	d.DisallowUnknownFields()
+	if err := d.Decode(to); err != nil {
+		return fieldFault("", "a request", "skills, items, target, after, mastered, max_consecutive, at, zone", err)
+	}
+	if _, err := d.Token(); err != io.EOF { //nolint:errorlint // as documented
+		return invalidRequest("the body goes on after the JSON object")
+	}
+	return nil
+}
+
+// parseNext reads a request for the next question, with names in their normal form.
+func parseNext(r *http.Request) (q wire.NextRequest, err error) {
+	body, err := io.ReadAll(r.Body) // package routes limits its size
+	if err != nil {
+		return q, invalidRequest("the body can't be read: %v", err)
+	}
+	if err := checkValueCount(body); err != nil {
+		return q, err
+	}
+	if q, err = decodeNext(body); err != nil {
+		return q, err
+	}
+	n := len(q.Skills) + len(q.Items)
+	switch {
+	case len(q.Skills) > 0 == (len(q.Items) > 0):
+		return q, invalidRequest(`which questions may be asked? Want skills, or items: {"skills": ["1", "2"]} or {"items": [{"item": "p17", "skill": "1"}]}`)
+	case n > maxQuestions:
+		return q, invalidRequest("%d questions may be asked; at most %d are compared", n, maxQuestions)
+	case q.Target < 0 || q.Target >= 1:
+		return q, invalidRequest("target is %g, want a probability between 0 and 1", q.Target)
+	case q.Mastered < 0 || q.Mastered > 1:
+		return q, invalidRequest("mastered is %g, want a probability from 0 to 1", q.Mastered)
+	case q.MaxConsecutive < 0:
+		return q, invalidRequest("max_consecutive is %d, want a number of answers of 1 or more", q.MaxConsecutive)
+	}
+	if q.At == "" {
+		q.Target = cmp.Or(q.Target, defaultTarget)
+	}
+	for k := range q.Skills {
+		if q.Skills[k], err = checkListed("skills[%d]", k, q.Skills[k]); err != nil {
+			return q, err
+		}
+	}
+	for k, i := range q.Items {
+		if q.Items[k].Item, err = checkListed("items[%d].item", k, i.Item); err != nil {
+			return q, err
+		}
+		if q.Items[k].Skill, err = checkListed("items[%d].skill", k, i.Skill); err != nil {
+			return q, err
+		}
+	}
+	q.After, err = parseAfter(q)
+	return q, err
+}
+
+// checkListed returns the normal form of name k of a list. field is a format for k, which only an error needs.
+func checkListed(field string, k int, name string) (string, error) {
+	name = value.Name(name)
+	if checked, err := checkName(field, name, maxName); err == nil {
+		return checked, nil
+	}
+	return checkName(fmt.Sprintf(field, k), name, maxName)
+}
+
+// parseAfter returns prerequisites with names in their normal form, those of a skill sorted.
+func parseAfter(q wire.NextRequest) (map[string][]string, error) {
+	after, n := map[string][]string{}, 0
+	for name, needs := range q.After {
+		skill, err := checkName("a skill of after", skillOfKey(q, value.Name(name)), maxName)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range needs {
+			need, err := checkName(fmt.Sprintf("a skill of after[%q]", skill), value.Name(name), maxName)
+			if err != nil {
+				return nil, err
+			}
+			after[skill] = append(after[skill], need)
+		}
+		slices.Sort(after[skill])
+		after[skill] = slices.Compact(after[skill])
+		if n += len(needs); n > maxNeeded {
+			return nil, invalidRequest("after has more than %d skills that others need", maxNeeded)
+		}
+	}
+	return after, nil
+}
+
+// skillOfKey returns the skill that a key of after refers to. A JSON key cannot be a number, so a client that
+// lists the skill as the number 12.0, which is skill 12, writes the key "12.0".
+func skillOfKey(q wire.NextRequest, key string) string {
+	isListed := func(skill string) bool {
+		return slices.Contains(q.Skills, skill) || slices.ContainsFunc(q.Items, func(i wire.Question) bool { return i.Skill == skill })
+	}
+	if whole := value.WithoutDecimals(key); whole != key && isListed(whole) && !isListed(key) {
+		return whole
+	}
+	return key
+}

@@ -1,0 +1,162 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"net/http"
+	"strconv"
+
+	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/serving/scoring"
+	"cohort/coordinator/wire"
+)
+
+// hopByHop returns the headers that belong to one connection and are not forwarded (RFC 9110,
+// 7.6.1).
+func hopByHop() []string {
+	return []string{"Connection", "Keep-Alive", "Proxy-Authenticate", "Proxy-Authorization", "Te", "Trailer", "Transfer-Encoding", "Upgrade", "Proxy-Connection"}
+}
+
+// headerVersion is the response header with the version that has answered.
+const headerVersion = "Cohort-Version"
+
+// score handles /invocations.
+func (g *Gateway) score(w http.ResponseWriter, r *http.Request) error {
+	if r.Method != http.MethodPost {
+		w.Header().Set("Allow", http.MethodPost)
+		writeError(w, http.StatusMethodNotAllowed, "BAD_REQUEST", "/invocations takes POST")
+		return nil
+	}
+	return g.proxy(w, r)
+}
+
+// proxy forwards a request to a replica, and the replica's answer to the client. It answers errors
+// itself, in the form that replicas use.
+func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
+	body, err := scoring.ReadBody(w, r)
+	if err != nil {
+		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", "the body can't be read, or is longer than "+strconv.Itoa(scoring.MaxBody)+" bytes")
+		return nil //nolint:nilerr // the error is answered
+	}
+	students, err := scoring.Inspect(r.Header.Get("Content-Type"), body)
+	if err != nil {
+		g.writeFault(w, invalidRequest("%v", err))
+		return nil
+	}
+	audit.Name(r.Context(), students...)
+	ctx, cancel, timeout := withTimeouts(r.Context(), len(body))
+	defer cancel()
+	c := replicaRequest{method: r.Method, uri: r.URL.RequestURI(), header: forwardedHeader(r.Header), body: body, timeout: timeout}
+	m, err := g.find(modelOf(r))
+	if err != nil {
+		g.writeFault(w, err)
+		return nil
+	}
+	number := g.requestCount.Add(1)
+	s := replicaSearch{
+		g:          g,
+		candidates: func() []*replica { return g.candidates(m.name, func(m *model) []*replica { return m.byLoad(number) }) },
+		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
+			return func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, r, c) }, nil
+		},
+		name: m.name, batch: len(body) > batchSize, patience: retryTime, hang: hangTime,
+	}
+	if r.Method == http.MethodPost {
+		s.patience = holdTime
+	}
+	a, by, err := s.run(ctx)
+	if err != nil {
+		g.writeFault(w, err)
+		return nil
+	}
+	maps.Copy(w.Header(), forwardedHeader(a.header))
+	setVersionHeaders(w, s.name, by.version)
+	g.markDegraded(w)
+	w.WriteHeader(a.status)
+	_, _ = w.Write(a.body) // it fails only if the client has gone
+	return nil
+}
+
+// modelOf returns the name of the model that a request is for, from its header or query; empty if
+// it names none.
+func modelOf(r *http.Request) string {
+	if name := r.Header.Get(wire.HeaderModel); name != "" {
+		return name
+	}
+	if r.URL.RawQuery == "" {
+		return ""
+	}
+	return r.URL.Query().Get("model")
+}
+
+// candidates returns the replicas of a model in the given order, from the table of the moment.
+func (g *Gateway) candidates(name string, order func(*model) []*replica) []*replica {
+	m, err := g.find(name)
+	if err != nil {
+		return nil
+	}
+	return order(m)
+}
+
+// forwardedHeader returns a copy of a header without the fields that belong to one connection.
+func forwardedHeader(h http.Header) http.Header {
+	out := h.Clone()
+	for _, name := range hopByHop() {
+		out.Del(name)
+	}
+	return out
+}
+
+// markDegraded tells the client, with a header, if the gateway is degraded.
+func (g *Gateway) markDegraded(w http.ResponseWriter) {
+	if g.degraded() {
+		w.Header().Set(wire.HeaderDegraded, "true")
+	}
+}
+
+// writeFault answers an error with the status and code of the scoring protocol.
+func (g *Gateway) writeFault(w http.ResponseWriter, err error) {
+	g.markDegraded(w)
+	refused, is := errors.AsType[*wire.Error](err)
+	switch {
+	case is && refused.Code == wire.CodeNotFound:
+		writeError(w, http.StatusNotFound, "RESOURCE_DOES_NOT_EXIST", refused.Message)
+	case is:
+		writeError(w, http.StatusBadRequest, "BAD_REQUEST", err.Error())
+	case errors.Is(err, errBatchTimeout):
+		writeError(w, http.StatusGatewayTimeout, "DEADLINE_EXCEEDED", err.Error())
+	case errors.Is(err, context.DeadlineExceeded):
+		writeError(w, http.StatusGatewayTimeout, "DEADLINE_EXCEEDED", "no replica answered in time")
+	default:
+		w.Header().Set("Retry-After", "1")
+		writeError(w, http.StatusServiceUnavailable, "TEMPORARILY_UNAVAILABLE", err.Error())
+	}
+}
+
+// writeError writes an error response in the form that replicas use.
+func writeError(w http.ResponseWriter, status int, code, message string) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(map[string]string{"error_code": code, "message": message}) // it fails only if the client has gone
+}
+
+// health answers a health check: it forwards the request to a replica, or answers 404 if the model
+// has none. A node that can't tell yet answers 503.
+func (g *Gateway) health(w http.ResponseWriter, r *http.Request) error {
+	m, err := g.find(modelOf(r))
+	switch {
+	case err == nil && m.hasReplica():
+		return g.proxy(w, r)
+	case errors.Is(err, errStarting):
+		g.writeFault(w, err)
+		return nil
+	}
+	g.markDegraded(w)
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.WriteHeader(http.StatusNotFound)
+	_, _ = io.WriteString(w, "\n") // it fails only if the client has gone
+	return nil
+}

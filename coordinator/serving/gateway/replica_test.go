@@ -1,0 +1,152 @@
+package gateway
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dkt/checkpoint"
+	"cohort/kernels"
+	"cohort/kernels/rekt"
+	"cohort/worker/serve"
+)
+
+// testWindow is the window of the real models. What rekt remembers begins anew after 960 answers, then.
+const testWindow = 60
+
+// realShapes returns the shape of a model of each kind, with 20 skills.
+func realShapes() map[string]kernels.Shape {
+	clocks := rekt.NewShape(20, 10, 32)
+	clocks.Clocks = rekt.TwoClocks
+	return map[string]kernels.Shape{"dkt": {Skills: 20, Embed: 3, Hidden: 8, Layers: 1}, "rekt": clocks}
+}
+
+// must returns a value that a test can't do without.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// storeModel stores a model with drawn weights, and returns the stage that serves it.
+func storeModel(t *testing.T, blobs lake.Blobs, s kernels.Shape) wire.Stage {
+	t.Helper()
+	p, draw := kernels.InitParams(s, 1), rand.New(rand.NewPCG(1, 2))
+	for k := range p.Data {
+		p.Data[k] += 0.3 * (draw.Float32() - 0.5)
+	}
+	var about checkpoint.Model
+	for k := range s.Skills {
+		about.Skills = append(about.Skills, fmt.Sprint(k))
+	}
+	for k := range s.Items {
+		about.Items = append(about.Items, fmt.Sprint("q", k))
+	}
+	if s.Items > 0 {
+		about.Questions = []checkpoint.Question{{Item: "q2", Excess: 7 * kernels.FixedOne, Variance: 3 * kernels.FixedOne}}
+		about.Mastered = &wire.MasteryPromise{Right: 0.85, From: []float64{0, 0.5}}
+	}
+	m := wire.ModelManifest{FormatVersion: 1, Model: "m", Engine: "kernels", Window: testWindow, WeightsHash: kernels.HashWeights(p), Skills: about.Skills}
+	m.Weights = must(lake.Write(t.Context(), blobs, must(io.ReadAll(must(checkpoint.WeightsOf(p, about))))))
+	manifest := must(lake.Write(t.Context(), blobs, must(json.Marshal(m))))
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	settings := wire.ServeSettings{Model: "m", Version: 1, Public: []byte(key[ed25519.SeedSize:]), Signature: ed25519.Sign(key, wire.SignedText(manifest))}
+	return wire.Stage{Name: "serve", Inputs: map[string]string{"manifest": manifest, "weights": m.Weights}, Settings: must(json.Marshal(settings))}
+}
+
+// replicaKind says what a realReplica can do.
+type replicaKind int
+
+const (
+	current replicaKind = iota
+	// earlier is of a release without recall, masteries and has, whose replies are one line.
+	earlier
+	// forgetful is earlier, and keeps no student: what it says is computed from all that it needs to be sent.
+	forgetful
+)
+
+// realReplica is a replica of package serve behind a proxy, which counts what it is sent.
+type realReplica struct {
+	addr    string
+	replica *serve.Replica
+	kind    replicaKind
+
+	mu      sync.Mutex // guards below
+	steps   int        // requests
+	answers int        // in them
+	before  func()     // is called once, before the next request is passed on
+}
+
+func newRealReplica(t *testing.T, s kernels.Shape, kind replicaKind) *realReplica {
+	t.Helper()
+	blobs, quiet := lake.NewMemory(), slog.New(slog.DiscardHandler)
+	l := must(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
+	server := serve.NewServer(l, l.Addr().String(), quiet)
+	r := &realReplica{kind: kind}
+	r.replica = must(serve.Start(t.Context(), serve.Config{Server: server, Blobs: blobs, Stage: storeModel(t, blobs, s), Logger: quiet}))
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) { r.passOn(server, w, req) }))
+	r.addr = proxy.Listener.Addr().String()
+	t.Cleanup(func() {
+		proxy.Close()
+		if a, b := r.replica.Close(), server.Close(); a != nil || b != nil {
+			t.Error(a, b)
+		}
+	})
+	return r
+}
+
+func (r *realReplica) passOn(to http.Handler, w http.ResponseWriter, req *http.Request) {
+	var q wire.StepRequest
+	if json.NewDecoder(req.Body).Decode(&q) != nil {
+		to.ServeHTTP(w, req)
+		return
+	}
+	r.mu.Lock()
+	before := r.before
+	r.steps, r.answers, r.before = r.steps+1, r.answers+len(q.Attempts), nil
+	r.mu.Unlock()
+	if before != nil {
+		before()
+	}
+	if r.kind != current {
+		q.Recall, q.Masteries = 0, nil
+	}
+	if r.kind == forgetful {
+		q.Student = fmt.Sprint(rand.Uint64())
+	}
+	req.Body = io.NopCloser(bytes.NewReader(must(json.Marshal(q))))
+	reply := httptest.NewRecorder()
+	to.ServeHTTP(reply, req)
+	text := reply.Body.String()
+	if r.kind != current {
+		text = strings.NewReplacer("\n", "", `"has":`, `"ignored":`).Replace(text)
+	}
+	w.WriteHeader(reply.Code)
+	_, _ = io.WriteString(w, text)
+}
+
+// takeCounts returns how many requests and answers the replica was sent since the call before.
+func (r *realReplica) takeCounts() (counts [2]int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	counts, r.steps, r.answers = [2]int{r.steps, r.answers}, 0, 0
+	return counts
+}
+
+// use makes the replica the only one of a cluster.
+func (o *fakeCluster) use(r *realReplica) {
+	o.deploy(Deployed{Model: "m", Routes: trafficRoutes(100), Replicas: map[int][]string{1: {r.addr}}})
+}

@@ -1,0 +1,94 @@
+package gateway
+
+import (
+	"encoding/json"
+	"math"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
+)
+
+func TestAStepIsTheSameInAnyLayout(t *testing.T) {
+	t.Parallel()
+	want := stepReply{
+		StepReply: wire.StepReply{Position: 2}, Before: numbers{[]byte("-1"), []byte("1e-05")},
+		P: []byte(`{"a:\n":0.5}`), Mastery: []byte(`{"b":{"p":1}}`),
+	}
+	const before, p, mastery = `,"before":[-1,1e-05]`, `,"p":{"a:\n":0.5}`, `,"mastery":{"b":{"p":1}}`
+	for _, text := range []string{
+		`{"position":2` + before + p + mastery + "}\n",
+		"{\"position\":2\n" + before + "\n" + p + "\n" + mastery + "\n}\n",
+		`{"later":1` + "\n" + before + "\n" + p + "\n" + `,"position":2` + mastery + "\n}\n",
+	} {
+		if got, err := decodeStep([]byte(text)); err != nil || !cmp.Equal(want, got) {
+			t.Errorf("%s: %v, %s", text, err, cmp.Diff(want, got))
+		}
+	}
+	for _, text := range []string{"{\"position\":2\n,\"p\":{\"a\":NaN}\n}\n", "{\"position\":2\n,\"p\":{\"a\":0.", "\n}\n"} {
+		if _, err := decodeStep([]byte(text)); err == nil {
+			t.Errorf("%q is taken", text)
+		}
+	}
+}
+
+func FuzzDecodeStep(f *testing.F) {
+	f.Add([]byte("{\"position\":2\n,\"before\":[-1,0.5]\n,\"after\":[]\n,\"p\":{}\n,\"mastery\":{}\n}\n"))
+	f.Add([]byte(`{"before":[null,"a"]}`))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		had := string(text)
+		s, _ := decodeStep(text)
+		for k := range uint64(len(s.Before)) + 1 {
+			if p := s.Before.value(k); p < 0 && p != -1 {
+				t.Errorf("number %d is %g", k, p)
+			}
+		}
+		if string(text) != had {
+			t.Errorf("%q has become %q", had, text)
+		}
+	})
+}
+
+// The history of a view is, byte for byte, what encoding/json makes of its wire.StudentAnswer.
+func TestAnAnswerIsEncodedAsItsTypeSays(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		want := rapid.Make[wire.StudentAnswer]().Draw(t, "answer") // a field that the type gains is drawn, too
+		want.At %= 3
+		a := &modelAnswer{seen: &timeline{past: make([]attempts.Answer, 2)}, from: want.At}
+		if want.Source = ""; want.At < 2 {
+			want.Source = wire.SourceData
+		}
+		said := func(p *float64) numbers {
+			if p == nil {
+				return numbers{[]byte("-1")}
+			}
+			*p = math.Abs(rapid.Float64Range(0, 1).Draw(t, "p"))
+			text, _ := json.Marshal(*p)
+			return numbers{text}
+		}
+		a.Before, a.After = said(want.P), said(want.Mastery)
+		one := attempts.Answer{StepAttempt: wire.StepAttempt{Skill: want.Skill, Item: want.Item, Correct: want.Correct, Elapsed: want.Elapsed}}
+		one.Time = want.Time
+		text, err := json.Marshal(want)
+		if d := cmp.Diff(string(text), string(a.appendAnswer(nil, want.At, &one))); err != nil || d != "" {
+			t.Fatal(err, d)
+		}
+	})
+}
+
+func TestStepReply_IsBeyondForChosenSkill(t *testing.T) {
+	t.Parallel()
+	s, err := decodeStep([]byte("{\"position\":3,\"beyond_skills\":[\"7\"]\n}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for skill, want := range map[string]bool{"7": true, "8": false} {
+		if got := s.isBeyond(&wire.AskedQuestion{Question: wire.Question{Skill: skill}}); got != want {
+			t.Errorf("skill %s: got %t, want %t", skill, got, want)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package gateway
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/serving/scoring"
+	"cohort/coordinator/wire"
+)
+
+const (
+	maxClass      = 100 // students of a request
+	classRequests = 8   // students whose standing is asked for at the same time
+)
+
+// showStandings handles POST /v1/students/standing, on the leader: where each student of a class stands.
+func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
+	q, err := parseClass(w, r)
+	if err != nil {
+		return err
+	}
+	at, err := classDate(r, q)
+	if err != nil {
+		return err
+	}
+	students := q.Students
+	audit.Name(r.Context(), students...)
+	var reply struct { // a wire.StandingsReply
+		Students []json.RawMessage `json:"students"`
+		At       string            `json:"at"`
+	}
+	reply.Students, reply.At = make([]json.RawMessage, len(students)), at.Format(time.RFC3339)
+	group, ctx := errgroup.WithContext(r.Context())
+	group.SetLimit(classRequests)
+	for k, student := range students {
+		group.Go(func() error {
+			history, err := g.historyOf(ctx, modelOf(r), student)
+			if err != nil {
+				return err
+			}
+			s, step := wire.StudentStanding{Student: student, Answers: history.End}, (*stepReply)(nil)
+			a, err := g.askAbout(ctx, modelOf(r), history, (*timeline).end, questions{at: at, planned: true})
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			if err != nil {
+				s.Why = err.Error()
+			} else {
+				s.Answers, s.Model, s.Next, step = a.seen.end(), &a.model, a.advice(), &a.stepReply
+				s.Beyond, s.BeyondSkills = a.Beyond, a.BeyondSkills
+			}
+			reply.Students[k], err = step.addTo(s)
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	g.markDegraded(w)
+	return writeJSON(w, reply)
+}
+
+// classDate returns the time that a request asks about. The query may have at and zone, as for a single student.
+func classDate(r *http.Request, q wire.StandingsRequest) (time.Time, error) {
+	query := r.URL.Query()
+	at, atErr := scoring.FromQueryOrBody("at", query.Get("at"), q.At)
+	zone, zoneErr := scoring.FromQueryOrBody("zone", query.Get("zone"), q.Zone)
+	if err := cmp.Or(atErr, zoneErr); err != nil {
+		return time.Time{}, invalidRequest("%v", err)
+	}
+	return parseDate(at, zone, time.Now())
+}
+
+// parseClass reads the body. Errors do not name the students.
+func parseClass(w http.ResponseWriter, r *http.Request) (q wire.StandingsRequest, err error) {
+	text, err := readAttemptsBody(w, r)
+	if err != nil {
+		return q, err
+	}
+	if err := json.Unmarshal(text, &q); err != nil {
+		return q, fieldFault("", `{"students": […]}`, "students", err)
+	}
+	if len(q.Students) == 0 || len(q.Students) > maxClass {
+		return q, invalidRequest("students: %d ids, want 1 to %d", len(q.Students), maxClass)
+	}
+	for k, s := range q.Students {
+		if q.Students[k], err = checkName(fmt.Sprintf("students[%d]", k), s, maxStudent); err != nil {
+			return q, err
+		}
+		if slices.Contains(q.Students[:k], q.Students[k]) {
+			return q, invalidRequest("students[%d] stands twice in the list", k)
+		}
+	}
+	return q, nil
+}

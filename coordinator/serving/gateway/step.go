@@ -1,0 +1,85 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"cohort/coordinator/serving/direct"
+)
+
+// maxStepTries bounds the requests to a replica for one step. They begin at the end of the answers, where the replica stands, at
+// the first answer that the step is about, and where the replica needs them to.
+const maxStepTries = 4
+
+// requestStep asks a replica about the student's answers from the place begin on. If the replica lacks some that it was not sent,
+// it gets another request with these. If it answers, the response has what it says. The status is 409 only if ask.newest is set
+// and the replica has later answers.
+func (g *Gateway) requestStep(
+	ctx context.Context, r *replica, seen *timeline, begin uint64, ask questions,
+) (*replicaResponse, error) {
+	from := begin
+	if ask.recall {
+		from = seen.end()
+	}
+	for range maxStepTries {
+		recall := from - min(from, begin)
+		a, err := g.sendStep(ctx, r, seen, from, recall, ask)
+		if err != nil || a.status != http.StatusOK && a.status != http.StatusConflict {
+			return a, err
+		}
+		reply, err := decodeStep(a.body)
+		switch ok := a.status == http.StatusOK; {
+		case err != nil:
+			return nil, err
+		case ok && len(reply.Asked) != len(ask.list):
+			return nil, errors.New("a replica runs a release that can't be asked for given questions: finish the upgrade")
+		case ok && reply.Position != seen.end():
+			return nil, fmt.Errorf("a replica answers for position %d, not %d", reply.Position, seen.end())
+		case ok && reply.Recalled == recall:
+			a.answer = &modelAnswer{stepReply: reply, seen: seen, from: from - recall}
+			return a, nil
+		case ok: // its release can't recall
+			from = begin
+		case ask.newest && reply.Has > seen.end():
+			return a, nil
+		case reply.Need < reply.Has && reply.Has < from:
+			from = reply.Has
+		case min(reply.Need, begin) < from:
+			from = min(reply.Need, begin)
+		default:
+			return nil, errNeedsMore
+		}
+	}
+	return nil, errNeedsMore
+}
+
+// errNeedsMore means that a replica refuses a step although it got what it asked for.
+var errNeedsMore = errors.New("a replica asks for more than its window")
+
+// sendStep sends a replica the student's answers from a place on, and asks it to recall some before them.
+func (g *Gateway) sendStep(
+	ctx context.Context, r *replica, seen *timeline, from, recall uint64, ask questions,
+) (a *replicaResponse, err error) {
+	q := ask.request()
+	q.Student, q.From, q.Recall = seen.stateKey(), from, recall
+	if q.Attempts, err = seen.steps(from, seen.end()); err != nil {
+		return nil, &finalError{err}
+	}
+	body, err := json.Marshal(q)
+	if err != nil {
+		return nil, &finalError{fmt.Errorf("encode step: %w", err)}
+	}
+	r.outstanding.Add(1)
+	defer r.outstanding.Add(-1)
+	host, _, _ := strings.Cut(r.addr, "/")
+	post := direct.Request{Method: http.MethodPost, Host: host, Path: r.addr[len(host):] + "/v1/step", Body: body}
+	err = g.steps.Do(ctx, post, func(reply *http.Response) (err error) {
+		a, err = readResponse(reply, g.maxAnswer)
+		return err
+	})
+	return a, err
+}

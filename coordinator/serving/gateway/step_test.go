@@ -1,0 +1,190 @@
+package gateway
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// learner sends the attempts of one student, and reads where she stands.
+type learner struct {
+	*fakeCluster
+	draw  *rand.Rand
+	given int
+}
+
+func newLearner(t *testing.T) *learner {
+	t.Helper()
+	seed := rand.Uint64()
+	if text := os.Getenv("SEED"); text != "" {
+		seed = must(strconv.ParseUint(text, 10, 64))
+	}
+	t.Logf("SEED=%d", seed)
+	return &learner{fakeCluster: newFakeCluster(t, t.TempDir()), draw: rand.New(rand.NewPCG(seed, 1))}
+}
+
+// drawAttempts returns a body with n attempts that follow the others, or are some hours late. The models do not know all
+// skills and items, and some answers are given together.
+func (l *learner) drawAttempts(n int, hoursLate int64) string {
+	var all []string
+	for range n {
+		l.given++
+		at := morning + int64(l.given-l.given%7/6)*60e6 - hoursLate*3600e6
+		all = append(all, fmt.Sprintf(`{"id":"%d","skill":"%d","item":"q%d","correct":%t,"time_us":%d}`,
+			l.given, l.draw.IntN(22), l.draw.IntN(14), l.draw.IntN(3) > 0, at))
+	}
+	return `{"attempts":[` + strings.Join(all, ",") + `]}`
+}
+
+// want200 returns the reply to a request that a model must answer.
+func (l *learner) want200(method, path, body string) string {
+	l.t.Helper()
+	status, text, _ := l.sendAs(method, "/v1/students/ann"+path, body)
+	if status != http.StatusOK || !strings.Contains(text, `"model":{`) {
+		l.t.Errorf("%s: %d %.300s", path, status, text)
+	}
+	return text
+}
+
+func (l *learner) give(n int) { l.want200(http.MethodPost, "/attempts", l.drawAttempts(n, 0)) }
+
+// future is the date that replies are for: those about now change with the time.
+const future = "2999-01-01"
+
+func (l *learner) view(query string) string {
+	return l.want200(http.MethodGet, "?at="+future+query, "")
+}
+
+func (l *learner) next(needs string) string {
+	return l.want200(http.MethodPost, "/next", `{"at":"`+future+`","after":{"1":[`+needs+`]},
+		"items":[{"item":"q1","skill":"1"},{"item":"q2","skill":"2"},{"item":"q13","skill":"3"},{"item":"never","skill":"21"}]}`)
+}
+
+// Whatever a replica has kept of a student or has missed, and whichever release it runs, the replies are the same.
+func TestRepliesFollowFromTheAnswersAlone(t *testing.T) {
+	for name, shape := range realShapes() {
+		t.Run(name, func(t *testing.T) {
+			l, reference := newLearner(t), newRealReplica(t, shape, forgetful)
+			keeping := []*realReplica{newRealReplica(t, shape, current), newRealReplica(t, shape, current), newRealReplica(t, shape, earlier)}
+			compare := func(what string, ask func() string) {
+				t.Helper()
+				l.use(keeping[l.draw.IntN(len(keeping))])
+				got := ask()
+				l.use(reference)
+				if d := cmp.Diff(ask(), got); d != "" {
+					t.Fatalf("%s after %d answers: %s", what, l.given, d)
+				}
+			}
+			for round, n := range []int{1, 2, 55, 1, 1, 1, 20, 130, 1, 1, 745, 1, 1, 1, 30, 120, 1} {
+				hoursLate := int64(0)
+				if round == 6 || round == 9 {
+					hoursLate = 1
+				}
+				body := l.drawAttempts(n, hoursLate)
+				compare("attempts", func() string { return l.want200(http.MethodPost, "/attempts", body) })
+				if round%3 == 0 {
+					if err := l.Attempts.Seal(t.Context()); err != nil {
+						t.Fatal(err)
+					}
+				}
+				page := fmt.Sprintf("&limit=%d&before=%d", 1+l.draw.IntN(200), l.given-l.draw.IntN(min(l.given, 100)))
+				needs := []string{``, `"4","20"`, `"2.0","5"`}[round%3]
+				for range 4 { // some replica has the state by the last one
+					compare("the view", func() string { return l.view("") })
+				}
+				compare(page, func() string { return l.view(page) })
+				compare("next after "+needs, func() string { return l.next(needs) })
+			}
+		})
+	}
+}
+
+func TestAReplicaIsSentOnlyWhatItLacks(t *testing.T) {
+	for name, shape := range realShapes() {
+		t.Run(name, func(t *testing.T) {
+			l, r, other := newLearner(t), newRealReplica(t, shape, current), newRealReplica(t, shape, current)
+			check := func(what string, steps, answers int) {
+				t.Helper()
+				if got := r.takeCounts(); got != [2]int{steps, answers} {
+					t.Errorf("%s: %d requests with %d answers, want %d with %d", what, got[0], got[1], steps, answers)
+				}
+			}
+			l.use(r)
+			l.give(958)
+			check("the history", 1, 958)
+			for range 4 { // a window, and a memory, ends among these
+				l.give(1)
+				check("an answer", 1, 1)
+				l.view("&limit=100")
+				l.next(`"2"`)
+				check("reading", 2, 0)
+			}
+
+			l.use(other)
+			l.give(3)
+			l.use(r)
+			l.view("")
+			check("after answers that went to another replica", 2, 3)
+
+			r.mu.Lock()
+			r.before = func() { l.give(1) }
+			r.mu.Unlock()
+			if v := l.view(""); !strings.Contains(v, `"answers":966,`) {
+				t.Errorf("a view that an answer overtakes: %.200s", v)
+			}
+			check("a view that an answer overtakes", 3, 1)
+		})
+	}
+}
+
+// A page with a history of thousands of answers says of each what was said when it was among the newest.
+func TestAWholeHistoryHasWhatTheModelSaidOfEachAnswer(t *testing.T) {
+	for name, shape := range realShapes() {
+		t.Run(name, func(t *testing.T) {
+			l := newLearner(t)
+			l.use(newRealReplica(t, shape, current))
+			var want []wire.StudentAnswer
+			for range 3 {
+				l.give(840)
+				want = append(readAs[wire.StudentView](t, l.fakeCluster, "/v1/students/ann?limit=840").History, want...)
+			}
+			got := readAs[wire.StudentView](t, l.fakeCluster, fmt.Sprint("/v1/students/ann?limit=", maxHistory))
+			if d := cmp.Diff(want, got.History); d != "" || got.Older != 0 {
+				t.Errorf("older is %d: %.2000s", got.Older, d)
+			}
+			if !slices.ContainsFunc(got.History[2400:], func(a wire.StudentAnswer) bool { return a.P != nil }) {
+				t.Error("the oldest answers have no p")
+			}
+		})
+	}
+}
+
+// A replica may still have the state of a student who is forgotten. Nothing of it is shown.
+func TestAForgottenStudentIsNotRecalled(t *testing.T) {
+	for name, shape := range realShapes() {
+		t.Run(name, func(t *testing.T) {
+			l := newLearner(t)
+			l.use(newRealReplica(t, shape, current))
+			view, next := l.view(""), l.next(`"2"`)
+			l.give(70)
+			salt := []byte("salt")
+			forget := wire.ForgetStudents{Students: []wire.ForgottenStudent{{Salt: salt, ID: wire.HashStudent(salt, "ann")}}}
+			if out := must(l.propose(t.Context(), must(state.Envelope(wire.CmdForgetStudents, forget, "test", "")))); out.Code != wire.OK {
+				t.Fatal(out)
+			}
+			if d := cmp.Diff([]string{view, next}, []string{l.view(""), l.next(`"2"`)}); d != "" {
+				t.Error(d)
+			}
+		})
+	}
+}

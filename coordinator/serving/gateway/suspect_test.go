@@ -1,0 +1,81 @@
+package gateway
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// The leader's gateway finds out by itself that a replica is gone, and that it is back.
+func TestTheLeaderTriesReplicasThatDoNotAnswer(t *testing.T) {
+	o := newFakeCluster(t, "")
+	good, bad := newFake(t), newFake(t)
+	o.deploy(deployed(trafficRoutes(100), []*fake{good, bad}))
+	bad.kill()
+	stranger, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stranger.Close() //nolint:errcheck // the test is over
+	report := fmt.Sprintf(`{"gateway": "c2", "silent": [%q, %q, %q]}`, good.addr, bad.addr, stranger.Addr())
+	if status, text, _ := o.send("/v1/gateway/stats", report); status != http.StatusNoContent {
+		t.Fatalf("%d %s", status, text)
+	}
+	select {
+	case <-o.FoundUnreachable():
+	case <-time.After(time.Minute):
+		t.Fatal("the killed replica was not found")
+	}
+	if found := o.Unreachable(); len(found) != 1 || !found[bad.addr] {
+		t.Errorf("unreachable are %v, want %s", found, bad.addr)
+	}
+	if err := stranger.(*net.TCPListener).SetDeadline(time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := stranger.Accept(); err == nil {
+		t.Error("the leader connected to an address at which no replica is deployed")
+	}
+	o.deploy(deployed(trafficRoutes(100), []*fake{good}))
+	until(t, "the replica that is no longer deployed is forgotten", func() bool { return len(o.Unreachable()) == 0 })
+}
+
+// A replica hangs while the other one works: the request goes to both.
+func TestAHangingReplicaCostsAMoment(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newSlowReplicas(t, 400*time.Millisecond)
+		defer o.close()
+		for k := range 3 {
+			if w, took := o.invoke(t.Context(), 1); w.Code != http.StatusOK || took > hangTime || k > 0 && took > 0 {
+				t.Errorf("request %d: %d after %v", k, w.Code, took)
+			}
+		}
+	})
+}
+
+// All replicas of a canary hang. The version before answers in their place, and the canary is counted as
+// failed, so that it is rolled back.
+func TestAHangingVersionCountsAsFailed(t *testing.T) {
+	o := newFakeCluster(t, "")
+	hangs := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body) // the context ends only after that
+		<-r.Context().Done()
+	}))
+	defer hangs.Close()
+	d := deployed(trafficRoutes(50, 50), []*fake{newFake(t)})
+	d.Replicas[2] = []string{hangs.Listener.Addr().String()}
+	o.deploy(d)
+	until(t, "requests for version 2", func() bool {
+		if status, text, header := o.send("/invocations", `{}`); status != http.StatusOK || header.Get(headerVersion) != "1" {
+			t.Fatalf("%d %s of version %s", status, text, header.Get(headerVersion))
+		}
+		return o.Live("m")[2].Requests > 0
+	})
+	if live := o.Live("m"); live[2].Errors != live[2].Requests || live[1].Errors != 0 {
+		t.Errorf("live statistics: %+v", live)
+	}
+}

@@ -1,0 +1,101 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+
+	"cohort/coordinator/serving/attempts"
+)
+
+// learnedBy returns the hash of what a version of a model has learnt of questions since it was deployed; empty: nothing.
+func (g *Gateway) learnedBy(model string, version int) string {
+	if q, ok := g.State.Read().Questions(model, version); ok {
+		return q.Blob
+	}
+	return ""
+}
+
+// PredictedBefore returns what a version of a model said before each of some answers of a student, without corrections of its
+// predictions of questions. The answers are entries of the log up to the end of the history,
+// by Seq. Live statistics do not count the request, and replicas let others go first.
+func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Prediction, error) {
+	seen, err := g.timelineUpTo(ctx, name, version, history)
+	if err != nil {
+		return nil, err
+	}
+	if seen.Scope().Key() != history.Scope().Key() {
+		return nil, fmt.Errorf("the history is not in the scope of %s@%d, whose manifest may be unreadable", name, version)
+	}
+	places, from := make([]uint64, len(seqs)), uint64(math.MaxUint64)
+	for k, seq := range seqs {
+		attempt, err := seen.PlaceOf(seq)
+		if err != nil {
+			return nil, err
+		}
+		places[k] = seen.placeOf(attempt)
+		from = min(from, places[k])
+	}
+	s := replicaSearch{
+		g: g, name: name, batch: true, patience: retryTime, hang: studentHangTime,
+		candidates: func() []*replica {
+			return slices.DeleteFunc(
+				g.candidates(name, func(m *model) []*replica { return m.byStudent(history.Student) }),
+				func(r *replica) bool { return r.version != version })
+		},
+		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
+			return func(ctx context.Context) (*replicaResponse, error) {
+				return g.requestStep(ctx, r, seen, from, questions{uncorrected: true})
+			}, nil
+		},
+	}
+	a, _, err := s.run(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case a.status != http.StatusOK:
+		return nil, fmt.Errorf("the model could not answer: %s", errorMessage(a))
+	case !a.answer.Uncorrected:
+		return nil, errors.New("a replica runs a release that can't leave corrections out: finish the upgrade")
+	}
+	before, last := make([]attempts.Prediction, len(places)), uint64(0)
+	for k, place := range places {
+		at := place - a.answer.from
+		if at >= uint64(len(a.answer.Before)) {
+			return nil, fmt.Errorf("a replica says nothing of answer %d", place)
+		}
+		before[k].P = float32(a.answer.Before.value(at))
+		before[k].Mastered = at < uint64(len(a.answer.MasteredBefore)) && a.answer.MasteredBefore[at]
+		last = max(last, place)
+	}
+	answers, err := seen.answers(0, last+1)
+	if err != nil {
+		return nil, err
+	}
+	attempts.Describe(before, places, answers)
+	return before, nil
+}
+
+// timelineUpTo returns a student's answers as a version of a model sees them at the end of a history. Later ones follow if
+// they change nothing before them: replicas then need not go back to an earlier state of the student.
+func (g *Gateway) timelineUpTo(ctx context.Context, name string, version int, history *attempts.Recorded) (*timeline, error) {
+	seen, err := g.timelineOf(ctx, name, version, history)
+	if err != nil {
+		return nil, err
+	}
+	whole, err := history.Whole()
+	if err != nil {
+		return nil, err
+	}
+	later, err := g.timelineOf(ctx, name, version, whole)
+	if err != nil {
+		return nil, err
+	}
+	if later.stateKey() == seen.stateKey() {
+		return later, nil
+	}
+	return seen, nil
+}

@@ -1,0 +1,107 @@
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
+)
+
+// dataset is what a version was trained on.
+type dataset struct {
+	id         string
+	multiSkill string         // how answers under several skills are read
+	asWritten  bool           // see mask.Masker
+	unseen     bool           // see mask.Masker
+	parts      *lake.Manifest // nil: no student can be found in it
+
+	lookAgain time.Time // when data that are gone may be there again; zero: never
+}
+
+// retryMissing is after how long data that are gone are looked for again: a job may have made them anew.
+const retryMissing = 10 * time.Minute
+
+// datasetKey returns the key of a version's data in the cache: they are others once a student is forgotten.
+func datasetKey(v *wire.ModelVersion) string {
+	if v.Remaining != nil {
+		return v.Manifest + "/" + v.Remaining.Dataset
+	}
+	return v.Manifest
+}
+
+// datasetOf returns what a version was trained on.
+func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (*dataset, error) {
+	d := s.datasets.Get(datasetKey(v))
+	if d != nil && (d.lookAgain.IsZero() || time.Now().Before(d.lookAgain)) {
+		return d, nil
+	}
+	d, err := s.openDataset(ctx, v)
+	if isGone(err) {
+		d, err = s.missing(v, err), nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("training data of %s@%d: %w", v.Model, v.Version, err)
+	}
+	s.datasets.Put(datasetKey(v), d)
+	return d, nil
+}
+
+func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset, error) {
+	text, err := lake.Read(ctx, s.Blobs, v.Manifest)
+	if err != nil {
+		return nil, err
+	}
+	var m wire.ModelManifest
+	if err := json.Unmarshal(text, &m); err != nil {
+		return nil, fmt.Errorf("%w: manifest: %w", lake.ErrCorrupt, err)
+	}
+	if v.Remaining != nil {
+		m.Dataset, m.Extraction = v.Remaining.Dataset, v.Remaining.Extraction
+	} else if s.Extraction != nil {
+		m.Extraction = s.Extraction(v, m.Extraction)
+	}
+	d := &dataset{id: m.Dataset, multiSkill: m.MultiSkill}
+	if d.id == "" {
+		return d, nil
+	}
+	parts, err := lake.ReadManifest(ctx, s.Blobs, d.id)
+	if err != nil {
+		return nil, err
+	}
+	if parts.Mask != s.fingerprint {
+		s.Logger.Warn("students begin with their first attempt: the data of the model are masked with another key than mask.key names",
+			"model", v.Model, "version", v.Version, "masked_with", parts.Mask, "fingerprint", s.fingerprint)
+		return d, nil
+	}
+	if m.Extraction != "" {
+		e, err := lake.ReadExtraction(ctx, s.Blobs, m.Extraction)
+		if err != nil {
+			return nil, err
+		}
+		d.asWritten, d.unseen = e.MasksAsWritten(), e.MasksUnseen()
+	}
+	parts.Skills = nil // they may be many, and are not needed
+	d.parts = parts
+	return d, nil
+}
+
+// isGone reports whether an error means that data were deleted.
+func isGone(err error) bool { return errors.Is(err, lake.ErrNotFound) }
+
+// missing returns the data set of a version whose data are gone.
+func (s *Store) missing(v *wire.ModelVersion, err error) *dataset {
+	s.Logger.Warn("students begin with their first attempt: the data of the model are gone", "model", v.Model, "version", v.Version, "error", err)
+	return &dataset{lookAgain: time.Now().Add(retryMissing)}
+}
+
+// mask returns a student's id as the data set has it.
+func (s *Store) mask(d *dataset, student string) string {
+	m := mask.New(s.MaskKey) // a new one, since it remembers all students
+	m.AsWritten, m.Unseen = d.asWritten, d.unseen
+	return m.Mask(student)
+}

@@ -1,0 +1,96 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+)
+
+// queue has the students who wait for a part of a data set to be read. One part is read at a time, for all who
+// wait for it: where many new students come at once, each part is read once and not for each of them.
+type queue struct {
+	turn chan struct{} // has an element while a part is read
+
+	mu      sync.Mutex // guards below
+	waiting map[partKey]map[string]studentKey
+}
+
+// partKey names a part of a data set.
+type partKey struct {
+	dataset, multiSkill string
+	part                int
+}
+
+func newQueue() queue {
+	return queue{turn: make(chan struct{}, 1), waiting: map[partKey]map[string]studentKey{}}
+}
+
+// add adds a student, whose id in the data set is masked, to those who wait for a part.
+func (q *queue) add(part partKey, masked string, student studentKey) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.waiting[part] == nil {
+		q.waiting[part] = map[string]studentKey{}
+	}
+	q.waiting[part][masked] = student
+}
+
+// take removes and returns those who wait for a part, by masked id.
+func (q *queue) take(part partKey) map[string]studentKey {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	all := q.waiting[part]
+	delete(q.waiting, part)
+	return all
+}
+
+// read reads a student's answers, and those of all who wait for the same part.
+func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past, error) {
+	masked := s.mask(d, student.student)
+	part := partKey{d.id, d.multiSkill, dataplane.StudentShard(masked, dataplane.Parts)}
+	s.queue.add(part, masked, student)
+	select {
+	case s.queue.turn <- struct{}{}:
+		defer func() { <-s.queue.turn }()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	if p := s.students.Get(student); p != nil {
+		return p, nil // whoever had the turn before has read it
+	}
+	all := s.queue.take(part)
+	if all == nil { // whoever had the turn before has failed
+		all = map[string]studentKey{}
+	}
+	all[masked] = student
+	found, err := readStudents(ctx, s.Blobs, d, slices.Sorted(maps.Keys(all)))
+	if err != nil {
+		return nil, fmt.Errorf("training data %s: %w", d.id, err)
+	}
+	for masked, key := range all {
+		s.students.Put(key, found[masked])
+	}
+	return found[masked], nil
+}
+
+// readStudents returns the answers of students who are sorted and in the same part, by masked id.
+func readStudents(ctx context.Context, b lake.Blobs, d *dataset, masked []string) (map[string]*Past, error) {
+	events := map[string][]dataplane.Event{}
+	err := d.parts.ReadStudents(ctx, b, masked, func(e dataplane.Event) error {
+		events[e.Student] = append(events[e.Student], e)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	found := map[string]*Past{}
+	for _, id := range masked {
+		found[id] = newPast(lake.Steps(events[id], d.multiSkill))
+	}
+	return found, nil
+}

@@ -1,0 +1,79 @@
+// Package history finds what a student answered in the data that a version of a model was trained on. So
+// the model knows a student whom it has learned from before the first attempt comes in.
+//
+// What is found depends on the version, the data and the attempt log, and on nothing else: every coordinator
+// comes to the same.
+package history
+
+import (
+	"context"
+	"log/slog"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
+	"cohort/dataplane/support/lru"
+)
+
+// Config has what a Store needs.
+type Config struct {
+	MaskKey []byte // that students are masked with when data are extracted
+	// Version returns a version of a model, if there is one.
+	Version func(model string, version int) (*wire.ModelVersion, bool)
+	// Extraction returns the successor of the extraction that a version's manifest records; nil: there are no erasures.
+	Extraction func(v *wire.ModelVersion, recorded string) string
+	Blobs      lake.Blobs
+	Logger     *slog.Logger
+}
+
+// Bounds of what a Store keeps.
+const (
+	cacheBytes  = 128 << 20 // of students' answers
+	maxDatasets = 64
+)
+
+// Store finds students in data sets, and keeps those that were asked for last. Its methods may be called from
+// any goroutine.
+type Store struct {
+	Config
+	fingerprint string                       // of the mask key
+	datasets    *lru.Cache[string, *dataset] // see datasetKey
+	students    *lru.Cache[studentKey, *Past]
+	queue       queue
+}
+
+// studentKey names a student in a data set. Ids are not masked: that would take time for each request.
+type studentKey struct{ dataset, multiSkill, student string }
+
+// New returns an empty Store.
+func New(c Config) *Store {
+	return &Store{
+		Config: c, fingerprint: mask.New(c.MaskKey).Fingerprint(),
+		datasets: lru.New(maxDatasets, func(string, *dataset) int64 { return 1 }),
+		students: lru.New(cacheBytes, func(_ studentKey, p *Past) int64 { return p.bytes }),
+		queue:    newQueue(),
+	}
+}
+
+// Find returns a student's answers in the data that a version of a model was trained on. They are none if the
+// student is not in the data, if the data are gone, or if they are masked with another key.
+func (s *Store) Find(ctx context.Context, model string, version int, student string) (*Past, error) {
+	v, ok := s.Version(model, version)
+	if !ok {
+		return &Past{}, nil
+	}
+	d, err := s.datasetOf(ctx, v)
+	if err != nil || d.parts == nil {
+		return &Past{}, err
+	}
+	key := studentKey{d.id, d.multiSkill, student}
+	if p := s.students.Get(key); p != nil {
+		return p, nil
+	}
+	p, err := s.read(ctx, d, key)
+	if isGone(err) {
+		s.datasets.Put(datasetKey(v), s.missing(v, err))
+		return &Past{}, nil
+	}
+	return p, err
+}

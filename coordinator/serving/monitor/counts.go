@@ -1,0 +1,161 @@
+package monitor
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/table/value"
+	"cohort/dkt/checkpoint"
+	"cohort/dkt/metric"
+)
+
+// The splits of a day's answers. Each of the first two has every answer once.
+const (
+	byEarlier  = "earlier_answers"
+	byPause    = "pause"
+	byQuestion = "question"
+	byMastery  = "mastered" // answers on skills that the model had called mastered
+)
+
+// liveCounts has a version's live answers by what was predicted for them, over the years: by UTC day, split and group.
+type liveCounts struct {
+	Days map[string]map[string]map[string]binCounts `json:"days"`
+}
+
+// binCounts has the bins of wire.AnswerCounts that are not empty, in ascending order.
+type binCounts []binCount
+
+// binCount has a bin, and its right and wrong answers.
+type binCount [3]int64
+
+// splitGroup is a group of answers in one of the splits.
+type splitGroup struct{ split, group string }
+
+// groupsOf returns the groups that an answer is in. known says that the training had answers to its question.
+func groupsOf(e *entry, known bool) []splitGroup {
+	question := metric.KnownQuestion
+	switch {
+	case e.item == "":
+		question = metric.UnknownQuestion
+	case e.Again:
+		question = metric.SeenBefore
+	case !known:
+		question = metric.QuestionGroup(0)
+	}
+	groups := []splitGroup{
+		{byEarlier, metric.EarlierGroups()[e.Earlier]}, {byPause, metric.PauseGroups()[e.Pause]}, {byQuestion, metric.QuestionGroups()[question]},
+	}
+	if e.Mastered {
+		groups = append(groups, splitGroup{byMastery, wire.Mastered})
+	}
+	return groups
+}
+
+// add counts an answer times times, in each of its groups.
+func (c *liveCounts) add(day string, groups []splitGroup, bin int64, right bool, times int64) {
+	splits := c.Days[day]
+	if splits == nil {
+		splits = map[string]map[string]binCounts{byEarlier: {}, byPause: {}, byQuestion: {}, byMastery: {}}
+		c.Days[day] = splits
+	}
+	for _, at := range groups {
+		splits[at.split][at.group] = splits[at.split][at.group].add(bin, right, times)
+	}
+}
+
+// add returns the counts with a right or wrong answer more in a bin, or with fewer if times is negative.
+func (b binCounts) add(bin int64, right bool, times int64) binCounts {
+	k, found := slices.BinarySearchFunc(b, bin, func(one binCount, bin int64) int { return cmp.Compare(one[0], bin) })
+	if !found {
+		b = slices.Insert(b, k, binCount{bin})
+	}
+	if right {
+		b[k][1] += times
+	} else {
+		b[k][2] += times
+	}
+	return b
+}
+
+// addTo adds the counts to others.
+func (b binCounts) addTo(sum *wire.AnswerCounts) {
+	for _, one := range b {
+		sum.Right[one[0]] += one[1]
+		sum.Wrong[one[0]] += one[2]
+	}
+}
+
+// addSegment counts the predicted answers of a segment as the model predicted them with what it had learnt before. Corrections
+// of answers in earlier segments change nothing: what was predicted for these is not known any more.
+func (c *liveCounts) addSegment(segment wire.AttemptSegment, groups map[group][]entry, trained *trainedQuestions, learned checkpoint.LearnedSums) {
+	days := map[uint64]string{} // of the answers, which a correction does not move
+	for _, entries := range groups {
+		for _, e := range entries {
+			if !e.corrects {
+				days[e.first] = time.UnixMicro(e.time).UTC().Format(time.DateOnly)
+			}
+		}
+	}
+	for _, entries := range groups {
+		for k := range entries {
+			e := &entries[k]
+			if e.P < 0 || e.first < segment.First {
+				continue
+			}
+			sums, known := trained.find(e.item)
+			if live := learned[value.Name(e.item)]; live != nil {
+				sums.Excess += live.Excess
+				sums.Variance += live.Variance
+			}
+			bin, groups := int64(wire.BinOf(sums.Correct(e.P))), groupsOf(e, known)
+			if e.corrects {
+				c.add(days[e.first], groups, bin, e.wasRight, -1)
+			}
+			c.add(days[e.first], groups, bin, e.right, 1)
+		}
+	}
+}
+
+// writeCounts stores counts, and returns the hash of the blob.
+func writeCounts(ctx context.Context, b lake.Blobs, c *liveCounts) (hash string, err error) {
+	var text bytes.Buffer
+	w := gzip.NewWriter(&text)
+	if err := json.NewEncoder(w).Encode(c); err != nil {
+		return "", fmt.Errorf("encode live counts: %w", err)
+	}
+	if err := w.Close(); err != nil {
+		return "", fmt.Errorf("encode live counts: %w", err)
+	}
+	if hash, err = lake.Write(ctx, b, text.Bytes()); err != nil {
+		return "", fmt.Errorf("store live counts: %w", err)
+	}
+	return hash, nil
+}
+
+// readCounts reads the blob with a hash; none if it is empty.
+func readCounts(ctx context.Context, b lake.Blobs, hash string) (*liveCounts, error) {
+	c := &liveCounts{Days: map[string]map[string]map[string]binCounts{}}
+	if hash == "" {
+		return c, nil
+	}
+	text, err := lake.Read(ctx, b, hash)
+	if err != nil {
+		return nil, fmt.Errorf("read live counts: %w", err)
+	}
+	r, err := gzip.NewReader(bytes.NewReader(text))
+	if err != nil {
+		return nil, fmt.Errorf("read live counts %s: %w", hash, err)
+	}
+	if err := json.NewDecoder(r).Decode(c); err != nil {
+		return nil, fmt.Errorf("read live counts %s: %w", hash, err)
+	}
+	return c, nil
+}

@@ -1,0 +1,161 @@
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dkt/metric"
+)
+
+// Number of days in a reply.
+const (
+	daysPage = 28 // where the request names no number
+	mostDays = 3660
+)
+
+// serveLive says how a model has predicted live answers.
+func (s *Service) serveLive(w http.ResponseWriter, r *http.Request) error {
+	days, err := wholeNumber(r, "days", daysPage, mostDays)
+	if err != nil {
+		return err
+	}
+	v, name := s.State.Read(), r.PathValue("model")
+	m := wire.ServedModel{Name: name}
+	if r.URL.Query().Get("version") != "" {
+		m.Version, err = wholeNumber(r, "version", 0, 1<<30)
+	} else {
+		m, err = servedVersion(v, name)
+	}
+	if err != nil {
+		return err
+	}
+	reply, err := s.reportLive(r.Context(), v, m, s.Now().UTC().AddDate(0, 0, 1-days).Format(time.DateOnly))
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, reply)
+}
+
+// wholeNumber returns a parameter of a request, or a default.
+func wholeNumber(r *http.Request, name string, absent, most int) (int, error) {
+	text := r.URL.Query().Get(name)
+	if text == "" {
+		return absent, nil
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 1 || n > most {
+		return 0, service.Invalid("%s is no whole number of 1 to %d", name, most)
+	}
+	return n, nil
+}
+
+// reportLive returns how a version has predicted the answers of a day and of those after it, with the days of other versions.
+func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedModel, from string) (reply wire.LiveReport, err error) {
+	version, ok := v.Version(nil, m.Name, m.Version)
+	if !ok {
+		return reply, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no version %d of model %q", m.Version, m.Name)}
+	}
+	if version.External != nil {
+		return reply, version.RefuseExternal()
+	}
+	reply = wire.LiveReport{Model: m, ReportedAUC: version.AUC, Groups: &wire.AnswerGroups{}, Mastered: &wire.LivePromise{}, Days: []wire.LiveDay{}}
+	for _, q := range v.ModelQuestions(m.Name) {
+		counts, err := readCounts(ctx, s.Blobs, q.Counts)
+		if err != nil {
+			return reply, err
+		}
+		sums := liveSums{}
+		for day, splits := range counts.Days {
+			if day < from {
+				continue
+			}
+			one := sums.add(splits)
+			reply.Days = append(reply.Days, wire.LiveDay{Day: day, Version: q.Version, LiveMeasures: one.Measure()})
+		}
+		if q.Version == m.Version {
+			sums.describe(&reply)
+		}
+	}
+	slices.SortFunc(reply.Days, func(a, b wire.LiveDay) int {
+		return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.Version, b.Version))
+	})
+	promised, err := s.promiseOf(ctx, version)
+	if reply.Mastered.Promised = promised; promised == 0 {
+		reply.Mastered = nil
+	}
+	return reply, err
+}
+
+// promiseOf returns which share of the answers on mastered skills a version promises to be right; 0: it promises nothing.
+func (s *Service) promiseOf(ctx context.Context, v *wire.ModelVersion) (right float64, err error) {
+	if !v.HasWeights() || s.State.Read().IsWrittenOff(v.Manifest) {
+		return 0, nil // the manifest is gone, too
+	}
+	text, err := lake.Read(ctx, s.Blobs, v.Manifest)
+	if err != nil {
+		return 0, fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err)
+	}
+	var m wire.ModelManifest
+	if err := json.Unmarshal(text, &m); err != nil {
+		return 0, fmt.Errorf("manifest of %s@%d: %w", v.Model, v.Version, err)
+	}
+	if m.Mastered == nil {
+		return 0, nil
+	}
+	return m.Mastered.Right, nil
+}
+
+// liveSums has the answers of several days, by split and group.
+type liveSums map[splitGroup]*wire.AnswerCounts
+
+// add adds a day, and returns all its answers.
+func (l liveSums) add(splits map[string]map[string]binCounts) *wire.AnswerCounts {
+	all := &wire.AnswerCounts{}
+	for split, groups := range splits {
+		for group, bins := range groups {
+			key := splitGroup{split, group}
+			if l[key] == nil {
+				l[key] = &wire.AnswerCounts{}
+			}
+			if bins.addTo(l[key]); split == byEarlier {
+				bins.addTo(all)
+			}
+		}
+	}
+	return all
+}
+
+// describe sets what a reply says of these answers.
+func (l liveSums) describe(reply *wire.LiveReport) {
+	all := &wire.AnswerCounts{}
+	measure := func(split string, names []string) (groups []wire.GroupMeasures) {
+		for _, name := range names {
+			if c := l[splitGroup{split, name}]; c != nil {
+				m := c.Measure()
+				groups = append(groups, wire.GroupMeasures{Name: name, Answers: m.Answers, Candidate: m.PartMeasures})
+				if split == byEarlier {
+					all.Add(c)
+				}
+			}
+		}
+		return groups
+	}
+	reply.Groups = &wire.AnswerGroups{
+		EarlierAnswers: measure(byEarlier, metric.EarlierGroups()), Pause: measure(byPause, metric.PauseGroups()), Question: measure(byQuestion, metric.QuestionGroups()),
+	}
+	reply.LiveMeasures = all.Measure()
+	if c := l[splitGroup{byMastery, wire.Mastered}]; c != nil {
+		m := c.Measure()
+		reply.Mastered.Answers, reply.Mastered.Right = m.Answers, m.Right
+	}
+}

@@ -1,0 +1,178 @@
+// Package monitor compares what models predict with the answers that come in while they are served. The leader has each
+// version with traffic predict the answers of the attempt log once they are in a sealed segment, and counts how that went from
+// day to day. A model of kind rekt also goes on learning: it corrects its predictions of each question by how those of its
+// answers went in training, to which the live ones are added as the model itself predicted them without corrections.
+//
+// What a version has learnt follows from the version, the log and its segments. So every leader computes the same bits,
+// wherever the one before has ended.
+package monitor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/lru"
+	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/table/value"
+	"cohort/dkt/checkpoint"
+)
+
+// Config is what the service uses of its coordinator.
+type Config struct {
+	service.Core
+	// ScopeOf returns the attempts that a version of a model sees.
+	ScopeOf func(ctx context.Context, model string, version int) (*attempts.Scope, error)
+	// HistoryThrough returns a student's history in a scope up to an entry of the attempt log.
+	HistoryThrough func(ctx context.Context, scope *attempts.Scope, student string, seq uint64) (*attempts.Recorded, error)
+	// PredictedBefore returns what a version of a model said before answers of a student, without its corrections.
+	PredictedBefore func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Prediction, error)
+}
+
+// Service adds live answers to what models know of questions.
+type Service struct {
+	Config
+	trained *lru.Cache[string, *trainedQuestions] // by the hash of the weights
+}
+
+// trainedQuestions are the sums that came with a model.
+type trainedQuestions struct {
+	all   []checkpoint.Question
+	items *value.Vocabulary // their items
+}
+
+// find returns the sums of an item; known is false if the training had no answer to it.
+func (q *trainedQuestions) find(item string) (sums checkpoint.Question, known bool) {
+	if len(q.all) == 0 {
+		return sums, false
+	}
+	k, known := q.items.Find(item)
+	if !known {
+		return sums, false
+	}
+	return q.all[k], true
+}
+
+// mostTrained is how many questions of models are kept, but for those of the last one.
+const mostTrained = 1_000_000
+
+// New returns the service.
+func New(c Config) *Service {
+	return &Service{Config: c, trained: lru.New(mostTrained, func(_ string, q *trainedQuestions) int64 { return int64(1 + len(q.all)) })}
+}
+
+// Declare returns what a coordinator runs.
+func (s *Service) Declare() service.Service {
+	return service.Service{
+		Routes: []service.Route{
+			{Pattern: "GET /v1/items", Leader: true, Serve: s.serveItems},
+			{Pattern: "GET /v1/models/{model}/live", Leader: true, Serve: s.serveLive},
+		},
+		Lead: []func(context.Context){s.learn},
+	}
+}
+
+const (
+	// learnEvery is how often the leader looks for sealed attempts.
+	learnEvery = time.Second
+	// pauseFactor is how many times as long as it took the leader waits after an error.
+	pauseFactor = 10
+)
+
+// learn adds sealed attempts to what the versions with traffic know, while this coordinator leads.
+func (s *Service) learn(ctx context.Context) {
+	for sleep.For(ctx, learnEvery) {
+		v := s.State.Read()
+		if v.Level() < wire.CmdPutQuestions.Level() {
+			continue
+		}
+		for _, d := range v.Deployments(nil) {
+			for _, r := range d.Routes {
+				if r.Percent == 0 {
+					continue
+				}
+				began := time.Now()
+				if err := s.catchUp(ctx, v, d.Model, r.Version); err != nil && ctx.Err() == nil {
+					s.Log.Warn("live answers were not added to what a model knows of questions; this is tried again",
+						"model", d.Model, "version", r.Version, "error", err)
+					sleep.For(ctx, min(max(pauseFactor*time.Since(began), learnEvery), time.Minute))
+				}
+			}
+		}
+	}
+}
+
+// catchUp adds the sealed attempts of a state that do not count yet to a version's sums and counts.
+func (s *Service) catchUp(ctx context.Context, v *state.View, model string, version int) error {
+	had, begun := v.Questions(model, version)
+	if begun && len(v.AttemptSegments(had.Position)) == 0 {
+		return nil
+	}
+	known, err := s.trainedOf(ctx, v, model, version)
+	if err != nil || len(known.all) == 0 && v.Level() < wire.LevelLiveCounts {
+		return err
+	}
+	if !begun {
+		s.Try(ctx, wire.CmdPutQuestions, wire.PutQuestions{Model: model, Version: version})
+		return nil
+	}
+	l := learner{had: had, trained: known, counts: v.Level() >= wire.LevelLiveCounts}
+	if err := l.read(ctx, s.Blobs); err != nil {
+		return err
+	}
+	failed := s.addSegments(ctx, v, &l)
+	if l.position == 0 {
+		return failed
+	}
+	c, err := l.store(ctx, s.Blobs)
+	if err != nil {
+		return err
+	}
+	s.Try(ctx, wire.CmdPutQuestions, c)
+	return failed
+}
+
+// addSegments adds sealed segments that do not count yet, until it has taken long enough.
+func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) error {
+	began := time.Now()
+	for _, segment := range v.AttemptSegments(l.had.Position) {
+		answers, err := s.predictSegment(ctx, v, l.had, segment)
+		if err != nil {
+			return err
+		}
+		if l.add(segment, answers); time.Since(began) > commitEvery {
+			return nil
+		}
+	}
+	return nil
+}
+
+// commitEvery is after how long the leader commits what it has, where there are many segments. Another leader goes on from
+// there.
+const commitEvery = 30 * time.Second
+
+// trainedOf returns the sums that came with a version; none: it corrects nothing.
+func (s *Service) trainedOf(ctx context.Context, v *state.View, model string, version int) (*trainedQuestions, error) {
+	m, ok := v.Version(nil, model, version)
+	if !ok || !m.HasWeights() || v.IsWrittenOff(m.Weights) {
+		return &trainedQuestions{}, nil
+	}
+	if q := s.trained.Get(m.Weights); q != nil {
+		return q, nil
+	}
+	_, info, err := checkpoint.LoadWeights(ctx, s.Blobs, m.Weights)
+	if err != nil {
+		return nil, fmt.Errorf("questions of %s@%d: %w", model, version, err)
+	}
+	names := make([]string, len(info.Questions))
+	for k, one := range info.Questions {
+		names[k] = one.Item
+	}
+	q := &trainedQuestions{info.Questions, value.NewVocabulary(names)}
+	s.trained.Put(m.Weights, q)
+	return q, nil
+}

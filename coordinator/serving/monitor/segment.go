@@ -1,0 +1,131 @@
+package monitor
+
+import (
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/panics"
+	"cohort/dkt/checkpoint"
+)
+
+// studentRequests is how many students a replica is asked about at the same time.
+const studentRequests = 4
+
+// entry is an answer to a question, or a correction of one.
+type entry struct {
+	first    uint64 // Seq of the answer; that of the entry itself, unless it is a correction
+	item     string
+	right    bool
+	corrects bool
+	wasRight bool // what the entry corrects
+	time     int64
+
+	attempts.Prediction // before the answer
+}
+
+// group are answers of a student that are predicted by the same history.
+type group struct {
+	student string
+	through uint64 // last attempt of the segment that the answers are in
+}
+
+// predictSegment returns the answers of a segment that are in the version's scope, with what the model said before them. Each answer is predicted by the
+// student's history up to the end of its segment, so that late answers before it count if they came in by then. A correction
+// has the prediction of what it corrects.
+func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.QuestionSums, segment wire.AttemptSegment) (map[group][]entry, error) {
+	scope, err := s.ScopeOf(ctx, of.Model, of.Version)
+	if err != nil {
+		return nil, err
+	}
+	groups := map[group][]entry{}
+	var corrections []wire.Attempt
+	err = attempts.ReadSegment(ctx, s.Blobs, segment, func(a wire.Attempt) error {
+		switch {
+		case a.Seq <= of.Began || a.Student == "": // a forgotten student has none
+		case !scope.Includes(&a):
+		case a.Corrects != 0:
+			corrections = append(corrections, a)
+		default:
+			g := group{a.Student, segment.Last}
+			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, right: a.Correct, time: a.Time})
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err //nolint:wrapcheck // it names the segment
+	}
+	for _, a := range corrections {
+		history, err := s.HistoryThrough(ctx, scope, a.Student, a.Seq)
+		if err != nil {
+			return nil, err
+		}
+		if a.Corrects, err = history.Corrected(a.Seq); err != nil {
+			return nil, err //nolint:wrapcheck // it says what is missing
+		}
+		if a.Corrects == 0 { // the answer was written off, so its correction counts as the answer
+			g := group{a.Student, segment.Last}
+			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, right: a.Correct, time: a.Time})
+			continue
+		}
+		first, wasRight, err := history.Version(a.Corrects)
+		if err != nil {
+			return nil, err //nolint:wrapcheck // it says what is missing
+		}
+		if first > of.Began {
+			g := group{a.Student, v.AttemptSegments(first - 1)[0].Last}
+			groups[g] = append(groups[g], entry{first: first, item: a.Item, right: a.Correct, time: a.Time, corrects: true, wasRight: wasRight})
+		}
+	}
+	return groups, s.predictAll(ctx, of, scope, groups)
+}
+
+// addTo adds the answers to sums. A correction takes back what it corrects.
+func addTo(sums checkpoint.LearnedSums, groups map[group][]entry) {
+	for _, entries := range groups {
+		for _, e := range entries {
+			if e.P < 0 || e.item == "" {
+				continue // the model predicts nothing there, or knows no question
+			}
+			if e.corrects {
+				sums.Remove(e.item, e.P, e.wasRight)
+			}
+			sums.Add(e.item, e.P, e.right)
+		}
+	}
+}
+
+// predictAll sets the predictions of all entries.
+func (s *Service) predictAll(ctx context.Context, of *wire.QuestionSums, scope *attempts.Scope, groups map[group][]entry) error {
+	requests, ctx := errgroup.WithContext(ctx)
+	requests.SetLimit(studentRequests)
+	for g, entries := range groups {
+		requests.Go(func() error {
+			return panics.Catch(ctx, func() error { return s.predictGroup(ctx, of, scope, g, entries) })
+		})
+	}
+	return requests.Wait() //nolint:wrapcheck // each says what was asked for
+}
+
+// predictGroup sets the predictions of the entries of a group.
+func (s *Service) predictGroup(ctx context.Context, of *wire.QuestionSums, scope *attempts.Scope, g group, entries []entry) error {
+	history, err := s.HistoryThrough(ctx, scope, g.student, g.through)
+	if err != nil {
+		return err
+	}
+	seqs := make([]uint64, len(entries))
+	for k, e := range entries {
+		seqs[k] = e.first
+	}
+	p, err := s.PredictedBefore(ctx, of.Model, of.Version, history, seqs)
+	if err != nil {
+		return err
+	}
+	for k := range entries {
+		entries[k].Prediction = p[k]
+	}
+	return nil
+}
