@@ -7,7 +7,7 @@ import (
 	"io"
 	"net"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 )
 
 // exchange is the bare transport that a reduction stands beside: a TCP connection
@@ -28,7 +28,7 @@ func newExchange(ctx context.Context, n, size int) (*exchange, error) {
 		}
 		x.in = append(x.in, in)
 	}
-	l, err := startup.Listen(ctx, "exchange", "127.0.0.1:0", false)
+	l, err := node.Listen(ctx, "exchange", "127.0.0.1:0", false)
 	if err != nil {
 		return nil, err
 	}

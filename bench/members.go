@@ -8,7 +8,7 @@ import (
 	"net"
 	"sync"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/wire"
 	"cohort/worker/collective"
 )
@@ -24,7 +24,7 @@ func newMembers(ctx context.Context, n int, by link) (*members, error) {
 	m := &members{groups: make([]*collective.Group, n)}
 	round := wire.Round{Job: "bench", Stage: "allreduce", Number: 1}
 	for rank := range n {
-		l, err := startup.Listen(ctx, "member", "127.0.0.1:0", false)
+		l, err := node.Listen(ctx, "member", "127.0.0.1:0", false)
 		if err != nil {
 			m.close()
 			return nil, err

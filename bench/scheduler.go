@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -24,7 +24,7 @@ import (
 // Scheduler is a cluster in this process whose control plane is measured.
 type Scheduler struct {
 	dir     string
-	cluster *startup.Cluster
+	cluster *node.Cluster
 	api     *client.Client
 	first   *firstSteps
 	submits int
@@ -42,7 +42,7 @@ func NewScheduler(ctx context.Context, n int) (*Scheduler, error) {
 		return nil, fmt.Errorf("make a folder: %w", err)
 	}
 	s := &Scheduler{dir: dir, first: newFirstSteps(), submits: n}
-	if s.cluster, err = startup.Start(ctx, startup.Config{
+	if s.cluster, err = node.Start(ctx, node.Config{
 		Workers: 2, Cores: schedulerCores, DataDir: dir, Version: "bench", Logger: slog.New(s.first),
 	}); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))

@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/serving/direct"
 	"cohort/coordinator/stagekind"
@@ -87,7 +87,7 @@ func NewServing(ctx context.Context, a Asked) (s *Serving, err error) {
 	if err != nil {
 		return s, err
 	}
-	l, err := startup.Listen(ctx, "serve", "127.0.0.1:0", false)
+	l, err := node.Listen(ctx, "serve", "127.0.0.1:0", false)
 	if err != nil {
 		return s, err
 	}

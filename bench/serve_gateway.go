@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -25,7 +25,7 @@ type served struct {
 	tls     bool
 	workers int // 0: one
 	dir     string
-	cluster *startup.Cluster
+	cluster *node.Cluster
 	api     *client.Client
 	addr    string // of the API, and so of the gateway
 }
@@ -36,13 +36,13 @@ func (s *served) start(ctx context.Context, a Asked) (err error) {
 	if s.dir, err = os.MkdirTemp("", "cohort-bench-"); err != nil {
 		return fmt.Errorf("make a folder: %w", err)
 	}
-	config := startup.Config{
+	config := node.Config{
 		Workers: max(1, s.workers), DataDir: s.dir, AtRest: s.atRest, TLS: s.tls, Version: "bench", Logger: slog.New(slog.DiscardHandler),
 	}
 	if a.Known {
 		config.MaskKey = []byte(mask.DefaultKey) // the job names none
 	}
-	if s.cluster, err = startup.Start(ctx, config); err != nil {
+	if s.cluster, err = node.Start(ctx, config); err != nil {
 		return err
 	}
 	s.addr = strings.TrimPrefix(s.cluster.URL(), "http://")

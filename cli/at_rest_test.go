@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
@@ -128,8 +128,8 @@ func TestNoFileHasAStudentsIDOrASecretOnceThereIsAKey(t *testing.T) {
 	find.Add("password", given.hidden...)
 
 	plain := startRecorded(t, dir, given, at)
-	plain.coordinator("c1", startup.Coordinator{})
-	plain.worker("w1", startup.TLS{})
+	plain.coordinator("c1", node.Coordinator{})
+	plain.worker("w1", node.TLS{})
 	plain.env = []string{"COHORT_ADDR=" + plain.addr}
 	plain.readSources()
 	plain.use(given.admin, before)
@@ -152,13 +152,13 @@ func TestNoFileHasAStudentsIDOrASecretOnceThereIsAKey(t *testing.T) {
 	disk, backups := atrest.Setting{Key: atresttest.NewSecret(t)}, strings.TrimPrefix(atresttest.NewSecret(t), "file:")
 	secure := startRecorded(t, dir, given, at)
 	secure.atRest = disk
-	secure.coordinator("c1", startup.Coordinator{TLS: startup.TLS{Mode: startup.TLSOn}})
+	secure.coordinator("c1", node.Coordinator{TLS: node.TLS{Mode: node.TLSOn}})
 	first := secure.login()
 	tokens := []string{first, secure.print("token", "create", "tester", "--role", "admin"), secure.print("operator", "join-token", "--role", "coordinator"), secure.print("operator", "join-token")}
-	secure.worker("w1", startup.TLS{JoinToken: tokens[3]})
+	secure.worker("w1", node.TLS{JoinToken: tokens[3]})
 	secure.use(tokens[1], after)
 	// It gets the whole log and every file. Had it come earlier, the training would have waited for its stream.
-	secure.coordinator("c2", startup.Coordinator{Join: at.ports["c1"][:1], TLS: startup.TLS{JoinToken: tokens[2]}})
+	secure.coordinator("c2", node.Coordinator{Join: at.ports["c1"][:1], TLS: node.TLS{JoinToken: tokens[2]}})
 	place := filepath.Join(dir, "backup") + "/"
 	secure.command("", "operator", "snapshot", "save", place, "--key-file", backups).expect(t, 0, "")
 	secure.command("", "operator", "snapshot", "inspect", place, "--key-file", backups).expect(t, 0, "")
@@ -194,7 +194,7 @@ func recoverFolder(t *testing.T, dir string, disk atrest.Setting) {
 	cohort(t, "", nil, append(args, "--key-file", strings.TrimPrefix(disk.Key, "file:"))...).expect(t, 0, "")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	_, err := startup.Start(ctx, startup.Config{Workers: 1, DataDir: dir, Logger: slog.New(slog.DiscardHandler)})
+	_, err := node.Start(ctx, node.Config{Workers: 1, DataDir: dir, Logger: slog.New(slog.DiscardHandler)})
 	if err == nil || !strings.Contains(err.Error(), "at_rest.key") {
 		t.Error(errors.New("it started without the key"), err)
 	}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/node"
 	"cohort/cli/package/systemd"
-	"cohort/cli/startup"
 	"cohort/coordinator/api/routes"
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/auth/pki"
@@ -205,7 +205,7 @@ func (p *program) coordinator(c *cli.Context) error {
 	}
 	joinToken := func() (string, error) { return p.nodeSecret(c.String("config"), "join_token", f.JoinToken) }
 	founds := len(f.Join) == 0 && !pki.Exists(f.DataDir)
-	node, err := startup.StartCoordinator(c.Context, startup.Coordinator{
+	node, err := node.StartCoordinator(c.Context, node.Coordinator{
 		ID: f.ID, DataDir: f.DataDir, HTTP: f.HTTP, Raft: f.Raft, Gossip: f.Gossip, Stream: f.Stream, Routes: f.Routes, Join: f.Join, Advertise: f.Advertise,
 		Insecure: f.Insecure, TLS: tls, Version: versionText(), Logger: log.Logger, AdminToken: token, MaskKey: mask, RaftMultiplier: f.RaftMultiplier, Login: f.Login, Origins: f.CORS.Origins, Alerts: f.Alerts, Backups: f.Backup.backups(), AtRest: f.AtRest, Retention: f.Retention.rules(), Audit: f.Audit.rules(),
 		JoinToken: joinToken, Founds: func() bool { return namesNoOthers(c) },

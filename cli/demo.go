@@ -13,7 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -167,7 +167,7 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 	workers := c.Int("workers")
 	p.talk("starting a coordinator and %d workers on loopback, data in %s", workers, dir)
 	p.sayEstimate(ctx, spec, !c.IsSet("events"))
-	cluster, err := startup.Start(ctx, startup.Config{
+	cluster, err := node.Start(ctx, node.Config{
 		Workers: workers, DataDir: dir, HTTP: c.String("http"), Kernels: c.String("kernels"), Version: versionText(), Logger: log,
 	})
 	if err != nil {

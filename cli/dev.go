@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 )
 
 func (p *program) devCommand() *cli.Command {
@@ -52,7 +52,7 @@ func (p *program) dev(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	cluster, err := startup.Start(c.Context, startup.Config{
+	cluster, err := node.Start(c.Context, node.Config{
 		Alerts: alerts, Workers: c.Int("workers"), DataDir: dir, HTTP: c.String("http"), Insecure: c.Bool("insecure"),
 		Kernels: c.String("kernels"), Exec: c.StringSlice("exec"), Version: versionText(), Logger: log,
 	})

@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/kernels/cpu"
 	"cohort/worker/device"
 )
@@ -104,7 +104,7 @@ func checkFolder(dir string) finding {
 }
 
 func checkLoopback(ctx context.Context) finding {
-	l, err := startup.Listen(ctx, "http", "127.0.0.1:0", false)
+	l, err := node.Listen(ctx, "http", "127.0.0.1:0", false)
 	if err != nil {
 		return finding{"loopback", "bad", err.Error()}
 	}

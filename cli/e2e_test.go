@@ -22,7 +22,7 @@ import (
 
 	"cohort/bench/chaos"
 	"cohort/cli"
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt/simulate"
@@ -49,18 +49,18 @@ func long(t *testing.T) {
 }
 
 // startCluster is a cluster for one test, whose exec stages may run some programs.
-func startCluster(t *testing.T, workers int, exec ...string) *startup.Cluster {
+func startCluster(t *testing.T, workers int, exec ...string) *node.Cluster {
 	t.Helper()
-	return startClusterOf(t, startup.Config{Workers: workers, Exec: exec})
+	return startClusterOf(t, node.Config{Workers: workers, Exec: exec})
 }
 
-func startClusterOf(t testing.TB, config startup.Config) *startup.Cluster {
+func startClusterOf(t testing.TB, config node.Config) *node.Cluster {
 	t.Helper()
 	config.Version, config.Logger = "test", slog.New(slog.DiscardHandler)
 	if config.DataDir == "" {
 		config.DataDir = t.TempDir()
 	}
-	c, err := startup.Start(t.Context(), config)
+	c, err := node.Start(t.Context(), config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -263,7 +263,7 @@ func TestCtrlCEndsTheDemoInTime(t *testing.T) {
 // free is whether no cluster of this process has the folder: one whose end
 // takes longer than its grace goes on beside the test, where a process would end.
 func free(dir string) bool {
-	lock, err := startup.Lock(dir)
+	lock, err := node.Lock(dir)
 	return err == nil && lock.Close() == nil
 }
 
@@ -489,7 +489,7 @@ func TestWrongCallsAreNamed(t *testing.T) {
 	dir := t.TempDir()
 	cluster := startCluster(t, 1)
 	url, taken := cluster.URL(), strings.TrimPrefix(cluster.URL(), "http://")
-	lock, err := startup.Lock(filepath.Join(dir, "held"))
+	lock, err := node.Lock(filepath.Join(dir, "held"))
 	if err != nil {
 		t.Fatal(err)
 	}

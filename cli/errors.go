@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
@@ -73,7 +73,7 @@ func classOf(err error) int {
 		return codeOf(reply.Code)
 	case errors.Is(err, context.DeadlineExceeded):
 		return exitUnavailable
-	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, startup.ErrLocked):
+	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, node.ErrLocked):
 		return exitConflict
 	case errors.As(err, &operation):
 		return exitUnavailable

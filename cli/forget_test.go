@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest/atresttest"
@@ -30,7 +30,7 @@ type forgetting struct {
 func (f *forgetting) start() {
 	f.t.Helper()
 	f.dir = f.t.TempDir()
-	f.url = startClusterOf(f.t, startup.Config{Workers: 1, DataDir: f.dir, Retention: wire.Retention{Grace: time.Second}}).URL()
+	f.url = startClusterOf(f.t, node.Config{Workers: 1, DataDir: f.dir, Retention: wire.Retention{Grace: time.Second}}).URL()
 }
 
 func (f *forgetting) run(args ...string) outcome {

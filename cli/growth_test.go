@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/wire"
 	"cohort/dkt/simulate"
 )
@@ -56,7 +56,7 @@ func BenchmarkDataFolder(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			dir := b.TempDir()
-			c := startClusterOf(b, startup.Config{Workers: 1, DataDir: dir, Retention: rules})
+			c := startClusterOf(b, node.Config{Workers: 1, DataDir: dir, Retention: rules})
 			dir = filepath.Join(dir, "c1")
 			events := simulated(b, simulate.Config{Students: 300, Skills: 10, Answers: 30, Seed: 1})
 			job := write(b, "small.yaml", fmt.Sprintf("name: small\ndata: {events: %q}\ntrain: {workers: 1, epochs: 1}\n", events))

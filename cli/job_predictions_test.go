@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/wire"
 	"cohort/dkt/metric"
 	"cohort/dkt/simulate"
@@ -49,7 +49,7 @@ func aucByFold(t *testing.T, text string) (auc map[string]float64, answers map[s
 func TestPredictionsHaveTheAUCOfTheJob(t *testing.T) {
 	long(t)
 	t.Parallel()
-	url := startClusterOf(t, startup.Config{Workers: 2, Retention: wire.Retention{Grace: time.Second}}).URL()
+	url := startClusterOf(t, node.Config{Workers: 2, Retention: wire.Retention{Grace: time.Second}}).URL()
 	run := func(args ...string) outcome { return cohort(t, "", nil, append(args, "--addr", url)...) }
 	events := simulated(t, simulate.Config{Students: 90, Skills: 4, Answers: 12, Seed: 3})
 	job := write(t, "job.yaml", pipelineOf(fmt.Sprintf("data: {events: %q}", events), "cross_validate: {folds: 2}"))

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/auth/pki"
 	"cohort/dataplane/storage/secret"
 )
@@ -19,8 +19,8 @@ type tlsSpec struct {
 
 // nodeTLS returns how a node protects its connections. The token with which it joins is looked for only
 // while it has no certificate, since it may be gone afterwards.
-func (p *program) nodeTLS(path string, s tlsSpec, joinToken, dir string) (t startup.TLS, err error) {
-	t = startup.TLS{Mode: s.Mode, Names: s.Names, Cert: s.Cert, Key: s.Key}
+func (p *program) nodeTLS(path string, s tlsSpec, joinToken, dir string) (t node.TLS, err error) {
+	t = node.TLS{Mode: s.Mode, Names: s.Names, Cert: s.Cert, Key: s.Key}
 	if !pki.Exists(dir) {
 		t.JoinToken, err = p.nodeSecret(path, "join_token", joinToken)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/wire"
 )
 
@@ -54,7 +54,7 @@ func (p *program) recover(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	r, err := startup.PlanRecovery(c.Context, dir, c.String("id"), secretFile(c), log)
+	r, err := node.PlanRecovery(c.Context, dir, c.String("id"), secretFile(c), log)
 	if err != nil {
 		return err
 	}

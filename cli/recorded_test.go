@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/atrest"
@@ -86,14 +86,14 @@ func (r *recorded) close() {
 	r.closers = nil
 }
 
-func (r *recorded) coordinator(id string, c startup.Coordinator) {
+func (r *recorded) coordinator(id string, c node.Coordinator) {
 	r.t.Helper()
 	ports := r.places.ports[id]
 	c.ID, c.DataDir, c.HTTP, c.Raft, c.Gossip, c.Stream = id, filepath.Join(r.dir, id), ports[0], ports[1], ports[2], ports[3]
 	c.Version, c.Logger, c.AtRest, c.AdminToken = "test", r.logger(id), r.atRest, r.outside.admin
 	c.MaskKey = []byte(r.outside.maskKey)
 	c.Alerts = jobfile.AlertsSpec{Receivers: []jobfile.AlertReceiver{{Name: "hook", Kind: "webhook", URL: r.outside.hook}}}
-	n, err := startup.StartCoordinator(r.t.Context(), c)
+	n, err := node.StartCoordinator(r.t.Context(), c)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -103,10 +103,10 @@ func (r *recorded) coordinator(id string, c startup.Coordinator) {
 	}
 }
 
-func (r *recorded) worker(id string, protected startup.TLS) {
+func (r *recorded) worker(id string, protected node.TLS) {
 	r.t.Helper()
 	free := netip.AddrPortFrom(r.places.host, 0).String()
-	n, err := startup.StartWorker(r.t.Context(), startup.Worker{
+	n, err := node.StartWorker(r.t.Context(), node.Worker{
 		ID: id, DataDir: filepath.Join(r.dir, id), Coordinators: []string{r.addr}, Listen: free, Serve: free, Gossip: free, Cores: 1, Kernels: "auto",
 		Version: "test", Logger: r.logger(id), TLS: protected, AtRest: r.atRest,
 	})

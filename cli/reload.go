@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 )
 
 // notifyHangup returns a channel that receives SIGHUP, which then does not end the process any more. The
@@ -22,7 +22,7 @@ func notifyHangup() (received <-chan os.Signal, stop func()) {
 
 // reloadCoordinator reads a coordinator's file again and takes over what may change while it runs. Where
 // the file has a fault, nothing changes. It updates f to what is in use.
-func (p *program) reloadCoordinator(c *cli.Context, node *startup.CoordinatorNode, log logging, f *coordinatorFile) {
+func (p *program) reloadCoordinator(c *cli.Context, node *node.CoordinatorNode, log logging, f *coordinatorFile) {
 	next, _, err := readCoordinatorFile(c)
 	if err == nil {
 		err = node.Reload(next.Alerts, next.Backup.backups())

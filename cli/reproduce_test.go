@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
@@ -70,7 +70,7 @@ func productionOf(t *testing.T, url, ref string) (v wire.VersionView) {
 func TestAModelIsReproducedFromItsRecord(t *testing.T) {
 	long(t)
 	t.Parallel()
-	url := startClusterOf(t, startup.Config{Workers: 2, Retention: wire.Retention{Jobs: 1, Grace: 1}}).URL()
+	url := startClusterOf(t, node.Config{Workers: 2, Retention: wire.Retention{Jobs: 1, Grace: 1}}).URL()
 	text, err := os.ReadFile(simulated(t, simulate.Config{Students: 160, Skills: 5, Answers: 12, Seed: 3}))
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +162,7 @@ func TestAModelOfTheAttemptLogIsReproduced(t *testing.T) {
 	long(t)
 	t.Parallel()
 	dir := t.TempDir()
-	c, err := startup.Start(t.Context(), startup.Config{Workers: 2, DataDir: dir, Version: "test", Logger: slog.New(slog.DiscardHandler)})
+	c, err := node.Start(t.Context(), node.Config{Workers: 2, DataDir: dir, Version: "test", Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

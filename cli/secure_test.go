@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/auth/access"
 	"cohort/dkt/simulate"
 )
@@ -173,8 +173,8 @@ func TestANodeJoinsOnlyByItsToken(t *testing.T) {
 		}
 		o.code <- 6
 	}
-	config := startup.Worker{ID: "w1", DataDir: filepath.Join(c.dir, "w"), Coordinators: c.http, Listen: "127.0.0.1:0", TLS: startup.TLS{Mode: startup.TLSOn}, Logger: slog.New(slog.DiscardHandler)}
-	if _, err := startup.StartWorker(t.Context(), config); err == nil || !strings.Contains(err.Error(), "cohort operator join-token") {
+	config := node.Worker{ID: "w1", DataDir: filepath.Join(c.dir, "w"), Coordinators: c.http, Listen: "127.0.0.1:0", TLS: node.TLS{Mode: node.TLSOn}, Logger: slog.New(slog.DiscardHandler)}
+	if _, err := node.StartWorker(t.Context(), config); err == nil || !strings.Contains(err.Error(), "cohort operator join-token") {
 		t.Errorf("without a token: %v", err)
 	}
 }

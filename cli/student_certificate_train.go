@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -39,7 +39,7 @@ func (p *program) trainCertified(ctx context.Context, c wire.ErasureCertificate,
 		return nil, nil, fmt.Errorf("make a folder for the training: %w", err)
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // a left-over folder under the temporary one harms nobody
-	cluster, err := startup.Start(ctx, startup.Config{Workers: 1, DataDir: dir, Version: versionText(), Logger: slog.New(slog.DiscardHandler)})
+	cluster, err := node.Start(ctx, node.Config{Workers: 1, DataDir: dir, Version: versionText(), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return nil, nil, err
 	}

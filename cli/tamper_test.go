@@ -19,7 +19,7 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -30,10 +30,10 @@ import (
 
 // shelfCluster is a cluster with a model in production that is really trained; dir
 // is where it keeps its files.
-func shelfCluster(t *testing.T, workers int) (c *startup.Cluster, dir string, v wire.VersionView) {
+func shelfCluster(t *testing.T, workers int) (c *node.Cluster, dir string, v wire.VersionView) {
 	t.Helper()
 	dir = t.TempDir()
-	c, err := startup.Start(t.Context(), startup.Config{Workers: workers, DataDir: dir, Version: "test", Logger: slog.New(slog.DiscardHandler)})
+	c, err := node.Start(t.Context(), node.Config{Workers: workers, DataDir: dir, Version: "test", Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/wire"
 	"cohort/dkt/simulate"
 )
@@ -171,12 +171,12 @@ func TestAStudyIsTheSameOnAnyMachines(t *testing.T) {
 	alone := <-want
 	for name, c := range map[string]struct {
 		workers int
-		leave   func(n *startup.WorkerNode, url, job string) error
+		leave   func(n *node.WorkerNode, url, job string) error
 	}{
 		"two": {2, nil}, "four": {4, nil},
-		"one of two is killed":      {1, func(n *startup.WorkerNode, _, _ string) error { return n.Close() }},
-		"one of two is handed back": {1, func(n *startup.WorkerNode, _, _ string) error { return n.Stop() }},
-		"stopped and resumed": {1, func(n *startup.WorkerNode, url, job string) error {
+		"one of two is killed":      {1, func(n *node.WorkerNode, _, _ string) error { return n.Close() }},
+		"one of two is handed back": {1, func(n *node.WorkerNode, _, _ string) error { return n.Stop() }},
+		"stopped and resumed": {1, func(n *node.WorkerNode, url, job string) error {
 			cohort(t, "", nil, "job", "stop", job, "--addr", url).expect(t, 0, "")
 			cohort(t, "", nil, "tune", "resume", "-d", job, "--addr", url).expect(t, 0, "")
 			return n.Stop()
@@ -188,7 +188,7 @@ func TestAStudyIsTheSameOnAnyMachines(t *testing.T) {
 				t.Skip("make test-all has it")
 			}
 			// With more cores one worker has room for all trials, and the other gets none.
-			url := startClusterOf(t, startup.Config{Workers: c.workers, Cores: 1}).URL()
+			url := startClusterOf(t, node.Config{Workers: c.workers, Cores: 1}).URL()
 			var leave func(job string)
 			if c.leave != nil {
 				n := extraWorker(t, url)
@@ -205,9 +205,9 @@ func TestAStudyIsTheSameOnAnyMachines(t *testing.T) {
 	}
 }
 
-func extraWorker(t *testing.T, url string) *startup.WorkerNode {
+func extraWorker(t *testing.T, url string) *node.WorkerNode {
 	t.Helper()
-	n, err := startup.StartWorker(t.Context(), startup.Worker{
+	n, err := node.StartWorker(t.Context(), node.Worker{
 		ID: "extra", DataDir: t.TempDir(), Coordinators: []string{url}, Listen: "127.0.0.1:0", Cores: 3,
 		Version: "test", Logger: slog.New(slog.DiscardHandler),
 	})

@@ -6,8 +6,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/node"
 	"cohort/cli/package/systemd"
-	"cohort/cli/startup"
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/atrest"
 )
@@ -44,7 +44,7 @@ func (p *program) workerCommand() *cli.Command {
 
 // readWorkerFile reads and checks the file that --config names.
 func readWorkerFile(c *cli.Context) (f workerFile, path string, err error) {
-	f = workerFile{Listen: startup.OwnAddress, Serve: startup.OwnAddress, Gossip: startup.OwnAddress, Kernels: "auto"}
+	f = workerFile{Listen: node.OwnAddress, Serve: node.OwnAddress, Gossip: node.OwnAddress, Kernels: "auto"}
 	path, err = readNodeFile(c, "worker", &f, func(note jobfile.Noter) { checkLog(note, f.Log, f.LogFormat) })
 	if err != nil {
 		return f, path, err
@@ -72,7 +72,7 @@ func (p *program) worker(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	node, err := startup.StartWorker(c.Context, startup.Worker{
+	node, err := node.StartWorker(c.Context, node.Worker{
 		ID: f.ID, DataDir: f.DataDir, Coordinators: f.Coordinators, Listen: f.Listen, Advertise: f.Advertise, Serve: f.Serve, Gossip: f.Gossip,
 		Insecure: f.Insecure, TLS: tls, Cores: f.Cores, MemoryMB: f.MemoryMB, Kernels: f.Kernels, Exec: f.Exec, Metrics: f.Metrics,
 		Version: versionText(), Logger: log.Logger, AtRest: f.AtRest,

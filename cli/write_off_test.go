@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -54,7 +54,7 @@ func (l *lossy) restart(patterns ...string) {
 			l.check(os.Remove(path))
 		}
 	}
-	c, err := startup.Start(l.t.Context(), startup.Config{
+	c, err := node.Start(l.t.Context(), node.Config{
 		Workers: 1, DataDir: l.dir, Retention: wire.Retention{Grace: time.Second}, Version: "test", Logger: slog.New(slog.DiscardHandler),
 	})
 	l.check(err)
@@ -228,7 +228,7 @@ func TestWriteOff_DatasetFile(t *testing.T) {
 			if strings.HasSuffix(lose, "manifest") { // nothing is left to retrain from
 				l.try("student", "certificate", student).expect(t, 5, "replace it with a new version")
 				l.run("job", "run", write(t, "job.yaml", pipelineOf(eventsFile(t, "other"), "register: {model: dkt}")), "-q")
-				l.run("model", "promote", "dkt@2", "--force", "--reason", "test", "--token-file", filepath.Join(l.dir, startup.TokenFile))
+				l.run("model", "promote", "dkt@2", "--force", "--reason", "test", "--token-file", filepath.Join(l.dir, node.TokenFile))
 			}
 			if c := l.certificate(student); len(c.Lost) != 1 || c.Lost[0].Hash != lost || len(c.Models) != 1 || c.Models[0].Current.Version != 2 {
 				t.Errorf("got the certificate %+v, want one with the lost blob %s and dkt@2", c, lost)
@@ -268,7 +268,7 @@ func TestWriteOff_WeightsInProduction(t *testing.T) {
 	l.restart(lost)
 	l.writeOff(lost)
 	l.run("job", "run", write(t, "job.yaml", pipelineOf(eventsFile(t, "other"), "register: {model: dkt}")), "-q")
-	l.run("model", "promote", "dkt@2", "--force", "--reason", "test", "--token-file", filepath.Join(l.dir, startup.TokenFile))
+	l.run("model", "promote", "dkt@2", "--force", "--reason", "test", "--token-file", filepath.Join(l.dir, node.TokenFile))
 	l.run("student", "forget", "ada", "--wait")
 	l.certificate("ada")
 }

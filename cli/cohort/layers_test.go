@@ -27,7 +27,7 @@ var layers = []string{
 	"worker/stage worker/serve",
 	"coordinator/ops/backup coordinator/serving/gateway coordinator/scheduler/leader coordinator/cluster/membership coordinator/experiments/mlflow coordinator/serving/monitor coordinator/experiments/reports coordinator/auth/keys coordinator/cluster/joblogs worker/evaluate cli/signin cli/apply",
 	"coordinator worker",
-	"cli/startup",
+	"cli/node",
 	"bench",
 	"bench/chaos cli",
 	"bench/accuracy bench/idle bench/journeys bench/limits bench/mlflow bench/scale cli/cohort",

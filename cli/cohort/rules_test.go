@@ -43,7 +43,7 @@ func sources(t *testing.T, visit func(path string, set *token.FileSet, f *ast.Fi
 // once and simulations can hand in their own.
 func TestOnlyNodeWiringListens(t *testing.T) {
 	t.Parallel()
-	wiring := []string{"coordinator", "worker", "cli", "cli/startup", "cli/signin", "bench/chaos", "worker/train/traintest", "dataplane/source/servers"}
+	wiring := []string{"coordinator", "worker", "cli", "cli/node", "cli/signin", "bench/chaos", "worker/train/traintest", "dataplane/source/servers"}
 	seen := 0
 	sources(t, func(path string, set *token.FileSet, f *ast.File) {
 		ast.Inspect(f, func(n ast.Node) bool {

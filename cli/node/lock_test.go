@@ -1,4 +1,4 @@
-package startup_test
+package node_test
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 )
 
 // A folder remembers since when only binaries of this level have used it: another start
@@ -19,7 +19,7 @@ func TestAFolderRemembersSinceWhenTheReleaseUsesIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hold := func() time.Time {
 			t.Helper()
-			f, err := startup.Lock(dir)
+			f, err := node.Lock(dir)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,22 +1,22 @@
-package startup_test
+package node_test
 
 import (
 	"context"
 	"testing"
 	"time"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 )
 
 // A coordinator knows by itself whether it is ready and lives, with and without TLS.
 func TestACoordinatorAsksItself(t *testing.T) {
 	t.Parallel()
 	const free = "127.0.0.1:0"
-	for name, mode := range map[string]string{"plain": startup.TLSOff, "TLS": startup.TLSOn} {
+	for name, mode := range map[string]string{"plain": node.TLSOff, "TLS": node.TLSOn} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, err := startup.StartCoordinator(t.Context(), startup.Coordinator{
-				ID: "c", DataDir: t.TempDir(), HTTP: free, Raft: free, Gossip: free, Stream: free, TLS: startup.TLS{Mode: mode}, Logger: quiet(),
+			c, err := node.StartCoordinator(t.Context(), node.Coordinator{
+				ID: "c", DataDir: t.TempDir(), HTTP: free, Raft: free, Gossip: free, Stream: free, TLS: node.TLS{Mode: mode}, Logger: quiet(),
 			})
 			if err != nil {
 				t.Fatal(err)

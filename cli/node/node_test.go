@@ -1,4 +1,4 @@
-package startup_test
+package node_test
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"cohort/cli/startup"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
@@ -27,10 +27,10 @@ func TestMain(m *testing.M) {
 
 func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
-func start(t *testing.T, c startup.Config) *startup.Cluster {
+func start(t *testing.T, c node.Config) *node.Cluster {
 	t.Helper()
 	c.Logger = quiet()
-	cluster, err := startup.Start(t.Context(), c)
+	cluster, err := node.Start(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,11 +60,11 @@ func statuses(t *testing.T, url string) map[string]wire.NodeStatus {
 func TestAFolderServesOneClusterAfterTheOther(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "new", "data")
-	first := start(t, startup.Config{Workers: 3, DataDir: dir})
+	first := start(t, node.Config{Workers: 3, DataDir: dir})
 	if got := statuses(t, first.URL()); len(got) != 3 || got["w3"] != wire.NodeReady {
 		t.Errorf("got %v", got)
 	}
-	if _, err := startup.Start(t.Context(), startup.Config{Workers: 1, DataDir: dir, Logger: quiet()}); !errors.Is(err, startup.ErrLocked) ||
+	if _, err := node.Start(t.Context(), node.Config{Workers: 1, DataDir: dir, Logger: quiet()}); !errors.Is(err, node.ErrLocked) ||
 		!strings.Contains(err.Error(), fmt.Sprintf("process %d", os.Getpid())) {
 		t.Errorf("a second cluster in the folder: %v", err)
 	}
@@ -76,7 +76,7 @@ func TestAFolderServesOneClusterAfterTheOther(t *testing.T) {
 		t.Errorf("close took %v", took)
 	}
 	// A smaller cluster places nothing on the workers that are gone.
-	second := start(t, startup.Config{Workers: 1, DataDir: dir})
+	second := start(t, node.Config{Workers: 1, DataDir: dir})
 	got := statuses(t, second.URL())
 	if got["w1"] != wire.NodeReady || got["w2"] == wire.NodeReady || got["w3"] == wire.NodeReady {
 		t.Errorf("got %v", got)
@@ -85,7 +85,7 @@ func TestAFolderServesOneClusterAfterTheOther(t *testing.T) {
 		t.Error(err)
 	}
 	// A larger one takes them up again.
-	third := start(t, startup.Config{Workers: 2, DataDir: dir})
+	third := start(t, node.Config{Workers: 2, DataDir: dir})
 	if got := statuses(t, third.URL()); got["w2"] != wire.NodeReady {
 		t.Errorf("got %v", got)
 	}
@@ -99,16 +99,16 @@ func TestWrongConfigurationsLeaveNothing(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct {
 		name, want string
-		config     startup.Config
+		config     node.Config
 	}{
-		{"no-workers", "workers is 0; want 1 to 256", startup.Config{DataDir: dir, Logger: quiet()}},
-		{"no-folder", "data folder is missing", startup.Config{Workers: 1, Logger: quiet()}},
-		{"no-logger", "logger is missing", startup.Config{Workers: 1, DataDir: dir}},
-		{"not-loopback", "http 192.0.2.1:80 can be reached by others", startup.Config{Workers: 1, DataDir: dir, Logger: quiet(), HTTP: "192.0.2.1:80"}},
-		{"no-port", `http "localhost": want HOST:PORT`, startup.Config{Workers: 1, DataDir: dir, Logger: quiet(), HTTP: "localhost"}},
-		{"kernels", "sse", startup.Config{Workers: 1, DataDir: filepath.Join(dir, "k"), Logger: quiet(), Kernels: "sse"}},
+		{"no-workers", "workers is 0; want 1 to 256", node.Config{DataDir: dir, Logger: quiet()}},
+		{"no-folder", "data folder is missing", node.Config{Workers: 1, Logger: quiet()}},
+		{"no-logger", "logger is missing", node.Config{Workers: 1, DataDir: dir}},
+		{"not-loopback", "http 192.0.2.1:80 can be reached by others", node.Config{Workers: 1, DataDir: dir, Logger: quiet(), HTTP: "192.0.2.1:80"}},
+		{"no-port", `http "localhost": want HOST:PORT`, node.Config{Workers: 1, DataDir: dir, Logger: quiet(), HTTP: "localhost"}},
+		{"kernels", "sse", node.Config{Workers: 1, DataDir: filepath.Join(dir, "k"), Logger: quiet(), Kernels: "sse"}},
 	} {
-		if _, err := startup.Start(t.Context(), c.config); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := node.Start(t.Context(), c.config); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v", c.name, err)
 		}
 	}
@@ -124,8 +124,8 @@ func TestAWorkersReplicasHideAsItsListenerDoes(t *testing.T) {
 		"serve 0.0.0.0:0 can be reached by others": "0.0.0.0:0",
 		`serve "here": want HOST:PORT`:             "here",
 	} {
-		c := startup.Worker{ID: "w1", DataDir: dir, Listen: "127.0.0.1:0", Serve: serve, Logger: quiet()}
-		if _, err := startup.StartWorker(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) {
+		c := node.Worker{ID: "w1", DataDir: dir, Listen: "127.0.0.1:0", Serve: serve, Logger: quiet()}
+		if _, err := node.StartWorker(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v", err)
 		}
 	}
@@ -138,7 +138,7 @@ func TestAnEndedContextStopsTheStart(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := startup.Start(ctx, startup.Config{Workers: 2, DataDir: t.TempDir(), Logger: quiet()}); !errors.Is(err, context.Canceled) {
+	if _, err := node.Start(ctx, node.Config{Workers: 2, DataDir: t.TempDir(), Logger: quiet()}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -152,16 +152,16 @@ func TestAPortInUseIsNamed(t *testing.T) {
 	defer l.Close() //nolint:errcheck // tests
 	taken, free := l.Addr().String(), "127.0.0.1:0"
 	for _, name := range []string{"http", "raft", "gossip", "stream"} {
-		c := startup.Coordinator{ID: "c", DataDir: t.TempDir(), HTTP: free, Raft: free, Gossip: free, Stream: free, Logger: quiet()}
+		c := node.Coordinator{ID: "c", DataDir: t.TempDir(), HTTP: free, Raft: free, Gossip: free, Stream: free, Logger: quiet()}
 		*map[string]*string{"http": &c.HTTP, "raft": &c.Raft, "gossip": &c.Gossip, "stream": &c.Stream}[name] = taken
-		_, err := startup.StartCoordinator(t.Context(), c)
+		_, err := node.StartCoordinator(t.Context(), c)
 		want := name + " " + taken + ": address already in use; end what listens there or choose another port"
 		if !errors.Is(err, syscall.EADDRINUSE) || err.Error() != want {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
-	w := startup.Worker{ID: "w", DataDir: t.TempDir(), Coordinators: []string{"127.0.0.1:1"}, Listen: taken, Logger: quiet()}
-	if _, err := startup.StartWorker(t.Context(), w); !errors.Is(err, syscall.EADDRINUSE) {
+	w := node.Worker{ID: "w", DataDir: t.TempDir(), Coordinators: []string{"127.0.0.1:1"}, Listen: taken, Logger: quiet()}
+	if _, err := node.StartWorker(t.Context(), w); !errors.Is(err, syscall.EADDRINUSE) {
 		t.Errorf("worker: got %v", err)
 	}
 }
@@ -177,7 +177,7 @@ func TestAFolderThatCannotBeUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, dir := range []string{filepath.Join(file, "below"), filepath.Dir(locked)} {
-		if _, err := startup.Lock(dir); !errors.Is(err, startup.ErrFolder) || errors.Is(err, os.ErrNotExist) {
+		if _, err := node.Lock(dir); !errors.Is(err, node.ErrFolder) || errors.Is(err, os.ErrNotExist) {
 			t.Errorf("%s: got %v", dir, err)
 		}
 	}
@@ -188,13 +188,13 @@ func TestAFolderThatCannotBeUsed(t *testing.T) {
 func TestNodesOfTheirOwn(t *testing.T) {
 	t.Parallel()
 	free := "127.0.0.1:0"
-	c, err := startup.StartCoordinator(t.Context(), startup.Coordinator{
+	c, err := node.StartCoordinator(t.Context(), node.Coordinator{
 		ID: "c", DataDir: t.TempDir(), HTTP: free, Raft: free, Gossip: free, Stream: free, Logger: quiet(),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := startup.StartWorker(t.Context(), startup.Worker{ID: "w", DataDir: t.TempDir(), Coordinators: []string{c.URL()}, Listen: free, Cores: 1, Logger: quiet()})
+	w, err := node.StartWorker(t.Context(), node.Worker{ID: "w", DataDir: t.TempDir(), Coordinators: []string{c.URL()}, Listen: free, Cores: 1, Logger: quiet()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,7 @@
-// Package startup starts nodes: a coordinator, a worker, or a whole cluster in
+// Package node starts nodes: a coordinator, a worker, or a whole cluster in
 // one process on loopback, for dev, demo, benchmarks and tests. It opens their
 // listeners and locks their data folders.
-package startup
+package node
 
 import (
 	"context"
