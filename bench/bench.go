@@ -1,6 +1,6 @@
-// Package bench measures cohort on the machine at hand. Every figure stands
-// beside the machine's own limits, taken in the same run, and scenarios are
-// interleaved: what a shared machine does to one, it does to all.
+// Package bench benchmarks cohort on the local machine. Every result is reported next to the
+// machine's hardware limits, which are measured in the same run. Scenarios are interleaved, so that
+// noise on a shared machine affects all of them equally.
 package bench
 
 import (

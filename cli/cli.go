@@ -1,5 +1,5 @@
-// Package cli is the command line: one file a command, each over the API
-// client, its data to stdout and its talk to stderr.
+// Package cli implements the cohort command-line interface. Each command has its own file and is
+// built on the API client. Commands write data to stdout and messages to stderr.
 package cli
 
 import (

@@ -1,5 +1,6 @@
-// Package coordinator runs a coordinator node: it connects the replicated state, the scheduler,
-// the workers' leases, the blob store and the API. See DESIGN.md.
+// Package coordinator runs a coordinator node. It wires together the replicated state, the
+// scheduler, the workers' leases, the blob store and the HTTP API. See DESIGN.md for an overview,
+// and the DESIGN.md of each package group, such as cluster/DESIGN.md, for details.
 package coordinator
 
 import (

@@ -1,5 +1,5 @@
-// Package dataplane has the types, names and limits that the parts of the data plane share: events,
-// histories, small tables, and the names of streams and subjects.
+// Package dataplane defines the types, names and limits that the data plane's packages share:
+// events, histories, small tables, and the names of streams and subjects.
 package dataplane
 
 // Event is a student's answer under one skill, as a source gives it after masking. An answer under

@@ -1,7 +1,8 @@
-// Package dkt trains Deep Knowledge Tracing models (Piech et al. 2015): embedding, stacked LSTM
-// and a head for the asked skill. It decides the order of steps, the optimiser's settings, early
-// stopping and the state to resume from. A Backend does the arithmetic, and a Reducer sums over
-// the members. Nothing here reads a clock: every bit of the result follows from Config and Data.
+// Package dkt trains Deep Knowledge Tracing models (Piech et al. 2015), which consist of an
+// embedding, a stacked LSTM and an output head for the queried skill. The package controls the
+// order of training steps, the optimizer settings, early stopping and the state from which training
+// resumes. A Backend performs the arithmetic, and a Reducer sums across the members of a training
+// round. The package never reads the clock: Config and Data determine the result bit for bit.
 package dkt
 
 import (

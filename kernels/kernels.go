@@ -1,4 +1,4 @@
-// Package kernels is the arithmetic contract that every engine fulfils: shapes and memory layouts,
-// constants, elementary functions, the fixed-point conversion and counter-based random numbers,
-// each defined down to the last bit. DESIGN.md states the contract and has golden vectors.
+// Package kernels defines the numerical contract that every compute engine implements: shapes,
+// memory layouts, constants, elementary functions, fixed-point conversion and counter-based random
+// numbers. Each is specified bit for bit. DESIGN.md states the contract and lists golden vectors.
 package kernels

@@ -1,5 +1,5 @@
-// Package worker is a worker node: it follows its assignments at the coordinator, runs them, renews
-// their leases and reports the results. DESIGN.md explains it.
+// Package worker runs a worker node. It watches the coordinator for task assignments, runs the
+// tasks, renews their leases and reports the results. See DESIGN.md.
 package worker
 
 import (

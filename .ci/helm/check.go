@@ -1,4 +1,5 @@
-// Command check reads objects of Kubernetes from standard input and refuses what its types do not have.
+// Command check validates Kubernetes objects from standard input against the Kubernetes API types.
+// It rejects unknown kinds and fields.
 package main
 
 import (

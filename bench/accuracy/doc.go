@@ -1,3 +1,4 @@
-// Package accuracy guards the test AUC and log loss of the default settings on real student logs. It has only tests, which
-// need the build tag accuracy and the variable COHORT_TEST_DATA.
+// Package accuracy checks the default settings for regressions in test AUC and log loss on real
+// student logs. It contains only tests, which require the build tag accuracy and the environment
+// variable COHORT_TEST_DATA.
 package accuracy

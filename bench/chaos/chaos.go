@@ -1,6 +1,6 @@
-// Package chaos starts the real binary as real processes on loopback, kills,
-// pauses and cuts them off by a schedule, and holds what the cluster says
-// afterwards against what it acknowledged before.
+// Package chaos runs fault-injection tests against a cluster of real cohort processes on loopback.
+// It kills, pauses and partitions the processes on a schedule, and then checks the cluster's state
+// against the writes that the cluster acknowledged.
 package chaos
 
 import (

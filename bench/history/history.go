@@ -1,6 +1,6 @@
-// Package history records what concurrent clients asked of a cluster and what it answered, and checks
-// with porcupine that the answers are linearizable: each operation seems to have happened at one
-// moment between its call and its return.
+// Package history records the requests and responses of concurrent clients and checks with
+// Porcupine that they are linearizable: each operation appears to take effect at a single instant
+// between its call and its return.
 package history
 
 import (

@@ -1,4 +1,4 @@
-// Package idle measures what a cluster takes while it has nothing to do.
+// Package idle measures the resource usage of an idle cluster.
 package idle
 
 import (

@@ -1,3 +1,4 @@
-// Package journeys runs the installed binary through the main user journeys, in an environment that is unlike a
-// developer's. It has only tests, which need the build tag journeys.
+// Package journeys tests the main user journeys end to end with the installed binary, in an
+// environment that differs from a developer's. It contains only tests, which require the build tag
+// journeys.
 package journeys

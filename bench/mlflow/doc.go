@@ -1,3 +1,4 @@
-// Package mlflow holds cohort's server for MLflow's clients against MLflow's own, with real processes of both. Its
-// interop test requires the same end state after the same scripts, and its benchmark measures them side by side.
+// Package mlflow compares cohort's MLflow-compatible server with the MLflow server, running both as
+// real processes. Its interoperability test requires that the same scripts leave both servers in
+// the same state. Its benchmark measures the servers side by side.
 package mlflow

@@ -1,6 +1,6 @@
-// Package proxy carries the TCP connections between the nodes of a cluster on
-// one machine, and cuts, holds and delays them: for any two nodes, at any
-// moment, without root.
+// Package proxy is a TCP proxy that injects network faults between the nodes of a cluster on one
+// machine. It can cut, stall or delay the connections between any two nodes at any time, and does
+// not require root.
 package proxy
 
 import (

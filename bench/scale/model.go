@@ -1,5 +1,6 @@
-// Package scale measures what a training step takes with several workers on slower
-// networks, fits a model of it, and says what more workers would bring.
+// Package scale measures how the time of a training step depends on the number of workers and the
+// network speed. It fits a performance model to the measurements and predicts the speedup from
+// adding workers.
 package scale
 
 import (

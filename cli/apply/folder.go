@@ -1,5 +1,5 @@
-// Package apply makes the schedules, deployments and alerts of a cluster what the files of a folder say. All files are read
-// and checked before anything changes.
+// Package apply reconciles a cluster's schedules, deployments and alerts with the files in a
+// directory. It reads and validates all files before it changes anything.
 package apply
 
 import (

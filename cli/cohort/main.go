@@ -1,5 +1,5 @@
-// Command cohort trains Deep Knowledge Tracing models on a cluster of machines
-// or on one.
+// Command cohort trains, evaluates and serves knowledge tracing models on a cluster or on a single
+// machine.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Package docs holds the manual, which is part of the binary.
+// Package docs embeds the user manual in the binary.
 package docs
 
 import (

@@ -1,4 +1,5 @@
-// Package fields compares settings by the names of their fields.
+// Package fields flattens settings into field paths and values, and lists the fields that differ
+// between two sets of settings.
 package fields
 
 import (

@@ -1,5 +1,5 @@
-// Package signin logs a person in through an OpenID Connect provider, from a terminal: with the browser of
-// this machine (RFC 8252), or with that of another device (RFC 8628).
+// Package signin logs a user in to an OpenID Connect (OIDC) provider from a terminal. It uses
+// either a browser on this machine (RFC 8252) or the device authorization grant (RFC 8628).
 package signin
 
 import (

@@ -1,6 +1,6 @@
-// Package cron says when a schedule fires: five-field lines in a time zone,
-// by rules that hold through changes of the clock. Times are Unix milliseconds;
-// nothing here asks what time it is.
+// Package cron parses five-field cron expressions and computes their run times in a time zone,
+// including across daylight saving time transitions. Times are Unix milliseconds. The package never
+// reads the clock.
 package cron
 
 import (

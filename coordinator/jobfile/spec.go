@@ -1,6 +1,6 @@
-// Package jobfile defines job files, and the sections of a coordinator's configuration file that
-// concern jobs: their types, defaults and checks. ParseSpec reports all faults of a file at
-// once, each with its line. Package placement turns a file into stages.
+// Package jobfile parses and validates job files and the job-related sections of the coordinator's
+// configuration file. It defines their types and defaults. ParseSpec reports all errors in a file
+// at once, each with its line number. Package placement expands a job file into stages.
 package jobfile
 
 import (

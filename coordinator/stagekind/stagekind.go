@@ -1,6 +1,6 @@
-// Package stagekind defines what coordinators and job files need to know about each kind of
-// stage. A kind is defined in a file of this package; what its tasks do is registered under its
-// name in the worker's packages stage, train and evaluate.
+// Package stagekind defines the kinds of pipeline stages, with the properties that coordinators and
+// job files depend on. Each kind is defined in a file of this package. The implementation of its
+// tasks is registered under the kind's name in worker/stage, worker/train or worker/evaluate.
 package stagekind
 
 import (

@@ -1,6 +1,6 @@
-// Package wire is the contract of the control plane: job specifications, the
-// records that the replicated state holds, the commands that change them, and
-// the requests and replies of the HTTP API. It holds data only.
+// Package wire defines the data types of the control plane: job specifications, the records of the
+// replicated state, the commands that modify those records, and the requests and responses of the
+// HTTP API. It contains only data definitions.
 package wire
 
 // Status is where a job, a stage or a task stands.

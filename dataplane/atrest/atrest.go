@@ -1,9 +1,9 @@
-// Package atrest encrypts what a node keeps on disk.
+// Package atrest implements encryption at rest for the files that a node stores on disk.
 //
-// A node's file names a secret by reference. The secret wraps the data keys in the file keys.json of
-// the data folder, and the data keys encrypt everything else. So a new secret changes that one file
-// only. What is encrypted says so in a header: files of the time before there was a secret are
-// still read.
+// It uses envelope encryption. The node's configuration file references a secret. The secret wraps
+// the data keys in keys.json in the data directory, and the data keys encrypt everything else.
+// Rotating the secret therefore rewrites only keys.json. Encrypted data is marked by a header, so
+// files written before encryption was enabled remain readable.
 package atrest
 
 import (

@@ -1,4 +1,5 @@
-// Package mask replaces the ids of students by masked ones, which do not reveal them.
+// Package mask pseudonymizes student IDs by replacing them with masked IDs that do not reveal the
+// originals.
 package mask
 
 import (

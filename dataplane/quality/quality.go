@@ -1,7 +1,7 @@
-// Package quality decides whether a dataset is fit to learn from. It checks completeness, nulls,
-// ranges, duplicates, freshness, the balance of the answers, and drift from the last accepted
-// dataset. It reads no clock and does no I/O: from events it computes a report and a profile, which
-// are the same on every machine.
+// Package quality runs the data quality checks that decide whether a dataset is suitable for
+// training. It checks completeness, nulls, ranges, duplicates, freshness, label balance, and drift
+// from the last accepted dataset. It computes a report and a profile from events without reading
+// the clock or performing I/O, so the results are identical on every machine.
 package quality
 
 import (

@@ -1,5 +1,5 @@
-// Package settings has the sections of job files that say what data are read, and how. They are data only: package
-// coordinator/jobfile reads and checks them.
+// Package settings defines the job file sections that specify which data to read and how to read
+// it. It contains only data definitions; package coordinator/jobfile parses and validates them.
 package settings
 
 // Columns says which column of the data has which field of an event.

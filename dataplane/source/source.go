@@ -1,5 +1,6 @@
-// Package source reads event logs: files in a folder or a bucket, Kafka, PostgreSQL and the cluster's own attempt log.
-// Each kind is a folder of its own.
+// Package source reads event logs from data sources: files in a directory or a bucket, Kafka,
+// PostgreSQL and the cluster's own attempt log. Each kind of external source is implemented in its
+// own subdirectory.
 package source
 
 import (

@@ -1,6 +1,6 @@
-// Package stream carries shards and logs over NATS JetStream. It has an embedded server (Server), a
-// client (Conn) and a background writer of log lines (Appender). It is only transport: shards may
-// be lost at any time, and are then published again from the lake.
+// Package stream transports shards and logs over NATS JetStream. It provides an embedded server
+// (Server), a client (Conn) and a background writer for log lines (Appender). The stream is not
+// durable storage: shards may be lost at any time, and are then republished from the lake.
 package stream
 
 import (

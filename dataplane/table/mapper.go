@@ -1,4 +1,5 @@
-// Package table reads tables of answers in every form that people save them in, and makes masked events of their rows.
+// Package table reads tables of student answers in all supported file formats, and converts their
+// rows to events with masked student IDs.
 package table
 
 import (

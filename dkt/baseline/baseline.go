@@ -1,7 +1,8 @@
-// Package baseline has the simple predictors that a model must beat on the same answers: the mean of
-// each skill, and a logistic regression on the skill, the item and how earlier answers went. The
-// latter extends performance factors analysis (Pavlik, Cen and Koedinger 2009) in the way of best-LR
-// (Gervet et al. 2020, "When is deep learning the best approach to knowledge tracing?").
+// Package baseline implements the baseline predictors that a model must beat on the same answers:
+// the per-skill mean, and a logistic regression on the skill, the item and the outcomes of earlier
+// answers. The regression extends performance factors analysis (Pavlik, Cen and Koedinger 2009) in
+// the manner of Best-LR (Gervet et al. 2020, "When is deep learning the best approach to knowledge
+// tracing?").
 package baseline
 
 import (

@@ -1,7 +1,7 @@
-// Package checkpoint stores weights and whole training states as safetensors files
-// (huggingface.co/docs/safetensors): eight bytes with the length of the header, a JSON header, the
-// tensors. The header's metadata has everything that is not a tensor, and the SHA-256 of the data,
-// which every reader checks.
+// Package checkpoint reads and writes model weights and complete training states as safetensors
+// files (huggingface.co/docs/safetensors). A file consists of an eight-byte header length, a JSON
+// header and the tensor data. The header's metadata holds all non-tensor values and the SHA-256 of
+// the data, which every reader verifies.
 package checkpoint
 
 import (

@@ -1,6 +1,6 @@
-// Package feature computes features of students and items from answers: how a student behaves,
-// what they did on each skill, how hard an item is. It does no I/O, and its arithmetic is exactly
-// reproducible: the same events give the same bits on any machine. See DESIGN.md.
+// Package feature computes student and item features from answers, such as student behavior,
+// per-skill history and item difficulty. It performs no I/O and is deterministic: the same events
+// produce bit-identical features on any machine. See DESIGN.md.
 package feature
 
 import (

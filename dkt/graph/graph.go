@@ -1,7 +1,7 @@
-// Package graph expresses the DKT model as a Gorgonia graph in float64. Automatic differentiation
-// of that graph is the independent reference that tests compare the fused gradients with. It is
-// also the engine for cells that have no fused kernel. It is slow, and its weights have another
-// hash than those of the kernels.
+// Package graph implements the DKT model as a float64 Gorgonia graph. Tests use the graph's
+// automatic differentiation as an independent reference for the gradients of the fused kernels. The
+// graph is also the engine for cells that have no fused kernel. It is slow, and its weights are not
+// bit-identical to the weights that the kernels produce.
 package graph
 
 import (

@@ -1,7 +1,7 @@
-// Package infer predicts with a trained model: for whole sequences, and for students step by step,
-// continuing from a saved state. Windows begin at multiples of their length, as in training, so a
-// prediction depends only on the answers of one window. Both ways give the same bits, whatever
-// else is computed at the same time.
+// Package infer runs inference with a trained model, either on whole sequences or incrementally
+// from a student's saved state. As in training, windows start at multiples of the window length, so
+// a prediction depends only on the answers in one window. Both modes produce bit-identical results,
+// regardless of what else is computed concurrently.
 package infer
 
 import (

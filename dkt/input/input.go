@@ -1,8 +1,7 @@
-// Package input prepares what a model may take of an answer beside skill and correctness: the
-// difficulty of the item, answered or asked, and the response time. Each becomes one of a few
-// values. The bounds between these are fitted to training students alone. The difficulties that a
-// training student sees are fitted without that student's own answers, since they would reveal
-// them.
+// Package input prepares a model's optional inputs, in addition to skill and correctness: the
+// difficulty of the answered or queried item, and the response time. Each input is discretized into
+// a few bins, whose boundaries are fitted on training students only. The item difficulties that a
+// training student sees are fitted without that student's own answers, so that labels cannot leak.
 package input
 
 import (

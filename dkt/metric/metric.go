@@ -1,5 +1,6 @@
-// Package metric measures how good predictions are. It ranks and decides by logits, not by
-// probabilities: these could be rounded to the same number and make a tie.
+// Package metric computes evaluation metrics for predictions, such as AUC and log loss. It ranks
+// and classifies by logits instead of probabilities, because distinct logits can round to the same
+// probability and create a tie.
 package metric
 
 import (

@@ -1,5 +1,5 @@
-// Package onnx writes a trained model as an ONNX file (opset 17), so that other runtimes can
-// predict with it. The manual's page cli/docs/onnx.md has the inputs and outputs of each kind of model.
+// Package onnx exports a trained model as an ONNX file (opset 17) for inference in other runtimes.
+// The inputs and outputs of each kind of model are documented in cli/docs/onnx.md.
 package onnx
 
 import (

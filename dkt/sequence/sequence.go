@@ -1,6 +1,6 @@
-// Package sequence turns students' histories into the sequences that a model is trained on:
-// windows of one student's answers, in canonical order. It also defines the order of an epoch and
-// the split of students into parts.
+// Package sequence converts student histories into training sequences, which are windows of one
+// student's answers in canonical order. It also defines the order of sequences in an epoch and how
+// students are assigned to dataset splits.
 package sequence
 
 import (

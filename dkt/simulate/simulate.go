@@ -1,8 +1,8 @@
-// Package simulate generates answers of simulated learners, so that demos and tests need no data
-// set. A learner has a general ability and one for each group of related skills (item response
-// theory, Lord 1980). Practice improves a skill, with diminishing returns, and part of the gain
-// fades with time away from the skill (Ebbinghaus). All random numbers come from counters, so the
-// same Config gives the same answers on any machine.
+// Package simulate generates synthetic student answers, so that demos and tests need no dataset.
+// Each simulated student has a general ability and an ability for each group of related skills
+// (item response theory, Lord 1980). Practice improves a skill with diminishing returns, and part
+// of the gain decays while the skill is not practiced (Ebbinghaus). Random numbers are
+// counter-based, so the same Config produces the same answers on any machine.
 package simulate
 
 import (

@@ -1,8 +1,9 @@
-// Package tune searches for good settings of a training: it decides which trials a study starts,
-// which of them continue, and which is best. Values are maximised. A study is a pure function of
-// its fields and of its trials' results. It keeps no state, reads no clock and draws random
-// numbers from counters, so it is the same on every machine, in whatever order results arrive, and
-// however many trials run at once.
+// Package tune implements hyperparameter search. It decides which trials a study starts, which
+// trials continue, and which trial is best. The objective is maximized.
+//
+// A study is a pure function of its fields and its trials' results. It keeps no state, never reads
+// the clock and uses counter-based random numbers. Its decisions therefore do not depend on the
+// machine, the order in which results arrive, or the number of concurrent trials.
 package tune
 
 import (

@@ -1,8 +1,8 @@
-// Package cpu computes a DKT training step on the processor: the portable reference and the AVX2
-// and AVX-512 paths, which give the same bits (see ../DESIGN.md). Sequences are partitioned among
-// threads and run side by side in slots. No row of a matrix depends on another, so neither the
-// number of threads nor the grouping of sequences can change a bit. DESIGN.md says how the engine
-// is made fast.
+// Package cpu computes DKT training steps on the CPU. Its portable reference path and its AVX2 and
+// AVX-512 paths produce bit-identical results (see ../DESIGN.md). Sequences are partitioned among
+// threads and processed side by side in slots. Matrix rows are independent, so neither the number
+// of threads nor the grouping of sequences affects the result. DESIGN.md describes the performance
+// optimizations.
 package cpu
 
 import (

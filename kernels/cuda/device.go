@@ -1,6 +1,7 @@
-// Package cuda computes a DKT training step on a GPU, with the same bits as the CPU paths (see
-// ../DESIGN.md). Parameters and moments stay on the device; the host sends indices and reads only
-// what other members or the caller need.
+// Package cuda computes DKT training steps on a GPU with CUDA. The results are bit-identical to
+// those of the CPU paths (see ../DESIGN.md). Parameters and optimizer moments stay on the device.
+// The host sends indices and reads back only the data that the caller or other members of the
+// training round need.
 package cuda
 
 import "math/bits"

@@ -1,4 +1,4 @@
-// Package kerneltest is the test suite that every implementation of the kernels must pass: each
-// must give the same bits as the portable path. The package also has what other packages' tests
-// need to run the GPU kernels without a GPU.
+// Package kerneltest provides the conformance test suite for kernel implementations, which must
+// produce results that are bit-identical to those of the portable path. It also provides helpers
+// with which other packages' tests run the GPU kernels without a GPU.
 package kerneltest

@@ -1,7 +1,7 @@
-// Package rekt computes the steps and predictions of a repetition-aware knowledge tracing model on
-// the processor: three LSTMs read a student's answers, those on a skill and those on an item, and a
-// small head joins them with the question asked. "The architecture rekt" in ../DESIGN.md is its
-// contract.
+// Package rekt implements CPU training and inference for rekt, a repetition-aware knowledge tracing
+// model. Three LSTMs read all of a student's answers, the answers on one skill, and the answers on
+// one item. A small head combines their outputs with the queried question. The section "The
+// architecture rekt" in ../DESIGN.md specifies the model.
 package rekt
 
 import (

@@ -1,5 +1,6 @@
-// Package vector has what engines on the processor are made of: vector primitives, which give the
-// same bits on every path (portable Go, AVX2, AVX-512), and threads to run them on.
+// Package vector provides the SIMD primitives from which the CPU engines are built, and the threads
+// that run them. The primitives produce bit-identical results on every path: portable Go, AVX2 and
+// AVX-512.
 package vector
 
 import "cohort/kernels"

@@ -1,6 +1,6 @@
-// Package collective sums vectors of int64 over the members of a training round. The workers talk
-// to each other directly, over TCP. Integer sums are exact, so neither the order in which parts
-// arrive nor the number of members can change a bit of the result.
+// Package collective implements all-reduce: it sums int64 vectors across the members of a training
+// round. Workers communicate directly over TCP. Integer addition is exact, so neither the order in
+// which data arrives nor the number of members affects the result.
 package collective
 
 import (

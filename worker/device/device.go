@@ -1,4 +1,4 @@
-// Package device finds out what a worker's machine offers: cores, memory and GPUs.
+// Package device detects a worker's hardware resources: CPU cores, memory and GPUs.
 package device
 
 import (

@@ -1,5 +1,5 @@
-// Package evaluate runs the tasks that come after a training: the test of a model, its comparison
-// with the model in production, and its registration.
+// Package evaluate runs the tasks that follow a training run: evaluating the model on the test set,
+// comparing it with the production model, and registering it.
 package evaluate
 
 import (

@@ -1,6 +1,7 @@
-// Package serve runs a replica of a model. It answers MLflow's scoring protocol for whole
-// sequences, and /v1/step for the new answers of a student, whose state it caches. Sequences of
-// different requests run side by side in the slots of the model's lanes; none waits for a batch.
+// Package serve runs a model replica, the inference server of a deployment. It implements MLflow's
+// scoring protocol for whole sequences, and /v1/step for a student's new answers, for which it
+// caches the student's state. Sequences from different requests run side by side in the slots of
+// the model's lanes, so no request waits for a batch to fill.
 package serve
 
 import (

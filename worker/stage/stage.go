@@ -1,6 +1,6 @@
-// Package stage runs the stages of a pipeline that need no neural network: import, extract,
-// validate, features, shard, promote, commands, the gathering of trials and folds, and the trivial
-// noop and idle.
+// Package stage implements the pipeline stages that do not need a neural network: import, extract,
+// validate, features, shard, promote, user commands, the aggregation of trials and folds, and the
+// trivial noop and idle stages.
 package stage
 
 import (

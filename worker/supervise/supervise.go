@@ -1,12 +1,15 @@
-// Package supervise runs a command so that no process of it is left behind. The worker starts its
-// own binary again as a supervisor, and that starts the command. The supervisor is the parent of
-// every orphan below it. It ends all processes when the command ends, when the worker wants that,
-// or when the worker is gone, however it died. A program that runs commands, and the TestMain of a
-// test that does, calls Main when its first argument is Word.
+// Package supervise runs a command under a supervisor process, so that the command leaves no
+// processes behind.
 //
-// Two kinds of processes escape: one that another process starts for the command (a daemon's
-// container), and, if the supervisor itself is killed with SIGKILL, one that has emptied its
-// environment.
+// The worker re-executes its own binary as the supervisor, which starts the command and adopts all
+// orphaned descendants. The supervisor terminates every descendant when the command exits, when the
+// worker requests it, or when the worker dies for any reason. A program that runs commands must
+// call Main when its first argument is Word. The same applies to the TestMain of a test that runs
+// commands.
+//
+// Two kinds of processes can escape. The first is a process that an unrelated process starts on the
+// command's behalf, such as a daemon's container. The second is a process that has cleared its
+// environment, if the supervisor itself is killed with SIGKILL.
 package supervise
 
 import (

@@ -1,5 +1,5 @@
-// Package train runs the tasks that train models: each takes part in one round after another,
-// together with the other tasks of its stage.
+// Package train runs distributed training tasks. Each task participates in successive training
+// rounds together with the other tasks of its stage.
 package train
 
 import (

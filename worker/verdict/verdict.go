@@ -1,5 +1,6 @@
-// Package verdict decides whether a student has mastered a skill. Training fits the thresholds of a wire.MasteryPromise on
-// this verdict, and replicas serve the same verdict. See DESIGN.md.
+// Package verdict decides whether a student has mastered a skill. Training uses this decision to
+// fit the thresholds of a wire.MasteryPromise, and replicas use the same decision when serving. See
+// DESIGN.md.
 package verdict
 
 import (

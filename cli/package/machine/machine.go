@@ -1,5 +1,5 @@
-// Package machine boots Debians as machines of their own, for tests of what people install there. They have systemd, and
-// share the network of the test, which needs to be root.
+// Package machine boots Debian systems for installation tests. Each system runs systemd and shares
+// the test's network. The test must run as root.
 package machine
 
 import (

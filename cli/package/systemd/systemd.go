@@ -1,5 +1,5 @@
-// Package systemd tells the service manager that started this process how the process is, as sd_notify(3) and
-// systemd.service(5) describe it for Type=notify.
+// Package systemd reports the status of this process to the systemd service manager. It implements
+// the Type=notify protocol described in sd_notify(3) and systemd.service(5).
 package systemd
 
 import (

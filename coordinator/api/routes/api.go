@@ -1,5 +1,6 @@
-// Package routes serves the coordinators' HTTP API; wire/api.go describes it. A coordinator
-// that is not the leader forwards most requests to the leader.
+// Package routes implements the handlers of the coordinator's HTTP API, which is described in
+// coordinator/wire/api.go. A coordinator that is not the leader forwards most requests to the
+// leader.
 package routes
 
 import (

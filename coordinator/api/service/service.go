@@ -1,4 +1,6 @@
-// Package service says how a feature takes part in a coordinator, and what it may use of it.
+// Package service defines how a feature plugs into a coordinator. A [Service] declares the
+// feature's background goroutines and API routes, and [Core] holds the parts of the coordinator
+// that the feature may use.
 package service
 
 import (

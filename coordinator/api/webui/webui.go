@@ -1,6 +1,6 @@
-// Package webui has the page on which people see a cluster in their browser. Its sources are TypeScript in
-// src, and "make web" builds the files in dist, which are committed so that the binary needs Go alone. The
-// page reads and writes by the JSON API that programs use, too.
+// Package webui embeds and serves the web UI. The TypeScript sources are in src. "make web" builds
+// them into dist, which is committed so that building the binary requires only Go. The web UI uses
+// the same JSON API as other clients.
 package webui
 
 import (

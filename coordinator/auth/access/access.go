@@ -1,5 +1,5 @@
-// Package access says who sent a request and what they may do: identities, tokens, and how
-// programs know the cluster that they send a token to.
+// Package access implements authentication and authorization for API requests: identities, roles
+// and tokens. It also lets a client verify the cluster to which it sends a token.
 package access
 
 import (

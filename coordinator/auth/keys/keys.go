@@ -1,5 +1,5 @@
-// Package keys keeps what a coordinator proves itself by current: the key that signs models, certificates, and the first
-// admin's token.
+// Package keys keeps a coordinator's credentials up to date: the model signing key, the TLS
+// certificates and the first admin's token.
 package keys
 
 import (

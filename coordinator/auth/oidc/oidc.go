@@ -1,9 +1,10 @@
-// Package oidc checks who logs in through an OpenID Connect provider, and gives them the role of their
-// groups.
+// Package oidc authenticates users through an OpenID Connect (OIDC) provider and maps their groups
+// to roles.
 //
-// The command line or a page gets an ID token from the provider and sends it to the coordinator, together
-// with a secret whose hash is the token's nonce. So an ID token that somebody finds is worth nothing
-// without the secret. Only the device grant (RFC 8628) has no nonce: there the token must be new.
+// The CLI or the web UI obtains an ID token from the provider and sends it to the coordinator,
+// together with a secret whose hash is the token's nonce. A leaked ID token is therefore useless
+// without the secret. The device authorization grant (RFC 8628) has no nonce, so its token must
+// have been issued recently.
 package oidc
 
 import (

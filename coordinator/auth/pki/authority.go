@@ -1,8 +1,9 @@
-// Package pki makes the certificates with which the cluster's nodes know each other and people know
-// the cluster. An authority is a record of the replicated state, so that every coordinator can sign.
+// Package pki issues the TLS certificates with which nodes authenticate each other and clients
+// authenticate the cluster. Each certificate authority (CA) is a record in the replicated state, so
+// that every coordinator can sign certificates.
 //
-// A certificate names its node (CommonName) and what that is (OrganizationalUnit). Nodes check both
-// and never the address, which may change; people's programs check the address.
+// A certificate contains the node's name (CommonName) and role (OrganizationalUnit). Nodes verify
+// both fields but never the address, which may change. Clients verify the address.
 package pki
 
 import (

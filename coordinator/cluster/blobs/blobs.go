@@ -1,6 +1,7 @@
-// Package blobs is a blob store that is replicated over the coordinators. Each coordinator has a
-// store of its own, which is to hold every blob. Put returns once the blob is durable on a majority
-// of the voters. The other coordinators copy it later: when it is read there, or by Sync.
+// Package blobs implements a blob store that is replicated across the coordinators. Each
+// coordinator has a local store that eventually holds every blob. Put returns once the blob is
+// durable on a majority of the voters. The other coordinators copy the blob later, either on the
+// first read or during Sync.
 package blobs
 
 import (

@@ -1,5 +1,5 @@
-// Package consensus replicates the state by Raft (hashicorp/raft): the leader proposes
-// commands, and every member applies the committed ones to its state.Store.
+// Package consensus replicates the cluster state with Raft (hashicorp/raft). The leader proposes
+// commands, and every member applies the committed commands to its state.Store.
 package consensus
 
 import (

@@ -1,5 +1,6 @@
-// Package gossip finds out which nodes are alive, by memberlist's SWIM protocol. That is a hint,
-// which comes sooner than the end of a lease. Only what Raft commits is certain.
+// Package gossip detects node failures with memberlist's SWIM protocol. It reports a failure before
+// the node's lease expires, but the report is only a hint. Only state that Raft has committed is
+// authoritative.
 package gossip
 
 import (

@@ -1,5 +1,5 @@
-// Package joblogs keeps a coordinator's stream server in the cluster of all coordinators' servers, and stores the logs of
-// jobs in it.
+// Package joblogs stores job logs in NATS JetStream. It runs the coordinator's embedded stream
+// server and keeps it clustered with the servers of the other coordinators.
 package joblogs
 
 import (

@@ -1,5 +1,6 @@
-// Package journal keeps records that are too many for the replicated state, for a service that alone knows what they mean. See
-// DESIGN.md.
+// Package journal implements a replicated log for records that are too numerous for the replicated
+// state. The records are opaque to the journal; only the service that owns the journal interprets
+// them. See DESIGN.md.
 package journal
 
 import (

@@ -1,5 +1,6 @@
-// Package membership has a coordinator take part in its cluster: it joins, votes, knows where the others are, and goes back
-// to an older cluster that has it as a member.
+// Package membership manages a coordinator's cluster membership. It joins the cluster, makes the
+// coordinator a voter, tracks the addresses of the other coordinators, and rejoins an older cluster
+// that still lists the coordinator as a member.
 package membership
 
 import (

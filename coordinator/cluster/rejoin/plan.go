@@ -1,9 +1,9 @@
-// Package rejoin takes a coordinator back to an older cluster that has it as a member.
+// Package rejoin returns a coordinator to an older cluster that still lists it as a member.
 //
-// A coordinator whose disk was lost founds a new cluster, which is provisional. When the older
-// cluster is found, the coordinator goes back to it. The files of the provisional cluster are moved
-// to a folder of their own. The attempts in it are sent to the older cluster, and its other writes
-// are listed for the operator.
+// A coordinator that has lost its disk bootstraps a new, provisional cluster. When the coordinator
+// discovers the older cluster, it rejoins that cluster and moves the provisional cluster's files to
+// a separate directory. The attempts that the provisional cluster recorded are sent to the older
+// cluster, and all other writes are listed for the operator.
 package rejoin
 
 import (

@@ -1,7 +1,7 @@
-// Package simnet is a network in memory for simulations. It has listeners and dialers for HTTP and
-// for the connections between training workers, and transports for Raft and memberlist. Delays,
-// losses and cuts can be added, drawn from a seed. It blocks only on channels, so it can be used in
-// a testing/synctest bubble.
+// Package simnet implements an in-memory network for simulation tests. It provides listeners and
+// dialers for HTTP and for connections between training workers, and transports for Raft and
+// memberlist. It can inject delays, packet loss and partitions, with randomness derived from a
+// seed. It blocks only on channels, so it works in a testing/synctest bubble.
 package simnet
 
 import (

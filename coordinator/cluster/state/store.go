@@ -1,5 +1,6 @@
-// Package state is the coordinators' replicated state machine: records in go-memdb, changed only
-// by Apply and the same on every replica. See DESIGN.md.
+// Package state implements the coordinators' replicated state machine (the Raft FSM). Records are
+// stored in go-memdb, are modified only by Apply, and are identical on every replica. See
+// DESIGN.md.
 package state
 
 import (

@@ -1,7 +1,10 @@
-// Package datasets describes data sets for people: what is in them, where they came from, and which jobs used them.
+// Package datasets summarizes datasets for users: their contents, their lineage and the jobs that
+// used them.
 //
-// Nothing of it is stored. Counts come from a data set's own files and the rest from the stages that name it, so data sets
-// of every release have them, and a data set from which students were erased, which has another id, is counted anew.
+// Summaries are computed on demand and are not stored. Counts come from the dataset's files, and
+// everything else comes from the stages that reference the dataset. Summaries are therefore
+// available for datasets created by any release. Erasing students gives a dataset a new ID, so its
+// counts are recomputed.
 package datasets
 
 import (

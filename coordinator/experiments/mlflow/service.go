@@ -1,5 +1,6 @@
-// Package mlflow is a server for MLflow's clients: it keeps what they log, shows cohort's trainings as runs, and cohort's models as
-// its registry. See DESIGN.md.
+// Package mlflow implements an MLflow-compatible tracking server and model registry. It stores the
+// data that MLflow clients log, and exposes cohort's training runs as MLflow runs and cohort's
+// models as registered models. See DESIGN.md.
 package mlflow
 
 import (

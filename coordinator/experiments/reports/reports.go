@@ -1,7 +1,8 @@
-// Package reports tells what jobs have found from the files that their stages have stored: the checks of the data, the test by
-// skill, and how the tests of runs differ. Viewers may read that, but not the files, which have single answers.
+// Package reports builds job reports from the output files of stages: data quality checks, test
+// metrics per skill, and comparisons of test results between runs. Viewers may read the reports but
+// not the files, which contain individual answers.
 //
-// It is computed when somebody asks, so it is there for every job that has these files.
+// Reports are computed on demand, so they are available for every job that has these files.
 package reports
 
 import (

@@ -1,4 +1,5 @@
-// Package runs describes a job as a run among others: by the metrics of its model, and by its settings.
+// Package runs describes a job as an experiment run, with its model's metrics and its settings, so
+// that jobs can be compared.
 package runs
 
 import (

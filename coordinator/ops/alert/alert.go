@@ -1,5 +1,6 @@
-// Package alert decides which incidents a cluster has and who is notified of them. It is pure:
-// the state, the time and the leader's memory are arguments.
+// Package alert evaluates alert rules to determine a cluster's incidents and the receivers to
+// notify. Its functions are pure: the state, the current time and the leader's in-memory data are
+// passed as arguments.
 package alert
 
 import (

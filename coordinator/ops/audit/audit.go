@@ -1,6 +1,7 @@
-// Package audit keeps a coordinator's audit trail: who wrote what to the cluster, and who read
-// students' data from this coordinator. The trail is a series of files that are only appended to.
-// Each line holds the SHA-256 of the line before, so that a change is noticed. See ../DESIGN.md.
+// Package audit maintains a coordinator's audit log, which records who wrote what to the cluster
+// and who read student data from this coordinator. The log is a series of append-only files. Each
+// line contains the SHA-256 of the previous line, so that tampering can be detected. See
+// coordinator/ops/DESIGN.md.
 package audit
 
 import (

@@ -1,35 +1,38 @@
-// Package backup saves snapshots of a whole cluster and restores them. A snapshot has the
-// replicated state, which includes the students' attempts and the public signing keys, and every
-// blob.
+// Package backup saves and restores snapshots of an entire cluster. A snapshot contains every blob
+// and the replicated state, which includes the students' attempts and the public signing keys.
 //
-// Snapshots are stored in a folder, a bucket or a zip file, with these files:
+// Snapshots are stored in a directory, a bucket or a zip file, with this layout:
 //
-//	snapshots/TIME-CHECKSUM.json  a Manifest; written last, so that all files that it lists exist
+//	snapshots/TIME-CHECKSUM.json  a Manifest; written last, so that every file it lists exists
 //	blobs/AB/ABCD…                the cluster's blobs, named by their SHA-256
-//	parts/AB/ABCD…                parts of the states and of the lists of blobs, compressed by
-//	                              zstd and named by the SHA-256 of the compressed bytes
-//	key-ID/…                      the same, encrypted with the key of that id
-//	forgotten/HASH.json           lists of forgotten students
-//	locks/…                       locks of the processes that save or prune
+//	parts/AB/ABCD…                chunks of the states and blob lists, compressed with zstd and
+//	                              named by the SHA-256 of the compressed bytes
+//	key-ID/…                      the same files, encrypted with the key that has this ID
+//	forgotten/HASH.json           lists of erased students
+//	locks/…                       locks held by processes that are saving or pruning
 //
-// Files are never changed. So a save that fails does not damage earlier snapshots, and each save adds
-// only the files that are not there yet.
+// Files are immutable. A failed save therefore cannot corrupt earlier snapshots, and saves are
+// incremental: each save adds only the files that do not exist yet.
 //
-// A save checks the snapshot against the blobs that its state needs (package blobrefs). If the cluster has lost one, the
-// rest is saved, and the manifest lists what is missing. Such a snapshot is incomplete and never replaces a complete one.
+// A save checks the snapshot against the blobs that its state references (package blobrefs). If the
+// cluster has lost a blob, the remaining data is saved and the manifest lists the missing blobs.
+// Such a snapshot is incomplete and never replaces a complete snapshot.
 //
-// Only Prune removes files. No snapshot that stays, or is being saved, loses one, because
+// Only Prune removes files. These rules keep it from removing a file of a snapshot that is retained
+// or being saved:
 //
-//   - a save relies on the files that it finds when it begins, and a prune begins only while no save is under way.
-//     Their locks exclude each other. The lock of a killed process expires; a save that lives longer than its lock
-//     finds that out before it stores its manifest;
-//   - a prune reads the manifests and lists of all snapshots that stay before it removes anything. If one can't be
-//     read, it removes nothing;
-//   - it removes manifests first, durably. If it is killed, each snapshot is complete or gone, and the next prune
-//     removes the files that are left;
-//   - releases that know no locks may save to the same place. So recent files stay although no snapshot needs them, and
-//     what the newest snapshot needs stays for LeastKeep after the next one was saved, which is longer than a save takes.
-//     Only a file that was needed by older snapshots alone when such a save began may be missing from its snapshot.
+//   - A save relies on the files that exist when it starts, so saves and prunes hold mutually
+//     exclusive locks. The lock of a killed process expires. A save that outlives its lock detects
+//     the expiry before it writes its manifest.
+//   - A prune reads the manifests and blob lists of all retained snapshots before it removes
+//     anything. If any of them is unreadable, it removes nothing.
+//   - A prune removes manifests first, durably. If the prune is killed, each snapshot is either
+//     complete or gone, and the next prune removes the leftover files.
+//   - Releases that do not support locks may save to the same location. Recent files are therefore
+//     kept even if no snapshot references them. The files of the newest snapshot are kept for
+//     LeastKeep after the next snapshot is saved, which is longer than a save takes. A snapshot
+//     saved without a lock can lose a file only if, when the save started, the file was referenced
+//     by older snapshots alone.
 package backup
 
 import (

@@ -1,8 +1,10 @@
-// Package blobrefs lists the blobs that a state needs, with a description of what each belongs to.
+// Package blobrefs lists the blobs that the replicated state references, each with a description of
+// its owner.
 //
-// Retention searches records and manifests for the hashes of blobs that exist, which cannot reveal that one is missing:
-// most hashes in a record are not blobs. This package knows which fields refer to blobs. It must list only blobs that
-// retention keeps, or a healthy cluster would report a loss.
+// Package retention scans records and manifests for the hashes of existing blobs. That scan cannot
+// detect a missing blob, because most hashes in a record do not identify blobs. This package
+// instead knows which fields reference blobs. It must list only blobs that retention keeps, or a
+// healthy cluster would report data loss.
 package blobrefs
 
 import (

@@ -1,5 +1,6 @@
-// Package erasure finds what the state names that holds data of forgotten students, and puts files without them in
-// its place. See DESIGN.md.
+// Package erasure removes the data of erased students from stored files. It finds the files that
+// the state references and that contain such data, and replaces them with copies that omit those
+// students. See DESIGN.md.
 package erasure
 
 import (

@@ -1,7 +1,7 @@
-// Package metrics exports a coordinator's metrics to Prometheus; the coordinator's DESIGN.md
-// lists them. Names of jobs, pipelines and models are labels, but only of a bounded number of
-// the newest. Metrics from the replicated state or the leader's memory are exported by the
-// leader alone, so that sums over coordinators are right.
+// Package metrics exports a coordinator's Prometheus metrics, which are listed in
+// coordinator/ops/DESIGN.md. To limit cardinality, only a bounded number of the newest job,
+// pipeline and model names are used as labels. Only the leader exports metrics derived from the
+// replicated state or from its in-memory data, so that sums across coordinators are correct.
 package metrics
 
 import (

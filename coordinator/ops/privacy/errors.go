@@ -1,5 +1,6 @@
-// Package privacy knows where student ids can appear in what jobs report: in the names of files, and in errors about
-// them. It hides these parts from viewers, and removes the ids of erased students. See coordinator/ops/erasure/DESIGN.md.
+// Package privacy redacts student IDs from job output, where they can appear in file names and in
+// errors about those files. It hides these parts from viewers and removes the IDs of erased
+// students. See coordinator/ops/erasure/DESIGN.md.
 package privacy
 
 import (

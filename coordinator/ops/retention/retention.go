@@ -1,4 +1,5 @@
-// Package retention finds what nothing needs any more. See DESIGN.md.
+// Package retention finds expired jobs and unreferenced blobs for garbage collection. See
+// DESIGN.md.
 package retention
 
 import (

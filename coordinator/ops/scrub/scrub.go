@@ -1,9 +1,10 @@
-// Package scrub finds blobs that are corrupt or missing, and repairs them from other coordinators.
+// Package scrub detects corrupt or missing blobs and repairs them from other coordinators.
 //
-// Each coordinator reads all of its blobs at a limited rate. The leader also checks often that it has every blob that the
-// state needs, which takes no reading. It commits the list of those that it cannot repair, so that the alert survives
-// restarts and leader changes. The leader's view is enough: if any coordinator has a good copy, the leader can repair its
-// own, and then all others can.
+// Each coordinator reads all of its blobs at a limited rate. The leader also checks frequently that
+// every blob referenced by the state exists, which does not require reading the blobs. The leader
+// commits the list of blobs that it cannot repair, so that the alert survives restarts and leader
+// changes. The leader's view is sufficient: if any coordinator has an intact copy, the leader can
+// repair its own copy, and the other coordinators can then repair theirs.
 package scrub
 
 import (

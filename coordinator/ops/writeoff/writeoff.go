@@ -1,4 +1,5 @@
-// Package writeoff lets an admin tell the cluster to continue without a blob of which no good copy is left. See DESIGN.md.
+// Package writeoff lets an admin write off a lost blob, so that the cluster continues without it. A
+// blob is lost when no intact copy remains. See DESIGN.md.
 package writeoff
 
 import (

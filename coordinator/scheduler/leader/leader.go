@@ -1,5 +1,5 @@
-// Package leader decides for the cluster while its coordinator leads: who runs what, which schedules fire, which
-// deployments move, and which workers are gone.
+// Package leader runs the control loop of the Raft leader. It assigns tasks to workers, starts
+// scheduled runs, advances deployments and detects lost workers.
 package leader
 
 import (

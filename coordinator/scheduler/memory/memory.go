@@ -1,6 +1,7 @@
-// Package memory estimates how much memory the tasks of built-in stages need, so that two big ones do not
-// land on one machine, and so that a job that fits on none says so. It is arithmetic on what the replicated
-// state knows of a stage and its data; the suite memory measures what the constants are from.
+// Package memory estimates the memory requirements of the tasks of built-in stages. The scheduler
+// uses the estimates to avoid placing two large tasks on one machine and to report a job that fits
+// on no machine. Estimates are computed from the replicated state's records of a stage and its
+// data. The constants come from the measurements of the "memory" test suite.
 package memory
 
 import (

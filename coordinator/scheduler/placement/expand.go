@@ -1,7 +1,7 @@
-// Package placement makes the leader's decisions: how a job's file becomes a graph of stages,
-// which pending tasks run on which nodes, when schedules fire, and how elastic stages, studies
-// and deployments go on. All of it is pure functions of a state.View and arguments such as the
-// time; the leader proposes the commands that they return.
+// Package placement implements the scheduling decisions of the leader. It expands a job file into a
+// graph of stages, places pending tasks on nodes, determines when schedules run, and advances
+// elastic stages, studies and deployments. All decisions are pure functions of a state.View and
+// arguments such as the current time. The leader proposes the commands that the functions return.
 package placement
 
 import (

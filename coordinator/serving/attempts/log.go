@@ -1,7 +1,7 @@
-// Package attempts keeps the log of students' attempts. The attempts of a request are committed
-// through Raft before the request is answered. The newest attempts are part of the coordinators'
-// state. Older ones are sealed into segments, which are blobs, and each coordinator finds them with
-// an index of its own.
+// Package attempts implements the replicated log of students' attempts. A request's attempts are
+// committed through Raft before the response is sent. The newest attempts are part of the
+// replicated state. Older attempts are sealed into segments, which are stored as blobs and which
+// each coordinator indexes locally.
 //
 // All courses share one log and one index. A model version reads the attempts in its Scope.
 package attempts

@@ -1,5 +1,6 @@
-// Package direct is an HTTP/1.1 client for many small requests in JSON that may safely be sent twice. It writes and reads in the
-// caller's goroutine. http.Transport passes each request through two goroutines more, which takes longer than a replica's step.
+// Package direct implements a low-latency HTTP/1.1 client for small, idempotent JSON requests. It
+// performs all I/O in the caller's goroutine. By contrast, http.Transport passes each request
+// through two additional goroutines, which takes longer than a replica needs to compute a step.
 package direct
 
 import (

@@ -1,6 +1,6 @@
-// Package gateway is the entry point for users of deployed models. It commits students' attempts to
-// the attempt log (package attempts) before it answers, and forwards requests to the replicas that
-// the routes of the deployments name. If a replica dies, its requests go to another one.
+// Package gateway is the entry point for requests to deployed models. It forwards each request to a
+// replica selected by the deployment's routes, and fails over to another replica if that replica
+// dies. It commits students' attempts to the attempt log (package attempts) before it responds.
 package gateway
 
 import (

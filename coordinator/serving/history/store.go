@@ -1,8 +1,9 @@
-// Package history finds what a student answered in the data that a version of a model was trained on. So
-// the model knows a student whom it has learned from before the first attempt comes in.
+// Package history looks up a student's answers in the training data of a model version. The model
+// can therefore use the history of a student from its training data before that student's first
+// live attempt arrives.
 //
-// What is found depends on the version, the data and the attempt log, and on nothing else: every coordinator
-// comes to the same.
+// The result depends only on the version, the data and the attempt log, so it is identical on every
+// coordinator.
 package history
 
 import (

@@ -1,10 +1,13 @@
-// Package monitor compares what models predict with the answers that come in while they are served. The leader has each
-// version with traffic predict the answers of the attempt log once they are in a sealed segment, and counts how that went from
-// day to day. A model of kind rekt also goes on learning: it corrects its predictions of each question by how those of its
-// answers went in training, to which the live ones are added as the model itself predicted them without corrections.
+// Package monitor tracks the accuracy of deployed models by comparing their predictions with live
+// answers. Once a segment of the attempt log is sealed, the leader has each version that receives
+// traffic predict the segment's answers, and aggregates the results by day.
 //
-// What a version has learnt follows from the version, the log and its segments. So every leader computes the same bits,
-// wherever the one before has ended.
+// The package also performs online updates of item difficulty for rekt models. A rekt model
+// corrects its predictions for each item using statistics from its training answers. Live answers
+// are added to these statistics, using the model's uncorrected predictions.
+//
+// The updates depend only on the version, the log and its segments. Every leader therefore computes
+// bit-identical results, regardless of where the previous leader stopped.
 package monitor
 
 import (

@@ -1,7 +1,7 @@
-// Package scoring enforces the size limits of a request to /invocations. It counts answers and
-// sequences while it scans the body, and keeps nothing but the students' IDs. The gateway uses it to
-// reject an oversized request without forwarding it, and a replica uses it before it decodes one. Both also share
-// its parser of the parameters at and zone.
+// Package scoring enforces the size limits of requests to /invocations. It counts answers and
+// sequences while it scans the body, and retains only the student IDs. The gateway uses it to
+// reject an oversized request without forwarding it, and a replica uses it before decoding a
+// request. Both also use its parser for the "at" and "zone" parameters.
 package scoring
 
 import (

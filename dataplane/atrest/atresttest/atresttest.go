@@ -1,4 +1,4 @@
-// Package atresttest makes keys for tests of what is encrypted on disk.
+// Package atresttest creates keys for tests of encryption at rest.
 package atresttest
 
 import (

@@ -1,7 +1,10 @@
-// Package arrowipc encodes histories as Arrow IPC record batches, the form in which shards are stored
-// and sent. A message is one Arrow IPC stream with one record batch, compressed with zstd. Its
-// columns are student (utf8), skill (list of int32), correct (list of uint8) and, if the histories
-// have them, level, pace, again and together (lists of uint8), item (list of int32), and answered and asked (lists of int64).
+// Package arrowipc encodes student histories as Arrow IPC record batches, the format in which
+// shards are stored and transferred. A message is an Arrow IPC stream with a single zstd-compressed
+// record batch.
+//
+// The required columns are student (utf8), skill (list of int32) and correct (list of uint8). The
+// optional columns, present only if the histories have them, are level, pace, again and together
+// (lists of uint8), item (list of int32), and answered and asked (lists of int64).
 package arrowipc
 
 import (

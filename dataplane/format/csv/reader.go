@@ -1,9 +1,9 @@
-// Package csv reads rows of fields from text, in the dialects and encodings that
-// spreadsheets, databases and data frames write, and recognises which one a file has.
+// Package csv reads CSV and other delimited text. It detects and supports the dialects and
+// character encodings that spreadsheets, databases and data frame libraries write.
 //
-// The standard package encoding/csv reads one dialect: it has no escapes by backslash, gives up at a
-// quote inside a plain field, and makes a new text of each row. Fields here are parts of the
-// reader's buffer.
+// The standard library's encoding/csv reads only one dialect: it does not support backslash
+// escapes, fails on a quote inside an unquoted field, and allocates a string for each row. This
+// package returns fields as slices of the reader's buffer.
 package csv
 
 import (

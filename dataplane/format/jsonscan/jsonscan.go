@@ -1,9 +1,9 @@
-// Package jsonscan walks through JSON text without decoding it. Decoding can take 50 times the
-// memory of the text, so a server uses this package to count the values of a request first, and to
+// Package jsonscan scans JSON text without decoding it. Decoded values can take 50 times as much
+// memory as the text, so a server uses this package to count the values in a request first and then
 // decode them one at a time.
 //
 // The functions do not validate their input. For invalid JSON they return unspecified parts of the
-// text, in linear time. NaN and Infinity, which Python writes, are scanned like numbers.
+// text, in linear time. NaN and Infinity, which Python writes, are scanned as numbers.
 package jsonscan
 
 import (

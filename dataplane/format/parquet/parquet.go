@@ -1,4 +1,5 @@
-// Package parquet reads columns of Parquet files as texts, whoever has written them.
+// Package parquet reads the columns of Parquet files as strings, regardless of which program wrote
+// the files.
 package parquet
 
 import (

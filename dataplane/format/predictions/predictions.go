@@ -1,7 +1,7 @@
-// Package predictions stores what a model has predicted of single answers, and converts it to files for people.
+// Package predictions stores a model's per-answer predictions and exports them as files for users.
 //
-// They are stored as an Arrow IPC stream, of which a reader needs one record batch at a time. Several streams may follow
-// each other in a file.
+// Predictions are stored as an Arrow IPC stream, so a reader needs to hold only one record batch at
+// a time. A file may contain several concatenated streams.
 package predictions
 
 import (

@@ -1,4 +1,4 @@
-// Package files reads event logs that are Parquet and CSV files in a folder or a bucket.
+// Package files reads event logs from Parquet and CSV files in a directory or a bucket.
 package files
 
 import (

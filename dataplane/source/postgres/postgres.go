@@ -1,4 +1,4 @@
-// Package postgres reads event logs from tables and queries of PostgreSQL.
+// Package postgres reads event logs from PostgreSQL tables and queries.
 package postgres
 
 import (

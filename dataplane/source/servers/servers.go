@@ -1,7 +1,7 @@
 //go:build interop
 
-// Package servers starts real servers for tests: Kafka, PostgreSQL, and services for buckets. It installs those that are
-// missing.
+// Package servers starts real Kafka, PostgreSQL and object storage servers for integration tests.
+// It installs any server that is missing.
 package servers
 
 import (

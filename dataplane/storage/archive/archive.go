@@ -1,5 +1,5 @@
-// Package archive stores whole files by name: in a folder, in a bucket, or in one zip file. The
-// parts of a name are separated by slashes.
+// Package archive stores whole files by name in a directory, a bucket or a single zip file. Names
+// are slash-separated paths.
 package archive
 
 import (

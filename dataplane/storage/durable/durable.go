@@ -1,4 +1,5 @@
-// Package durable replaces files so that a power cut leaves the old or the new content, whole.
+// Package durable replaces files atomically and durably: after a power failure, a file has either
+// its complete old content or its complete new content.
 package durable
 
 import (

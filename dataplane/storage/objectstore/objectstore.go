@@ -1,7 +1,9 @@
-// Package objectstore reads and writes the objects of buckets by the HTTP interfaces of their services.
+// Package objectstore reads and writes objects in cloud storage buckets, such as Amazon S3, through
+// the providers' HTTP APIs.
 //
-// The SDKs of the services are not used: they would be half of the binary's packages, and offer of
-// what is needed here (lists, ranges of one version, uploads) three different forms.
+// It does not use the providers' SDKs. They would make up half of the binary's packages, and they
+// expose three different interfaces for the few operations needed here: listing, range reads of one
+// object version, and uploads.
 package objectstore
 
 import (

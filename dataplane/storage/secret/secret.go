@@ -1,9 +1,10 @@
-// Package secret resolves references to secrets. Files name a secret by env:NAME, file:PATH or
-// vault:PATH#FIELD and never hold it, so that they can be kept, shown and sent.
+// Package secret resolves secret references of the form env:NAME, file:PATH or vault:PATH#FIELD.
+// Files contain references instead of secrets, so that they are safe to store, display and send.
 //
-// Vault and OpenBao are read by a small HTTP client. The official one,
-// github.com/openbao/openbao/api/v2, would add ten modules to the binary for two GET requests, and
-// takes its settings from the process alone, while commands hand in their environment.
+// Vault and OpenBao are read with a small HTTP client. The official client,
+// github.com/openbao/openbao/api/v2, would add ten modules to the binary for two GET requests. It
+// also reads its settings only from the process environment, whereas cohort's commands pass in
+// their environment explicitly.
 package secret
 
 import (

@@ -1,5 +1,5 @@
-// Package fetch brings shards to a worker: from its cache, from the stream, or from the lake, in
-// this order. A shard that had to be read from the lake is also published to the stream again.
+// Package fetch loads shards for a worker. It tries the local cache first, then the stream, and
+// then the lake. A shard that is read from the lake is also republished to the stream.
 package fetch
 
 import (

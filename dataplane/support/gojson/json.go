@@ -1,7 +1,7 @@
-// Package json stands in for github.com/goccy/go-json, by a replacement in this repository's
-// go.mod. Arrow imports that package for tables as JSON, which cohort neither reads nor writes, and
-// it takes 54 seconds of processor time to compile. This one has what Arrow uses of it, from the
-// standard library, as Arrow itself does for TinyGo.
+// Package json replaces github.com/goccy/go-json through a replace directive in this repository's
+// go.mod. Arrow imports that package to convert tables to and from JSON, which cohort never does,
+// and the package takes 54 seconds of CPU time to compile. This replacement implements the subset
+// that Arrow uses with the standard library, as Arrow itself does for TinyGo.
 package json
 
 import (

@@ -1,5 +1,6 @@
-// Package intern numbers values in the order of their first occurrence. It is for tables of millions of values, which
-// it holds in a quarter of a map's memory, and without pointers for the garbage collector to follow.
+// Package intern interns values, assigning them sequential IDs in order of first occurrence. It is
+// designed for tables with millions of values. It uses a quarter of the memory of a map and
+// contains no pointers for the garbage collector to scan.
 package intern
 
 import (

@@ -1,4 +1,4 @@
-// Package lru has a cache that is bounded by the bytes of what it holds.
+// Package lru implements a least recently used (LRU) cache whose capacity is measured in bytes.
 package lru
 
 import (

@@ -1,7 +1,9 @@
-// Package panics keeps a panic in background work from ending the process.
+// Package panics recovers from panics in background goroutines, so that they do not crash the
+// process.
 //
-// The context decides whether a panic is recovered: only work whose context has a Reporter is protected. Commands, tests
-// and Raft's state machine have none, so a panic there ends the process as usual.
+// A panic is recovered only if the work's context carries a Reporter. The contexts of commands,
+// tests and the Raft state machine carry no Reporter, so a panic there crashes the process as
+// usual.
 package panics
 
 import (

@@ -1,4 +1,4 @@
-// Package sleep waits for a time that can be cut short.
+// Package sleep provides a cancelable sleep.
 package sleep
 
 import (

@@ -1,4 +1,4 @@
-// Package logtest makes event logs for tests, in several formats.
+// Package logtest generates event logs in several formats for tests.
 package logtest
 
 import (

@@ -1,6 +1,6 @@
-// Package value defines what the texts in a log mean: which of them stand for a missing value, and
-// which are the same name. Extraction, the gateway and replicas all use it, so that the skill in a
-// request is the one that the model was trained on.
+// Package value normalizes the strings in an event log. It defines which strings represent a
+// missing value and which strings are the same name. Extraction, the gateway and replicas all use
+// it, so that a skill in a request matches the skill on which the model was trained.
 package value
 
 import (

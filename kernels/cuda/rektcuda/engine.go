@@ -1,5 +1,5 @@
-// Package rektcuda computes the training steps of a model of the architecture rekt on a GPU, with the same bits as
-// package rekt does on the processor. DESIGN.md says how.
+// Package rektcuda computes the training steps of rekt models on a GPU with CUDA. The results are
+// bit-identical to those of package rekt on the CPU. See DESIGN.md.
 package rektcuda
 
 import (

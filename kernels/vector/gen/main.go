@@ -1,6 +1,6 @@
-// Command gen writes the micro-kernels of the AVX2 and AVX-512 paths as Go assembly, and their
-// declarations. Run it with go generate in the folder above. The comments here name the argument
-// structs of kernels/vector/ops.go, whose fields the kernels read by offset.
+// Command gen generates the Go assembly and the declarations of the AVX2 and AVX-512 micro-kernels.
+// Run it with go generate in the parent directory. Comments in this package refer to the argument
+// structs in kernels/vector/ops.go, whose fields the kernels read by offset.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Package traintest contains what tests of training and evaluation share: simulated students, a
-// small job's settings, and the members of a round in one process.
+// Package traintest provides fixtures for training and evaluation tests: simulated students, the
+// settings of a small job, and in-process members of a training round.
 package traintest
 
 import (

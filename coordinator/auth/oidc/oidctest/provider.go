@@ -1,4 +1,4 @@
-// Package oidctest has an OpenID Connect provider for tests, which logs in whoever comes.
+// Package oidctest provides a fake OpenID Connect provider for tests. It accepts every login.
 package oidctest
 
 import (

@@ -1,4 +1,5 @@
-// Package artifact stores files of any size as blobs of at most 16 MiB, and reads any range of them.
+// Package artifact stores MLflow artifacts of any size as blobs of at most 16 MiB, and supports
+// range reads.
 package artifact
 
 import (

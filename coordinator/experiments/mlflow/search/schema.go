@@ -1,5 +1,6 @@
-// Package search is MLflow's language of filters and orders, such as "metrics.auc > 0.7 AND params.`model.kind` = 'rekt'". It
-// knows no entity: a Schema says which fields there are, and a Record has their values.
+// Package search parses and evaluates MLflow's filter and order-by expressions, such as
+// "metrics.auc > 0.7 AND params.`model.kind` = 'rekt'". It is independent of the entity being
+// searched: a Schema declares the fields, and a Record supplies their values.
 package search
 
 import (

@@ -1,5 +1,6 @@
-// Package tracking has what MLflow's clients have logged: experiments, runs, logged models and the names of artifacts. It is the
-// machine of a journal, and knows nothing of HTTP.
+// Package tracking stores the data that MLflow clients log: experiments, runs, logged models and
+// artifact names. It is the state machine of a journal (package journal) and does not depend on
+// HTTP.
 package tracking
 
 import (

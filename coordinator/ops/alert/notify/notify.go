@@ -1,5 +1,5 @@
-// Package notify sends notifications of incidents by webhook, Slack or mail. Each receiver has a
-// queue of its own, so one that is down does not delay the others.
+// Package notify delivers incident notifications by webhook, Slack or email. Each receiver has its
+// own queue, so an unavailable receiver does not delay the others.
 package notify
 
 import (

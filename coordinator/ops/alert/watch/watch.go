@@ -1,4 +1,5 @@
-// Package watch evaluates the alert rules while a coordinator leads, and notifies the receivers.
+// Package watch runs the alerting loop on the leader: it evaluates the alert rules and notifies the
+// receivers.
 package watch
 
 import (

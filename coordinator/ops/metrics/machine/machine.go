@@ -1,5 +1,5 @@
-// Package machine exports the metrics that every node has: those of the process, the Go runtime,
-// and the machine's CPU, memory and disk, read from /proc.
+// Package machine exports the Prometheus metrics that all nodes share: process metrics, Go runtime
+// metrics, and the machine's CPU, memory and disk usage, read from /proc.
 package machine
 
 import (

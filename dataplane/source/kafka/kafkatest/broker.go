@@ -1,4 +1,4 @@
-// Package kafkatest has a Kafka broker for tests, and reads its topics.
+// Package kafkatest provides a Kafka broker for tests, and helpers that read its topics.
 package kafkatest
 
 import (

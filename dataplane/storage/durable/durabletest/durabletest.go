@@ -1,4 +1,4 @@
-// Package durabletest has a disk whose power is cut, for tests of what is durable.
+// Package durabletest provides a disk that simulates power failures, for durability tests.
 package durabletest
 
 import (

@@ -1,4 +1,4 @@
-// Package objectstoretest has a server for tests that speaks the interface of Amazon S3.
+// Package objectstoretest provides a fake Amazon S3 server for tests.
 package objectstoretest
 
 import (
