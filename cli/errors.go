@@ -147,18 +147,3 @@ func adviceFor(err error) string {
 		return ""
 	}
 }
-
-// oneLine makes a message of one line that fits a screen, whatever a file or a
-// reply put into it.
-func oneLine(s string) string {
-	const longest = 1000
-	if len(s) > longest {
-		s = strings.ToValidUTF8(s[:longest], "") + "…"
-	}
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f {
-			return ' '
-		}
-		return r
-	}, strings.TrimSpace(s))
-}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/progress"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
@@ -80,7 +81,7 @@ func (p *program) printJob(j wire.JobView) error {
 		return err
 	}
 	if j.LeftOut > 0 {
-		p.printf("\n%s; %s are not shown, --stages all shows them\n", stageCounts(j), groupDigits(int64(j.LeftOut)))
+		p.printf("\n%s; %s are not shown, --stages all shows them\n", progress.StageCounts(j), groupDigits(int64(j.LeftOut)))
 	}
 	p.printTraining(j.Training)
 	return p.printResult(j)
@@ -132,7 +133,7 @@ func nodesOf(s wire.StageView) string {
 
 // reasonWithParts is a stage's reason, and how far its trials or folds are.
 func reasonWithParts(s wire.StageView) string {
-	switch parts := partsLine(s); {
+	switch parts := progress.PartsLine(s); {
 	case parts == "":
 		return s.Reason
 	case s.Reason == "":

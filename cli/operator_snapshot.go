@@ -111,6 +111,9 @@ func (p *program) saveUnlocked(ctx context.Context, api *client.Client, where st
 	}
 }
 
+// progressEvery is the minimum interval between two reports of the number of files done.
+const progressEvery = 2 * time.Second
+
 // progress says now and then how many files are done.
 func (p *program) progress(verb string) backup.Report {
 	var mu sync.Mutex
@@ -118,7 +121,7 @@ func (p *program) progress(verb string) backup.Report {
 	return func(files int, bytes int64) {
 		mu.Lock()
 		defer mu.Unlock()
-		if time.Since(last) > countEvery {
+		if time.Since(last) > progressEvery {
 			last = time.Now()
 			p.talk("%s %s files, %s", verb, groupDigits(files), formatBytes(bytes))
 		}

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"text/tabwriter"
 	"time"
+
+	"cohort/cli/progress"
 )
 
 // A sink remembers the first error of its writer, so that what is printed in
@@ -116,29 +118,13 @@ func timeAgo(ms int64, now time.Time) string {
 	return formatDuration(now.Sub(time.UnixMilli(ms))) + " ago"
 }
 
-// formatDuration formats a duration with the one or two units that matter.
-func formatDuration(d time.Duration) string {
-	d = max(d, 0)
-	switch {
-	case d < time.Minute:
-		return fmt.Sprintf("%ds", int(d.Seconds()))
-	case d < time.Hour:
-		return fmt.Sprintf("%dm%02ds", int(d.Minutes()), int(d.Seconds())%60)
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%dh%02dm", int(d.Hours()), int(d.Minutes())%60)
-	default:
-		return fmt.Sprintf("%dd", int(d.Hours())/24)
-	}
-}
+// formatDuration, groupDigits and oneLine are short names for the formatting that the commands share with package progress.
 
-// groupDigits formats a number with thousands apart: 1,234,567.
-func groupDigits[N int | int64](n N) string {
-	s := fmt.Sprint(n)
-	for k := len(s) - 3; k > 0 && s[k-1] != '-'; k -= 3 {
-		s = s[:k] + "," + s[k:]
-	}
-	return s
-}
+func formatDuration(d time.Duration) string { return progress.FormatDuration(d) }
+
+func groupDigits[N int | int64](n N) string { return progress.GroupDigits(n) }
+
+func oneLine(s string) string { return progress.OneLine(s) }
 
 // formatBytes formats a number of bytes for people.
 func formatBytes(n int64) string {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -81,47 +80,6 @@ func (p *program) study(c *cli.Context) (wire.StudyView, error) {
 		return wire.StudyView{}, err
 	}
 	return api.Study(c.Context, c.Args().First())
-}
-
-// partsLine is how far the trials or folds of a stage are, empty where it has none.
-func partsLine(s wire.StageView) string {
-	if len(s.Parts) == 0 {
-		return ""
-	}
-	total, word := partsOf(s)
-	line := fmt.Sprintf("%d/%d %s", partsEnded(s), total, word)
-	if n := s.Parts[wire.Running]; n > 0 {
-		line += fmt.Sprintf(", %d running", n)
-	}
-	if n := s.Parts[wire.Failed]; n > 0 {
-		line += fmt.Sprintf(", %d failed", n)
-	}
-	if s.Best != nil {
-		line += fmt.Sprintf(", best %.4f", *s.Best)
-	}
-	return line
-}
-
-// partsOf is how many trials or folds a stage is to have, and what they are called.
-func partsOf(s wire.StageView) (total int, word string) {
-	var set struct {
-		Tune  struct{ Trials int }
-		Folds int
-	}
-	switch err := json.Unmarshal(s.Settings, &set); {
-	case err == nil && s.Kind == stagekind.Tune:
-		return set.Tune.Trials, "trials"
-	case err == nil && s.Kind == stagekind.Cross:
-		return set.Folds, "folds"
-	}
-	for _, n := range s.Parts {
-		total += n
-	}
-	return total, "parts"
-}
-
-func partsEnded(s wire.StageView) int {
-	return s.Parts[wire.Done] + s.Parts[wire.Failed] + s.Parts[wire.Stopped]
 }
 
 // printSearch says what a job's study and cross-validation came to.

@@ -1,4 +1,4 @@
-package cli
+package progress
 
 import (
 	"fmt"
@@ -10,8 +10,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// plain prints a line for each change of a stage and each epoch.
-type plain struct {
+// Plain prints a line for each change of a stage and each epoch.
+type Plain struct {
 	w         io.Writer
 	stages    map[string]string    // name → what was last said of it, from its start on
 	told      map[string]time.Time // likewise, when, of a stage with parts
@@ -24,24 +24,28 @@ type plain struct {
 	said      time.Time
 }
 
-func newPlain(w io.Writer) *plain {
-	return &plain{w: w, stages: map[string]string{}, told: map[string]time.Time{}}
+// NewPlain returns a display that writes lines to w.
+func NewPlain(w io.Writer) *Plain {
+	return &Plain{w: w, stages: map[string]string{}, told: map[string]time.Time{}}
 }
 
-func (p *plain) report(text string) { _, _ = fmt.Fprintln(p.w, text) }
+// Report prints a line.
+func (p *Plain) Report(text string) { _, _ = fmt.Fprintln(p.w, text) }
 
-func (p *plain) end() {}
+// End does nothing, because Plain buffers no output.
+func (p *Plain) End() {}
 
-func (p *plain) show(j wire.JobView) {
+// Show prints the changes of the job since the previous call.
+func (p *Plain) Show(j wire.JobView) {
 	if reason, ok := p.wait.due(j, time.Now()); ok {
-		p.report(reason)
+		p.Report(reason)
 	}
 	if isLarge(j) {
 		p.count(j)
 		return
 	}
 	if !p.drawn && len(j.Stages) > 1 {
-		p.report(strings.Join(drawGraph(j.Stages), "\n"))
+		p.Report(strings.Join(drawGraph(j.Stages), "\n"))
 	}
 	p.drawn = true
 	for _, s := range j.Stages {
@@ -53,7 +57,7 @@ func (p *plain) show(j wire.JobView) {
 }
 
 // deployment says what a running deploy stage waits for.
-func (p *plain) deployment(j wire.JobView) {
+func (p *Plain) deployment(j wire.JobView) {
 	for _, s := range j.Stages {
 		if s.Kind != stagekind.Promote || s.Status != wire.Running {
 			continue
@@ -61,7 +65,7 @@ func (p *plain) deployment(j wire.JobView) {
 		for _, r := range reportsOf(j, s.Name) {
 			if r.Message != "" && r.Message != p.deploying {
 				p.deploying = r.Message
-				p.report(s.Name + ": " + oneLine(r.Message))
+				p.Report(s.Name + ": " + OneLine(r.Message))
 			}
 		}
 	}
@@ -70,45 +74,45 @@ func (p *plain) deployment(j wire.JobView) {
 // countEvery is how often the counts of a large graph are said.
 const countEvery = 2 * time.Second
 
-func (p *plain) count(j wire.JobView) {
-	text, now := stageCounts(j), time.Now()
+func (p *Plain) count(j wire.JobView) {
+	text, now := StageCounts(j), time.Now()
 	if text == p.counts || now.Sub(p.said) < countEvery && !j.Status.Final() {
 		return
 	}
 	p.counts, p.said = text, now
-	p.report(text)
+	p.Report(text)
 }
 
 // noteLength prints each new explanation of the training's length.
-func (p *plain) noteLength(j wire.JobView) {
+func (p *Plain) noteLength(j wire.JobView) {
 	if j.LengthNote != "" && j.LengthNote != p.length {
 		p.length = j.LengthNote
-		p.report(oneLine(j.LengthNote))
+		p.Report(OneLine(j.LengthNote))
 	}
 }
 
 // epochs says the newest finished epoch.
-func (p *plain) epochs(j wire.JobView) {
+func (p *Plain) epochs(j wire.JobView) {
 	r, n := furthestReport(j.Progress)
 	if n <= p.epoch {
 		return
 	}
 	p.epoch = n
-	p.report(strings.Join(append([]string{fmt.Sprintf("epoch %d/%d", n, r.Epochs)}, trainingFigures(r)...), "  "))
+	p.Report(strings.Join(append([]string{fmt.Sprintf("epoch %d/%d", n, r.Epochs)}, trainingFigures(r)...), "  "))
 }
 
-func (p *plain) stage(s wire.StageView) {
+func (p *Plain) stage(s wire.StageView) {
 	text := string(s.Status)
 	if s.Status == wire.Done && s.Started > 0 {
-		text += " in " + formatDuration(time.Duration(s.Ended-s.Started)*time.Millisecond)
+		text += " in " + FormatDuration(time.Duration(s.Ended-s.Started)*time.Millisecond)
 	}
 	if s.Reused != "" && s.Status == wire.Done {
-		text = oneLine(s.Reason) // "unchanged since …"
+		text = OneLine(s.Reason) // "unchanged since …"
 	}
 	if s.Status == wire.Pending && s.Reason != "" {
-		text = oneLine(s.Reason) // "waits for …"
+		text = OneLine(s.Reason) // "waits for …"
 	}
-	if parts := partsLine(s); parts != "" && s.Status != wire.Stopped {
+	if parts := PartsLine(s); parts != "" && s.Status != wire.Stopped {
 		p.parts(s, text, parts)
 		return
 	}
@@ -117,12 +121,12 @@ func (p *plain) stage(s wire.StageView) {
 	}
 	if p.stages[s.Name] != "" || s.Status != wire.Pending || !waitsToStart(s) {
 		p.stages[s.Name] = text
-		p.report(s.Name + " " + text)
+		p.Report(s.Name + " " + text)
 	}
 }
 
 // parts says how far the trials or folds of a stage are, now and then.
-func (p *plain) parts(s wire.StageView, text, parts string) {
+func (p *Plain) parts(s wire.StageView, text, parts string) {
 	now := time.Now()
 	if s.Status == wire.Running || s.Status == wire.Pending {
 		text = parts
@@ -137,5 +141,5 @@ func (p *plain) parts(s wire.StageView, text, parts string) {
 		return
 	}
 	p.stages[s.Name], p.told[s.Name] = text, now
-	p.report(s.Name + " " + text)
+	p.Report(s.Name + " " + text)
 }

@@ -1,4 +1,4 @@
-package cli
+package progress
 
 import (
 	"strings"
@@ -42,11 +42,11 @@ f`
 func TestLargeGraphsAreCounted(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
-	p := newPlain(&b)
+	p := NewPlain(&b)
 	j := view()
 	j.LeftOut, j.Counts = 9990, map[wire.Status]int{wire.Done: 4000, wire.Pending: 5998, wire.Running: 2}
-	p.show(j)
-	p.show(j)
+	p.Show(j)
+	p.Show(j)
 	if want := "stages: 2 running, 5,998 pending, 4,000 done\n"; b.String() != want {
 		t.Errorf("%q, want %q", b.String(), want)
 	}

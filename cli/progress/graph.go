@@ -1,4 +1,4 @@
-package cli
+package progress
 
 import (
 	"fmt"
@@ -79,12 +79,12 @@ func stageLabel(s wire.StageView) string {
 	return s.Name + " (" + strings.Join(s.After, ", ") + ")"
 }
 
-// stageCounts says how many stages of a large graph have which status.
-func stageCounts(j wire.JobView) string {
+// StageCounts formats the number of stages in each status, such as "stages: 2 running, 40 done".
+func StageCounts(j wire.JobView) string {
 	var parts []string
 	for _, status := range []wire.Status{wire.Failed, wire.Running, wire.Pending, wire.Done, wire.Stopped} {
 		if n := j.Counts[status]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%s %s", groupDigits(int64(n)), status))
+			parts = append(parts, fmt.Sprintf("%s %s", GroupDigits(int64(n)), status))
 		}
 	}
 	return "stages: " + strings.Join(parts, ", ")

@@ -1,4 +1,4 @@
-package cli
+package progress
 
 import (
 	"bytes"
@@ -39,14 +39,14 @@ func stageOf(name string, status wire.Status) wire.StageView {
 func TestBarsShowStagesFiguresAndReasons(t *testing.T) {
 	t.Parallel()
 	var s screen
-	b := newBars(&s, true)
-	b.show(view(stageOf("import", wire.Running), stageOf("train", wire.Pending)))
+	b := NewBars(&s, true)
+	b.Show(view(stageOf("import", wire.Running), stageOf("train", wire.Pending)))
 	done := stageOf("import", wire.Done)
 	done.Started, done.Ended = 1000, 64000
 	j := view(done, stageOf("train", wire.Running))
 	j.Progress = []wire.Progress{{Task: "j/train/0", Epoch: 2, Epochs: 4, Done: 5, Total: 20, Loss: 0.5, ValidAUC: 0.75, Rate: 1234}}
-	b.show(j)
-	b.report("a word in between")
+	b.Show(j)
+	b.Report("a word in between")
 	want := []string{"import", "done in 1m03s", "epoch 2/4 loss 0.5000 valid AUC 0.7500 1,234 answers/s", "a word in between", "\x1b[32m"}
 	deadline := time.Now().Add(time.Minute)
 	for _, part := range want {
@@ -54,10 +54,10 @@ func TestBarsShowStagesFiguresAndReasons(t *testing.T) {
 			if time.Now().After(deadline) {
 				t.Fatalf("no %q in %q", part, s.String())
 			}
-			b.show(j)
+			b.Show(j)
 		}
 	}
-	b.end()
+	b.End()
 }
 
 func TestWordsFitNarrowTerminals(t *testing.T) {
@@ -122,36 +122,12 @@ func TestReasonsAreSaidWhenTheyLast(t *testing.T) {
 	}
 }
 
-func TestSpansSizesAndNumbersForPeople(t *testing.T) {
-	t.Parallel()
-	for d, want := range map[time.Duration]string{
-		-time.Second: "0s", 59 * time.Second: "59s", 61 * time.Second: "1m01s", 90 * time.Minute: "1h30m", 72 * time.Hour: "3d",
-	} {
-		if got := formatDuration(d); got != want {
-			t.Errorf("%v: got %s, want %s", d, got, want)
-		}
-	}
-	for n, want := range map[int64]string{5: "5 B", 1536: "1.5 KiB", 3 << 20: "3.0 MiB", 5 << 30: "5.0 GiB"} {
-		if got := formatBytes(n); got != want {
-			t.Errorf("%d: got %s, want %s", n, got, want)
-		}
-	}
-	for n, want := range map[int]string{0: "0", 999: "999", 1000: "1,000", -1234567: "-1,234,567", -123: "-123"} {
-		if got := groupDigits(n); got != want {
-			t.Errorf("%d: got %s, want %s", n, got, want)
-		}
-	}
-	if got := oneLine(" a\nb\x00c" + strings.Repeat("x", 5000)); strings.ContainsAny(got, "\n\x00") || len(got) > 1010 {
-		t.Errorf("got %d bytes", len(got))
-	}
-}
-
 func TestFollow_ShowsThatATrainingWasExtended(t *testing.T) {
 	t.Parallel()
 	var s screen
 	var lines bytes.Buffer
-	b, p := newBars(&s, false), newPlain(&lines)
-	defer b.end()
+	b, p := NewBars(&s, false), NewPlain(&lines)
+	defer b.End()
 	for _, r := range []wire.Progress{
 		{Epoch: 9, Epochs: 9, Done: 90, Total: 90, LengthNote: "may be extended"},
 		{Epoch: 10, Epochs: 15, Done: 91, Total: 150, LengthNote: "extended to 15"},
@@ -160,8 +136,8 @@ func TestFollow_ShowsThatATrainingWasExtended(t *testing.T) {
 		j := view(stageOf("train", wire.Running))
 		r.Task = "j/train/0"
 		j.Progress, j.LengthNote = []wire.Progress{r}, r.LengthNote
-		b.show(j)
-		p.show(j)
+		b.Show(j)
+		p.Show(j)
 	}
 	if b.stages["train"].bar.Completed() {
 		t.Error("the bar of a running training is complete, so it would not show the further epochs")

@@ -1,4 +1,4 @@
-package cli
+package progress
 
 import (
 	"fmt"
@@ -18,37 +18,40 @@ const (
 	leastBar = 12    // columns, where the terminal is not narrow
 )
 
-// bars draws a progress bar for each stage that has started.
-type bars struct {
+// Bars draws a progress bar for each stage that has started.
+type Bars struct {
 	progress *mpb.Progress
 	color    bool
 	stages   map[string]*stageBar
 	wait     patience
-	drawn    bool  // the graph
-	lines    plain // of graphs too large for bars
+	drawn    bool  // whether the graph has been printed
+	lines    Plain // prints the counts of a large graph and the notes on the training length
 }
 
-func newBars(w io.Writer, color bool) *bars {
-	return &bars{
+// NewBars returns a display for the terminal w. It redraws from its own goroutines until End is called.
+func NewBars(w io.Writer, color bool) *Bars {
+	return &Bars{
 		progress: mpb.New(mpb.WithOutput(w), mpb.WithWidth(100), mpb.WithAutoRefresh()),
 		color:    color,
 		stages:   map[string]*stageBar{},
 	}
 }
 
-func (b *bars) report(text string) { _, _ = fmt.Fprintln(b.progress, text) }
+// Report prints a line above the bars.
+func (b *Bars) Report(text string) { _, _ = fmt.Fprintln(b.progress, text) }
 
-// end leaves the bars as they stand.
-func (b *bars) end() {
+// End stops redrawing and leaves the bars on the screen.
+func (b *Bars) End() {
 	for _, s := range b.stages {
 		s.bar.Abort(false)
 	}
 	b.progress.Wait()
 }
 
-func (b *bars) show(j wire.JobView) {
+// Show updates the bars to the current state of the job.
+func (b *Bars) Show(j wire.JobView) {
 	if reason, ok := b.wait.due(j, time.Now()); ok {
-		b.report(reason)
+		b.Report(reason)
 	}
 	if isLarge(j) {
 		b.lines.w = b.progress
@@ -56,7 +59,7 @@ func (b *bars) show(j wire.JobView) {
 		return
 	}
 	if !b.drawn && len(j.Stages) > 1 {
-		b.report(strings.Join(drawGraph(j.Stages), "\n"))
+		b.Report(strings.Join(drawGraph(j.Stages), "\n"))
 	}
 	b.drawn = true
 	for _, s := range j.Stages {
@@ -73,7 +76,7 @@ func (b *bars) show(j wire.JobView) {
 	b.lines.noteLength(j)
 }
 
-func (b *bars) add(name string) *stageBar {
+func (b *Bars) add(name string) *stageBar {
 	s := &stageBar{start: time.Now()}
 	style := mpb.BarStyle().Lbound("[").Filler("=").Tip(">").Padding(" ").Rbound("]")
 	if b.color {
@@ -127,18 +130,18 @@ func (s *stageBar) show(j wire.JobView, v wire.StageView) {
 	case v.Status == wire.Done:
 		done = 1
 		if v.Reused != "" {
-			parts = []string{oneLine(v.Reason)}
+			parts = []string{OneLine(v.Reason)}
 		} else if v.Started > 0 {
-			parts = []string{"done in " + formatDuration(time.Duration(v.Ended-v.Started)*time.Millisecond)}
+			parts = []string{"done in " + FormatDuration(time.Duration(v.Ended-v.Started)*time.Millisecond)}
 		}
 	case len(reports) > 0:
 		done = fractionDone(reports)
 		parts = s.running(reports, done)
 		done = min(done, almostDone)
 	case len(v.Parts) > 0:
-		done, parts = partsDone(v), []string{partsLine(v)}
+		done, parts = partsDone(v), []string{PartsLine(v)}
 	case v.Reason != "":
-		parts = append(parts, oneLine(v.Reason))
+		parts = append(parts, OneLine(v.Reason))
 	}
 	s.mu.Lock()
 	s.parts = parts
@@ -163,7 +166,7 @@ func (s *stageBar) running(reports []wire.Progress, done float64) []string {
 	case r.Epochs > 0:
 		parts = append([]string{fmt.Sprintf("epoch %d/%d", r.Epoch, r.Epochs)}, trainingFigures(r)...)
 	case r.Message != "":
-		parts = append([]string{oneLine(r.Message)}, s.pace(r)...)
+		parts = append([]string{OneLine(r.Message)}, s.pace(r)...)
 	}
 	if left := s.left(done, r.LengthNote != ""); left != "" {
 		parts = append(parts, left)
@@ -176,11 +179,11 @@ func (s *stageBar) pace(r wire.Progress) []string {
 	if r.Done == 0 || r.Total > 0 {
 		return nil
 	}
-	parts := []string{groupDigits(r.Done)}
+	parts := []string{GroupDigits(r.Done)}
 	if s.row == 0 || r.Done < s.row {
 		s.row, s.since = r.Done, time.Now()
 	} else if passed := time.Since(s.since).Seconds(); passed > 1 {
-		parts = append(parts, groupDigits(int64(float64(r.Done-s.row)/passed))+"/s")
+		parts = append(parts, GroupDigits(int64(float64(r.Done-s.row)/passed))+"/s")
 	}
 	return parts
 }
@@ -195,5 +198,5 @@ func (s *stageBar) left(done float64, extensible bool) string {
 	if extensible {
 		limit = "at least "
 	}
-	return limit + formatDuration(time.Duration(float64(passed)*(1-done)/(done-s.first))) + " left"
+	return limit + FormatDuration(time.Duration(float64(passed)*(1-done)/(done-s.first))) + " left"
 }

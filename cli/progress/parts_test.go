@@ -1,4 +1,4 @@
-package cli
+package progress
 
 import (
 	"encoding/json"
@@ -27,17 +27,17 @@ func searching(status wire.Status, done, failed, running int) wire.JobView {
 func TestAStudyIsOneLineThatMoves(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
-	p := newPlain(&b)
-	p.show(searching(wire.Pending, 0, 0, 0))
-	p.show(searching(wire.Running, 0, 0, 2))
+	p := NewPlain(&b)
+	p.Show(searching(wire.Pending, 0, 0, 0))
+	p.Show(searching(wire.Running, 0, 0, 2))
 	p.told["tune"] = time.Now().Add(time.Hour) // for a machine that takes long
 	for n := range 90 {
-		p.show(searching(wire.Running, n, 1, 2)) // too soon for another line
+		p.Show(searching(wire.Running, n, 1, 2)) // too soon for another line
 	}
 	p.told["tune"] = time.Now().Add(-countEvery)
-	p.show(searching(wire.Running, 95, 2, 2))
-	p.show(searching(wire.Done, 98, 2, 0))
-	p.show(searching(wire.Done, 98, 2, 0))
+	p.Show(searching(wire.Running, 95, 2, 2))
+	p.Show(searching(wire.Done, 98, 2, 0))
+	p.Show(searching(wire.Done, 98, 2, 0))
 	want := `tune 0/100 trials, 2 running
 tune 97/100 trials, 2 running, 2 failed, best 0.7512
 tune done in 1m03s, 100/100 trials, 2 failed, best 0.7512
@@ -50,8 +50,8 @@ tune done in 1m03s, 100/100 trials, 2 failed, best 0.7512
 func TestAStudyIsOneBar(t *testing.T) {
 	t.Parallel()
 	var s screen
-	b := newBars(&s, false)
-	b.show(searching(wire.Running, 40, 2, 3))
+	b := NewBars(&s, false)
+	b.Show(searching(wire.Running, 40, 2, 3))
 	want := "42/100 trials, 3 running, 2 failed, best 0.7512"
 	for deadline := time.Now().Add(time.Minute); !strings.Contains(s.String(), want); {
 		if time.Now().After(deadline) {
@@ -59,7 +59,7 @@ func TestAStudyIsOneBar(t *testing.T) {
 		}
 		<-time.After(5 * time.Millisecond)
 	}
-	b.end()
+	b.End()
 	if got := partsDone(searching(wire.Running, 40, 2, 3).Stages[0]); got != 0.42 {
 		t.Errorf("%g of the bar is full", got)
 	}
@@ -69,20 +69,10 @@ func TestFoldsAreCounted(t *testing.T) {
 	t.Parallel()
 	s := stageOf("cross-validate", wire.Running)
 	s.Kind, s.Settings, s.Parts = stagekind.Cross, json.RawMessage(`{"folds":5}`), map[wire.Status]int{wire.Done: 3, wire.Running: 1, wire.Pending: 1}
-	if got := partsLine(s); got != "3/5 folds, 1 running" {
+	if got := PartsLine(s); got != "3/5 folds, 1 running" {
 		t.Error(got)
 	}
-	if got := partsLine(stageOf("train", wire.Running)); got != "" {
+	if got := PartsLine(stageOf("train", wire.Running)); got != "" {
 		t.Error(got)
-	}
-}
-
-func TestChosenSettingsAreOneLine(t *testing.T) {
-	t.Parallel()
-	got := formatSettings(map[string]json.RawMessage{
-		"train.lr": json.RawMessage("0.0123456789"), "model.hidden": json.RawMessage("64"), "model.embed": json.RawMessage(`"direct"`), "train.lazy": json.RawMessage("true"),
-	})
-	if want := "model.embed=direct model.hidden=64 train.lazy=true train.lr=0.01235"; got != want {
-		t.Errorf("%s, want %s", got, want)
 	}
 }

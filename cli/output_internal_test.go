@@ -1,0 +1,25 @@
+package cli
+
+import (
+	"encoding/json"
+	"testing"
+)
+
+func TestFormatBytes_UsesBinaryUnits(t *testing.T) {
+	t.Parallel()
+	for n, want := range map[int64]string{5: "5 B", 1536: "1.5 KiB", 3 << 20: "3.0 MiB", 5 << 30: "5.0 GiB"} {
+		if got := formatBytes(n); got != want {
+			t.Errorf("%d: got %s, want %s", n, got, want)
+		}
+	}
+}
+
+func TestChosenSettingsAreOneLine(t *testing.T) {
+	t.Parallel()
+	got := formatSettings(map[string]json.RawMessage{
+		"train.lr": json.RawMessage("0.0123456789"), "model.hidden": json.RawMessage("64"), "model.embed": json.RawMessage(`"direct"`), "train.lazy": json.RawMessage("true"),
+	})
+	if want := "model.embed=direct model.hidden=64 train.lazy=true train.lr=0.01235"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}

@@ -1,0 +1,71 @@
+package progress
+
+import (
+	"fmt"
+
+	"cohort/coordinator/wire"
+)
+
+// fractionDone returns how much of a stage is done, 0 to 1, by its tasks' reports.
+func fractionDone(reports []wire.Progress) float64 {
+	var sum float64
+	for _, r := range reports {
+		if r.Total > 0 {
+			sum += min(1, float64(r.Done)/float64(r.Total))
+		}
+	}
+	return sum / float64(max(1, len(reports)))
+}
+
+// furthestReport returns the report that is furthest, and the whole epochs behind it. Its
+// loss and AUC are the last finished epoch's: while the newest one is being
+// validated, still the one before.
+func furthestReport(reports []wire.Progress) (r wire.Progress, epochs int) {
+	for _, q := range reports {
+		if q.Done >= r.Done {
+			r = q
+		}
+	}
+	if r.Total <= 0 {
+		return r, 0
+	}
+	epochs = int(r.Done * int64(r.Epochs) / r.Total)
+	switch r.Message {
+	case "validating":
+		epochs--
+	case "saving the weights":
+		epochs = r.Epoch // early stopping made them fewer
+	}
+	return r, epochs
+}
+
+// reportsOf are the reports of one stage's tasks.
+func reportsOf(j wire.JobView, stage string) []wire.Progress {
+	var of []wire.Progress
+	for _, r := range j.Progress {
+		if taskOfStage(r.Task, j.ID+"/"+stage) {
+			of = append(of, r)
+		}
+	}
+	return of
+}
+
+// taskOfStage reports whether task "JOB/STAGE/INDEX" belongs to "JOB/STAGE".
+func taskOfStage(task, stage string) bool {
+	return len(task) > len(stage) && task[:len(stage)] == stage && task[len(stage)] == '/'
+}
+
+// trainingFigures formats loss, AUC and speed of a task, as far as it has them.
+func trainingFigures(r wire.Progress) []string {
+	var f []string
+	if r.Loss != 0 {
+		f = append(f, fmt.Sprintf("loss %.4f", r.Loss))
+	}
+	if r.ValidAUC != 0 {
+		f = append(f, fmt.Sprintf("valid AUC %.4f", r.ValidAUC))
+	}
+	if r.Rate > 0 {
+		f = append(f, GroupDigits(int64(r.Rate))+" answers/s")
+	}
+	return f
+}
