@@ -55,7 +55,7 @@ func (n *Node) openServices() {
 		tracked.Declare().Named("mlflow"),
 		erasure.New(erasure.Config{
 			Core: core, MaskKey: n.cfg.MaskKey, Coordinators: n.memberIDs, Attempts: n.countAttempts,
-			NoteStudent: func(ctx context.Context, student string) { audit.Name(ctx, student) },
+			NoteStudent: func(ctx context.Context, student string) { service.NoteStudents(ctx, student) },
 			Disk:        n.diskOfStudents(kept), EraseRuns: tracked.EraseRuns, ListUnsearched: tracked.ListUnsearched,
 		}).Named("erasure"),
 		backup.New(backup.Config{

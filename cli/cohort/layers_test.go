@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"io"
+	"maps"
 	"os/exec"
 	"slices"
 	"strings"
@@ -36,7 +37,7 @@ var layers = []string{
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its
 // Config.
 const services = "coordinator/ops/alert/watch coordinator/ops/audit coordinator/ops/backup coordinator/ops/erasure coordinator/scheduler/leader " +
-	"coordinator/cluster/membership coordinator/experiments/mlflow coordinator/serving/monitor coordinator/experiments/reports coordinator/ops/retention coordinator/ops/scrub coordinator/auth/keys coordinator/cluster/joblogs coordinator/ops/writeoff"
+	"coordinator/cluster/membership coordinator/experiments/mlflow coordinator/serving/gateway coordinator/serving/monitor coordinator/experiments/reports coordinator/ops/retention coordinator/ops/scrub coordinator/auth/keys coordinator/cluster/joblogs coordinator/ops/writeoff"
 
 // tools are programs of the build, outside the product.
 var tools = []string{"kernels/vector/gen"}
@@ -70,7 +71,17 @@ var owners = map[string]string{
 	"github.com/NVIDIA/go-nvml":       "worker/device",
 	"github.com/coreos/go-oidc":       "coordinator/auth/oidc cli/signin",
 	"C":                               "kernels/cuda",
-	"cohort/coordinator":              "coordinator worker cli bench dkt/checkpoint", // the data plane stands on its own
+}
+
+// topLevel is the order of the top-level directories, lowest first. A package imports only from its own directory and
+// from lower ones.
+var topLevel = []string{"kernels", "dataplane", "dkt", "coordinator", "worker", "bench", "cli"}
+
+// upwardImports are the only imports against topLevel, each with the reason why it stays.
+var upwardImports = map[string]string{
+	"dkt/checkpoint → coordinator/wire": "the public field checkpoint.Model.Mastered has the type *wire.MasteryPromise",
+	"bench → cli/node": "benchmarks measure nodes that are wired exactly as the commands wire them, and only cli/node " +
+		"imports both coordinator and worker",
 }
 
 type goPackage struct {
@@ -121,6 +132,29 @@ func TestAPackageImportsOnlyFromLowerLayers(t *testing.T) {
 					p.ImportPath, line[p.ImportPath], lower, line[lower])
 			}
 		}
+	}
+}
+
+func TestLayers_TopLevelDirectoriesImportOnlyDownwards(t *testing.T) {
+	t.Parallel()
+	rank := func(path string) int {
+		return slices.IndexFunc(topLevel, func(top string) bool { return within(path, top) })
+	}
+	unused := maps.Clone(upwardImports)
+	for _, p := range listPackages(t) {
+		for _, i := range p.Imports {
+			imported, ours := strings.CutPrefix(i, "cohort/")
+			if !ours || rank(imported) <= rank(p.ImportPath) {
+				continue
+			}
+			edge := p.ImportPath + " → " + imported
+			if delete(unused, edge); upwardImports[edge] == "" {
+				t.Errorf("%s runs against the order %v: move the shared part lower", edge, topLevel)
+			}
+		}
+	}
+	for edge := range unused {
+		t.Errorf("%s no longer exists: remove it from upwardImports", edge)
 	}
 }
 

@@ -7,12 +7,12 @@ import (
 	"io"
 	"slices"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dkt"
 	"cohort/kernels"
+	"cohort/kernels/rekt"
 )
 
 // versionOf returns the version of the metadata of a model's files. Version 2 has models with a floor, so that a release
@@ -156,9 +156,7 @@ type Model struct {
 }
 
 // ReadsItems reports whether the model reads which item an answer is on.
-func (m Model) ReadsItems() bool {
-	return jobfile.ModelSpec{Kind: m.Shape.Architecture}.ReadsItems()
-}
+func (m Model) ReadsItems() bool { return m.Shape.Architecture == rekt.Name }
 
 // Weights returns a model as a file, without its training state. in is nil for a plain model.
 func Weights(p *kernels.Params, skills []string, in *dataplane.Inputs) (*File, error) {

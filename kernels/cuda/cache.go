@@ -3,14 +3,12 @@ package cuda
 import (
 	"bytes"
 	"crypto/sha256"
+	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path"
 	"path/filepath"
 	"strings"
-
-	"cohort/dataplane/storage/durable"
 )
 
 // cubinCache keeps what a driver has compiled of modules. There is one file for each module and compute capability: a
@@ -40,13 +38,22 @@ func (c cubinCache) get(m module) []byte {
 	return file[sha256.Size:]
 }
 
-// put stores the cubin of a module. Several processes may do so at once.
+// put stores the cubin of a module. Several processes may do so at once. The file is not synced, because get rejects a
+// file that a power cut has left incomplete.
 func (c cubinCache) put(m module, cubin []byte) error {
-	if err := durable.MakeFolder(c.folder); err != nil {
-		return err
+	if err := os.MkdirAll(c.folder, 0o700); err != nil {
+		return fmt.Errorf("create the kernel cache: %w", err)
 	}
-	return durable.ReplaceShared(c.folder, c.pathOf(m), 0o600, func(w io.Writer) error {
-		_, err := w.Write(append(c.hashOf(m, cubin), cubin...))
-		return err
-	})
+	f, err := os.CreateTemp(c.folder, ".new-")
+	if err != nil {
+		return fmt.Errorf("write to the kernel cache: %w", err)
+	}
+	_, err = f.Write(append(c.hashOf(m, cubin), cubin...))
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(f.Name(), c.pathOf(m))
+	}
+	if err != nil {
+		return fmt.Errorf("write to the kernel cache: %w", errors.Join(err, os.Remove(f.Name())))
+	}
+	return nil
 }

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"sync"
 	"time"
 
+	"cohort/coordinator/api/service"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
 )
@@ -33,47 +33,16 @@ func (l *Log) Request(ctx context.Context, method, pattern string, students []st
 		"coordinator %s can't write its audit trail, so it answers nothing about students: its log says why", l.Node)}
 }
 
-type studentsKey struct{}
-
-// named has the students that a request's handler has named.
-type named struct {
-	mu    sync.Mutex // guards below
-	ids   []string
-	inLog bool // the request needs no line of its own
-}
-
-// Name adds students that the answer to the request of ctx is about. Record needs it where the
-// route's path has no student.
-func Name(ctx context.Context, students ...string) {
-	if n, ok := ctx.Value(studentsKey{}).(*named); ok {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		n.ids = append(n.ids, students...)
-	}
-}
-
-// LeaveToLog says that a command which the request of ctx has committed names its sender and students: all coordinators
-// record that, so the request gets no line of its own.
-func LeaveToLog(ctx context.Context) {
-	if n, ok := ctx.Value(studentsKey{}).(*named); ok {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		n.inLog = true
-	}
-}
-
 // Record returns a handler that records the requests of next, which answers students' data, just
 // before the answer begins. If that fails, the answer is an error instead, unless the request is a
 // write: that is committed already, and its answer is what the client must know.
 func (l *Log) Record(next http.Handler, write bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		n := &named{}
-		r = r.WithContext(context.WithValue(r.Context(), studentsKey{}, n))
+		ctx, notes := service.WithAuditNotes(r.Context())
+		r = r.WithContext(ctx)
 		rec := &recorder{ResponseWriter: w, record: func(status int) error { //nolint:contextcheck // it uses the request's
-			n.mu.Lock()
-			students, inLog := n.ids, n.inLog
-			n.mu.Unlock()
-			if inLog {
+			students, committed := notes.Read()
+			if committed {
 				return nil
 			}
 			if s := r.PathValue("student"); s != "" {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/api/service"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/wire"
@@ -30,7 +31,7 @@ func TestARequestIsRecordedBeforeItsAnswer(t *testing.T) {
 	t.Parallel()
 	l := open(t, t.TempDir(), 0)
 	w := serve(t, l, "GET /v1/students/{student}", false, func(w http.ResponseWriter, r *http.Request) {
-		audit.Name(r.Context(), "eve")
+		service.NoteStudents(r.Context(), "eve")
 		if l.Head().Seq != 0 {
 			t.Error("it is recorded before its status is known")
 		}

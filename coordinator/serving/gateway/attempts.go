@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/api/service"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 )
@@ -43,7 +43,7 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 // answerAttempts answers a request whose attempts are in the log.
 func (g *Gateway) answerAttempts(w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, all []wire.Attempt) error {
 	if recorded.NamesSender {
-		audit.LeaveToLog(r.Context())
+		service.NoteCommitted(r.Context())
 	}
 	reply := wire.AttemptsReply{Student: recorded.Student, Accepted: len(all)}
 	for k := range all {

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/api/service"
 	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 )
@@ -31,7 +31,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	students := q.Students
-	audit.Name(r.Context(), students...)
+	service.NoteStudents(r.Context(), students...)
 	var reply struct { // a wire.StandingsReply
 		Students []json.RawMessage `json:"students"`
 		At       string            `json:"at"`

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/api/service"
 	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 )
@@ -46,7 +46,7 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 		g.writeFault(w, invalidRequest("%v", err))
 		return nil
 	}
-	audit.Name(r.Context(), students...)
+	service.NoteStudents(r.Context(), students...)
 	ctx, cancel, timeout := withTimeouts(r.Context(), len(body))
 	defer cancel()
 	c := replicaRequest{method: r.Method, uri: r.URL.RequestURI(), header: forwardedHeader(r.Header), body: body, timeout: timeout}
