@@ -61,7 +61,7 @@ func (w *simCluster) addCoordinator(id string) {
 }
 
 // awaitVoter waits until all coordinators know one as a voter. Until then the loss of the leader may leave those that
-// elect nobody, see DESIGN.md.
+// elect nobody, see "Elections" in cluster/DESIGN.md.
 func (w *simCluster) awaitVoter(id string) {
 	w.t.Helper()
 	api := w.client("person")
