@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"cohort/cli/docs"
+	"cohort/cli/node"
 	"cohort/coordinator/jobfile"
 )
 
@@ -87,7 +88,7 @@ func TestTheManualsFilesAreRead(t *testing.T) {
 	for _, p := range docs.Pages() {
 		for _, text := range blocks(p.Text, "yaml") {
 			if slices.ContainsFunc([]string{"alerts:", "backup:", "at_rest:", "login:", "retention:", "cors:", "audit:"}, func(key string) bool { return strings.HasPrefix(text, key) }) {
-				if err := jobfile.ParseStrict(p.Name, []byte(text), &coordinatorFile{}); err != nil {
+				if err := jobfile.ParseStrict(p.Name, []byte(text), &node.CoordinatorFile{}); err != nil {
 					t.Errorf("%v\n%s", err, text)
 				}
 				continue

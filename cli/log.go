@@ -7,13 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/node"
 	"cohort/coordinator/jobfile"
-)
-
-// Formats of log lines.
-const (
-	logText = "text"
-	logJSON = "json"
 )
 
 func logFlag(level string) cli.Flag {
@@ -21,7 +16,7 @@ func logFlag(level string) cli.Flag {
 }
 
 func logFormatFlag() cli.Flag {
-	return &cli.StringFlag{Name: "log-format", Value: logText, Usage: "`FORMAT` of log lines: text or json"}
+	return &cli.StringFlag{Name: "log-format", Value: node.LogText, Usage: "`FORMAT` of log lines: text or json"}
 }
 
 // logging writes log lines to stderr. The least level may change while the process runs.
@@ -48,9 +43,9 @@ func (p *program) nodeLogger(c *cli.Context, level, format string) (l logging, e
 	}
 	o := &slog.HandlerOptions{Level: l.level}
 	switch format {
-	case logText, "": // a command without the flag
+	case node.LogText, "": // a command without the flag
 		l.Logger = slog.New(slog.NewTextHandler(p.err, o))
-	case logJSON:
+	case node.LogJSON:
 		l.Logger = slog.New(slog.NewJSONHandler(p.err, o))
 		p.lines = l.Logger
 	default:
@@ -64,26 +59,10 @@ func (l logging) setLevel(c *cli.Context, inFile string) error {
 	if inFile == "" || c.IsSet("log") {
 		inFile = c.String("log")
 	}
-	level, ok := parseLevel(inFile)
-	if !ok {
+	if l.level.UnmarshalText([]byte(inFile)) != nil {
 		return usagef("--log %q is unknown; known: debug, info, warn, error", inFile)
 	}
-	l.level.Set(level)
 	return nil
-}
-
-func parseLevel(text string) (level slog.Level, ok bool) {
-	return level, level.UnmarshalText([]byte(text)) == nil
-}
-
-// checkLog checks the keys of a node's file about its log.
-func checkLog(note jobfile.Noter, level, format string) {
-	if _, ok := parseLevel(level); level != "" && !ok {
-		note("log", "%q is unknown; known: debug, info, warn, error", level)
-	}
-	if format != "" && format != logText && format != logJSON {
-		note("log_format", "%q is unknown; known: text, json", format)
-	}
 }
 
 // logFaults logs each fault of a configuration that was not taken over.

@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/node"
 	"cohort/coordinator/ops/backup"
 )
 
@@ -21,7 +22,7 @@ where their file says "backup: {to: WHERE, every: 24h, keep: 720h}".`
 }
 
 func (p *program) pruneSnapshots(c *cli.Context) error {
-	keep, err := parseKeep(c.String("keep"))
+	keep, err := node.ParseBackupKeep(c.String("keep"))
 	if err != nil {
 		return usagef("--keep: %v", err)
 	}

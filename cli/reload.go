@@ -22,10 +22,10 @@ func notifyHangup() (received <-chan os.Signal, stop func()) {
 
 // reloadCoordinator reads a coordinator's file again and takes over what may change while it runs. Where
 // the file has a fault, nothing changes. It updates f to what is in use.
-func (p *program) reloadCoordinator(c *cli.Context, node *node.CoordinatorNode, log logging, f *coordinatorFile) {
+func (p *program) reloadCoordinator(c *cli.Context, n *node.CoordinatorNode, log logging, f *node.CoordinatorFile) {
 	next, _, err := readCoordinatorFile(c)
 	if err == nil {
-		err = node.Reload(next.Alerts, next.Backup.backups())
+		err = n.Reload(next.Alerts, next.Coordinator().Backups)
 	}
 	if err == nil {
 		err = log.setLevel(c, next.Log)
@@ -40,7 +40,7 @@ func (p *program) reloadCoordinator(c *cli.Context, node *node.CoordinatorNode, 
 }
 
 // reloadWorker is reloadCoordinator for a worker, of which only the log's level may change.
-func (p *program) reloadWorker(c *cli.Context, log logging, f *workerFile) {
+func (p *program) reloadWorker(c *cli.Context, log logging, f *node.WorkerFile) {
 	next, _, err := readWorkerFile(c)
 	if err == nil {
 		err = log.setLevel(c, next.Log)

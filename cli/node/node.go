@@ -1,6 +1,8 @@
-// Package node starts nodes: a coordinator, a worker, or a whole cluster in
-// one process on loopback, for dev, demo, benchmarks and tests. It opens their
-// listeners and locks their data folders.
+// Package node configures and starts coordinators and workers.
+//
+// [ReadCoordinatorFile] and [ReadWorkerFile] parse and validate the configuration files. [StartCoordinator] and
+// [StartWorker] lock the data directory, open the listeners and start one node. [Start] runs a whole cluster in one
+// process on the loopback interface, for cohort dev, cohort demo, benchmarks and tests.
 package node
 
 import (

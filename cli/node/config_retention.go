@@ -1,4 +1,4 @@
-package cli
+package node
 
 import (
 	"time"
@@ -7,14 +7,14 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// retentionSpec is the section retention of a coordinator's file. An empty value is the default.
-type retentionSpec struct {
-	Jobs   string `yaml:"jobs"`   // an ended job is forgotten after this time; 0s: never
-	Newest *int   `yaml:"newest"` // so many ended jobs of a name stay at most; 0: any number
-	Grace  string `yaml:"grace"`  // nothing younger is removed
+// RetentionSection is the retention section of a coordinator's configuration file. An empty value selects the default.
+type RetentionSection struct {
+	Jobs   string `yaml:"jobs"`   // how long a finished job is kept; 0s keeps it forever
+	Newest *int   `yaml:"newest"` // maximum number of finished jobs kept per name; 0 means no limit
+	Grace  string `yaml:"grace"`  // minimum age of anything that is removed
 }
 
-func (r retentionSpec) check(note jobfile.Noter) {
+func (r RetentionSection) check(note jobfile.Noter) {
 	if d, err := time.ParseDuration(r.Jobs); r.Jobs != "" && (err != nil || d < 0) {
 		note("retention.jobs", "%q is no duration such as 8760h; 0s keeps them for ever", r.Jobs)
 	}
@@ -26,8 +26,8 @@ func (r retentionSpec) check(note jobfile.Noter) {
 	}
 }
 
-// rules are those of a section that was checked.
-func (r retentionSpec) rules() wire.Retention {
+// rules converts a section that has passed check.
+func (r RetentionSection) rules() wire.Retention {
 	rules := wire.DefaultRetention()
 	if d, err := time.ParseDuration(r.Jobs); err == nil {
 		rules.Jobs = d
