@@ -147,6 +147,7 @@ func collectKeys(prefix string, v reflect.Value, into map[string]string) {
 		path, f := prefix+name, v.Field(k)
 		_, plain := reflect.TypeAssert[yaml.Marshaler](f)
 		switch {
+		case name == "-": // not a key
 		case slices.Contains([]string{"data.events_name", "data.lookup.file_name", "split.file_name"}, path): // the client writes them
 		case f.Kind() == reflect.Struct && !plain:
 			collectKeys(path+".", f, into)
