@@ -28,8 +28,11 @@ type goldenCase struct {
 
 func goldenCases() []goldenCase {
 	return []goldenCase{
-		{"plain", NewShape(4, 3, 32), 0}, {"dropout", NewShape(9, 30, 32), 0.3}, {"wide", NewShape(4, 3, 64), 0.1},
-		{"clocks", clocked(NewShape(4, 3, 32), TwoClocks), 0.1}, {"floor", floored(NewShape(4, 3, 32)), 0.1},
+		{"plain", NewShape(4, 3, 32), 0},
+		{"dropout", NewShape(9, 30, 32), 0.3},
+		{"wide", NewShape(4, 3, 64), 0.1},
+		{"clocks", clocked(NewShape(4, 3, 32), TwoClocks), 0.1},
+		{"floor", floored(NewShape(4, 3, 32)), 0.1},
 	}
 }
 

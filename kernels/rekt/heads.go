@@ -125,7 +125,7 @@ func (t *thread) outputWeights() vector.RowSet {
 	if t.e.shape.Floor {
 		return rows{0, t.e.w.params.w}.by(t.order)
 	}
-	return t.e.w.ends.by(t.heads.end)
+	return t.e.w.ends.by(t.end)
 }
 
 // score adds the losses, and sets the slopes of the loss by the logits.
