@@ -113,7 +113,7 @@ routes: 127.0.0.1:7074   # between the coordinators' stream servers; any free po
 # log_format: text       # text | json
 # admin_token: env:COHORT_ADMIN   # who sends it may pass over gates; the same for all coordinators
 # mask: {key: "env:MASK_KEY"}     # that of the job files: students whom a model learned from begin with that history
-# login:                 # people log in through an OpenID Connect provider: cohort docs security
+# login:                 # people log in through an OpenID Connect provider: cohort docs authentication
 #   issuer: https://login.example.org
 #   client_id: cohort
 #   groups: {research: operator, teachers: viewer}   # admin | operator | viewer | app
@@ -135,7 +135,7 @@ routes: 127.0.0.1:7074   # between the coordinators' stream servers; any free po
 #   every: 24h
 #   keep: 720h           # then old ones are removed; without, never
 #   key: "file:/run/secrets/backup"   # encrypts them; as at_rest.key
-# retention: {jobs: 8760h, newest: 1000, grace: 24h}   # what is forgotten by itself, see "cohort docs cluster"; 0 keeps for ever
+# retention: {jobs: 8760h, newest: 1000, grace: 24h}   # what is forgotten by itself, see "cohort docs operations"; 0 keeps for ever
 # audit: {keep: 8760h, to: "s3://audit/cohort"}   # older lines of the audit trail are removed, full files are copied there first
 # at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir; lines from "openssl rand -base64 32", the first is in use
 `

@@ -12,7 +12,7 @@ func (p *program) gcCommand() *cli.Command {
 	flags := clientFlags(&cli.BoolFlag{Name: "dry-run", Usage: "only say what would go"})
 	c := p.command("gc", "", "remove what the rules of retention allow to remove, now", flags, p.collectGarbage)
 	c.Description = `The leader does so every hour by itself. The rules are in the section retention of
-the coordinators' files: "cohort docs cluster".`
+the coordinators' files: "cohort docs operations".`
 	return c
 }
 

@@ -17,7 +17,7 @@ func (p *program) writeOffCommand() *cli.Command {
 	c := p.command("write-off", "HASH", "continue without a blob that is lost for good", flags, p.writeOff)
 	c.Description = `Use this as a last resort, when "cohort operator verify" reports a lost blob that no backup has.
 The command shows what will be lost and asks for confirmation. It is refused while a coordinator
-has a good copy or does not respond. Only admins may do this. See "cohort docs cluster".`
+has a good copy or does not respond. Only admins may do this. See "cohort docs backup".`
 	return c
 }
 

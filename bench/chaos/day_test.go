@@ -49,7 +49,7 @@ func TestAnOperatorsDayLosesNoAttempt(t *testing.T) {
 	d.during("the way back", func() { d.replaceNodes(before, wire.FeatureLevel-1) })
 	d.during("the upgrade for good", func() {
 		d.replaceNodes(now, wire.FeatureLevel)
-		d.enter("cluster", "cohort operator upgrade finish")
+		d.enter("upgrades", "cohort operator upgrade finish")
 	})
 	for _, id := range []string{"c1", "c2", "c3"} {
 		d.during(id+" loses its disk", func() { d.loseDisk(id) })
@@ -98,7 +98,9 @@ func startDay(t *testing.T, binary string, n int) *day {
 }
 
 // recipe returns the manual's commands that start a cluster with TLS.
-func (d *day) recipe() []string { return recipe(d.t, "On a network", "127.0.0.", d.subnet) }
+func (d *day) recipe() []string {
+	return recipe(d.t, "Start a cluster on several machines", "127.0.0.", d.subnet)
+}
 
 // shell runs lines of the manual, and returns what they print. Nodes are left out: the test starts them itself, since it
 // has to end them.
@@ -141,7 +143,7 @@ func (d *day) joinOthers() {
 	d.client = &Client{HTTP: &http.Client{Transport: d.reach, Timeout: time.Second}}
 	d.API = client.New(d.Addrs, client.Options{Token: admin, Patience: time.Minute})
 	d.t.Cleanup(d.API.Close)
-	tutor := strings.TrimSpace(d.enter("security", "cohort token create tutor --role app --ttl 365d"))
+	tutor := strings.TrimSpace(d.enter("authentication", "cohort token create tutor --role app --ttl 365d"))
 	d.app = client.New(d.Addrs, client.Options{Token: tutor, Patience: time.Minute})
 	d.t.Cleanup(d.app.Close)
 	d.awaitVoters()
@@ -222,7 +224,7 @@ func (d *day) loseDisk(id string) {
 	}
 	d.shell("find " + id + " -mindepth 1 -delete")
 	d.lost = time.Now()
-	d.enter("cluster", "cohort operator join-token --role coordinator > coordinator.token")
+	d.enter("high-availability", "cohort operator join-token --role coordinator > coordinator.token")
 	d.start(id)
 	d.awaitReady(id)
 	d.awaitVoters()
@@ -235,7 +237,7 @@ func (d *day) backups() []string {
 
 func (d *day) save() {
 	d.t.Helper()
-	d.enter("cluster", "cohort operator snapshot save /mnt/backup/cohort/", d.backups()...)
+	d.enter("backup", "cohort operator snapshot save /mnt/backup/cohort/", d.backups()...)
 }
 
 // restoreElsewhere saves a snapshot and restores it into a new cluster.
@@ -250,7 +252,7 @@ func (d *day) restoreElsewhere() {
 	other.Addrs = other.Addrs[:1]
 	other.shell("cohort login --token-file c1/admin.token " + other.Addrs[0])
 	for _, line := range []string{"cohort operator snapshot restore --dry-run /mnt/backup/cohort/", "cohort operator snapshot restore /mnt/backup/cohort/"} {
-		other.enter("cluster", line, d.backups()...)
+		other.enter("backup", line, d.backups()...)
 	}
 	other.holdsEach(sure)
 }
@@ -273,7 +275,7 @@ func (d *day) forget() {
 // holdsEach checks that the log of attempts has each of those with these ids once.
 func (d *day) holdsEach(ids []string) {
 	d.t.Helper()
-	d.enter("cluster", "cohort operator join-token --role worker > worker.token")
+	d.enter("tls", "cohort operator join-token --role worker > worker.token")
 	there := map[string]int{}
 	for _, a := range d.log(joinAsReader(d.ctx, d.t, d.Addrs, filepath.Join(d.Dir, "worker.token"))) {
 		there[a.ID]++
@@ -307,7 +309,7 @@ func (d *day) isHealthy() {
 func (d *day) findFaults() (faults string) {
 	d.t.Helper()
 	var found []struct{ Check, Status, Detail string }
-	if err := json.Unmarshal([]byte(d.enter("cluster", "cohort doctor", "doctor", "doctor -o json")), &found); err != nil {
+	if err := json.Unmarshal([]byte(d.enter("monitoring", "cohort doctor", "doctor", "doctor -o json")), &found); err != nil {
 		d.t.Fatal(err)
 	}
 	for _, f := range found {
@@ -381,5 +383,5 @@ func (d *day) trainOnce() {
 	if err := os.WriteFile(filepath.Join(d.Dir, "train.yaml"), []byte(text), 0o600); err != nil {
 		d.t.Fatal(err)
 	}
-	d.enter("cluster", "cohort job run train.yaml")
+	d.enter("tls", "cohort job run train.yaml")
 }

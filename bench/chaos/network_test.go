@@ -27,11 +27,11 @@ func page(name string) string {
 	return pages[slices.IndexFunc(pages, func(p docs.Page) bool { return p.Name == name })].Text
 }
 
-// recipe returns the blocks of commands in a part of the manual's page on clusters. names has pairs of what the manual
+// recipe returns the blocks of commands in a section of the manual's page on TLS. names has pairs of what the manual
 // writes and what takes its place.
 func recipe(t *testing.T, heading string, names ...string) (blocks []string) {
 	t.Helper()
-	_, text, found := strings.Cut(page("cluster"), "\n## "+heading+"\n")
+	_, text, found := strings.Cut(page("tls"), "\n## "+heading+"\n")
 	text, _, _ = strings.Cut(text, "\n##")
 	for k, part := range strings.Split(text, "\n```\n") {
 		if k%2 == 1 {
@@ -120,7 +120,7 @@ func shell(t *testing.T, dir string) (enter func(lines string)) {
 // with workers of two machines, serves, and changes a model's version.
 func TestTheManualsClusterOnSeveralMachinesWorks(t *testing.T) {
 	needProcesses(t)
-	commands := recipe(t, "On a network", "127.0.0.", subnet, ", tls: {mode: on}", "")
+	commands := recipe(t, "Start a cluster on several machines", "127.0.0.", subnet, ", tls: {mode: on}", "")
 	m, dir := newMachines(t), t.TempDir()
 	t.Setenv("PATH", filepath.Dir(m.program)+":"+os.Getenv("PATH"))
 	t.Setenv("XDG_CONFIG_HOME", dir)

@@ -9,7 +9,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Coordinator {{ $labels.instance }} does not answer"
-          description: "Of three, one may be lost. Start it again, or see \"cohort docs cluster\", \"A lost coordinator\"."
+          description: "Of three, one may be lost. Start it again, or see \"cohort docs high-availability\"."
       - alert: CohortHasNoLeader
         expr: (sum(cohort_raft_leader) or vector(0)) == 0
         for: 1m
