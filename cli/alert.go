@@ -14,7 +14,7 @@ import (
 
 func (p *program) alertCommand() *cli.Command {
 	return &cli.Command{
-		Name: "alert", Usage: "what a person must look at", HideHelp: true,
+		Name: "alert", Usage: "list, acknowledge and silence alerts", HideHelp: true,
 		Subcommands: []*cli.Command{
 			p.alertListCommand(), p.alertShowCommand(), p.alertAckCommand(), p.alertSilenceCommand(), p.alertSilencesCommand(),
 		},
@@ -25,7 +25,7 @@ func (p *program) alertCommand() *cli.Command {
 const shownEnded = 100
 
 func (p *program) alertListCommand() *cli.Command {
-	all := &cli.BoolFlag{Name: "all", Usage: fmt.Sprintf("also the last %d that are over", shownEnded)}
+	all := &cli.BoolFlag{Name: "all", Usage: fmt.Sprintf("also list the %d most recently resolved incidents", shownEnded)}
 	c := p.command("list", "", "list open incidents", clientFlags(all), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
@@ -76,7 +76,7 @@ func formatLabels(m map[string]string) string {
 }
 
 func (p *program) alertShowCommand() *cli.Command {
-	return p.command("show", "ID", "show an incident and who was told", clientFlags(), func(c *cli.Context) error {
+	return p.command("show", "ID", "show an incident and the notifications sent for it", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -115,8 +115,8 @@ func formatUTC(ms int64) string {
 }
 
 func (p *program) alertAckCommand() *cli.Command {
-	note := &cli.StringFlag{Name: "note", Usage: "`TEXT` for the others"}
-	c := p.command("ack", "ID", "say that you take care of an incident", clientFlags(note), func(c *cli.Context) error {
+	note := &cli.StringFlag{Name: "note", Usage: "`TEXT` to record with the acknowledgement"}
+	c := p.command("ack", "ID", "acknowledge an incident", clientFlags(note), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -127,6 +127,6 @@ func (p *program) alertAckCommand() *cli.Command {
 		}
 		return p.printChange(r, "acknowledged")
 	})
-	c.Description = "Nobody is reminded of it any more; that it is over is told."
+	c.Description = "An acknowledged incident sends no more reminders. Receivers are still notified when it is resolved."
 	return c
 }

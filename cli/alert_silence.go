@@ -12,14 +12,15 @@ import (
 
 func (p *program) alertSilenceCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringSliceFlag{Name: "label", Usage: "only incidents with label `NAME=VALUE`: job, run, stage, schedule, worker or model; may be repeated"},
-		&cli.BoolFlag{Name: "all", Usage: "whatever it is"},
-		&cli.StringFlag{Name: "for", Usage: "`DURATION`, such as 2h (needed)"},
-		&cli.StringFlag{Name: "reason", Usage: "`TEXT` that says why (needed)"},
-		&cli.StringFlag{Name: "end", Usage: "end the silence `ID` instead"},
+		&cli.StringSliceFlag{Name: "label", Usage: "silence only incidents with the label `NAME=VALUE`; NAME is job, run, stage, schedule, worker or model (repeatable)"},
+		&cli.BoolFlag{Name: "all", Usage: "silence all incidents"},
+		&cli.StringFlag{Name: "for", Usage: "`DURATION` of the silence, such as 2h (required)"},
+		&cli.StringFlag{Name: "reason", Usage: "`TEXT` that explains the silence (required)"},
+		&cli.StringFlag{Name: "end", Usage: "end the silence with this `ID` instead of creating a silence"},
 	)
-	c := p.command("silence", "[RULE]", "hold back the notices of incidents", flags, p.silence)
-	c.Description = "Incidents open and end all the same. One that is still open when the silence ends is told then."
+	c := p.command("silence", "[RULE]", "suppress alert notifications for a period", flags, p.silence)
+	c.Description = `A silence only suppresses notifications: incidents still open and resolve as usual. If an
+incident is still open when the silence ends, its notification is sent then.`
 	return c
 }
 
@@ -94,7 +95,7 @@ func (p *program) endSilence(c *cli.Context) error {
 }
 
 func (p *program) alertSilencesCommand() *cli.Command {
-	all := &cli.BoolFlag{Name: "all", Usage: "also those that are over"}
+	all := &cli.BoolFlag{Name: "all", Usage: "also list silences that have ended"}
 	return p.command("silences", "", "list silences", clientFlags(all), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {

@@ -13,16 +13,16 @@ import (
 func (p *program) applyCommand() *cli.Command {
 	flags := clientFlags(
 		// Without a value, since -f has none in other commands: the folder is the argument that follows.
-		&cli.BoolFlag{Name: "f", Usage: "before FOLDER, as other programs want it; may be left out"},
-		&cli.BoolFlag{Name: "dry-run", Usage: "say what would change, and change nothing"},
-		&cli.BoolFlag{Name: "prune", Usage: "delete schedules that no file has"},
+		&cli.BoolFlag{Name: "f", Usage: "has no effect; accepted so that \"apply -f FOLDER\" works as in kubectl"},
+		&cli.BoolFlag{Name: "dry-run", Usage: "show the changes without applying them"},
+		&cli.BoolFlag{Name: "prune", Usage: "delete schedules that are not defined in any of the files"},
 	)
-	c := p.command("apply", "FOLDER", "make schedules, deployments and alerts what the files of a folder say", flags, p.apply)
-	c.Description = `FOLDER has files that end in .yaml, or is one file. Each is a job file with a schedule, a
-deployment, or the section alerts of a coordinator's file; see "cohort docs gitops". All are
-checked first: a fault in one of them changes nothing.
+	c := p.command("apply", "FOLDER", "apply the schedules, deployments and alert rules defined in a directory", flags, p.apply)
+	c.Description = `FOLDER is a directory of .yaml files, or a single file. Each file contains a job with a schedule, a
+deployment, or an alerts section. See "cohort docs gitops". All files are validated first. If
+any file has an error, nothing is changed.
 
-Exit code of --dry-run: 0 nothing would change, 1 something would, 255 error.`
+Exit codes with --dry-run: 0 no changes, 1 changes are pending, 255 error.`
 	return c
 }
 

@@ -17,7 +17,7 @@ import (
 
 func (p *program) auditCommand() *cli.Command {
 	return &cli.Command{
-		Name: "audit", Usage: "who changed what, and who read students' data", HideHelp: true,
+		Name: "audit", Usage: "read, verify and export the audit trail", HideHelp: true,
 		Subcommands: []*cli.Command{p.auditTailCommand(), p.auditVerifyCommand(), p.auditExportCommand()},
 	}
 }
@@ -53,8 +53,8 @@ func (p *program) auditTrails(c *cli.Context) ([]auditTrail, error) {
 }
 
 func (p *program) auditVerifyCommand() *cli.Command {
-	since := &cli.StringFlag{Name: "since", Usage: "accept that lines from before the last `DURATION`, such as 24h, are missing"}
-	c := p.command("verify", "", "check that no line of the audit trails was changed or removed", clientFlags(since), func(c *cli.Context) error {
+	since := &cli.StringFlag{Name: "since", Usage: "ignore missing records that are older than this `DURATION`, such as 24h"}
+	c := p.command("verify", "", "check that no audit record was modified or removed", clientFlags(since), func(c *cli.Context) error {
 		after, err := sinceFlag(c)
 		if err != nil {
 			return err
@@ -74,9 +74,11 @@ func (p *program) auditVerifyCommand() *cli.Command {
 		}
 		return p.printChecks(checks)
 	})
-	c.Description = `Each line holds the hash of the one before, and the cluster knows each
-coordinator's last line of a minute ago. Exit code 1: a trail is not whole.
---since is for files that were moved away, and disks that were lost, before.`
+	c.Description = `Each audit record contains the hash of the previous record. The cluster also stores each
+coordinator's latest record as of a minute ago, so a truncated trail is detected. Use --since if
+you archived old audit files or a coordinator lost its disk.
+
+Exit code 1 means that an audit trail failed verification.`
 	return c
 }
 
@@ -127,7 +129,7 @@ func auditFaultText(f wire.AuditFault) string {
 }
 
 func (p *program) auditExportCommand() *cli.Command {
-	to := &cli.StringFlag{Name: "to", Usage: "`FILE` to write (needed)"}
+	to := &cli.StringFlag{Name: "to", Usage: "output `FILE` (required)"}
 	c := p.command("export", "", "write the audit trails of all coordinators to a file", clientFlags(to), func(c *cli.Context) error {
 		path := c.String("to")
 		if path == "" {
@@ -159,7 +161,7 @@ func (p *program) auditExportCommand() *cli.Command {
 		}
 		return nil
 	})
-	c.Description = "One JSON object a line, as the coordinators have them: one coordinator after the other."
+	c.Description = "The file has one JSON object per line. The records are grouped by coordinator."
 	return c
 }
 

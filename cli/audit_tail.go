@@ -25,13 +25,14 @@ const (
 
 func (p *program) auditTailCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on with new lines until Ctrl-C"},
-		&cli.StringFlag{Name: "student", Usage: "only what is about the student with this `ID`"},
-		&cli.StringFlag{Name: "since", Usage: fmt.Sprintf("all of the last `DURATION`, such as 24h (default: the last %d lines)", tailLines)},
+		&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing new lines as they arrive"},
+		&cli.StringFlag{Name: "student", Usage: "show only records about the student with this `ID`"},
+		&cli.StringFlag{Name: "since", Usage: fmt.Sprintf("show all records from the last `DURATION`, such as 24h (default: the last %d records)", tailLines)},
 	)
-	c := p.command("tail", "", "print who changed what, and who read students' data", flags, p.auditTail)
-	c.Description = `Of all coordinators, by time. A change is printed once, though each has it. The
-trail has hashes of students' ids: the coordinators hash the one of --student.`
+	c := p.command("tail", "", "print recent changes and reads of student data", flags, p.auditTail)
+	c.Description = `Merges the audit trails of all coordinators in time order. Every coordinator records each
+change, but the change is printed only once. The trail stores hashes of student IDs; pass the
+plain ID to --student, and the coordinators hash it.`
 	return c
 }
 

@@ -18,26 +18,26 @@ import (
 
 func (p *program) benchCommand() *cli.Command {
 	return &cli.Command{
-		Name: "bench", Usage: "how fast this machine trains, beside its own limits", HideHelp: true,
+		Name: "bench", Usage: "run performance benchmarks on this machine", HideHelp: true,
 		Subcommands: []*cli.Command{p.benchKernelsCommand(), p.benchTrainCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchServeCommand(), p.benchSecureCommand(), p.benchPeersCommand()},
 	}
 }
 
-const benchFormat = `Prints a line for each repetition in Go's benchmark format (benchstat reads it);
-with -o json one object of medians and ranges. Peak and memory bandwidth are
-this run's own.`
+const benchFormat = `Prints one line per repetition in Go's benchmark format, which benchstat can read. With -o json,
+prints one object with medians and ranges. The machine's peak compute rate and memory bandwidth
+are measured in the same run.`
 
 func benchFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
-		&cli.IntFlag{Name: "count", Value: 5, Usage: "`N` repetitions, interleaved"},
-		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "`N` threads"},
+		&cli.IntFlag{Name: "count", Value: 5, Usage: "run `N` repetitions of each benchmark, interleaved"},
+		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads"},
 	)
 }
 
 func gpuFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.BoolFlag{Name: "gpu", Usage: "on the first GPU (of a binary that make build-gpu made)"},
-		&cli.BoolFlag{Name: "bf16", Usage: "products of kind dkt in bf16 (train.precision: bf16)"},
+		&cli.BoolFlag{Name: "gpu", Usage: "run on the first GPU (requires a binary built with \"make build-gpu\")"},
+		&cli.BoolFlag{Name: "bf16", Usage: "use bf16 for the matrix multiplications of dkt models (train.precision: bf16)"},
 	}
 }
 
@@ -47,11 +47,11 @@ func onOf(c *cli.Context) bench.On {
 }
 
 func hiddenFlag() cli.Flag {
-	return &cli.StringFlag{Name: "hidden", Value: "100,200,256", Usage: "`SIZES` of the LSTM, with commas"}
+	return &cli.StringFlag{Name: "hidden", Value: "100,200,256", Usage: "comma-separated hidden `SIZES` of the model"}
 }
 
 func kindFlag() cli.Flag {
-	return &cli.StringFlag{Name: "kind", Value: jobfile.DKT, Usage: "`KIND` of the model (model.kind): dkt, or rekt, which has 32 units unless --hidden says otherwise"}
+	return &cli.StringFlag{Name: "kind", Value: jobfile.DKT, Usage: "`KIND` of model, dkt or rekt; for rekt, --hidden defaults to 32"}
 }
 
 // rektItems is how many items a simulated model of kind rekt has.
@@ -84,8 +84,8 @@ func benchLoads(c *cli.Context, of ...func(hidden int) bench.Load) ([]bench.Load
 }
 
 func (p *program) benchKernelsCommand() *cli.Command {
-	c := p.command("kernels", "", "the phases of a training step, each kernel path", benchFlags(append(gpuFlags(), kindFlag(), hiddenFlag(), &cli.StringFlag{Name: "batch", Value: "64", Usage: "`SIZES` of a batch, with commas"})...), p.benchKernels)
-	c.Description = "Dense batches of sequences of 200 steps on 124 skills.\n" + benchFormat
+	c := p.command("kernels", "", "benchmark each phase of a training step with each kernel implementation", benchFlags(append(gpuFlags(), kindFlag(), hiddenFlag(), &cli.StringFlag{Name: "batch", Value: "64", Usage: "comma-separated batch `SIZES`"})...), p.benchKernels)
+	c.Description = "Uses dense batches of 200-step sequences with 124 skills.\n\n" + benchFormat
 	return c
 }
 
@@ -118,13 +118,13 @@ func (p *program) benchKernels(c *cli.Context) error {
 
 func (p *program) benchTrainCommand() *cli.Command {
 	flags := benchFlags(append(append(logFlags(), gpuFlags()...), kindFlag(), hiddenFlag(),
-		&cli.IntFlag{Name: "skills", Value: 124, Usage: "`N` skills of the simulated epochs"},
-		&cli.BoolFlag{Name: "direct", Usage: "the table itself is trained (model.embed: direct)"},
-		&cli.BoolFlag{Name: "lazy", Usage: "lazy Adam (train.lazy)"},
-		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "`N` sequences of a simulated epoch"},
+		&cli.IntFlag{Name: "skills", Value: 124, Usage: "simulate `N` skills"},
+		&cli.BoolFlag{Name: "direct", Usage: "train the input table directly, without an embedding layer (model.embed: direct)"},
+		&cli.BoolFlag{Name: "lazy", Usage: "use lazy Adam (train.lazy)"},
+		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "use `N` sequences per simulated epoch"},
 	)...)
-	c := p.command("train", "", "an epoch of training, with optimiser and validation", flags, p.benchTrain)
-	c.Description = "Epochs of dense and of ragged sequences, and where their time goes.\n" + benchFormat
+	c := p.command("train", "", "benchmark a training epoch, including the optimizer and validation", flags, p.benchTrain)
+	c.Description = "Trains on dense and on ragged (variable-length) sequences, and reports where the time is spent.\n\n" + benchFormat
 	return c
 }
 
@@ -176,9 +176,9 @@ func (p *program) benchTrain(c *cli.Context) error {
 
 func logFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "events", Usage: "an epoch of this event log, a CSV `FILE` with the ASSISTments columns"},
-		&cli.StringFlag{Name: "split", Usage: "`FILE:COLUMN` with each student's fold (default: by student)"},
-		&cli.IntFlag{Name: "fold", Value: 1, Usage: "fold `N` tests, the next of five validates"},
+		&cli.StringFlag{Name: "events", Usage: "also benchmark an epoch of this event log, a CSV `FILE` with the ASSISTments columns"},
+		&cli.StringFlag{Name: "split", Usage: "read each student's fold from `FILE:COLUMN` (default: split by student)"},
+		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` of 5 for testing, and the next fold for validation"},
 	}
 }
 
@@ -194,12 +194,12 @@ func logOf(c *cli.Context) bench.Log {
 func (p *program) benchDataCommand() *cli.Command {
 	d := simulate.DefaultConfig()
 	flags := benchFlags(
-		&cli.IntFlag{Name: "students", Value: d.Students, Usage: "`N` learners"},
-		&cli.IntFlag{Name: "skills", Value: d.Skills, Usage: "`N` skills"},
-		&cli.IntFlag{Name: "answers", Value: d.Answers, Usage: "`N` answers a learner, on average"},
-		&cli.Int64Flag{Name: "rows", Usage: "`N` rows of the log, from as many learners as that takes", DefaultText: "those of --students"},
+		&cli.IntFlag{Name: "students", Value: d.Students, Usage: "simulate `N` students"},
+		&cli.IntFlag{Name: "skills", Value: d.Skills, Usage: "simulate `N` skills"},
+		&cli.IntFlag{Name: "answers", Value: d.Answers, Usage: "simulate an average of `N` answers per student"},
+		&cli.Int64Flag{Name: "rows", Usage: "generate `N` rows, simulating as many students as needed", DefaultText: "determined by --students"},
 	)
-	c := p.command("data", "", "an event log's way to the workers: CSV, Parquet, shards", flags, p.benchData)
+	c := p.command("data", "", "benchmark the data pipeline from CSV through Parquet to shards", flags, p.benchData)
 	c.Description = benchFormat
 	return c
 }

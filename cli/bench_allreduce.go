@@ -8,13 +8,15 @@ import (
 
 func (p *program) benchAllreduceCommand() *cli.Command {
 	flags := benchFlags(append(logFlags(),
-		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "`SIZE` of the LSTM"},
-		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "`N` sequences of an epoch without an event log"},
+		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the LSTM"},
+		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "use `N` sequences per epoch if --events is not set"},
 	)...)
-	c := p.command("allreduce", "", "exact sums over members, beside a bare exchange and a member alone", flags, p.benchAllreduce)
-	c.Description = `Vectors of 1 MB, like a step's gradients, are summed over 2, 4 and 8 members on
-loopback; by turns as many members exchange as many bytes and do nothing else. Then
-two members with half of the threads each share an epoch that one trains with all.
+	c := p.command("allreduce", "", "benchmark all-reduce and data-parallel training", flags, p.benchAllreduce)
+	c.Description = `Sums 1 MB vectors, about the size of one step's gradients, across 2, 4 and 8 workers over
+loopback. The baseline exchanges the same number of bytes without summing. The benchmark then
+compares an epoch on two workers, each with half of the threads, to an epoch on one worker with
+all threads.
+
 ` + benchFormat
 	return c
 }

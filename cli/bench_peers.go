@@ -16,21 +16,22 @@ import (
 
 func (p *program) benchPeersCommand() *cli.Command {
 	flags := []cli.Flag{
-		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`FOLDER` with dkt.py and the compiled onednn"},
-		&cli.StringFlag{Name: "python", Value: "python3", Usage: "`PROGRAM` that has PyTorch"},
-		&cli.StringFlag{Name: "events", Usage: "event log, a CSV `FILE` with the ASSISTments columns (default: simulated learners)"},
-		&cli.StringFlag{Name: "split", Usage: "`FILE:COLUMN` with each student's fold (default: by student)"},
-		&cli.IntFlag{Name: "fold", Value: 1, Usage: "fold `N` tests, the next of five validates"},
-		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "`N` units of the LSTM"},
-		&cli.IntFlag{Name: "count", Value: 5, Usage: "`N` rounds, everybody in turn"},
-		&cli.IntFlag{Name: "batch", Value: 64, Usage: "`N` sequences a step"},
-		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "`N` threads each"},
+		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`DIR` that contains dkt.py and the compiled onednn program"},
+		&cli.StringFlag{Name: "python", Value: "python3", Usage: "Python `PROGRAM` that has PyTorch installed"},
+		&cli.StringFlag{Name: "events", Usage: "event log, a CSV `FILE` with the ASSISTments columns (default: simulated students)"},
+		&cli.StringFlag{Name: "split", Usage: "read each student's fold from `FILE:COLUMN` (default: split by student)"},
+		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` of 5 for testing, and the next fold for validation"},
+		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the LSTM"},
+		&cli.IntFlag{Name: "count", Value: 5, Usage: "run `N` rounds; each implementation runs once per round"},
+		&cli.IntFlag{Name: "batch", Value: 64, Usage: "batch `SIZE`, in sequences"},
+		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each implementation"},
 	}
 	flags = append(flags, gpuFlags()...)
-	c := p.command("peers", "", "race PyTorch and oneDNN on the same batches", flags, p.benchPeers)
-	c.Description = `From the same weights, over the same batches: a dense step (64 sequences of 200),
-forward and backward, and an epoch with loading, optimiser and validation. The
-losses must agree. ` + "`make bench-peers`" + ` installs and compiles what it needs.`
+	c := p.command("peers", "", "compare training speed with PyTorch and oneDNN", flags, p.benchPeers)
+	c.Description = `Every implementation starts from the same weights and trains on the same batches, and the losses
+must agree. The benchmark times the forward and backward pass of a dense batch (64 sequences of
+200 steps), and a full epoch with data loading, the optimizer and validation. Run
+"make bench-peers" to install and compile the other implementations.`
 	return c
 }
 

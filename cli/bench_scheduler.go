@@ -8,13 +8,15 @@ import (
 
 func (p *program) benchSchedulerCommand() *cli.Command {
 	flags := benchFlags(
-		&cli.IntFlag{Name: "stages", Value: 10_000, Usage: "`N` stages of a graph"},
-		&cli.IntFlag{Name: "submits", Value: 20, Usage: "`N` training jobs submitted one after another"},
+		&cli.IntFlag{Name: "stages", Value: 10_000, Usage: "create graphs of `N` stages"},
+		&cli.IntFlag{Name: "submits", Value: 20, Usage: "submit `N` training jobs, one after another"},
 	)
-	c := p.command("scheduler", "", "graphs of many stages, and from submit to the first training step", flags, p.benchScheduler)
-	c.Description = `A coordinator that syncs its log and two workers in this process. A wide graph is
-joined by one stage, a deep one is of 100 chains; while they run, lists and status
-are asked for and timed. Submits are of a pipeline whose data is staged already.
+	c := p.command("scheduler", "", "benchmark the scheduler with large job graphs, and measure job startup time", flags, p.benchScheduler)
+	c.Description = `Runs one coordinator, which syncs its log to disk, and two workers in this process. The wide
+graph has parallel stages that end in one final stage. The deep graph has 100 chains of stages.
+List and status requests are timed while the graphs run. Startup time runs from submission to
+the first training step, for a pipeline whose data is already staged.
+
 ` + benchFormat
 	return c
 }

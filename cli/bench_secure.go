@@ -7,12 +7,13 @@ import (
 )
 
 func (p *program) benchSecureCommand() *cli.Command {
-	flags := benchFlags(&cli.IntFlag{Name: "students", Value: 2000, Usage: "`N` learners whose log is trained on"})
-	c := p.command("secure", "", "what it costs to encrypt disks and connections", flags, p.benchSecure)
-	c.Description = `Two clusters in this process, one with at_rest and TLS and one without, do the same in
-turn: training jobs from the log to the result, sums over two workers (over loopback, and as
-fast as 1 Gbit/s carries them), predictions, attempts that are committed and answered by a
-model, and blobs. Each line has the time with encryption, and its ratio to that without.
+	flags := benchFlags(&cli.IntFlag{Name: "students", Value: 2000, Usage: "train on `N` simulated students"})
+	c := p.command("secure", "", "measure the overhead of TLS and encryption at rest", flags, p.benchSecure)
+	c.Description = `Runs two clusters in this process, one with TLS and encryption at rest and one without. Both run
+the same workloads: complete training jobs, all-reduce between two workers (over loopback and
+limited to 1 Gbit/s), predictions, recorded attempts, and blob transfers. Each line shows the
+time with encryption and its ratio to the time without.
+
 ` + benchFormat
 	return c
 }

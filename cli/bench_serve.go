@@ -16,24 +16,28 @@ import (
 
 func (p *program) benchServeCommand() *cli.Command {
 	flags := benchFlags(
-		&cli.StringFlag{Name: "kind", Value: jobfile.DKT, Usage: "`KIND` of the model: dkt or rekt"},
-		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "`SIZE` of the LSTM; of rekt 32"},
-		&cli.IntFlag{Name: "skills", Value: 136, Usage: "`N` skills, all predicted"},
-		&cli.IntFlag{Name: "length", Value: 100, Usage: "`N` answers of a sequence, one a request"},
-		&cli.IntFlag{Name: "clients", Value: 16, Usage: "`N` of the closed loop"},
-		&cli.Float64Flag{Name: "rate", Value: 1000, Usage: "`N` requests a second of the open loop"},
-		&cli.DurationFlag{Name: "time", Value: 2 * time.Second, Usage: "`DURATION` of a repetition"},
-		&cli.BoolFlag{Name: "known", Usage: "students begin with their answers in the data of the gateway's model"},
-		&cli.StringFlag{Name: "only", Usage: "`REGEXP` that the names of the scenarios to run match, such as 'student|next'"},
+		&cli.StringFlag{Name: "kind", Value: jobfile.DKT, Usage: "`KIND` of model: dkt or rekt"},
+		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the model; for rekt, the default is 32"},
+		&cli.IntFlag{Name: "skills", Value: 136, Usage: "predict `N` skills per request"},
+		&cli.IntFlag{Name: "length", Value: 100, Usage: "use sequences of `N` answers, one sequence per request"},
+		&cli.IntFlag{Name: "clients", Value: 16, Usage: "use `N` concurrent clients in the closed-loop scenarios"},
+		&cli.Float64Flag{Name: "rate", Value: 1000, Usage: "send `N` requests per second in the open-loop scenarios"},
+		&cli.DurationFlag{Name: "time", Value: 2 * time.Second, Usage: "`DURATION` of each repetition"},
+		&cli.BoolFlag{Name: "known", Usage: "start each student with a history from the model's training data"},
+		&cli.StringFlag{Name: "only", Usage: "run only the scenarios whose names match `REGEXP`, such as 'student|next'"},
 	)
-	c := p.command("serve", "", "a replica's latency and rate on loopback, beside its bare model", flags, p.benchServe)
-	c.Description = `One replica in this process answers POST /invocations, which this process asks as
-well. In the closed loop each client asks again when it is answered; in the open
-loop requests come at a rate, and time counts from when each was due. A step is one
-more answer of a student; attempts are the same through the gateway, and durable.
-student and next read where students stand, who have up to three sequences of answers:
-alone, and beside as many attempts. A ping asks for nothing: no request can be quicker
-on this machine. cpu_us is the processor time of the whole process for a request.
+	c := p.command("serve", "", "benchmark serving latency and throughput", flags, p.benchServe)
+	c.Description = `Starts one model replica in this process and sends it POST /invocations requests over loopback.
+The model is also timed without HTTP, as a baseline. In closed-loop scenarios, each client waits
+for a response before it sends the next request. In open-loop scenarios, requests are sent at a
+fixed rate, and latency is measured from the time each request was due.
+
+The "steps" scenarios add one answer to a student's history. The "attempts" scenarios do the same
+through the gateway, which stores the answer durably. The "student" and "next" scenarios read
+the knowledge state of students with up to three sequences of answers, with and without
+concurrent attempts. The "ping" scenario sends empty requests, and shows the minimum latency on
+this machine. cpu_us is the CPU time of the whole process per request.
+
 ` + benchFormat
 	return c
 }

@@ -161,15 +161,15 @@ func (p *program) commandWithFormats(
 
 func commonFlags(formats []string) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: formats[0], Usage: "`FORMAT` of data on stdout: " + strings.Join(formats, " or ")},
-		&cli.BoolFlag{Name: "no-color", Usage: "no colours (also NO_COLOR)"},
-		&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "no talk on stderr; lists give ids only"},
+		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: formats[0], Usage: "output `FORMAT`: " + strings.Join(formats, " or ")},
+		&cli.BoolFlag{Name: "no-color", Usage: "disable colored output (or set NO_COLOR)"},
+		&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "suppress messages on stderr; list commands print only IDs"},
 	}
 }
 
 // clientFlags are those of commands that talk to a cluster.
 func clientFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
-		&cli.StringFlag{Name: "addr", Value: defaultAddr, Usage: "`URL` of a coordinator, or a list with commas"},
-		&cli.StringFlag{Name: "token-file", Usage: "`FILE` of a token (also COHORT_TOKEN)"})
+		&cli.StringFlag{Name: "addr", Value: defaultAddr, Usage: "coordinator `URL`, or several URLs separated by commas"},
+		&cli.StringFlag{Name: "token-file", Usage: "read the API token from `FILE` (or set COHORT_TOKEN)"})
 }

@@ -17,7 +17,7 @@ import (
 var completionScripts embed.FS
 
 func (p *program) completionCommand() *cli.Command {
-	c := p.command("completion", "[SHELL]", "print what completes commands and flags in bash, zsh or fish", nil, func(c *cli.Context) error {
+	c := p.command("completion", "[SHELL]", "print a shell completion script for bash, zsh or fish", nil, func(c *cli.Context) error {
 		shell := cmp.Or(c.Args().First(), "bash")
 		script, err := completionScripts.ReadFile("completion." + shell)
 		if err != nil {
@@ -26,9 +26,7 @@ func (p *program) completionCommand() *cli.Command {
 		p.printf("%s", script)
 		return nil
 	})
-	c.Description = "For ~/.bashrc: cohort completion >> ~/.bashrc\n" +
-		"For zsh:       cohort completion zsh >> ~/.zshrc\n" +
-		"For fish:      cohort completion fish > ~/.config/fish/completions/cohort.fish"
+	c.Description = "SHELL is bash (the default), zsh or fish."
 	return c
 }
 

@@ -17,14 +17,15 @@ import (
 
 func (p *program) coordinatorCommand() *cli.Command {
 	c := p.command("coordinator", "", "run a coordinator", nodeFlags(), p.coordinator)
-	c.Description = "FILE is YAML; \"cohort job init coordinator\" prints one. SIGTERM or Ctrl-C ends it in order."
+	c.Description = `The configuration file is YAML. "cohort job init coordinator" prints a template. SIGTERM or
+Ctrl-C shuts the coordinator down gracefully.`
 	return c
 }
 
 func nodeFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "config", Usage: "`FILE` of the node (needed)"},
-		&cli.StringFlag{Name: "node-id", Usage: "`ID` of the node, in place of that in its file"},
+		&cli.StringFlag{Name: "config", Usage: "configuration `FILE` (required)"},
+		&cli.StringFlag{Name: "node-id", Usage: "node `ID`; overrides the id in the configuration file"},
 		logFlag("info"), logFormatFlag(),
 	}
 }

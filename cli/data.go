@@ -10,7 +10,7 @@ import (
 
 func (p *program) dataCommand() *cli.Command {
 	return &cli.Command{
-		Name: "data", Usage: "event logs in the lake, and simulated ones", HideHelp: true,
+		Name: "data", Usage: "import, inspect and simulate datasets", HideHelp: true,
 		Subcommands: []*cli.Command{p.dataImportCommand(), p.dataListCommand(), p.dataShowCommand(), p.dataDeleteCommand(), p.dataSimulateCommand()},
 	}
 }

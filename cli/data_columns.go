@@ -21,12 +21,12 @@ import (
 func columnFlags() []cli.Flag {
 	d := settings.DefaultColumns()
 	return []cli.Flag{
-		&cli.StringFlag{Name: "preset", Usage: "`NAME` of a public dataset, whose columns are known: cohort docs datasets"},
-		&cli.StringFlag{Name: "student", Value: d.Student, Usage: "`COLUMN` of the student; it and the others are found by usual names, too"},
-		&cli.StringFlag{Name: "item", Value: d.Item, Usage: "`COLUMN` of the item"},
-		&cli.StringFlag{Name: "skill", Value: d.Skill, Usage: "`COLUMN` of the skill"},
-		&cli.StringFlag{Name: "correct", Value: d.Correct.Column, Usage: "`COLUMN` that says whether the answer is right"},
-		&cli.StringFlag{Name: "time", Value: d.Time, Usage: "`COLUMN` that orders a student's answers"},
+		&cli.StringFlag{Name: "preset", Usage: "use the column mapping of the public dataset `NAME`; see \"cohort docs datasets\""},
+		&cli.StringFlag{Name: "student", Value: d.Student, Usage: "`COLUMN` with the student ID; columns with common names are detected automatically"},
+		&cli.StringFlag{Name: "item", Value: d.Item, Usage: "`COLUMN` with the item (question) ID"},
+		&cli.StringFlag{Name: "skill", Value: d.Skill, Usage: "`COLUMN` with the skill"},
+		&cli.StringFlag{Name: "correct", Value: d.Correct.Column, Usage: "`COLUMN` that indicates whether the answer is correct"},
+		&cli.StringFlag{Name: "time", Value: d.Time, Usage: "`COLUMN` with the time or order of the answer"},
 	}
 }
 

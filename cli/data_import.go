@@ -14,15 +14,15 @@ import (
 
 func (p *program) dataImportCommand() *cli.Command {
 	flags := append(columnFlags(),
-		&cli.StringFlag{Name: "name", Usage: "`NAME` of the dataset (default: the file's)"},
+		&cli.StringFlag{Name: "name", Usage: "`NAME` of the dataset (default: the file name)"},
 		setFlag(),
-		&cli.StringFlag{Name: "mask-key", Usage: "key that masks student ids: `env:NAME`, file:PATH or vault:PATH#FIELD, read by the worker"},
+		&cli.StringFlag{Name: "mask-key", Usage: "secret `KEY` that masks student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD; the worker reads it"},
 	)
-	c := p.command("import", "FILE", "import an event log into the lake", clientFlags(flags...), p.dataImport)
-	c.Description = `FILE is text separated by commas, semicolons or tabs, JSON lines, Parquet or
-Excel, compressed or not, or a folder of such files. Its form is recognised,
-and its columns by their names. The job that imports it is followed; what it
-has read is said, with the section data for a job file.`
+	c := p.command("import", "FILE", "import an event log as a dataset", clientFlags(flags...), p.dataImport)
+	c.Description = `FILE is a CSV (separated by commas, semicolons or tabs), JSON Lines, Parquet or Excel file,
+optionally compressed, or a directory of such files. The format is detected automatically, and
+columns are recognized by their names. The command waits for the import job. It then prints a
+summary and a data section that you can paste into a job file.`
 	return c
 }
 

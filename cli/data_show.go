@@ -38,9 +38,11 @@ func (p *program) dataShowCommand() *cli.Command {
 		}
 		return errors.Join(p.printTable("KEY | VALUE", datasetRows(d)), p.printCounts(d), p.printLineage(d.Lineage))
 	})
-	c.Description = `Says where the dataset came from, how its columns were read, what was left out, how
-many answers are right by month and by skill, and which jobs used it. An answer
-under several skills has an event for each.`
+	c.Description = `DATASET is an ID from "cohort data list", or an ID prefix.
+
+Shows the dataset's source, its column mapping, the rows that were left out, the fraction of
+correct answers by month and by skill, and the jobs that used it. An answer with several skills
+counts as one event per skill.`
 	return c
 }
 

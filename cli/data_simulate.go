@@ -16,13 +16,14 @@ import (
 func (p *program) dataSimulateCommand() *cli.Command {
 	d := simulate.DefaultConfig()
 	flags := []cli.Flag{
-		&cli.IntFlag{Name: "students", Value: d.Students, Usage: "`N` learners"},
-		&cli.IntFlag{Name: "skills", Value: d.Skills, Usage: "`N` skills"},
-		&cli.IntFlag{Name: "answers", Value: d.Answers, Usage: "`N` answers a learner, on average"},
-		&cli.UintFlag{Name: "seed", Value: uint(d.Seed), Usage: "`SEED`; the same one gives the same file"},
+		&cli.IntFlag{Name: "students", Value: d.Students, Usage: "simulate `N` students"},
+		&cli.IntFlag{Name: "skills", Value: d.Skills, Usage: "simulate `N` skills"},
+		&cli.IntFlag{Name: "answers", Value: d.Answers, Usage: "simulate an average of `N` answers per student"},
+		&cli.UintFlag{Name: "seed", Value: uint(d.Seed), Usage: "random `SEED`; the same seed produces the same file"},
 	}
-	c := p.command("simulate", "[FILE]", "write an event log of simulated learners", flags, p.dataSimulate)
-	c.Description = "Without FILE, or with -, the CSV goes to standard output. A name ending in .gz is compressed."
+	c := p.command("simulate", "[FILE]", "generate an event log of simulated students", flags, p.dataSimulate)
+	c.Description = `If FILE is omitted or is "-", the CSV is written to standard output. If FILE ends in .gz, it is
+compressed.`
 	return c
 }
 

@@ -32,53 +32,52 @@ const demoName = "demo"
 
 func (p *program) demoCommand() *cli.Command {
 	flags := append(clusterFlags(),
-		&cli.StringFlag{Name: "events", Usage: "CSV `FILE` of answers, gzip or not (default: simulated learners)"},
-		&cli.StringFlag{Name: "split", Usage: "`FILE:COLUMN` with each student's fold (default: by student, 20 % test, 20 % valid)"},
-		&cli.IntFlag{Name: "fold", Value: 1, Usage: "fold `N` tests, the next of --folds validates; without --split the seed of the shares"},
-		&cli.IntFlag{Name: "folds", Value: 5, Usage: "`N` folds of --split"},
-		&cli.IntFlag{Name: "epochs", Usage: "at most `N` epochs"},
-		&cli.IntFlag{Name: "shards", Value: 16, Usage: "`N` shards; moves no bit"},
-		&cli.StringFlag{Name: "inputs", Usage: "`NAMES` that the model takes beside skill and answer: difficulty, elapsed"},
-		&cli.UintFlag{Name: "seed", Value: 42, Usage: "`SEED` of the model"},
-		&cli.StringFlag{Name: "data-dir", Usage: "`FOLDER` to keep (default: one that is removed at the end)"},
-		&cli.StringFlag{Name: "http", Value: "127.0.0.1:0", Usage: "`HOST:PORT` of the API and the gateway; port 0 is a free one"},
-		&cli.BoolFlag{Name: "once", Usage: "end after the answers, also in a terminal"},
-		&cli.BoolFlag{Name: "stay", Usage: "serve until Ctrl-C or SIGTERM, also without a terminal"},
+		&cli.StringFlag{Name: "events", Usage: "train on this CSV `FILE` of answers, optionally gzipped (default: simulated students)"},
+		&cli.StringFlag{Name: "split", Usage: "read each student's fold from `FILE:COLUMN` (default: split by student, 20 % test and 20 % validation)"},
+		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` for testing and the next fold for validation; without --split, N seeds the random split"},
+		&cli.IntFlag{Name: "folds", Value: 5, Usage: "the --split file has `N` folds"},
+		&cli.IntFlag{Name: "epochs", Usage: "train for at most `N` epochs"},
+		&cli.IntFlag{Name: "shards", Value: 16, Usage: "store the data in `N` shards; does not affect the trained weights"},
+		&cli.StringFlag{Name: "inputs", Usage: "comma-separated `NAMES` of additional model inputs: difficulty, elapsed"},
+		&cli.UintFlag{Name: "seed", Value: 42, Usage: "random `SEED` for training"},
+		&cli.StringFlag{Name: "data-dir", Usage: "keep the cluster's data in `DIR` (default: a temporary directory that is removed on exit)"},
+		&cli.StringFlag{Name: "http", Value: "127.0.0.1:0", Usage: "`HOST:PORT` for the API and the gateway; port 0 picks a free port"},
+		&cli.BoolFlag{Name: "once", Usage: "exit after the example requests, even in a terminal"},
+		&cli.BoolFlag{Name: "stay", Usage: "keep serving until Ctrl-C or SIGTERM, even without a terminal"},
 		setFlag(),
 		logFlag("error"), logFormatFlag(),
 	)
-	c := p.command("demo", "", "a cluster in one process turns an event log into a model that answers requests", append(flags, columnFlags()...), p.demo)
-	c.Description = `Starts a coordinator and workers on loopback and hands them one pipeline over the
-API: extract, validate, features, shard, a small study (tune), training, folds of a
-cross-validation, evaluation, registration, and the deployment of what passes its
-gates. Prints the model beside two baselines on held-out students, asks the gateway
-two requests and prints them, as curl, with their answers.
+	c := p.command("demo", "", "train, deploy and query a model on a temporary local cluster", append(flags, columnFlags()...), p.demo)
+	c.Description = `Starts a coordinator and workers on loopback, and runs one pipeline: extraction, validation,
+features, sharding, a small hyperparameter search, training, cross-validation, evaluation and
+registration. The model is deployed if it passes its gates. The demo compares the model with two
+baselines on held-out students. It then sends two example requests, and prints them as curl
+commands with their responses. At the start, it estimates its run time from the size of the log
+and a short speed test.
 
-In a terminal the cluster then stays up until Ctrl-C, for an hour at most, and a
-browser shows it at the address that is printed; without one, with --once, -q or
--o json, and where CI is set, it ends. Standard input, output and error
-must all be the terminal. A container run with -t but not -i looks the same: there the
-hour ends it, or --once. --stay serves without end, wherever it runs. A closed
-terminal or pipe ends it as Ctrl-C does.
+In a terminal, the cluster then keeps running until you press Ctrl-C, for at most an hour. You
+can open the web UI at the printed address. The demo exits instead if you pass --once, -q or -o
+json, if the CI environment variable is set, or if standard input, output or error is not a
+terminal. A container started with -t but without -i counts as a terminal, so pass --once there.
+With --stay, the demo always keeps serving, with no time limit. Closing the terminal or the
+output pipe stops the demo.
 
-It first says how long it will take, from the size of the log and a moment of
-training on this machine.
+On simulated students, the gates require an AUC of 0.75, an accuracy of 0.70, and an AUC 1 %
+above the baseline. With --events, the model only has to beat the per-skill mean by 1 %, and the
+hyperparameter search and cross-validation are skipped. To enable them, pass --set
+gates.auc=0.75, --set tune.trials=4 and --set cross_validate.folds=3. The column flags default
+to the columns of the ASSISTments 2009 dataset.
 
-Simulated learners are held to AUC 0.75, accuracy 0.70 and 1 % above the
-baseline. With --events the model need only be 1 % above the per-skill
-mean, and there are no study and no folds; --set gates.auc=0.75, --set tune.trials=4
-and --set cross_validate.folds=3 bring them back.
+The demo trains a rekt model, with or without an item column. It trains a dkt model instead if
+you pass --inputs, or if you set train.gpu or a key that only dkt has, such as model.layers. Use
+--set model.kind=KIND to choose explicitly.
 
-The model is of kind rekt, with or without an item column. With --inputs, or where
---set names train.gpu or what only DKT has, such as model.layers, it is of kind dkt,
-unless --set names model.kind.
+With --data-dir, a later run reuses the stages whose inputs have not changed, and compares its
+model with the version that is in production in that directory.
 
-With --data-dir, what has not changed since the last time is not run again, and a
-model is compared with the one that is in production there. The columns default to
-those of the ASSISTments 2009 log.
-
-Exit code: 0 answered, also where Ctrl-C ended it after that, or no better than what
-is in production; 3 refused by a gate; 129 the terminal was closed; 141 the pipe.`
+Exit codes: 0 a model was served (even if you then pressed Ctrl-C, or the new model did not beat
+the production version), 3 a gate rejected the model, 129 the terminal was closed, 141 the
+output pipe was closed.`
 	return c
 }
 

@@ -13,7 +13,7 @@ import (
 
 func (p *program) deployCommand() *cli.Command {
 	return &cli.Command{
-		Name: "deploy", Usage: "models that serve: replicas and traffic", HideHelp: true,
+		Name: "deploy", Usage: "deploy models and manage their traffic", HideHelp: true,
 		Subcommands: []*cli.Command{
 			p.deployListCommand(), p.deployStatusCommand(), p.deployStartCommand(),
 			p.deployPromoteCommand(), p.deployRollbackCommand(), p.deployStopCommand(),
@@ -22,7 +22,7 @@ func (p *program) deployCommand() *cli.Command {
 }
 
 func deployCheckFlag() cli.Flag {
-	return &cli.UintFlag{Name: "check-index", Usage: "refuse when the deployment's modify_index is not `N` any more"}
+	return &cli.UintFlag{Name: "check-index", Usage: "fail unless the deployment's modify_index is still `N`"}
 }
 
 func (p *program) deployListCommand() *cli.Command {
@@ -55,16 +55,16 @@ func (p *program) deployment(c *cli.Context) (*client.Client, wire.DeploymentVie
 }
 
 func (p *program) deployStatusCommand() *cli.Command {
-	c := p.command("status", "MODEL", "show a deployment and what its versions do", clientFlags(), func(c *cli.Context) error {
+	c := p.command("status", "MODEL", "show a deployment's traffic, replicas and live metrics", clientFlags(), func(c *cli.Context) error {
 		_, d, err := p.deployment(c)
 		if err != nil {
 			return err
 		}
 		return p.printDeployment(d)
 	})
-	c.Description = `REQUESTS, ERRORS and P99 are of the last ten seconds; CALIBRATION is the difference
-between mean P(correct) and share right of the last thousand answers, at most, for
-which the version had said something before they came in, and AUC is of the same answers.`
+	c.Description = `REQUESTS, ERRORS and P99 cover the last ten seconds. CALIBRATION is the difference between the
+mean predicted probability and the observed fraction of correct answers. CALIBRATION and AUC
+cover up to 1,000 of the most recent answers that the version predicted in advance.`
 	return c
 }
 

@@ -12,14 +12,15 @@ import (
 
 func (p *program) deployPromoteCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.UintFlag{Name: "percent", Value: 100, Usage: "`PERCENT` of the traffic; the version that answers keeps the rest"},
-		&cli.BoolFlag{Name: "force", Usage: "pass over gates: an admin's, with --reason"},
+		&cli.UintFlag{Name: "percent", Value: 100, Usage: "`PERCENT` of traffic for the new version; the current version keeps the rest"},
+		&cli.BoolFlag{Name: "force", Usage: "override failed gates (admin only; requires --reason)"},
 		reasonFlag(), deployCheckFlag(),
 	)
-	c := p.command("promote", "MODEL", "give the traffic to the version that is on its way, now", flags, p.deployPromote)
-	c.Description = `With all of the traffic the version goes into production, in the same write: it must
-pass its gates (exit code 3), compared with what is in production now (5). A part of
-it ends what moves by itself: the rest is then moved by hand too.`
+	c := p.command("promote", "MODEL", "shift traffic to the version that is being rolled out", flags, p.deployPromote)
+	c.Description = `At 100 percent, the version is also promoted to production in the same atomic change. It must
+pass its gates (otherwise the exit code is 3), and it must have been evaluated against the
+current production version (otherwise the exit code is 5). A lower percentage turns off the
+automatic rollout, so you must also shift the remaining traffic manually.`
 	return c
 }
 
@@ -70,7 +71,7 @@ func partOf(d wire.DeploymentView, percent int) ([]wire.Route, error) {
 }
 
 func (p *program) deployRollbackCommand() *cli.Command {
-	c := p.command("rollback", "MODEL", "give all traffic back to the version before, now", clientFlags(reasonFlag(), deployCheckFlag()), func(c *cli.Context) error {
+	c := p.command("rollback", "MODEL", "shift all traffic back to the previous version immediately", clientFlags(reasonFlag(), deployCheckFlag()), func(c *cli.Context) error {
 		model := c.Args().First()
 		api, d, err := p.deployment(c)
 		if err != nil {
@@ -85,14 +86,13 @@ func (p *program) deployRollbackCommand() *cli.Command {
 		}
 		return p.modelChanged(out, "%s: %s", model, trafficOf(d.Routes))
 	})
-	c.Description = `The version before goes back into production too; gates are not asked again. A version
-that is still on its way is taken off it. The replicas that lost their traffic end
-after a minute.`
+	c.Description = `The previous version also returns to production, and its gates are not checked again. A rollout
+that is in progress is canceled. Replicas that lost their traffic stop after a minute.`
 	return c
 }
 
 func (p *program) deployStopCommand() *cli.Command {
-	c := p.command("stop", "MODEL", "end the replicas of a model, or of a version", clientFlags(reasonFlag(), deployCheckFlag()), func(c *cli.Context) error {
+	c := p.command("stop", "MODEL", "stop the replicas of a model or of one version", clientFlags(reasonFlag(), deployCheckFlag()), func(c *cli.Context) error {
 		name, version, err := splitRef(c.Args().First())
 		if err != nil {
 			return err
@@ -124,7 +124,8 @@ func (p *program) deployStopCommand() *cli.Command {
 		}
 		return p.modelChanged(out, "%s stopped", c.Args().First())
 	})
-	c.Description = "MODEL is NAME, for all that serves it, or NAME@VERSION, which must have no traffic."
+	c.Description = `MODEL is NAME to stop all versions, or NAME@VERSION to stop one version. A single version can be
+stopped only if it receives no traffic.`
 	return c
 }
 

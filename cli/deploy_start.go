@@ -18,35 +18,37 @@ import (
 
 func (p *program) deployStartCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.UintFlag{Name: "replicas", Usage: "`N` of them"},
-		&cli.StringFlag{Name: "strategy", Usage: "`STRATEGY` of the traffic: blue-green or canary"},
-		&cli.StringFlag{Name: "canary", Usage: "`PERCENT`s of the traffic, step by step, such as 10,50"},
-		&cli.DurationFlag{Name: "hold", Usage: "`HOW-LONG` each step is watched"},
-		&cli.Float64Flag{Name: "error-rate", Usage: "`SHARE` of failed requests above which traffic goes back; 0 is off"},
-		&cli.DurationFlag{Name: "p99", Usage: "`LATENCY` above which traffic goes back"},
-		&cli.Float64Flag{Name: "calibration", Usage: "`ERROR` of the live calibration above which traffic goes back; 0 is off"},
-		&cli.DurationFlag{Name: "for", Usage: "`HOW-LONG` a bound must be broken"},
-		&cli.BoolFlag{Name: "manual", Usage: "start replicas alone; the traffic is moved by hand"},
-		&cli.BoolFlag{Name: "default", Usage: "make it the model that answers requests which name none"},
-		&cli.BoolFlag{Name: "force", Usage: "pass over gates: an admin's, with --reason"},
-		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "leave once it is accepted"},
+		&cli.UintFlag{Name: "replicas", Usage: "run `N` replicas"},
+		&cli.StringFlag{Name: "strategy", Usage: "rollout `STRATEGY`: blue-green or canary"},
+		&cli.StringFlag{Name: "canary", Usage: "comma-separated traffic `PERCENTAGES` for the canary steps, such as 10,50"},
+		&cli.DurationFlag{Name: "hold", Usage: "monitor each canary step for this `DURATION`"},
+		&cli.Float64Flag{Name: "error-rate", Usage: "roll back if more than this `FRACTION` of requests fail; 0 disables the check"},
+		&cli.DurationFlag{Name: "p99", Usage: "roll back if the p99 latency exceeds this `DURATION`"},
+		&cli.Float64Flag{Name: "calibration", Usage: "roll back if the live calibration error exceeds this `THRESHOLD`; 0 disables the check"},
+		&cli.DurationFlag{Name: "for", Usage: "roll back only after a threshold has been exceeded for this `DURATION`"},
+		&cli.BoolFlag{Name: "manual", Usage: "only start the replicas; shift traffic yourself with \"cohort deploy promote\""},
+		&cli.BoolFlag{Name: "default", Usage: "use this model for requests that do not name a model"},
+		&cli.BoolFlag{Name: "force", Usage: "override failed gates (admin only; requires --reason)"},
+		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "exit without waiting for the rollout"},
 		reasonFlag(), deployCheckFlag(),
 	)
-	c := p.command("start", "MODEL", "start replicas of a version, and move the traffic to it", flags, p.deployStart)
-	c.Description = `MODEL is NAME@VERSION; NAME alone is the version in staging, else in production,
-else the newest. What no flag says is as in the deployment so far, or the default:
-two replicas, blue-green, back where 2 % of the requests fail, the p99 is above
-250 ms or the calibration error above 0.15 for 30 s.
+	c := p.command("start", "MODEL", "deploy a model version and shift traffic to it", flags, p.deployStart)
+	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the staging version, or else the production
+version, or else the latest version. A version must pass its gates before it receives traffic.
 
-The first model that was deployed is the default, until --default says another one.
-It takes over once it has traffic, and stays the default under later versions. A model
-that answers already becomes the default at once.
+Omitted flags keep the deployment's current settings. A new deployment has two replicas and uses
+the blue-green strategy. It rolls back if, for 30 seconds, more than 2 % of requests fail, the
+p99 latency exceeds 250 ms, or the calibration error exceeds 0.15.
 
-A version that is to take traffic must pass its gates. The command follows until it
-has all of the traffic; Ctrl-C leaves it going on.
+The first model that you deploy becomes the default model, which serves requests that do not
+name a model. With --default, this model becomes the default as soon as it receives traffic, or
+immediately if it is already serving. It remains the default when you deploy later versions.
 
-Exit code: 0 live, 3 refused by the gates, 5 another is on its way or production has
-changed, 8 it was taken back, 130 left by Ctrl-C.`
+The command waits until the version has all of the traffic. Ctrl-C stops waiting, but the
+rollout continues.
+
+Exit codes: 0 the version is live, 3 a gate rejected it, 5 another rollout is in progress or the
+production version has changed, 8 it was rolled back, 130 interrupted.`
 	return c
 }
 

@@ -14,25 +14,25 @@ import (
 
 func (p *program) devCommand() *cli.Command {
 	flags := append(clusterFlags(),
-		&cli.StringFlag{Name: "data-dir", Value: "cohort-data", Usage: "`FOLDER` of the cluster"},
-		&cli.StringFlag{Name: "http", Value: "127.0.0.1:7070", Usage: "`HOST:PORT` of the API"},
-		&cli.BoolFlag{Name: "insecure", Usage: "let --http be an address that others can reach"},
-		&cli.BoolFlag{Name: "until-eof", Usage: "end when standard input does, as with the program that started this one"},
-		&cli.BoolFlag{Name: "temporary", Usage: "keep the data in a temporary folder, which is removed at the end"},
+		&cli.StringFlag{Name: "data-dir", Value: "cohort-data", Usage: "store the cluster's data in `DIR`"},
+		&cli.StringFlag{Name: "http", Value: "127.0.0.1:7070", Usage: "`HOST:PORT` for the API"},
+		&cli.BoolFlag{Name: "insecure", Usage: "allow --http to be an address that other machines can reach"},
+		&cli.BoolFlag{Name: "until-eof", Usage: "exit when standard input closes, for example when the parent process exits"},
+		&cli.BoolFlag{Name: "temporary", Usage: "store the data in a temporary directory that is removed on exit"},
 		execFlag(),
-		&cli.StringFlag{Name: "alerts", Usage: "`FILE` with the section alerts of a coordinator's file: who is told when a person must act"},
+		&cli.StringFlag{Name: "alerts", Usage: "read alert rules and receivers from the alerts section of `FILE`"},
 		logFlag("warn"), logFormatFlag(),
 	)
-	c := p.command("dev", "", "a cluster in one process, to work with", flags, p.dev)
-	c.Description = "Runs until Ctrl-C. The data folder may be used again."
+	c := p.command("dev", "", "run a local development cluster in one process", flags, p.dev)
+	c.Description = "The cluster runs until you press Ctrl-C. Start it with the same data directory to continue."
 	return c
 }
 
 // clusterFlags are those of commands that hold a cluster in their process.
 func clusterFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.IntFlag{Name: "workers", Value: 2, Usage: "`N` workers in this process"},
-		&cli.StringFlag{Name: "kernels", Value: "auto", Usage: "`PATH` of the arithmetic: auto, avx512, avx2 or portable; moves no bit"},
+		&cli.IntFlag{Name: "workers", Value: 2, Usage: "run `N` workers in this process"},
+		&cli.StringFlag{Name: "kernels", Value: "auto", Usage: "CPU `KERNELS` to use: auto, avx512, avx2 or portable; the choice does not affect results"},
 	}
 }
 

@@ -24,9 +24,9 @@ type finding struct {
 }
 
 func (p *program) doctorCommand() *cli.Command {
-	flags := clientFlags(&cli.StringFlag{Name: "data-dir", Value: os.TempDir(), Usage: "`FOLDER` that a node would use"})
-	c := p.command("doctor", "", "check this machine and the way to the cluster", flags, p.doctor)
-	c.Description = "Exit code: 0 fine, 1 this machine lacks something, 7 the cluster that --addr names can't be reached."
+	flags := clientFlags(&cli.StringFlag{Name: "data-dir", Value: os.TempDir(), Usage: "check `DIR` as a node's data directory"})
+	c := p.command("doctor", "", "check this machine and its connection to the cluster", flags, p.doctor)
+	c.Description = "Exit codes: 0 no check failed, 1 this machine failed a check, 7 the cluster at --addr is unreachable."
 	return c
 }
 

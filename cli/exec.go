@@ -29,5 +29,5 @@ func execFiles(spec *jobfile.Spec) []clientFile {
 
 // execFlag allows commands on workers in the process.
 func execFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "exec", Usage: "let exec stages run `PROGRAM`, a name or a pattern of absolute paths (may be repeated)"}
+	return &cli.StringSliceFlag{Name: "exec", Usage: "allow exec stages to run `PROGRAM`, given as a name or an absolute path pattern (repeatable)"}
 }

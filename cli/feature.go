@@ -10,7 +10,7 @@ import (
 
 func (p *program) featureCommand() *cli.Command {
 	return &cli.Command{
-		Name: "feature", Usage: "features of students and items that pipelines made", HideHelp: true,
+		Name: "feature", Usage: "inspect the student and item features that pipelines computed", HideHelp: true,
 		Subcommands: []*cli.Command{p.featureListCommand(), p.featureShowCommand(), p.featureDiffCommand(), p.featureGetCommand()},
 	}
 }

@@ -23,7 +23,8 @@ func (p *program) featureDiffCommand() *cli.Command {
 		}
 		return p.printFeatureDiff(d)
 	})
-	c.Description = "A and B are IDs of sets, beginnings of them, or pipelines' names: their newest sets."
+	c.Description = `A and B are each a feature set ID, an ID prefix, or a pipeline name. A pipeline name selects
+that pipeline's latest feature set.`
 	return c
 }
 

@@ -16,14 +16,14 @@ import (
 
 func (p *program) featureGetCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "set", Usage: "`SET`: its ID, the beginning of one, or a pipeline's name (default: the only pipeline's newest)"},
-		&cli.StringFlag{Name: "key", Usage: "key that masks STUDENT here: `env:NAME`, file:PATH or vault:PATH#FIELD"},
-		&cli.StringFlag{Name: "at", Usage: "compute the features at this `TIME` from the events before it: 2006-01-02, RFC 3339 or microseconds"},
-		&cli.IntFlag{Name: "events", Usage: "show the last `N` answers too"},
+		&cli.StringFlag{Name: "set", Usage: "feature `SET` to read: an ID, an ID prefix or a pipeline name (default: the latest set, if there is only one pipeline)"},
+		&cli.StringFlag{Name: "key", Usage: "secret `KEY` that masks the student ID, given as env:NAME, file:PATH or vault:PATH#FIELD"},
+		&cli.StringFlag{Name: "at", Usage: "compute the features from the events before this `TIME`: YYYY-MM-DD, RFC 3339 or Unix microseconds"},
+		&cli.IntFlag{Name: "events", Usage: "also show the student's last `N` answers"},
 	)
 	c := p.command("get", "STUDENT", "show a student's features", flags, p.featureGet)
-	c.Description = `STUDENT is masked on this machine, with --key where the pipeline has mask.key; an
-id of 32 hex digits without --key is taken as masked already.`
+	c.Description = `The student ID is masked on this machine. If the pipeline sets mask.key, pass the same key with
+--key. Without --key, an ID of 32 hexadecimal digits is treated as already masked.`
 	return c
 }
 

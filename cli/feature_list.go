@@ -9,7 +9,7 @@ import (
 )
 
 func (p *program) featureListCommand() *cli.Command {
-	all := &cli.BoolFlag{Name: "all", Usage: "earlier sets too, not only each pipeline's newest"}
+	all := &cli.BoolFlag{Name: "all", Usage: "list all feature sets, not only the latest set of each pipeline"}
 	return p.command("list", "", "list feature sets", clientFlags(all), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {

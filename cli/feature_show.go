@@ -25,7 +25,8 @@ func (p *program) featureShowCommand() *cli.Command {
 		}
 		return p.printFeatureSet(f)
 	})
-	c.Description = "SET is a set's ID, the beginning of one, or a pipeline's name: its newest set."
+	c.Description = `SET is a feature set ID, an ID prefix, or a pipeline name. A pipeline name selects that
+pipeline's latest feature set.`
 	return c
 }
 

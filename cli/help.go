@@ -6,21 +6,27 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-const about = `cohort trains, evaluates and serves Deep Knowledge Tracing models.
+const about = `cohort trains, evaluates and serves knowledge-tracing models.
 
-  cohort demo                       a cluster in one process, start to end
-  cohort dev                        a cluster to work with; then, elsewhere:
+To see a complete example, from training to predictions:
+  cohort demo
+
+To run your own job, start "cohort dev", and then run in another terminal:
   cohort job init > train.yaml
   cohort job run train.yaml
 `
 
 const footnote = `
-Flags work before and after arguments. A flag's value comes from the command
-line, else COHORT_NAME, else ./cohort.yaml, else $XDG_CONFIG_HOME/cohort/config.yaml.
-Exit codes: 0 done, 1 failed, 2 usage, 3 gate refused, 4 not found, 5 conflict
-(changed meanwhile, or folder or port taken), 6 not permitted, 7 unavailable,
-8 job failed, 124 wait timed out, 130 interrupted; job plan: 0 nothing to do,
-1 would change, 255 error.
+Run "cohort COMMAND --help" for a command's flags and examples, or "cohort docs" for the manual.
+
+Flags can come before or after arguments. If you omit a flag, its value is read from the
+environment variable COHORT_<FLAG>, then from ./cohort.yaml, and then from
+$XDG_CONFIG_HOME/cohort/config.yaml.
+
+Exit codes: 0 success, 1 error, 2 invalid usage, 3 rejected by a gate, 4 not found, 5 conflict
+(a concurrent change, or a directory or port in use), 6 permission denied, 7 cluster unavailable,
+8 job failed, 124 wait timed out, 130 interrupted. "cohort job plan" exits with 0 if nothing would
+run, 1 if a stage would run, and 255 on an error.
 `
 
 // help prints what the call's command is for; help is asked for, so it is data.
@@ -51,6 +57,8 @@ func (p *program) help(c *call) error {
 	}
 	if leaf == nil {
 		p.printf("%s", wrapText(footnote, width))
+	} else {
+		p.printf("\nExamples:\n  %s\n", strings.Join(examplesOf(c.name()), "\n  "))
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 
 func (p *program) jobCommand() *cli.Command {
 	return &cli.Command{
-		Name: "job", Usage: "submit jobs and see what becomes of them", HideHelp: true,
+		Name: "job", Usage: "submit, monitor and manage jobs", HideHelp: true,
 		Subcommands: []*cli.Command{
 			p.jobInitCommand(), p.jobValidateCommand(), p.jobPlanCommand(), p.jobRunCommand(),
 			p.jobListCommand(), p.jobHistoryCommand(), p.jobStatusCommand(), p.jobLogsCommand(), p.jobWaitCommand(), p.jobStopCommand(), p.jobDeleteCommand(),
@@ -25,12 +25,12 @@ func (p *program) jobCommand() *cli.Command {
 	}
 }
 
-const jobFileHelp = `FILE is a job file ("-" is standard input); "cohort job init" prints one.
-Paths in it are looked for beside it, then in the working folder.
---set changes one key: --set train.epochs=2 --set split.test=3`
+const jobFileHelp = `FILE is a job file, or "-" for standard input. "cohort job init" prints a template. Relative
+paths in the file are resolved against the file's directory first, and then against the working
+directory. Use --set to override a key, for example --set train.epochs=2.`
 
 func setFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "set", Usage: "`KEY=VALUE` to lay over the job file (may be repeated)"}
+	return &cli.StringSliceFlag{Name: "set", Usage: "override a job file key with `KEY=VALUE` (repeatable)"}
 }
 
 // jobText is a job file as it was read.

@@ -13,13 +13,16 @@ import (
 )
 
 func (p *program) jobCompareCommand() *cli.Command {
-	c := p.commandWithFormats("compare", "JOB...", "show jobs side by side: the settings that differ, then metrics", clientFlags(), p.jobCompare, "table", "json", "csv")
-	c.Description = jobHelp + "\n" +
-		"The run with the best AUC in validation comes first, those that go on or broke off last.\n" +
-		"The metrics of validation are those of the best epoch, whose weights are the\n" +
-		"model; those of the test are of held-out students. JSON has all epochs, too.\n" +
-		"test_auc_diff is the difference to the first run, and diff_low and diff_high bound\n" +
-		"its 95 % interval: where that has 0 in it, the difference may be chance."
+	c := p.commandWithFormats("compare", "JOB...", "compare the settings and metrics of jobs", clientFlags(), p.jobCompare, "table", "json", "csv")
+	c.Description = jobHelp + `
+
+Only settings that differ are shown. Jobs are sorted by validation AUC, best first; unfinished
+jobs come last. Validation metrics are from the best epoch, whose weights become the model. Test
+metrics are measured on held-out students. JSON output includes every epoch.
+
+test_auc_diff is the difference in test AUC from the first job. diff_low and diff_high are the
+limits of its 95 % confidence interval. If the interval contains 0, the difference may be due to
+chance.`
 	return c
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 func (p *program) jobDeleteCommand() *cli.Command {
-	c := p.command("delete", "JOB", "forget a job that has ended", clientFlags(reasonFlag()), func(c *cli.Context) error {
+	c := p.command("delete", "JOB", "delete a finished job", clientFlags(reasonFlag()), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -18,14 +18,15 @@ func (p *program) jobDeleteCommand() *cli.Command {
 		}
 		return p.printDeleted("job", r)
 	})
-	c.Description = `Its logs, metrics and files go with it, unless something else needs them. A job
-that made a registered model, or that a schedule goes on from, stays.`
+	c.Description = `Also deletes the job's logs, metrics and files, unless they are still in use elsewhere. You
+cannot delete a job that produced a registered model, or a job that a schedule's next run
+continues from.`
 	return c
 }
 
 func (p *program) dataDeleteCommand() *cli.Command {
-	flags := clientFlags(reasonFlag(), &cli.BoolFlag{Name: "with-jobs", Usage: "forget the ended jobs that have read it, too"})
-	c := p.command("delete", "DATASET", "forget a data set", flags, func(c *cli.Context) error {
+	flags := clientFlags(reasonFlag(), &cli.BoolFlag{Name: "with-jobs", Usage: "also delete the finished jobs that read the dataset"})
+	c := p.command("delete", "DATASET", "delete a dataset", flags, func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -37,7 +38,8 @@ func (p *program) dataDeleteCommand() *cli.Command {
 		}
 		return p.printDeleted("data set", r)
 	})
-	c.Description = "The job that imported it goes with it. Exit code 5: something needs it; what is said."
+	c.Description = `Also deletes the job that imported the dataset. If the dataset is still in use, the command
+reports what uses it and exits with code 5.`
 	return c
 }
 

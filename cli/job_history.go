@@ -14,9 +14,10 @@ import (
 )
 
 func (p *program) jobHistoryCommand() *cli.Command {
-	limit := &cli.UintFlag{Name: "limit", Value: 20, Usage: "most `N` runs that are listed; 0 is all"}
-	c := p.command("history", "NAME|JOB", "list the runs of a job's name, the newest first", clientFlags(limit), p.jobHistory)
-	c.Description = "AT is the time that a run is for. REUSED are stages whose inputs had not changed, so that an earlier run's result was taken."
+	limit := &cli.UintFlag{Name: "limit", Value: 20, Usage: "list at most `N` runs; 0 lists all runs"}
+	c := p.command("history", "NAME|JOB", "list all runs of a job, newest first", clientFlags(limit), p.jobHistory)
+	c.Description = `AT is the run's scheduled time, or its submission time if it was not scheduled. REUSED lists the
+stages that reused an earlier result because their inputs had not changed.`
 	return c
 }
 

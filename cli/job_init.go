@@ -162,7 +162,7 @@ coordinators: [127.0.0.1:7070]
 `
 
 func (p *program) jobInitCommand() *cli.Command {
-	c := p.command("init", "[job|pipeline|coordinator|worker]", "print a file to start from", nil, func(c *cli.Context) error {
+	c := p.command("init", "[job|pipeline|coordinator|worker]", "print a template for a job file or a configuration file", nil, func(c *cli.Context) error {
 		text, ok := map[string]string{
 			"": sampleJob, "job": sampleJob, "pipeline": samplePipeline, "coordinator": sampleCoordinator, "worker": sampleWorker,
 		}[c.Args().First()]
@@ -172,6 +172,6 @@ func (p *program) jobInitCommand() *cli.Command {
 		p.printf("%s", text)
 		return nil
 	})
-	c.Description = "Prints a job file, or a node's configuration, to standard output."
+	c.Description = "Prints a commented template to standard output. The default template is a training job."
 	return c
 }

@@ -13,12 +13,12 @@ import (
 
 func (p *program) jobListCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "status", Usage: "only jobs of this `STATUS`: pending, running, done, failed or stopped"},
-		&cli.StringFlag{Name: "name", Usage: "only runs of this `NAME`"},
-		&cli.StringFlag{Name: "since", Usage: "only jobs submitted within this `DURATION`, such as 24h"},
-		&cli.UintFlag{Name: "limit", Value: 200, Usage: "most `N` jobs that are listed"},
+		&cli.StringFlag{Name: "status", Usage: "list only jobs with this `STATUS`: pending, running, done, failed or stopped"},
+		&cli.StringFlag{Name: "name", Usage: "list only jobs with this `NAME`"},
+		&cli.StringFlag{Name: "since", Usage: "list only jobs submitted within the last `DURATION`, such as 24h"},
+		&cli.UintFlag{Name: "limit", Value: 200, Usage: "list at most `N` jobs"},
 	)
-	return p.command("list", "", "list jobs, the newest first", flags, func(c *cli.Context) error {
+	return p.command("list", "", "list jobs, newest first", flags, func(c *cli.Context) error {
 		q := client.JobQuery{Name: c.String("name"), Status: wire.Status(c.String("status")), Limit: int(c.Uint("limit"))}
 		if all := wire.Statuses(); q.Status != "" && !slices.Contains(all, q.Status) {
 			return usagef("--status %q is unknown, want one of %v", q.Status, all)

@@ -16,8 +16,8 @@ import (
 const logPage = 2 * time.Second
 
 func (p *program) jobLogsCommand() *cli.Command {
-	follow := &cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on until the job ends"}
-	tail := &cli.UintFlag{Name: "tail", Usage: "only the last `N` of the lines that there are; 0 is all"}
+	follow := &cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing new lines as they arrive"}
+	tail := &cli.UintFlag{Name: "tail", Usage: "print only the last `N` existing lines; 0 prints all lines"}
 	c := p.command("logs", "JOB", "print a job's log", clientFlags(follow, tail), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {

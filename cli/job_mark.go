@@ -7,30 +7,30 @@ import (
 )
 
 func (p *program) jobNoteCommand() *cli.Command {
-	c := p.command("note", "JOB TEXT", "write a note on a job", clientFlags(), func(c *cli.Context) error {
+	c := p.command("note", "JOB TEXT", "set a job's note", clientFlags(), func(c *cli.Context) error {
 		return p.markJob(c, wire.MarkJob{Note: new(c.Args().Get(1))}, "noted")
 	})
-	c.Description = jobHelp + "\nTEXT takes the place of what was noted; \"\" takes the note away."
+	c.Description = jobHelp + "\nTEXT replaces the current note. An empty TEXT (\"\") removes the note."
 	return c
 }
 
 func (p *program) jobNicknameCommand() *cli.Command {
-	c := p.command("nickname", "JOB NICKNAME", "give a job a name that you can remember", clientFlags(), func(c *cli.Context) error {
+	c := p.command("nickname", "JOB NICKNAME", "set a job's nickname", clientFlags(), func(c *cli.Context) error {
 		return p.markJob(c, wire.MarkJob{Nickname: new(c.Args().Get(1))}, "renamed")
 	})
-	c.Description = jobHelp + "\nEach job has a nickname such as calm-otter from the start; \"\" gives it that one again."
+	c.Description = jobHelp + "\nEvery job starts with a generated nickname, such as calm-otter. An empty NICKNAME (\"\") restores it."
 	return c
 }
 
 func (p *program) jobStarCommand() *cli.Command {
-	drop := &cli.BoolFlag{Name: "drop", Usage: "take the star away"}
-	c := p.command("star", "JOB", "mark a job as one to keep", clientFlags(drop), func(c *cli.Context) error {
+	drop := &cli.BoolFlag{Name: "drop", Usage: "remove the star"}
+	c := p.command("star", "JOB", "star a job to keep it from being deleted automatically", clientFlags(drop), func(c *cli.Context) error {
 		if c.Bool("drop") {
 			return p.markJob(c, wire.MarkJob{Starred: new(false)}, "has no star")
 		}
 		return p.markJob(c, wire.MarkJob{Starred: new(true)}, "starred")
 	})
-	c.Description = jobHelp + "\nNo rule of retention deletes a job with a star."
+	c.Description = jobHelp + "\nRetention rules never delete a starred job."
 	return c
 }
 

@@ -12,9 +12,8 @@ import (
 )
 
 func (p *program) jobMetricsCommand() *cli.Command {
-	c := p.commandWithFormats("metrics", "JOB", "show the metrics of a job's trainings, epoch by epoch", clientFlags(), p.jobMetrics, "table", "json", "csv")
-	c.Description = jobHelp + "\n" +
-		"Folds and trials have rows of their own; BEST marks the epoch whose weights are\nthe model."
+	c := p.commandWithFormats("metrics", "JOB", "show a job's training metrics for each epoch", clientFlags(), p.jobMetrics, "table", "json", "csv")
+	c.Description = jobHelp + "\nEach fold and each trial has its own rows. BEST marks the epoch whose weights became the model."
 	return c
 }
 

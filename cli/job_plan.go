@@ -11,8 +11,13 @@ import (
 )
 
 func (p *program) jobPlanCommand() *cli.Command {
-	c := p.command("plan", "FILE", "say what a job would run, without running it", clientFlags(setFlag()), p.jobPlan)
-	c.Description = jobFileHelp + "\n\nExit code: 0 nothing would run, 1 something would, 255 error. A stage that asks\nits source may find nothing new; that is known when it has asked."
+	c := p.command("plan", "FILE", "show which stages a job would run, without running it", clientFlags(setFlag()), p.jobPlan)
+	c.Description = jobFileHelp + `
+
+A stage that reads an external source is listed as running, although it may turn out to find no
+new data.
+
+Exit codes: 0 nothing would run, 1 at least one stage would run, 255 error.`
 	return c
 }
 

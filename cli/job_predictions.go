@@ -14,12 +14,14 @@ import (
 )
 
 func (p *program) jobPredictionsCommand() *cli.Command {
-	to := &cli.StringFlag{Name: "to", Usage: "`FILE` to write; .parquet or .json at its end says the format, too (default: stdout)"}
-	c := p.commandWithFormats("predictions", "JOB", "write what the job's model has predicted of each held-out answer", clientFlags(to), p.jobPredictions,
+	to := &cli.StringFlag{Name: "to", Usage: "output `FILE`; the extension .parquet or .json also selects the format (default: stdout)"}
+	c := p.commandWithFormats("predictions", "JOB", "export a job's predictions for the held-out answers", clientFlags(to), p.jobPredictions,
 		predictions.CSV, predictions.Parquet, predictions.JSON)
-	c.Description = jobHelp + "\n" + `A row for each answer of a test student: student (masked), item, skill, time, p
-(the probability of a right answer), right (1 or 0), and fold of a
-cross-validation. What the data do not have is empty.`
+	c.Description = jobHelp + `
+
+Writes one row per answer in the test set. The columns are student (masked), item, skill, time,
+p (the predicted probability of a correct answer), right (1 or 0), and fold (for
+cross-validation). Values that the dataset does not have are left empty.`
 	return c
 }
 

@@ -19,11 +19,11 @@ import (
 const longestReport = 16 << 20
 
 func (p *program) jobReportCommand() *cli.Command {
-	c := p.command("report", "JOB", "show how the job's dataset was judged, and where its model is good", clientFlags(), p.jobReport)
-	c.Description = "The report of the job's validate stage: every gate, its number and its bound.\n" +
-		"Of a job without one: what was left out of its data, and why.\n" +
-		"Of a job that tested a model: the skills that it predicts worst.\n" +
-		"Of a job that evaluated a model: how well groups of the test answers are predicted, too."
+	c := p.command("report", "JOB", "show a job's data quality report and a breakdown of its model's test results", clientFlags(), p.jobReport)
+	c.Description = `If the job has a validate stage, the report lists every data quality gate with its measured
+value and its threshold. Otherwise, it lists the rows that were left out, with the reasons. If
+the job tested a model, the report lists the skills with the lowest AUC. If the job has an
+evaluate stage, the report also shows metrics for groups of test answers.`
 	return c
 }
 

@@ -10,12 +10,13 @@ import (
 
 func (p *program) jobRetryCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "from", Usage: "run `STAGE` and all that waits for it again, also where it is done"},
-		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "do not follow the job"},
-		&cli.UintFlag{Name: "check-index", Usage: "refuse when the job's modify_index is not `N` any more"},
+		&cli.StringFlag{Name: "from", Usage: "rerun `STAGE` and all stages that depend on it, even if they succeeded"},
+		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "exit without waiting for the job"},
+		&cli.UintFlag{Name: "check-index", Usage: "fail unless the job's modify_index is still `N`"},
 	)
-	c := p.command("retry", "JOB", "take a job that has ended up again", flags, p.jobRetry)
-	c.Description = "Stages that are done stay so; the others, or those from --from on, are run again."
+	c := p.command("retry", "JOB", "retry a job that has ended", flags, p.jobRetry)
+	c.Description = `Stages that succeeded keep their results, and the other stages run again. Use --from to also
+rerun stages that succeeded.`
 	return c
 }
 

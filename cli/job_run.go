@@ -15,8 +15,11 @@ import (
 
 func (p *program) jobRunCommand() *cli.Command {
 	flags := clientFlags(detachFlag(), setFlag(), scheduleCheckFlag())
-	c := p.command("run", "FILE", "submit a job and follow it", flags, p.jobRun)
-	c.Description = jobFileHelp + scheduleHelp + "\n\nCtrl-C leaves the job running. Exit code: 0 done, 8 failed, 130 left by Ctrl-C."
+	c := p.command("run", "FILE", "submit a job and show its progress", flags, p.jobRun)
+	c.Description = jobFileHelp + scheduleHelp + `
+
+Ctrl-C stops waiting, but the job keeps running.
+Exit codes: 0 the job succeeded, 8 the job failed, 130 interrupted.`
 	return c
 }
 

@@ -14,8 +14,8 @@ import (
 )
 
 func (p *program) jobStatusCommand() *cli.Command {
-	stages := &cli.StringFlag{Name: "stages", Value: "200", Usage: "show `N` stages, those that matter first, or all"}
-	c := p.command("status", "JOB", "show a job, its stages and results", clientFlags(stages), func(c *cli.Context) error {
+	stages := &cli.StringFlag{Name: "stages", Value: "200", Usage: "show at most `N` stages, the most relevant first; \"all\" shows every stage"}
+	c := p.command("status", "JOB", "show a job's status, stages and results", clientFlags(stages), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -36,7 +36,7 @@ func (p *program) jobStatusCommand() *cli.Command {
 }
 
 // jobHelp says how commands take jobs.
-const jobHelp = "JOB is an id, its beginning, a nickname, or a name, which means its newest run."
+const jobHelp = "JOB is a job ID, an ID prefix, a nickname, or a job name. A job name selects its latest run."
 
 // printJobWithMetrics writes a job as JSON, with the metrics of its trainings by epoch. Coordinators of
 // the release before do not have them.

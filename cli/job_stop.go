@@ -10,10 +10,10 @@ import (
 
 func (p *program) jobStopCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "reason", Usage: "`TEXT` for the record"},
-		&cli.UintFlag{Name: "check-index", Usage: "refuse when the job's modify_index is not `N` any more"},
+		&cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason"},
+		&cli.UintFlag{Name: "check-index", Usage: "fail unless the job's modify_index is still `N`"},
 	)
-	return p.command("stop", "JOB", "end a job", flags, func(c *cli.Context) error {
+	return p.command("stop", "JOB", "stop a job", flags, func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err

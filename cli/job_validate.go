@@ -12,7 +12,7 @@ import (
 )
 
 func (p *program) jobValidateCommand() *cli.Command {
-	c := p.command("validate", "FILE", "check a job file and the files that it names", []cli.Flag{setFlag()}, p.jobValidate)
+	c := p.command("validate", "FILE", "validate a job file and the files that it refers to", []cli.Flag{setFlag()}, p.jobValidate)
 	c.Description = jobFileHelp
 	return c
 }

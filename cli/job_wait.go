@@ -10,10 +10,12 @@ import (
 )
 
 func (p *program) jobWaitCommand() *cli.Command {
-	timeout := &cli.DurationFlag{Name: "timeout", Usage: "leave with 124 after `DURATION`; 0 waits on"}
-	c := p.command("wait", "JOB", "follow a job until it ends", clientFlags(timeout), p.jobWait)
-	c.Description = "A job that deploys its model ends when the new version serves traffic, and fails if it cannot.\n\n" +
-		"Exit code: 0 done, 8 failed or stopped, 124 timed out."
+	timeout := &cli.DurationFlag{Name: "timeout", Usage: "exit with code 124 after this `DURATION`; 0 waits indefinitely"}
+	c := p.command("wait", "JOB", "wait for a job to end and show its progress", clientFlags(timeout), p.jobWait)
+	c.Description = `A job that deploys its model ends when the new version serves traffic, and fails if the rollout
+fails.
+
+Exit codes: 0 the job succeeded, 8 the job failed or was stopped, 124 timed out.`
 	return c
 }
 

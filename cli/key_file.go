@@ -18,7 +18,7 @@ func secretFile(c *cli.Context) atrest.Setting {
 }
 
 func snapshotKeyFlag() cli.Flag {
-	return &cli.StringFlag{Name: "key-file", Usage: "`FILE` with the secret that encrypts snapshots (default: they are plain)"}
+	return &cli.StringFlag{Name: "key-file", Usage: "`FILE` with the snapshot encryption key (default: snapshots are not encrypted)"}
 }
 
 // fileKeys reads the keys in the file that --key-file names; none without the flag.

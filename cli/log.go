@@ -12,11 +12,11 @@ import (
 )
 
 func logFlag(level string) cli.Flag {
-	return &cli.StringFlag{Name: "log", Value: level, Usage: "least `LEVEL` of log lines on stderr: debug, info, warn or error"}
+	return &cli.StringFlag{Name: "log", Value: level, Usage: "minimum log `LEVEL`: debug, info, warn or error"}
 }
 
 func logFormatFlag() cli.Flag {
-	return &cli.StringFlag{Name: "log-format", Value: node.LogText, Usage: "`FORMAT` of log lines: text or json"}
+	return &cli.StringFlag{Name: "log-format", Value: node.LogText, Usage: "log `FORMAT`: text or json"}
 }
 
 // logging writes log lines to stderr. The least level may change while the process runs.

@@ -20,13 +20,15 @@ import (
 
 func (p *program) loginCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.BoolFlag{Name: "device", Usage: "log in with the browser of another device"},
-		&cli.StringFlag{Name: "ca", Usage: "`ID` of the cluster's certificate authority, which is then not asked about"})
-	c := p.command("login", "[ADDR]", "log in to a cluster, for all commands", flags, p.login)
-	c.Description = `ADDR is HOST:PORT of a coordinator, or a list with commas. With --token-file or COHORT_TOKEN that
-token is kept; without, the browser opens at the cluster's login provider. The newest login is the
-one that commands use without --addr. The first admin's token, admin.token, is good for one login: you
-get an admin's token of your own in its place.`
+		&cli.BoolFlag{Name: "device", Usage: "log in using a browser on another device"},
+		&cli.StringFlag{Name: "ca", Usage: "trust the cluster's certificate authority (CA) with this `ID` without prompting"})
+	c := p.command("login", "[ADDR]", "log in to a cluster and save the credentials", flags, p.login)
+	c.Description = `ADDR is a coordinator's HOST:PORT, or several separated by commas. If you pass --token-file or
+set COHORT_TOKEN, that token is saved. Otherwise, your browser opens the cluster's single
+sign-on (SSO) provider. Commands without --addr use the most recent login.
+
+The bootstrap token in admin.token is valid for one login, which replaces it with a personal
+admin token.`
 	return c
 }
 

@@ -15,7 +15,7 @@ import (
 
 func (p *program) modelCommand() *cli.Command {
 	return &cli.Command{
-		Name: "model", Usage: "trained models: versions, production, lineage", HideHelp: true,
+		Name: "model", Usage: "manage model versions in the model registry", HideHelp: true,
 		Subcommands: []*cli.Command{
 			p.modelListCommand(), p.modelShowCommand(), p.modelHistoryCommand(), p.modelItemsCommand(), p.modelLiveCommand(), p.modelDiffCommand(),
 			p.modelPromoteCommand(), p.modelRollbackCommand(), p.modelVerifyCommand(), p.modelReproduceCommand(), p.modelExportCommand(),
@@ -24,9 +24,10 @@ func (p *program) modelCommand() *cli.Command {
 	}
 }
 
-const refHelp = `MODEL is NAME@VERSION, where VERSION is a number, an alias, production, staging
-or latest; NAME alone is its version in production or, before there is one, the
-latest. Where pipelines have registered, these three words mean their versions alone.`
+const refHelp = `MODEL is NAME@VERSION or NAME. VERSION is a number, an alias, "production", "staging" or
+"latest". NAME alone selects the production version, or the latest version if none is in
+production. If a pipeline has registered versions of the model, "production", "staging" and
+"latest" ignore external versions.`
 
 // splitRef takes NAME@VERSION apart; VERSION may be missing.
 func splitRef(ref string) (name, version string, err error) {
@@ -120,5 +121,5 @@ func (p *program) modelChanged(out wire.Outcome, format string, args ...any) err
 }
 
 func modelCheckFlag() cli.Flag {
-	return &cli.UintFlag{Name: "check-index", Usage: "refuse when the model's modify_index is not `N` any more"}
+	return &cli.UintFlag{Name: "check-index", Usage: "fail unless the model's modify_index is still `N`"}
 }

@@ -14,13 +14,14 @@ import (
 
 func (p *program) modelDeleteCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.IntFlag{Name: "keep", Value: -1, Usage: "forget all but the newest `N` of the versions that nothing needs"},
+		&cli.IntFlag{Name: "keep", Value: -1, Usage: "delete all unused versions except the newest `N`"},
 		reasonFlag(),
 	)
-	c := p.command("delete", "MODEL", "forget a version, or all old ones", flags, p.deleteModel)
-	c.Description = `MODEL is NAME@VERSION; with --keep, NAME. What is in production or staging, has an
-alias, or is what a rollback goes to stays. Its history stays, and its number is
-not given again. An external version that is named goes in any stage, with its aliases.`
+	c := p.command("delete", "MODEL", "delete a model version, or all old versions", flags, p.deleteModel)
+	c.Description = `MODEL is NAME@VERSION, or NAME with --keep. A version is not deleted if it is in production or
+staging, has an alias, or is the rollback target. The exception is an external version that you
+name explicitly: it is deleted in any stage, together with its aliases. A deleted version
+remains in the model's history, and its number is not reused.`
 	return c
 }
 

@@ -17,7 +17,7 @@ type modelDiff struct {
 }
 
 func (p *program) modelDiffCommand() *cli.Command {
-	c := p.command("diff", "A B", "compare two versions: what they come from and what they are worth", clientFlags(), func(c *cli.Context) error {
+	c := p.command("diff", "A B", "compare the lineage and metrics of two model versions", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -40,7 +40,7 @@ func (p *program) modelDiffCommand() *cli.Command {
 		}
 		return p.printModelDiff(d)
 	})
-	c.Description = "A and B are NAME@VERSION; B may be @VERSION of the same model. " + refHelp
+	c.Description = "A and B have the form MODEL. B can also be @VERSION, which selects another version of A's model.\n\n" + refHelp
 	return c
 }
 

@@ -22,7 +22,7 @@ func findExactVersion(ctx context.Context, api *client.Client, ref string) (v wi
 }
 
 func (p *program) modelNoteCommand() *cli.Command {
-	c := p.command("note", "MODEL TEXT", "write a version's notes", clientFlags(modelCheckFlag()), func(c *cli.Context) error {
+	c := p.command("note", "MODEL TEXT", "set a model version's notes", clientFlags(modelCheckFlag()), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -38,13 +38,13 @@ func (p *program) modelNoteCommand() *cli.Command {
 		}
 		return p.modelChanged(out, "%s noted", refOf(&v.ModelVersion))
 	})
-	c.Description = "MODEL is NAME@VERSION. TEXT takes the place of what was noted; the history keeps that."
+	c.Description = "MODEL is NAME@VERSION. TEXT replaces the current notes. The model's history keeps the old notes."
 	return c
 }
 
 func (p *program) modelAliasCommand() *cli.Command {
-	drop := &cli.BoolFlag{Name: "drop", Usage: "take the alias away"}
-	c := p.command("alias", "MODEL ALIAS", "give a version a name of its own", clientFlags(drop, modelCheckFlag()), func(c *cli.Context) error {
+	drop := &cli.BoolFlag{Name: "drop", Usage: "remove the alias"}
+	c := p.command("alias", "MODEL ALIAS", "set or remove an alias for a model version", clientFlags(drop, modelCheckFlag()), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -70,6 +70,6 @@ func (p *program) modelAliasCommand() *cli.Command {
 		}
 		return p.modelChanged(out, "%s@%s is %s@%d", q.Model, q.Alias, q.Model, q.Version)
 	})
-	c.Description = "MODEL is NAME@VERSION; with --drop, NAME. An alias that is there moves."
+	c.Description = "MODEL is NAME@VERSION, or NAME with --drop. If the alias already exists, it is moved to this version."
 	return c
 }

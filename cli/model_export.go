@@ -16,15 +16,17 @@ import (
 
 func (p *program) modelExportCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "format", Value: "safetensors", Usage: "`FORMAT` of the file: safetensors or onnx"},
-		&cli.StringFlag{Name: "file", Usage: "`FILE` to write, - for stdout (default: NAME-VERSION and the format's ending)"},
+		&cli.StringFlag{Name: "format", Value: "safetensors", Usage: "file `FORMAT`: safetensors or onnx"},
+		&cli.StringFlag{Name: "file", Usage: "output `FILE`, or - for stdout (default: NAME-VERSION.FORMAT)"},
 	)
-	c := p.command("export", "MODEL", "write a version's model to a file", flags, p.exportModel)
-	c.Description = refHelp + ` Only a version that verifies is written.
-An ONNX file of kind rekt takes a student's answers by name, with their times,
-all at once or a step at a time with a state. One of kind dkt takes numbered
-interactions; a dkt that takes difficulty or elapsed time can't be written so.
-"cohort docs onnx" has the inputs, the outputs and an example in Python.`
+	c := p.command("export", "MODEL", "export a model version as safetensors or ONNX", flags, p.exportModel)
+	c.Description = refHelp + `
+
+The version is exported only if it passes "cohort model verify". An ONNX export of a rekt model
+takes a student's answers with names and times, either as a whole sequence or one step at a time
+with a state. An ONNX export of a dkt model takes numbered interactions. A dkt model that uses
+difficulty or elapsed time cannot be exported to ONNX. See "cohort docs onnx" for the inputs,
+the outputs and a Python example.`
 	return c
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 func (p *program) modelHistoryCommand() *cli.Command {
-	at := &cli.StringFlag{Name: "at", Usage: "what was so at a `DATE`: 2006-01-02 (its beginning, UTC) or RFC 3339"}
-	return p.command("history", "NAME", "show every change of a model, or what was in production at a date", clientFlags(at), func(c *cli.Context) error {
+	at := &cli.StringFlag{Name: "at", Usage: "show the state at this `DATE`: YYYY-MM-DD (midnight UTC) or RFC 3339"}
+	return p.command("history", "NAME", "show a model's change history, or its production version on a given date", clientFlags(at), func(c *cli.Context) error {
 		when, err := parseAt(c.String("at"))
 		if err != nil {
 			return err

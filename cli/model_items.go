@@ -7,8 +7,8 @@ import (
 )
 
 func (p *program) modelItemsCommand() *cli.Command {
-	limit := &cli.IntFlag{Name: "limit", Usage: "list at most `N` questions; 0: 100"}
-	const summary = "list questions by how far their answers since the deployment are from what the model expects"
+	limit := &cli.IntFlag{Name: "limit", Usage: "list at most `N` questions; 0 means 100"}
+	const summary = "list the questions whose live answers deviate most from the model's predictions"
 	return p.command("items", "NAME", summary, clientFlags(limit), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {

@@ -39,7 +39,7 @@ func (p *program) modelListCommand() *cli.Command {
 				}
 			})
 	})
-	c.Description = "VERSIONS counts the numbers given so far; a deleted version's is not given again."
+	c.Description = "VERSIONS counts all versions ever registered, including deleted versions. Numbers are not reused."
 	return c
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 func (p *program) modelLiveCommand() *cli.Command {
-	days := &cli.UintFlag{Name: "days", Value: 28, Usage: "the last `N` days"}
-	c := p.command("live", "MODEL", "show how a model has predicted the answers that came in", clientFlags(days), func(c *cli.Context) error {
+	days := &cli.UintFlag{Name: "days", Value: 28, Usage: "show the last `N` days"}
+	c := p.command("live", "MODEL", "show a deployed model's prediction quality on live answers", clientFlags(days), func(c *cli.Context) error {
 		name, version, err := splitRef(c.Args().First())
 		if err != nil {
 			return err
@@ -36,7 +36,7 @@ func (p *program) modelLiveCommand() *cli.Command {
 		}
 		return p.printLive(r)
 	})
-	c.Description = "NAME is the version with most of the traffic, NAME@VERSION another one"
+	c.Description = "MODEL is NAME@VERSION or NAME. NAME alone selects the version that has the most traffic."
 	return c
 }
 

@@ -11,20 +11,23 @@ import (
 
 func (p *program) modelPromoteCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "stage", Value: string(wire.Production), Usage: "`STAGE` to move it to: production, staging, development or archived"},
-		&cli.BoolFlag{Name: "force", Usage: "pass over gates: an admin's, with --reason"},
+		&cli.StringFlag{Name: "stage", Value: string(wire.Production), Usage: "target `STAGE`: production, staging, development or archived"},
+		&cli.BoolFlag{Name: "force", Usage: "override failed gates (admin only; requires --reason)"},
 		reasonFlag(), modelCheckFlag(),
 	)
-	c := p.command("promote", "MODEL", "put a version into production, or into another stage", flags, p.promoteModel)
-	c.Description = `MODEL is NAME@VERSION; NAME alone is its latest version. Into production goes only
-what passes its gates (exit code 3), compared with what is in production now
-(exit code 5). The version before is archived; rollback puts it back. An external
-version displaces none, and has gates only if it is a copy of a pipeline's version.`
+	c := p.command("promote", "MODEL", "move a model version to production or to another stage", flags, p.promoteModel)
+	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the latest version.
+
+To enter production, a version must pass its gates (otherwise the exit code is 3), and it must
+have been evaluated against the current production version (otherwise the exit code is 5). The
+previous production version is archived, and "cohort model rollback" restores it. An external
+version does not replace other versions. It has gates only if it is a copy of a pipeline's
+version.`
 	return c
 }
 
 func reasonFlag() cli.Flag {
-	return &cli.StringFlag{Name: "reason", Usage: "`WHY`, for the history"}
+	return &cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason"}
 }
 
 // needReason wants a reason of who passes over gates.
@@ -73,8 +76,9 @@ func (p *program) noteTraffic(c *cli.Context, api *client.Client, v *wire.ModelV
 }
 
 func (p *program) modelRollbackCommand() *cli.Command {
-	c := p.command("rollback", "MODEL", "put a version back into production that was there before", clientFlags(reasonFlag(), modelCheckFlag()), p.rollBackModel)
-	c.Description = "MODEL is NAME, for the version that was there before, or NAME@VERSION. Gates are not asked again."
+	c := p.command("rollback", "MODEL", "return an earlier production version to production", clientFlags(reasonFlag(), modelCheckFlag()), p.rollBackModel)
+	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the previous production version. Gates are not
+checked again.`
 	return c
 }
 

@@ -21,11 +21,14 @@ type reproduction struct {
 
 func (p *program) modelReproduceCommand() *cli.Command {
 	flags := clientFlags(detachFlag())
-	c := p.command("reproduce", "MODEL", "train a version again from its record and compare the weights", flags, p.reproduceModel)
+	c := p.command("reproduce", "MODEL", "retrain a model version from its lineage and compare the weights", flags, p.reproduceModel)
 	c.Description = refHelp + `
-The source is read again at the recorded positions, nothing that was kept is used,
-and the training is run anew. Exit code: 0 the same weights, 1 something differs
-(an altered event is named), 8 the job failed before that could be said.`
+
+Reads the source again at the recorded positions and trains from scratch, without cached
+results.
+
+Exit codes: 0 the weights are identical, 1 the data or weights differ (a modified event is
+reported), 8 the job failed before the comparison.`
 	return c
 }
 

@@ -25,7 +25,7 @@ type modelShown struct {
 }
 
 func (p *program) modelShowCommand() *cli.Command {
-	c := p.command("show", "MODEL", "show a version, what it comes from and what its evaluation found", clientFlags(), func(c *cli.Context) error {
+	c := p.command("show", "MODEL", "show a model version's lineage and evaluation results", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err

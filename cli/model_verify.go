@@ -31,7 +31,7 @@ type modelVerified struct {
 }
 
 func (p *program) modelVerifyCommand() *cli.Command {
-	c := p.command("verify", "MODEL", "hold a version's files to its hashes and its signature", clientFlags(), func(c *cli.Context) error {
+	c := p.command("verify", "MODEL", "verify a model version's hashes and signature", clientFlags(), func(c *cli.Context) error {
 		api, v, err := p.version(c, currentVersions()...)
 		if err != nil {
 			return err
@@ -42,7 +42,7 @@ func (p *program) modelVerifyCommand() *cli.Command {
 		}
 		return p.printVerified(r)
 	})
-	c.Description = refHelp + " Exit code 1: something is not as it was registered."
+	c.Description = refHelp + "\n\nExit code 1 means that the version's files differ from what was registered."
 	return c
 }
 

@@ -11,7 +11,7 @@ import (
 
 func (p *program) nodeCommand() *cli.Command {
 	return &cli.Command{
-		Name: "node", Usage: "see workers and coordinators, take them out of service", HideHelp: true,
+		Name: "node", Usage: "list, drain and remove cluster nodes", HideHelp: true,
 		Subcommands: []*cli.Command{
 			p.nodeListCommand(), p.nodeStatusCommand(), p.nodeDrainCommand(), p.nodeUndrainCommand(),
 			p.nodeCoordinatorsCommand(), p.nodeRemoveCommand(),
@@ -38,8 +38,8 @@ func (p *program) nodeListCommand() *cli.Command {
 				}
 			})
 	})
-	c.Description = "CORES and MEMORY are what tasks were given, of what the worker offers; what small tasks need of\n" +
-		"memory is not counted. CPU and RAM are what all processes of its machine really use."
+	c.Description = `CORES and MEMORY show how much of the worker's capacity is allocated to tasks. The memory of
+small tasks is not counted. CPU and RAM show the actual usage of the whole machine.`
 	return c
 }
 
@@ -87,7 +87,7 @@ func usedMemory(n wire.NodeView) string {
 func usedOfAll(used, all int) string { return fmt.Sprintf("%d/%d", used, all) }
 
 func (p *program) nodeStatusCommand() *cli.Command {
-	return p.command("status", "NODE", "show a worker and what it runs", clientFlags(), func(c *cli.Context) error {
+	return p.command("status", "NODE", "show a worker and its running tasks", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err

@@ -9,7 +9,7 @@ import (
 )
 
 func (p *program) nodeCoordinatorsCommand() *cli.Command {
-	c := p.command("coordinators", "", "list coordinators: who leads, who votes, who is alive", clientFlags(), func(c *cli.Context) error {
+	c := p.command("coordinators", "", "list coordinators with their Raft roles and health", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -37,7 +37,7 @@ func (p *program) nodeCoordinatorsCommand() *cli.Command {
 				return []string{n.ID, coordinatorRole(n), fmt.Sprint(n.Alive), valueOrDash(n.Version), cpu, ram, valueOrDash(n.HTTP)}
 			})
 	})
-	c.Description = "One that joins votes as soon as it has the log and every blob."
+	c.Description = "A new coordinator becomes a voter as soon as it has copied the Raft log and all blobs."
 	return c
 }
 
@@ -66,7 +66,7 @@ func coordinatorRole(n wire.Coordinator) string {
 }
 
 func (p *program) nodeRemoveCommand() *cli.Command {
-	c := p.command("remove", "COORDINATOR", "take a coordinator out of the cluster for good", clientFlags(), func(c *cli.Context) error {
+	c := p.command("remove", "COORDINATOR", "remove a coordinator from the cluster permanently", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -83,6 +83,7 @@ func (p *program) nodeRemoveCommand() *cli.Command {
 		}
 		return nil
 	})
-	c.Description = "One that is lost counts as a voter until it is removed. To come back it needs another data_dir."
+	c.Description = `A failed coordinator counts toward the quorum size until you remove it. To rejoin, a removed
+coordinator needs a new data_dir.`
 	return c
 }

@@ -5,11 +5,11 @@ import (
 )
 
 func (p *program) nodeDrainCommand() *cli.Command {
-	return p.drainCommand("drain", "give a worker no more tasks and take back those it has", true)
+	return p.drainCommand("drain", "stop assigning tasks to a worker and reassign its running tasks", true)
 }
 
 func (p *program) nodeUndrainCommand() *cli.Command {
-	return p.drainCommand("undrain", "put a drained worker back into service", false)
+	return p.drainCommand("undrain", "return a drained worker to service", false)
 }
 
 func (p *program) drainCommand(name, usage string, drain bool) *cli.Command {

@@ -4,7 +4,7 @@ import "github.com/urfave/cli/v2"
 
 func (p *program) operatorCommand() *cli.Command {
 	return &cli.Command{
-		Name: "operator", Usage: "keep a cluster: nodes that join, certificates, upgrades, backups", HideHelp: true,
+		Name: "operator", Usage: "administer the cluster: joining, certificates, upgrades and backups", HideHelp: true,
 		Subcommands: []*cli.Command{p.operatorInitCommand(), p.leaderCommand(), p.upgradeCommand(), p.snapshotCommand(), p.operatorVerifyCommand(), p.writeOffCommand(), p.recoverCommand(), p.gcCommand(), p.joinTokenCommand(), p.caCommand()},
 	}
 }

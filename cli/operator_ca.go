@@ -11,10 +11,10 @@ import (
 
 func (p *program) joinTokenCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "role", Value: string(wire.RoleWorker), Usage: "what joins: `worker` or coordinator"},
-		&cli.StringFlag{Name: "name", Usage: "`ID` of the only node that may use it; without: any"},
-		&cli.StringFlag{Name: "ttl", Value: "1h", Usage: "`DURATION` until it expires"})
-	c := p.command("join-token", "", "make a token with which a node joins the cluster", flags, func(c *cli.Context) error {
+		&cli.StringFlag{Name: "role", Value: string(wire.RoleWorker), Usage: "`ROLE` of the joining node: worker or coordinator"},
+		&cli.StringFlag{Name: "name", Usage: "restrict the token to the node with this `ID` (default: any node)"},
+		&cli.StringFlag{Name: "ttl", Value: "1h", Usage: "`DURATION` until the token expires"})
+	c := p.command("join-token", "", "create a token that lets a node join the cluster", flags, func(c *cli.Context) error {
 		role := wire.Role(c.String("role"))
 		if role != wire.RoleWorker && role != wire.RoleCoordinator {
 			return usagef("--role %q: want worker or coordinator", role)
@@ -22,20 +22,20 @@ func (p *program) joinTokenCommand() *cli.Command {
 		name := "join as " + string(role)
 		return p.createToken(c, wire.Token{Name: name, Role: wire.AccessNode, Node: role, NodeID: c.String("name")})
 	})
-	c.Description = `The node's file names it: join_token: "file:PATH" or "env:NAME". It is needed once: from then on
-the node has a certificate, which renews itself.`
+	c.Description = `Refer to the token in the node's configuration file, as join_token: "file:PATH" or "env:NAME".
+The node needs the token only once. It then has a certificate, which is renewed automatically.`
 	return c
 }
 
 func (p *program) caCommand() *cli.Command {
 	return &cli.Command{
-		Name: "ca", Usage: "see and replace the cluster's certificate authority", HideHelp: true,
+		Name: "ca", Usage: "show and rotate the cluster's certificate authority (CA)", HideHelp: true,
 		Subcommands: []*cli.Command{p.caShowCommand(), p.caRotateCommand()},
 	}
 }
 
 func (p *program) caShowCommand() *cli.Command {
-	return p.command("show", "", "print the certificates that programs must trust, as PEM", clientFlags(), func(c *cli.Context) error {
+	return p.command("show", "", "print the CA certificates that clients must trust, in PEM format", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -56,9 +56,9 @@ func (p *program) caShowCommand() *cli.Command {
 
 func (p *program) caRotateCommand() *cli.Command {
 	flags := clientFlags(&cli.StringFlag{
-		Name: "grace", Value: "90d", Usage: "`DURATION` for which the authority before stays trusted, 10m at least",
+		Name: "grace", Value: "90d", Usage: "keep trusting the previous CA for this `DURATION` (minimum 10m)",
 	})
-	c := p.command("rotate", "", "have a new authority sign from now on, and change the key of gossip", flags, func(c *cli.Context) error {
+	c := p.command("rotate", "", "replace the CA and the gossip encryption key", flags, func(c *cli.Context) error {
 		grace, err := parseLife(c.String("grace"))
 		if err != nil || grace == 0 {
 			return usagef("--grace %q is no duration such as 10m or 90d", c.String("grace"))
@@ -78,7 +78,8 @@ func (p *program) caRotateCommand() *cli.Command {
 			toTheMinute(time.Now().Add(grace).UnixMilli()))
 		return nil
 	})
-	c.Description = `The cluster goes on working. A node that is down for longer than --grace needs a new join token,
-and so do people and programs a new token: "cohort token create". Where a key was stolen, take 10m.`
+	c.Description = `The cluster stays available during the rotation. A node that is offline for longer than --grace
+needs a new join token. Users and applications need new tokens from "cohort token create" before
+the grace period ends. If a key was stolen, use --grace 10m.`
 	return c
 }

@@ -9,10 +9,10 @@ import (
 )
 
 func (p *program) gcCommand() *cli.Command {
-	flags := clientFlags(&cli.BoolFlag{Name: "dry-run", Usage: "only say what would go"})
-	c := p.command("gc", "", "remove what the rules of retention allow to remove, now", flags, p.collectGarbage)
-	c.Description = `The leader does so every hour by itself. The rules are in the section retention of
-the coordinators' files: "cohort docs operations".`
+	flags := clientFlags(&cli.BoolFlag{Name: "dry-run", Usage: "show what would be removed without removing it"})
+	c := p.command("gc", "", "run garbage collection now, according to the retention rules", flags, p.collectGarbage)
+	c.Description = `The leader also runs garbage collection every hour. The rules are in the retention section of
+the coordinator configuration file. See "cohort docs operations".`
 	return c
 }
 
@@ -35,7 +35,7 @@ func (p *program) collectGarbage(c *cli.Context) error {
 		rows = append(rows, []string{"job", j.ID, timeAgo(j.Ended, now), j.Why})
 	}
 	for _, d := range r.Datasets {
-		rows = append(rows, []string{"data set", d.ID, timeAgo(d.Created, now), "only these jobs had it"})
+		rows = append(rows, []string{"data set", d.ID, timeAgo(d.Created, now), "used only by these jobs"})
 	}
 	if p.quiet {
 		for _, row := range rows {
@@ -52,7 +52,7 @@ func (p *program) collectGarbage(c *cli.Context) error {
 	p.printf("%s, %s and %s (%s) %s on each coordinator\n",
 		plural(len(r.Jobs), "job"), plural(len(r.Datasets), "data set"), plural(r.Files, "file"), formatBytes(r.Bytes), verb)
 	if r.Fresh > 0 {
-		p.printf("%s (%s) that nothing needs: removed once nobody has asked for them for %v\n",
+		p.printf("%s (%s) no longer needed; removal follows after %v without access\n",
 			plural(r.Fresh, "more file"), formatBytes(r.FreshBytes), time.Duration(r.Grace)*time.Millisecond)
 	}
 	p.printf("%s are needed\n", formatBytes(r.Needed))

@@ -3,10 +3,11 @@ package cli
 import "github.com/urfave/cli/v2"
 
 func (p *program) operatorInitCommand() *cli.Command {
-	c := p.command("init", "", "confirm a cluster that one coordinator has founded", clientFlags(), p.initCluster)
-	c.Description = `A coordinator that starts on an empty folder, and whose file names none to join, founds a
-cluster. Until a second one joins that is provisional: where an older cluster has the
-coordinator as a member, since it lost its disk, it goes back there. Once confirmed it stays.`
+	c := p.command("init", "", "confirm a newly bootstrapped single-coordinator cluster", clientFlags(), p.initCluster)
+	c.Description = `A coordinator bootstraps a new cluster if its data directory is empty and its configuration file
+has no join addresses. The new cluster is provisional until a second coordinator joins or you
+run this command. While it is provisional, the coordinator returns to any older cluster that
+still lists it as a member, as happens after a disk loss. A confirmed cluster is permanent.`
 	return c
 }
 

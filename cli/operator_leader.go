@@ -4,15 +4,15 @@ import "github.com/urfave/cli/v2"
 
 func (p *program) leaderCommand() *cli.Command {
 	return &cli.Command{
-		Name: "leader", Usage: "choose which coordinator leads", HideHelp: true,
+		Name: "leader", Usage: "manage Raft leadership", HideHelp: true,
 		Subcommands: []*cli.Command{p.leaderTransferCommand()},
 	}
 }
 
 func (p *program) leaderTransferCommand() *cli.Command {
-	c := p.command("transfer", "[COORDINATOR]", "have another coordinator lead, without an election's pause", clientFlags(), p.transferLeadership)
-	c.Description = `Without COORDINATOR any takes over that has applied all that was committed. A coordinator
-that is ended in order (SIGTERM) does this by itself.`
+	c := p.command("transfer", "[COORDINATOR]", "transfer leadership to another coordinator without an election pause", clientFlags(), p.transferLeadership)
+	c.Description = `If COORDINATOR is omitted, any fully caught-up coordinator takes over. A leader that shuts down
+gracefully (SIGTERM) transfers leadership automatically.`
 	return c
 }
 

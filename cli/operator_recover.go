@@ -17,17 +17,20 @@ import (
 
 func (p *program) recoverCommand() *cli.Command {
 	flags := []cli.Flag{
-		&cli.StringFlag{Name: "data-dir", Usage: "`FOLDER` of the coordinator that is left (needed)"},
-		&cli.StringFlag{Name: "id", Usage: "`ID` of that coordinator, where its folder does not tell"},
-		&cli.StringFlag{Name: "key-file", Usage: "`FILE` with the secret of the folder, where its node's file has at_rest"},
-		&cli.BoolFlag{Name: "yes", Usage: "do not ask"},
+		&cli.StringFlag{Name: "data-dir", Usage: "data `DIR` of the surviving coordinator (required)"},
+		&cli.StringFlag{Name: "id", Usage: "`ID` of the surviving coordinator, if its data directory does not record the ID"},
+		&cli.StringFlag{Name: "key-file", Usage: "`FILE` with the encryption key, if the coordinator uses at_rest"},
+		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"},
 		logFlag("error"),
 	}
-	c := p.command("recover", "", "go on with one coordinator when the majority is lost for good", flags, p.recover)
-	c.Description = `End the coordinator first. It says what the folder holds and what may be missing, and asks
-before it changes anything. Start the coordinator afterwards, with the file that it had; new
-ones join it on empty data folders ("join: [HOST:PORT]" of its http). The folders of the lost
-ones can't be used with it any more. A majority that only stands still needs no recovery.`
+	c := p.command("recover", "", "recover the cluster from one coordinator after a permanent loss of quorum", flags, p.recover)
+	c.Description = `Stop the surviving coordinator first. The command shows what its data directory contains and
+what may be missing, and asks for confirmation. Afterwards, start the coordinator with its
+existing configuration file. Add new coordinators with empty data directories, and set "join:
+[HOST:PORT]" to the survivor's HTTP address. The data directories of the lost coordinators
+cannot be used again.
+
+Do not use this command if the other coordinators are only temporarily down.`
 	return c
 }
 

@@ -20,24 +20,24 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-const placeHelp = `WHERE is a file, a folder (with a slash behind, where it is not there yet), or a
-bucket's s3://, gs:// or azblob:// URL, with the login of the environment.`
+const placeHelp = `WHERE is a file, a directory, or an s3://, gs:// or azblob:// bucket URL. Add a trailing slash
+to a directory that does not exist yet. Bucket credentials are read from the environment.`
 
 func (p *program) snapshotCommand() *cli.Command {
 	return &cli.Command{
-		Name: "snapshot", Usage: "back up a whole cluster, and bring it back", HideHelp: true,
+		Name: "snapshot", Usage: "back up and restore the cluster", HideHelp: true,
 		Subcommands: []*cli.Command{p.snapshotSaveCommand(), p.snapshotListCommand(), p.snapshotInspectCommand(), p.snapshotRestoreCommand(), p.snapshotPruneCommand()},
 	}
 }
 
 func (p *program) snapshotSaveCommand() *cli.Command {
-	c := p.command("save", "WHERE", "save all that the cluster has acknowledged", clientFlags(snapshotKeyFlag()), p.saveSnapshot)
+	c := p.command("save", "WHERE", "save a snapshot of all acknowledged data", clientFlags(snapshotKeyFlag()), p.saveSnapshot)
 	c.Description = placeHelp + `
 
-The cluster goes on working. In a folder or a bucket only what is new is added, and the
-snapshots before stay; a file is written anew. Without --key-file whoever can read a
-snapshot can read students' answers. Coordinators save by themselves where their file says
-"backup: {to: WHERE, every: 24h, key: file:PATH}".
+The cluster stays available during the backup. Saving to a directory or bucket is incremental
+and keeps earlier snapshots. Saving to a file overwrites the file. Without --key-file, anyone
+who can read the snapshot can read students' answers. For automatic backups, add "backup: {to:
+WHERE, every: 24h, key: file:PATH}" to the coordinator configuration file.
 
 If the cluster has lost a blob that it needs, the rest is saved as an incomplete snapshot and
 the exit code is 1. An existing FILE.zip is kept; the snapshot goes to FILE.incomplete.zip.`
@@ -171,7 +171,7 @@ func snapshotOf(m *backup.Manifest) snapshot {
 }
 
 func (p *program) snapshotListCommand() *cli.Command {
-	c := p.command("list", "WHERE", "list the snapshots in a folder or a bucket, oldest first", []cli.Flag{snapshotKeyFlag()}, func(c *cli.Context) error {
+	c := p.command("list", "WHERE", "list the snapshots in a directory or bucket, oldest first", []cli.Flag{snapshotKeyFlag()}, func(c *cli.Context) error {
 		keys, err := fileKeys(c)
 		if err != nil {
 			return err
@@ -205,11 +205,11 @@ func (p *program) snapshotListCommand() *cli.Command {
 }
 
 func snapshotFlag() cli.Flag {
-	return &cli.StringFlag{Name: "snapshot", Usage: "`NAME` of one that \"operator snapshot list\" lists (default: the newest)"}
+	return &cli.StringFlag{Name: "snapshot", Usage: "snapshot `NAME`, as shown by \"cohort operator snapshot list\" (default: the newest)"}
 }
 
 func (p *program) snapshotInspectCommand() *cli.Command {
-	c := p.command("inspect", "WHERE", "say what a snapshot holds, from when it is, and whether it is whole", []cli.Flag{snapshotFlag(), snapshotKeyFlag()}, func(c *cli.Context) error {
+	c := p.command("inspect", "WHERE", "show a snapshot's contents and verify its integrity", []cli.Flag{snapshotFlag(), snapshotKeyFlag()}, func(c *cli.Context) error {
 		from, m, err := openSnapshot(c)
 		if err != nil {
 			return err
@@ -227,7 +227,10 @@ func (p *program) snapshotInspectCommand() *cli.Command {
 		}
 		return damage
 	})
-	c.Description = placeHelp + "\n\nAll of it is read. Exit code: 0 it is whole, 1 it is damaged or incomplete, 4 there is none."
+	c.Description = placeHelp + `
+
+The command reads the entire snapshot.
+Exit codes: 0 the snapshot is intact, 1 it is corrupt or incomplete, 4 it was not found.`
 	return c
 }
 
@@ -293,16 +296,16 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, damage er
 }
 
 func (p *program) snapshotRestoreCommand() *cli.Command {
-	dry := &cli.BoolFlag{Name: "dry-run", Usage: "check the snapshot and the cluster, and change nothing"}
-	list := &cli.StringFlag{Name: "forgotten", Usage: "`FILE` from \"cohort student forgotten -o json\": who is forgotten again, beside those on the lists in WHERE"}
-	incomplete := &cli.BoolFlag{Name: "allow-incomplete", Usage: "accept a snapshot that lacks blobs which the cluster had lost"}
-	c := p.command("restore", "WHERE", "make an empty cluster what a snapshot is of", clientFlags(snapshotFlag(), snapshotKeyFlag(), list, incomplete, dry), p.restoreSnapshot)
+	dry := &cli.BoolFlag{Name: "dry-run", Usage: "check the snapshot and the cluster without restoring"}
+	list := &cli.StringFlag{Name: "forgotten", Usage: "also erase the students listed in `FILE`, the output of \"cohort student forgotten -o json\"; lists saved in WHERE always apply"}
+	incomplete := &cli.BoolFlag{Name: "allow-incomplete", Usage: "accept a snapshot that is missing blobs because the cluster had lost them"}
+	c := p.command("restore", "WHERE", "restore a snapshot into an empty cluster", clientFlags(snapshotFlag(), snapshotKeyFlag(), list, incomplete, dry), p.restoreSnapshot)
 	c.Description = placeHelp + `
 
-The cluster has coordinators on new data folders, any number of them. Open jobs go on from
-their checkpoints once there are workers, deployments answer again, and schedules do with
-the firings that they missed what their "catchup" says. Damaged snapshots are refused,
-and so are incomplete ones without --allow-incomplete.`
+The target cluster can have any number of coordinators, but their data directories must be new.
+After the restore, unfinished jobs resume from their checkpoints once workers are available, and
+deployments serve again. Each schedule handles its missed runs according to its catchup setting.
+Corrupt snapshots are rejected. Incomplete snapshots require --allow-incomplete.`
 	return c
 }
 

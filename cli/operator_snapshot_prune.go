@@ -8,16 +8,18 @@ import (
 )
 
 func (p *program) snapshotPruneCommand() *cli.Command {
-	c := p.command("prune", "WHERE", "remove old snapshots from a folder or a bucket", []cli.Flag{
-		&cli.StringFlag{Name: "keep", Usage: "`DURATION` for which snapshots are kept, such as 720h (needed)"},
-		&cli.BoolFlag{Name: "dry-run", Usage: "say what would be removed, and change nothing"},
+	c := p.command("prune", "WHERE", "remove old snapshots from a directory or bucket", []cli.Flag{
+		&cli.StringFlag{Name: "keep", Usage: "keep snapshots for this `DURATION`, such as 720h (required)"},
+		&cli.BoolFlag{Name: "dry-run", Usage: "show what would be removed without removing it"},
 		snapshotKeyFlag(),
 	}, p.pruneSnapshots)
-	c.Description = `The newest complete snapshot always stays, and so does the one that was the newest DURATION
-ago. Nothing is removed while the newest snapshot is incomplete.
-Files that others need stay, too. Snapshots that are encrypted with a key that
---key-file does not have are not touched. Coordinators remove old snapshots by themselves
-where their file says "backup: {to: WHERE, every: 24h, keep: 720h}".`
+	c.Description = `Two snapshots are always kept: the newest complete snapshot, and the snapshot that was the
+newest at the start of the --keep period. Files that the remaining snapshots need are also kept.
+Nothing is removed while the newest snapshot is incomplete. Snapshots encrypted with a key that
+is not in --key-file are skipped.
+
+For automatic pruning, add "backup: {to: WHERE, every: 24h, keep: 720h}" to the coordinator
+configuration file.`
 	return c
 }
 

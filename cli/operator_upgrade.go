@@ -13,13 +13,13 @@ import (
 
 func (p *program) upgradeCommand() *cli.Command {
 	return &cli.Command{
-		Name: "upgrade", Usage: "see how far an upgrade is, finish it", HideHelp: true,
+		Name: "upgrade", Usage: "check and finish a rolling upgrade", HideHelp: true,
 		Subcommands: []*cli.Command{p.upgradeStatusCommand(), p.upgradeFinishCommand()},
 	}
 }
 
 func (p *program) upgradeStatusCommand() *cli.Command {
-	return p.command("status", "", "say whether the release before can return, and until when", clientFlags(), func(c *cli.Context) error {
+	return p.command("status", "", "show the upgrade status, and how long a downgrade remains possible", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -33,7 +33,7 @@ func (p *program) upgradeStatusCommand() *cli.Command {
 }
 
 func (p *program) upgradeFinishCommand() *cli.Command {
-	c := p.command("finish", "", "use what the new release brings; the one before can't return", clientFlags(), func(c *cli.Context) error {
+	c := p.command("finish", "", "enable the new release's features; a downgrade is then no longer possible", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -52,9 +52,9 @@ func (p *program) upgradeFinishCommand() *cli.Command {
 		}
 		return p.showUpgrade(u)
 	})
-	c.Description = `New formats are used only from then on. Without this command that is 24 hours after
-the last coordinator has begun to run the new release. It waits for workers, too, that
-could not do the tasks of the new one.`
+	c.Description = `The cluster uses new data formats only after the upgrade is finished. Without this command, the
+upgrade finishes automatically 24 hours after the last coordinator starts running the new
+release. The upgrade also waits for workers that are too old to run the new release's tasks.`
 	return c
 }
 

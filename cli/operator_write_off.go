@@ -11,10 +11,10 @@ import (
 
 func (p *program) writeOffCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "reason", Usage: "`WHY` the blob is written off, for the audit trail (required)"},
+		&cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason in the audit trail (required)"},
 		&cli.BoolFlag{Name: "dry-run", Usage: "only show what would be lost"},
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"})
-	c := p.command("write-off", "HASH", "continue without a blob that is lost for good", flags, p.writeOff)
+	c := p.command("write-off", "HASH", "give up a permanently lost blob so that the cluster can continue", flags, p.writeOff)
 	c.Description = `Use this as a last resort, when "cohort operator verify" reports a lost blob that no backup has.
 The command shows what will be lost and asks for confirmation. It is refused while a coordinator
 has a good copy or does not respond. Only admins may do this. See "cohort docs backup".`

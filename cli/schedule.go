@@ -12,7 +12,7 @@ import (
 
 func (p *program) scheduleCommand() *cli.Command {
 	return &cli.Command{
-		Name: "schedule", Usage: "jobs that run by themselves", HideHelp: true,
+		Name: "schedule", Usage: "manage scheduled jobs", HideHelp: true,
 		Subcommands: []*cli.Command{
 			p.scheduleListCommand(), p.scheduleShowCommand(), p.schedulePauseCommand(), p.scheduleResumeCommand(),
 			p.scheduleTriggerCommand(), p.scheduleBackfillCommand(), p.scheduleDeleteCommand(),
@@ -22,10 +22,10 @@ func (p *program) scheduleCommand() *cli.Command {
 
 const scheduleHelp = `
 
-A job file with a schedule is kept: job run stores when it is to run, or
-replaces what is stored under its name, and runs it once now. "cohort schedule"
-does the rest. With --set a schedule that is stored stays as it is: the settings
-are those of this run alone, except for the name and the schedule.`
+If the job file has a schedule section, the command saves the schedule and runs the job once
+immediately. An existing schedule with the same name is replaced. Use "cohort schedule" to
+manage it. Overrides from --set apply only to this run and leave a saved schedule unchanged,
+except for overrides of the name and schedule keys.`
 
 func (p *program) scheduleListCommand() *cli.Command {
 	return p.command("list", "", "list schedules", clientFlags(), func(c *cli.Context) error {
@@ -98,7 +98,7 @@ func (p *program) printChange(r wire.SubmitReply, did string) error {
 }
 
 func scheduleCheckFlag() cli.Flag {
-	return &cli.UintFlag{Name: "check-index", Usage: "refuse when the schedule's modify_index is not `N` any more"}
+	return &cli.UintFlag{Name: "check-index", Usage: "fail unless the schedule's modify_index is still `N`"}
 }
 
 func checkRequest(c *cli.Context) wire.CheckRequest {
@@ -106,26 +106,26 @@ func checkRequest(c *cli.Context) wire.CheckRequest {
 }
 
 func (p *program) schedulePauseCommand() *cli.Command {
-	c := p.scheduleChange("pause", "keep a schedule from firing; what runs goes on", "paused",
+	c := p.scheduleChange("pause", "pause a schedule; running jobs continue", "paused",
 		func(api *client.Client, c *cli.Context, name string) (wire.SubmitReply, error) {
 			return api.PauseSchedule(c.Context, name, checkRequest(c))
 		})
-	c.Description = "Firings while it is paused do not happen, and are not caught up either."
+	c.Description = "Runs that fall due while the schedule is paused are skipped, and are not caught up later."
 	return c
 }
 
 func (p *program) scheduleResumeCommand() *cli.Command {
-	return p.scheduleChange("resume", "let a paused schedule fire again", "resumed",
+	return p.scheduleChange("resume", "resume a paused schedule", "resumed",
 		func(api *client.Client, c *cli.Context, name string) (wire.SubmitReply, error) {
 			return api.ResumeSchedule(c.Context, name, checkRequest(c))
 		})
 }
 
 func (p *program) scheduleDeleteCommand() *cli.Command {
-	c := p.scheduleChange("delete", "forget a schedule and its backfills", "deleted",
+	c := p.scheduleChange("delete", "delete a schedule and its backfills", "deleted",
 		func(api *client.Client, c *cli.Context, name string) (wire.SubmitReply, error) {
 			return api.DeleteSchedule(c.Context, name, checkRequest(c))
 		})
-	c.Description = "Its jobs stay; those that run go on."
+	c.Description = "The schedule's jobs are kept, and running jobs continue."
 	return c
 }

@@ -9,18 +9,18 @@ import (
 
 func (p *program) scheduleBackfillCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "from", Usage: "`TIME` of the first firing: 2006-01-02 in the schedule's zone, or RFC 3339"},
-		&cli.StringFlag{Name: "to", Usage: "`TIME` before which the last one is"},
-		&cli.IntFlag{Name: "parallel", Value: 1, Usage: "`N` runs at a time, at most"},
-		&cli.IntFlag{Name: "priority", Usage: "`N` of the runs; not given: 50 below the schedule's own"},
-		&cli.BoolFlag{Name: "stop-on-failure", Usage: "start no more runs once one has failed"},
-		&cli.StringFlag{Name: "stop", Usage: "end the backfill `ID`, and its runs that go on, instead of beginning one"},
-		&cli.StringFlag{Name: "reason", Usage: "`TEXT` for the record, with --stop"},
+		&cli.StringFlag{Name: "from", Usage: "start `TIME` of the backfill range: YYYY-MM-DD in the schedule's time zone, or RFC 3339"},
+		&cli.StringFlag{Name: "to", Usage: "end `TIME` of the backfill range (exclusive)"},
+		&cli.IntFlag{Name: "parallel", Value: 1, Usage: "run at most `N` jobs at a time"},
+		&cli.IntFlag{Name: "priority", Usage: "`PRIORITY` of the runs (default: 50 below the schedule's priority)"},
+		&cli.BoolFlag{Name: "stop-on-failure", Usage: "start no more runs after a run fails"},
+		&cli.StringFlag{Name: "stop", Usage: "stop the backfill with this `ID` and its running jobs, instead of starting a backfill"},
+		&cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason for --stop"},
 	)
-	c := p.command("backfill", "NAME", "run a schedule's job for each firing of a range of the past", flags, p.scheduleBackfill)
-	c.Description = `One run for each time in the range at which the schedule would have fired. While a
-more important job waits for a place, no further run is started. "cohort schedule
-show NAME" says how far it is; any leader goes on with it.`
+	c := p.command("backfill", "NAME", "run a schedule's job for each scheduled time in a past range", flags, p.scheduleBackfill)
+	c.Description = `Starts one run for each time in the range that matches the schedule. No new run starts while a
+higher-priority job is waiting for workers. The backfill continues after a leader change. Use
+"cohort schedule show NAME" to see its progress.`
 	return c
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 func (p *program) scheduleShowCommand() *cli.Command {
-	return p.command("show", "NAME", "show a schedule, its firings and its backfills", clientFlags(), func(c *cli.Context) error {
+	return p.command("show", "NAME", "show a schedule with its runs and backfills", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err

@@ -16,12 +16,12 @@ import (
 )
 
 func (p *program) scheduleTriggerCommand() *cli.Command {
-	flags := clientFlags(&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "leave once the run is accepted"})
-	c := p.command("trigger", "NAME", "run a schedule's job now and follow it", flags, p.scheduleTrigger)
-	c.Description = `Where the run before goes on, the schedule's overlap policy holds: with skip this
-is refused, with queue it waits, with stop the run before is stopped.
+	flags := clientFlags(&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "exit without waiting for the run"})
+	c := p.command("trigger", "NAME", "run a schedule's job now and show its progress", flags, p.scheduleTrigger)
+	c.Description = `If the previous run is still in progress, the schedule's overlap policy applies: "skip" rejects
+the new run, "queue" makes it wait, and "stop" stops the previous run.
 
-Exit code: 0 done, 5 refused, 8 failed, 130 left by Ctrl-C.`
+Exit codes: 0 the run succeeded, 5 it was rejected, 8 it failed, 130 interrupted.`
 	return c
 }
 

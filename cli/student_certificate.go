@@ -20,19 +20,20 @@ const verifyWord = "verify"
 
 func (p *program) studentCertificateCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "to", Usage: "`FILE` to write the certificate to (default: stdout)"},
-		&cli.StringFlag{Name: "id", Usage: "verify: the certificate must be about the student with this `ID`"},
-		&cli.StringFlag{Name: "data", Usage: "verify: train on this machine from the answers in `FILE`, and compare the weights"},
-		&cli.StringFlag{Name: "key", Usage: "verify: `FILE` with the cluster's public keys, as GET /v1/keys answers them (default: ask the cluster)"},
+		&cli.StringFlag{Name: "to", Usage: "write the certificate to `FILE` (default: stdout)"},
+		&cli.StringFlag{Name: "id", Usage: "with verify, check that the certificate is for the student with this `ID`"},
+		&cli.StringFlag{Name: "data", Usage: "with verify, retrain on this machine from the answers in `FILE` and compare the weights"},
+		&cli.StringFlag{Name: "key", Usage: "with verify, read the cluster's public keys from `FILE`, a saved GET /v1/keys response (default: ask the cluster)"},
 	)
-	c := p.command("certificate", "ID|verify [FILE]", "certify that a student is forgotten, or verify such a certificate", flags, p.studentCertificate)
-	c.Description = `"cohort student certificate ID" prints the signed certificate of a student who is
-forgotten, or says what is still missing (exit code 5).
+	c := p.command("certificate", "ID|verify [FILE]", "issue or verify a student's erasure certificate", flags, p.studentCertificate)
+	c.Description = `"cohort student certificate ID" prints the signed certificate for an erased student. If the
+erasure is not complete, the command reports what remains and exits with code 5.
 
-"cohort student certificate verify FILE" checks the signature. With --data it also
-trains the model in production again, from a file with the answers of all other students:
-whoever has these and the mask key gets the same weights. Files that the job file names
-beside it, such as folds, must lie beside it. Exit code 1: something is not as certified.`
+"cohort student certificate verify FILE" checks a certificate's signature. With --data, it also
+retrains the production model from a file with the answers of all other students. Anyone who has
+those answers and the mask key gets the same weights. Put any other files that the job file
+refers to, such as folds, in the same directory as the --data file. Exit code 1 means that
+verification failed.`
 	return c
 }
 

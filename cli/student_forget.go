@@ -18,14 +18,15 @@ import (
 
 func (p *program) studentForgetCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringSliceFlag{Name: "mask-key", Usage: "a key that masks students in data and that the coordinators do not know: `env:NAME`, file:PATH or vault:PATH#FIELD"},
-		&cli.BoolFlag{Name: "yes", Usage: "do not ask on a terminal"},
-		&cli.BoolFlag{Name: "unseen", Usage: "also students of whom nothing is known yet: later data leave them out"},
-		&cli.BoolFlag{Name: "wait", Usage: "wait until nothing of the students is left on any coordinator"})
-	c := p.command("forget", "STUDENT...", "erase all data of students, for good", flags, p.forgetStudents)
-	c.Description = `STUDENT is the id as the application writes it. Answers, features and files that hold them
-are erased, later extractions leave the student out, and models that have learned from the student are
-trained again without. On a terminal it first says what it found, and asks. Only admins may do this. "cohort docs forgetting" says what happens when.`
+		&cli.StringSliceFlag{Name: "mask-key", Usage: "additional mask `KEY` that the coordinators do not have, given as env:NAME, file:PATH or vault:PATH#FIELD"},
+		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"},
+		&cli.BoolFlag{Name: "unseen", Usage: "also accept students who have no data yet, and exclude them from future data"},
+		&cli.BoolFlag{Name: "wait", Usage: "wait until the data is erased from every coordinator"})
+	c := p.command("forget", "STUDENT...", "permanently erase all data of one or more students", flags, p.forgetStudents)
+	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as
+are the files that contain them. Later extractions exclude the student, and models that were
+trained on the student are retrained. In a terminal, the command first shows what it found and
+asks for confirmation. Only admins can erase students. See "cohort docs erasure".`
 	return c
 }
 
@@ -146,7 +147,7 @@ func remainsText(r wire.ForgottenReply) string {
 }
 
 func (p *program) studentForgottenCommand() *cli.Command {
-	c := p.command("forgotten", "", "list who is forgotten, and what is still to be erased", clientFlags(), func(c *cli.Context) error {
+	c := p.command("forgotten", "", "list erasure requests and their progress", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -171,6 +172,6 @@ func (p *program) studentForgottenCommand() *cli.Command {
 		}
 		return err
 	})
-	c.Description = "A record does not tell who the student is."
+	c.Description = "The records do not reveal the students' identities."
 	return c
 }

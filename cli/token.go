@@ -51,24 +51,25 @@ func (p *program) readTokenFile(path string) (string, error) {
 
 func (p *program) tokenCommand() *cli.Command {
 	return &cli.Command{
-		Name: "token", Usage: "give programs access to the cluster, and take it back", HideHelp: true,
+		Name: "token", Usage: "create, list and revoke API tokens", HideHelp: true,
 		Subcommands: []*cli.Command{p.tokenCreateCommand(), p.tokenListCommand(), p.tokenRevokeCommand()},
 	}
 }
 
 func (p *program) tokenCreateCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "role", Usage: "what its holder may do: admin, operator, viewer or `app` (needed)"},
-		&cli.StringFlag{Name: "ttl", Value: "90d", Usage: "`DURATION` until it expires, such as 8h or 90d; 0: never"})
-	c := p.command("create", "NAME", "make a token, and print it once", flags, func(c *cli.Context) error {
+		&cli.StringFlag{Name: "role", Usage: "`ROLE` of the token: admin, operator, viewer or app; required"},
+		&cli.StringFlag{Name: "ttl", Value: "90d", Usage: "`DURATION` until the token expires, such as 8h or 90d; 0 means that it never expires"})
+	c := p.command("create", "NAME", "create an API token and print it once", flags, func(c *cli.Context) error {
 		role := wire.Access(c.String("role"))
 		if role == wire.AccessNode || !slices.Contains(wire.Roles(), role) {
 			return usagef("--role %q: want admin, operator, viewer or app (for a node: cohort operator join-token)", role)
 		}
 		return p.createToken(c, wire.Token{Name: c.Args().First(), Role: role})
 	})
-	c.Description = `NAME says who or what will have it. The cluster keeps a hash of the token alone. It goes
-into COHORT_TOKEN, --token-file, "cohort login", or the header Authorization: Bearer TOKEN.`
+	c.Description = `NAME identifies the user or application that will use the token. The cluster stores only a hash
+of the token. Pass the token in COHORT_TOKEN, with --token-file, to "cohort login", or in the
+HTTP header "Authorization: Bearer TOKEN".`
 	return c
 }
 
@@ -156,7 +157,7 @@ func expiryText(ms int64) string {
 }
 
 func (p *program) tokenRevokeCommand() *cli.Command {
-	return p.command("revoke", "ID", "end a token at once", clientFlags(), func(c *cli.Context) error {
+	return p.command("revoke", "ID", "revoke a token immediately", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err

@@ -15,7 +15,7 @@ import (
 
 func (p *program) tuneCommand() *cli.Command {
 	return &cli.Command{
-		Name: "tune", Usage: "studies: searches of a job's settings", HideHelp: true,
+		Name: "tune", Usage: "inspect and extend hyperparameter searches (studies)", HideHelp: true,
 		Subcommands: []*cli.Command{
 			p.tuneListCommand(), p.tuneShowCommand(), p.tuneTrialsCommand(), p.tuneExtendCommand(), p.tuneResumeCommand(),
 		},
@@ -24,8 +24,9 @@ func (p *program) tuneCommand() *cli.Command {
 
 func (p *program) tuneListCommand() *cli.Command {
 	limit := &cli.UintFlag{Name: "limit", Value: 20, Usage: "list at most `N` studies; 0 means the maximum, 1000"}
-	c := p.command("list", "", "list studies, the newest first", clientFlags(limit), p.tuneList)
-	c.Description = "A job of kind pipeline whose file has a tune section has a study. VALUE is the best validation AUC so far."
+	c := p.command("list", "", "list studies, newest first", clientFlags(limit), p.tuneList)
+	c.Description = `A study is the hyperparameter search of a pipeline job that has a tune section. VALUE is the
+best validation AUC so far.`
 	return c
 }
 

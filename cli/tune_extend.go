@@ -11,13 +11,13 @@ import (
 )
 
 func detachFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "leave once the job is accepted"}
+	return &cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "exit without waiting for the job"}
 }
 
 func (p *program) tuneExtendCommand() *cli.Command {
-	flags := clientFlags(&cli.UintFlag{Name: "trials", Usage: "`N` trials in all, more than the study had"}, detachFlag())
-	c := p.command("extend", "JOB", "run a job again with more trials in its study", flags, p.tuneExtend)
-	c.Description = "A new job of the same file. Trials that the study had are not run again: their results are taken."
+	flags := clientFlags(&cli.UintFlag{Name: "trials", Usage: "run `N` trials in total; must be more than the study already has"}, detachFlag())
+	c := p.command("extend", "JOB", "add trials to a study by running its job again", flags, p.tuneExtend)
+	c.Description = "Submits a new job from the same job file. Existing trials are not run again; their results are reused."
 	return c
 }
 
@@ -87,8 +87,9 @@ func (p *program) printID(r wire.SubmitReply) error {
 }
 
 func (p *program) tuneResumeCommand() *cli.Command {
-	c := p.command("resume", "JOB", "take up a job whose study was interrupted", clientFlags(detachFlag()), p.tuneResume)
-	c.Description = "As job retry: trials that have ended stay as they are, those that were under way go on from their last checkpoint."
+	c := p.command("resume", "JOB", "resume an interrupted study", clientFlags(detachFlag()), p.tuneResume)
+	c.Description = `Works like "cohort job retry". Finished trials keep their results, and interrupted trials resume
+from their last checkpoint.`
 	return c
 }
 

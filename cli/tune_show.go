@@ -13,8 +13,9 @@ import (
 )
 
 func (p *program) tuneShowCommand() *cli.Command {
-	c := p.command("show", "JOB", "show the best settings of a job's study, and what mattered", clientFlags(), p.tuneShow)
-	c.Description = "IMPORTANCE is the share of the variance between trials that goes with a setting, once the study has ended."
+	c := p.command("show", "JOB", "show a study's best hyperparameters and their importance", clientFlags(), p.tuneShow)
+	c.Description = `IMPORTANCE is the fraction of the variance between trials that a hyperparameter explains. It is
+available after the study ends.`
 	return c
 }
 
@@ -52,7 +53,8 @@ func (p *program) tuneShow(c *cli.Context) error {
 
 func (p *program) tuneTrialsCommand() *cli.Command {
 	c := p.command("trials", "JOB", "list the trials of a job's study", clientFlags(), p.tuneTrials)
-	c.Description = "The best trial is marked with *. RUNG is the furthest that a trial got to, VALUE its validation AUC there."
+	c.Description = `An asterisk marks the best trial. RUNG is the last early-stopping round that the trial reached,
+and VALUE is its validation AUC at that point.`
 	return c
 }
 

@@ -11,7 +11,8 @@ import (
 
 func (p *program) workerCommand() *cli.Command {
 	c := p.command("worker", "", "run a worker", nodeFlags(), p.worker)
-	c.Description = "FILE is YAML; \"cohort job init worker\" prints one. SIGTERM or Ctrl-C hands its tasks back and ends it."
+	c.Description = `The configuration file is YAML. "cohort job init worker" prints a template. On SIGTERM or
+Ctrl-C, the worker returns its tasks to the cluster and exits.`
 	return c
 }
 
