@@ -167,9 +167,9 @@ func TestSectionsWithoutAVerifier(t *testing.T) {
 	c := oidc.Config{Issuer: "https://login.example.org", ClientID: "cohort", Groups: map[string]wire.Access{"a": "app"}, CA: "/no/such"}
 	_, err = oidc.NewVerifier(c)
 	refused(t, err, "login.ca: open /no/such")
-	c.CA = "login_test.go"
+	c.CA = "oidc_test.go"
 	_, err = oidc.NewVerifier(c)
-	refused(t, err, "login.ca: login_test.go has no certificate in PEM")
+	refused(t, err, "login.ca: oidc_test.go has no certificate in PEM")
 }
 
 func TestOnlyTheProviderOfTheCAIsTrusted(t *testing.T) {
