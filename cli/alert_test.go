@@ -56,13 +56,13 @@ func TestAnIncidentFromRuleToReceiverToAcknowledged(t *testing.T) {
 	if o := run("alert", "list", "-q"); o.out != a.ID+"\n" {
 		t.Errorf("got %+v", o)
 	}
-	if o := run("alert", "list"); !strings.Contains(o.out, "idle  firing  1") || !strings.Contains(o.out, "no worker takes tasks") {
+	if o := run("alert", "list"); !strings.Contains(o.out, "idle  firing  1") || !strings.Contains(o.out, "no worker is accepting tasks") {
 		t.Errorf("got %+v", o)
 	}
 	if o := run("alert", "ack", a.ID, "--note", "on it"); o.out != a.ID+" acknowledged\n" {
 		t.Errorf("got %+v", o)
 	}
-	run("alert", "ack", a.ID, "--note", "on it").expect(t, 5, "acknowledged by ann already")
+	run("alert", "ack", a.ID, "--note", "on it").expect(t, 5, "already acknowledged by ann")
 	run("alert", "ack", "al-zz").expect(t, 4, `no alert "al-zz"`)
 	run("alert", "show", "al-zz").expect(t, 4, `no alert "al-zz"`)
 	until(t, "the notice is kept", func() bool { return alertsOf(t, http)[0].Notified["hook"] != 0 })
@@ -90,7 +90,7 @@ func TestAnIncidentFromRuleToReceiverToAcknowledged(t *testing.T) {
 		t.Errorf("got %+v", o)
 	}
 	run("alert", "silence", "--label", "colour=red", "--for", "1h", "--reason", "x").expect(t, 1, `label "colour" is unknown`)
-	run("alert", "silence", "--all", "--for", "1000h", "--reason", "x").expect(t, 1, "up to 720 hours")
+	run("alert", "silence", "--all", "--for", "1000h", "--reason", "x").expect(t, 1, "is 720 hours")
 	scrape(t, "http://"+http+"/metrics", `cohort_alerts{rule="idle",status="acknowledged"} 1`, "cohort_raft_leader 1")
 }
 

@@ -106,5 +106,5 @@ func TestTheTrailsOfAllCoordinatorsAreRead(t *testing.T) {
 	cohort(t, "", nil, "audit", "verify", "--addr", moved).expect(t, 1, "lines 1 to 3 are missing")
 	cohort(t, "", nil, "audit", "verify", "--since", "3h", "--addr", moved).expect(t, 1, "lines 1 to 3 are missing")
 	cohort(t, "", nil, "audit", "verify", "--since", "1h", "--addr", moved).expect(t, 0, "")
-	cohort(t, "", nil, "audit", "export", "--to", filepath.Join(t.TempDir(), "x"), "--addr", first).expect(t, 7, "coordinator c3: no coordinator answers")
+	cohort(t, "", nil, "audit", "export", "--to", filepath.Join(t.TempDir(), "x"), "--addr", first).expect(t, 7, "coordinator c3: no coordinator responds")
 }

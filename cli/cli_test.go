@@ -218,7 +218,7 @@ func TestNobodyAnswering(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := cohort(t, "", nil, "job", "list", "--addr", addr)
-	o.expect(t, 7, `no coordinator answers: http://`+addr+` (connection refused); "cohort dev" starts a cluster`)
+	o.expect(t, 7, `no coordinator responds: http://`+addr+` (connection refused); "cohort dev" starts a cluster`)
 	o.oneLine(t)
 	cohort(t, "", nil, "doctor", "--addr", addr).expect(t, 7, addr)
 }
@@ -405,7 +405,7 @@ func TestPlanSaysByItsCodeWhetherThereIsSomethingToDo(t *testing.T) {
 	}
 	cohort(t, "nam: x\n", nil, "job", "plan", "-").expect(t, 255, "did you mean")
 	cohort(t, "", nil, "job", "plan").expect(t, 255, "needs FILE")
-	cohort(t, text, nil, "job", "plan", "-", "--addr", "127.0.0.1:1").expect(t, 255, "no coordinator answers")
+	cohort(t, text, nil, "job", "plan", "-", "--addr", "127.0.0.1:1").expect(t, 255, "no coordinator responds")
 }
 
 func TestLogsFollowToTheEnd(t *testing.T) {

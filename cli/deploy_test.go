@@ -187,7 +187,7 @@ func TestTrafficIsMovedByHand(t *testing.T) {
 			t.Errorf("%v: sent %s, said %q", c.args, body, o.out)
 		}
 	}
-	run("deploy", "promote", "calm", "--percent", "30").expect(t, 5, "no version on its way")
+	run("deploy", "promote", "calm", "--percent", "30").expect(t, 5, "no rollout in progress")
 }
 
 func TestWrongDeployFlags(t *testing.T) {

@@ -139,7 +139,7 @@ func adviceFor(err error) string {
 	switch {
 	case !errors.As(err, &reply):
 		return ""
-	case reply.Code == wire.CodeNoLeader && strings.Contains(reply.Message, "no coordinator answers"):
+	case reply.Code == wire.CodeNoLeader && strings.Contains(reply.Message, "no coordinator responds"):
 		return "; \"cohort dev\" starts a cluster, --addr or COHORT_ADDR names another"
 	case reply.Code == wire.CodeConflict && strings.Contains(reply.Message, "has changed"):
 		return "; look at it again and repeat"

@@ -62,14 +62,14 @@ func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
 			{"DELETE registered-models/delete-tag", of("churn", `"key": "b"`), "200 {}"},
 			{"DELETE registered-models/delete-tag", of("churn", `"key": "b"`), "200 {}"},
 			{"GET registered-models/search?filter=tags.`team+a`%3D'x'", "", `200 "tags":[{"key":"a","value":""},{"key":"team a","value":"x"}]}]}`},
-			{"GET registered-models/search?max_results=1001", "", "400 want 1 to 1000"},
+			{"GET registered-models/search?max_results=1001", "", "400 between 1 and 1000"},
 			{"GET registered-models/alias?name=churn&alias=latest", "", "404 has no version"},
 
 			{add, of("none", `"source": "s3://b/m"`), "404 Registered Model with name=none not found"},
 			{add, from(""), "400 parameter 'source'"},
 			{add, from("/home/me/model"), "400 To use a local path"},
 			{add, from("s3://b/m/%252e%252e/x"), "400 give an absolute path"},
-			{add, from("models://other/churn/1"), "400 Want models:/ID"},
+			{add, from("models://other/churn/1"), "400 Use models:/ID"},
 			{add, from("models:/m-0123"), "404 RESOURCE_DOES_NOT_EXIST"},
 			{add, of("churn", `"source": "s3://b/m", "tags": [{"key": "cohort.gates", "value": "passed"}]`), "400 read-only"},
 			{add, of("churn", `"source": "s3://b/m", "run_id": "r", "run_link": "l", "description": "first"`), `200 "description":"first","source":"s3://b/m","run_id":"r","run_link":"l"`},
@@ -97,7 +97,7 @@ func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
 
 			{"POST registered-models/rename", of("churn", `"new_name": "dkt"`), "400 RESOURCE_ALREADY_EXISTS"},
 			{"POST registered-models/rename", of("dkt", `"new_name": "churn"`), "400 signed with its name"},
-			{"DELETE registered-models/delete", `{"name": "dkt"}`, "400 not deleted as a whole"},
+			{"DELETE registered-models/delete", `{"name": "dkt"}`, "400 cannot be deleted as a whole"},
 			{"POST registered-models/rename", of("churn", `"new_name": "`+name+`"`), `200 "aliases":[{"alias":"Champion","version":"3"}]`},
 			{"GET registered-models/alias?alias=Champion&name=" + inQuery, "", `200 "name":"` + name + `","version":"3"`},
 			{"GET registered-models/get?name=churn", "", "404 not found"},
@@ -139,7 +139,7 @@ func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
 		bad := productionOf(t, c.URL(), "dkt@2").Job
 		calls := [][3]string{
 			{create, `{"name": "churn"}`, "200 churn"},
-			{add, from("mlflow-artifacts:/models/dkt/3"), "400 No version from a pipeline"},
+			{add, from("mlflow-artifacts:/models/dkt/3"), "400 No version registered by a pipeline"},
 		}
 		for k, source := range []string{
 			"models:/dkt/2", "models:/churn/1", "runs:/" + bad + "/model", "mlflow-artifacts:/0/" + bad + "/artifacts/model/", "MLFLOW-ARTIFACTS:/models//d%6bt/02",

@@ -339,14 +339,14 @@ func TestWhatWasAlteredIsNamed(t *testing.T) {
 			_, url := s.start(t)
 			want := strings.NewReplacer("WEIGHTS", s.version.Weights, "MANIFEST", s.version.Manifest).Replace(c.want)
 			o := cohort(t, "", nil, "model", "verify", "rasch", "--addr", url)
-			o.expect(t, 1, "rasch@2 is not what was registered: ")
+			o.expect(t, 1, "rasch@2 does not match what was registered: ")
 			o.expect(t, 1, want)
 			o.oneLine(t)
 			if !strings.Contains(o.out, "NO") {
 				t.Errorf("the table shows none: %s", o.out)
 			}
 			file := filepath.Join(t.TempDir(), "x")
-			cohort(t, "", nil, "model", "export", "rasch", "--file", file, "--addr", url).expect(t, 1, "is not what was registered")
+			cohort(t, "", nil, "model", "export", "rasch", "--file", file, "--addr", url).expect(t, 1, "does not match what was registered")
 			if _, err := os.Stat(file); err == nil {
 				t.Error("it was exported")
 			}

@@ -29,12 +29,12 @@ func TestAnUpgradeIsFinishedOnceAllVotersKnowTheLevel(t *testing.T) {
 		want          string
 		workers       []wire.NodeView
 	}{
-		{"one is old", "finish", 4, []wire.Coordinator{c1, old}, 5, "feature level 5 needs coordinator c2, which knows level 4: upgrade it", nil},
-		{"one is old", "status", 4, []wire.Coordinator{c1, old}, 0, "under way: feature level 5 needs coordinator c2, which knows level 4", nil},
-		{"one is gone", "finish", 4, []wire.Coordinator{c1, gone}, 5, "coordinator c2, which is not heard of: start it, or remove it for good", nil},
+		{"one is old", "finish", 4, []wire.Coordinator{c1, old}, 5, "feature level 5 is blocked by coordinator c2, which supports only level 4: upgrade it", nil},
+		{"one is old", "status", 4, []wire.Coordinator{c1, old}, 0, "under way: feature level 5 is blocked by coordinator c2, which supports only level 4", nil},
+		{"one is gone", "finish", 4, []wire.Coordinator{c1, gone}, 5, "coordinator c2, which is unreachable: start it, or remove it permanently", nil},
 		{"all know it", "status", 4, []wire.Coordinator{c1, c2, joins}, 0, returns, nil},
 		{"all know it", "finish", 4, []wire.Coordinator{c1, c2, joins}, 0, "feature level  5", nil},
-		{"a worker is old", "finish", 4, []wire.Coordinator{c1, c2}, 5, "feature level 5 has tasks that worker w2 can't do: upgrade it, or stop it", []wire.NodeView{{Node: current}, {Node: behind}, {Node: down}}},
+		{"a worker is old", "finish", 4, []wire.Coordinator{c1, c2}, 5, "feature level 5 has tasks that worker w2 cannot run: upgrade or stop the worker", []wire.NodeView{{Node: current}, {Node: behind}, {Node: down}}},
 		{"nothing to do", "finish", 5, []wire.Coordinator{c1, c2}, 0, "finished", nil},
 	} {
 		f, url := newFake(t, map[string][]any{

@@ -78,7 +78,7 @@ func TestAPipelineRunsOnlyWhatHasChanged(t *testing.T) {
 		t.Errorf("retried: %+v", o)
 	}
 	cohort(t, "", nil, "job", "retry", fresh.ID, "--from", "tarin", "--addr", url).expect(t, 4, "no stage tarin")
-	cohort(t, "", nil, "job", "retry", fresh.ID, "--addr", url).expect(t, 5, "say from which stage")
+	cohort(t, "", nil, "job", "retry", fresh.ID, "--addr", url).expect(t, 5, "specify the stage")
 }
 
 func TestAGateStopsThePipelineAndSaysWhichNumber(t *testing.T) {

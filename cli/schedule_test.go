@@ -51,7 +51,7 @@ func TestAScheduleFromFileToBackfill(t *testing.T) {
 	if o := run("", "schedule", "pause", "nightly"); o.out != "nightly paused\n" {
 		t.Errorf("got %+v", o)
 	}
-	run("", "schedule", "pause", "nightly").expect(t, 5, "paused already")
+	run("", "schedule", "pause", "nightly").expect(t, 5, "already paused")
 	if o := run("", "schedule", "list"); !strings.Contains(o.out, "nightly  0 4 * * *  UTC   paused  ") || !strings.Contains(o.out, "done") {
 		t.Errorf("got %s", o.out)
 	}
@@ -146,8 +146,8 @@ func TestATriggerThatOverlapsIsRefusedOrWaits(t *testing.T) {
 		return fmt.Sprintf("name: %s\nkind: graph\nschedule: {cron: '@yearly', overlap: %s}\nstages: [{name: a, kind: idle}]\n", name, overlap)
 	}
 	first := strings.TrimSpace(run(idle("skip", "skip"), "job", "run", "-", "-d", "-q").out)
-	run("", "schedule", "trigger", "skip").expect(t, 5, first+" goes on (overlap: skip)")
-	run(idle("skip", "skip"), "job", "run", "-").expect(t, 5, "the schedule is stored, but not run now: schedule skip: "+first+" goes on")
+	run("", "schedule", "trigger", "skip").expect(t, 5, first+" is still running (overlap: skip)")
+	run(idle("skip", "skip"), "job", "run", "-").expect(t, 5, "the schedule is stored, but not run now: schedule skip: "+first+" is still running")
 
 	first = strings.TrimSpace(run(idle("queue", "queue"), "job", "run", "-", "-d", "-q").out)
 	o := run("", "schedule", "trigger", "queue", "-d", "-o", "json")
@@ -186,11 +186,11 @@ func TestWrongScheduleLines(t *testing.T) {
 		{"schedule backfill none --from 2026-01-01 --to 2026-01-02", 4, `no schedule "none"`},
 		{"schedule backfill s --from then --to 2026-01-02", 1, `from: "then" is no time`},
 		{"schedule backfill s --from 2026-01-01 --to 2026-01-32", 1, `to: "2026-01-32" is no time`},
-		{"schedule backfill s --from 2026-01-02 --to 2026-01-01", 1, "to is 2026-01-01, not after from 2026-01-02"},
-		{"schedule backfill s --from 2026-01-02 --to 2999-01-01", 1, "yet to come"},
-		{"schedule backfill s --from 2026-01-02 --to 2026-01-03", 1, "nothing fires"},
-		{"schedule backfill s --from 2025-01-01 --to 2026-02-01 --parallel 0", 1, "parallel is 0; want 1 to 100"},
-		{"schedule backfill s --from 2025-01-01 --to 2026-02-01 --priority 101", 1, "priority is 101"},
+		{"schedule backfill s --from 2026-01-02 --to 2026-01-01", 1, "to (2026-01-01) must be later than from (2026-01-02)"},
+		{"schedule backfill s --from 2026-01-02 --to 2999-01-01", 1, "is in the future"},
+		{"schedule backfill s --from 2026-01-02 --to 2026-01-03", 1, "has no runs"},
+		{"schedule backfill s --from 2025-01-01 --to 2026-02-01 --parallel 0", 1, "parallel is 0, but must be between 1 and 100"},
+		{"schedule backfill s --from 2025-01-01 --to 2026-02-01 --priority 101", 1, "priority must be between -100 and 100, got 101"},
 		{"schedule backfill s --stop s-b1", 4, `no backfill "s-b1"`},
 		{"schedule backfill s --stop s-b1 --from 2026-01-01", 2, "do not go together"},
 		{"schedule backfill s --from 2026-01-01 --to 2026-01-02 --parallel two", 2, "want a whole number"},

@@ -145,7 +145,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 	made.expect(t, 0, "not shown again")
 	viewer := append(stranger, "COHORT_TOKEN="+strings.TrimSpace(made.out))
 	cohort(t, "", viewer, "job", "list", "--addr", c.http[0]).expect(t, 0, "")
-	cohort(t, "", viewer, "token", "list", "--addr", c.http[0]).expect(t, 6, "board may not do this: it takes the role admin")
+	cohort(t, "", viewer, "token", "list", "--addr", c.http[0]).expect(t, 6, "board is not allowed to do this: it requires the role admin")
 	listed := c.run("token", "list")
 	if !strings.Contains(listed.out, "board") || strings.Contains(listed.out, access.HashSecret(strings.Split(made.out, ".")[1])) {
 		t.Errorf("tokens: %s", listed.out)
@@ -158,7 +158,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 
 	_, other := access.ParseToken(newSecureCluster(t).first)
 	foreign := access.FormatToken(access.NewSecret(), other)
-	cohort(t, "", append(stranger, "COHORT_TOKEN="+foreign), "job", "list", "--addr", c.http[0]).expect(t, 7, "another cluster")
+	cohort(t, "", append(stranger, "COHORT_TOKEN="+foreign), "job", "list", "--addr", c.http[0]).expect(t, 7, "a different cluster")
 }
 
 func TestANodeJoinsOnlyByItsToken(t *testing.T) {
@@ -168,7 +168,7 @@ func TestANodeJoinsOnlyByItsToken(t *testing.T) {
 		"a coordinator's": c.joinToken("--role", "coordinator"), "another worker's": c.joinToken("--name", "w9"),
 	} {
 		o := c.worker("w1", token)
-		if code := <-o.code; code != 6 || !strings.Contains(o.err.String(), "is not for worker w1") {
+		if code := <-o.code; code != 6 || !strings.Contains(o.err.String(), "is not valid for worker w1") {
 			t.Errorf("%s token: code %d, %s", name, code, o.err.String())
 		}
 		o.code <- 6

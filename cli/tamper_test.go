@@ -118,7 +118,7 @@ func TestWhatWasAlteredIsNotServed(t *testing.T) {
 	for _, blob := range []struct{ name, hash string }{{"weights", v.Weights}, {"manifest", v.Manifest}} {
 		undo := spoil(t, blobFile(dir, blob.hash))
 		o := cohort(t, "", nil, "model", "verify", "dkt", "--addr", url)
-		o.expect(t, 1, "dkt@1 is not what was registered: "+blob.name+" "+blob.hash+": altered or broken off")
+		o.expect(t, 1, "dkt@1 does not match what was registered: "+blob.name+" "+blob.hash+": altered or broken off")
 		o.oneLine(t)
 		start := func() outcome {
 			return cohort(t, "", nil, "deploy", "start", "dkt@1", "--replicas", "1", "-d", "--addr", url)
@@ -128,7 +128,7 @@ func TestWhatWasAlteredIsNotServed(t *testing.T) {
 			refused(t, url, "read weights "+blob.hash)
 		} else {
 			start().expect(t, 1, "manifest of version 1: read blob "+blob.hash+": blob corrupt")
-			cohort(t, "", nil, "model", "reproduce", "dkt", "--addr", url).expect(t, 5, "dkt@1 is not what was registered: manifest: read blob "+v.Manifest+": blob corrupt")
+			cohort(t, "", nil, "model", "reproduce", "dkt", "--addr", url).expect(t, 5, "dkt@1 does not match what was registered: manifest: read blob "+v.Manifest+": blob corrupt")
 		}
 		undo()
 		if blob.name == "manifest" {
@@ -218,9 +218,9 @@ func TestAWrongSignatureIsRefused(t *testing.T) {
 			}
 			continue
 		}
-		o.expect(t, 1, "dkt@1 is not what was registered: the signature is not key "+v.Key+"'s of manifest "+is.Manifest)
+		o.expect(t, 1, "dkt@1 does not match what was registered: the signature was not made by key "+v.Key+" for manifest "+is.Manifest)
 		o.oneLine(t)
-		export.expect(t, 1, "dkt@1 is not what was registered")
+		export.expect(t, 1, "dkt@1 does not match what was registered")
 		if loaded == nil || !strings.Contains(loaded.Error(), "model dkt, version 1: its signature is not by the coordinator's key: it is not served") {
 			t.Errorf("%s: a replica says %v", name, loaded)
 		}

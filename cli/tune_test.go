@@ -123,7 +123,7 @@ func TestAStudyRunsOnceAndIsExtended(t *testing.T) {
 			t.Errorf("trial %d of the longer study: %s", k, d)
 		}
 	}
-	cohort(t, "", nil, "tune", "extend", longer.ID, "--trials", "7", "--addr", url).expect(t, 2, "give more")
+	cohort(t, "", nil, "tune", "extend", longer.ID, "--trials", "7", "--addr", url).expect(t, 2, "specify more")
 	afresh, _ := run("job", "retry", longer.ID, "--from", "tune")
 	if got := studyAt(t, url, afresh.ID); searched(t, got) != searched(t, more) || got.Table[6].Reused == "" {
 		t.Errorf("run again from tune: %s", searched(t, got))
@@ -155,7 +155,7 @@ func tuneTables(t *testing.T, url, job string, s wire.StudyView) {
 	cohort(t, "", nil, "tune", "show", "nowhere", "--addr", url).expect(t, 4, "nowhere")
 	plain := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 4})
 	o := cohort(t, jobOf(plain), nil, "job", "run", "-", "-o", "json", "--addr", url)
-	cohort(t, "", nil, "tune", "show", final(t, o).ID, "--addr", url).expect(t, 4, "has no study")
+	cohort(t, "", nil, "tune", "show", final(t, o).ID, "--addr", url).expect(t, 4, "is not a hyperparameter search")
 }
 
 // The same trials, and the same best, on one worker, on more, and where one is

@@ -118,7 +118,7 @@ func runOutage(t *testing.T, url string, c wrongInput) {
 	}
 	cohort(t, "", nil, "job", "retry", id, "--from", "extract", "--addr", url).expect(t, 5, "is running")
 	cohort(t, "", nil, "job", "stop", id, "--addr", url).expect(t, 0, "")
-	cohort(t, "", nil, "job", "stop", id, "--addr", url).expect(t, 5, "is stopped already")
+	cohort(t, "", nil, "job", "stop", id, "--addr", url).expect(t, 5, "is already stopped")
 }
 
 // tellsNoSecret looks for the secret in all that the cluster tells of its jobs.

@@ -95,7 +95,7 @@ func TestSimulatedAuditTrails(t *testing.T) {
 		w.awaitVoter("c3")
 		cut := func() bool {
 			c := check("c3")
-			return len(c.Faults) == 1 && strings.Contains(c.Faults[0].Text, "is not the one that the cluster knows")
+			return len(c.Faults) == 1 && strings.Contains(c.Faults[0].Text, "differs from the line that the cluster recorded")
 		}
 		w.await("the cut is noticed", time.Minute, cut)
 		before := check("c3").Head.Seq

@@ -165,7 +165,7 @@ func TestNoDiskHasAnErasedStudent(t *testing.T) {
 	if got := where(); len(got) > 0 {
 		t.Errorf("the student is still in %v", got)
 	}
-	if _, _, err := api.Blobs().Put(t.Context(), strings.NewReader(string(text))); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "forgotten") {
+	if _, _, err := api.Blobs().Put(t.Context(), strings.NewReader(string(text))); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "erased student") {
 		t.Errorf("the old segment is taken again: %v", err)
 	}
 	if _, err := api.SendAttempts(t.Context(), "", student, []wire.Attempt{{ID: "new", Skill: "1"}}); code(err) != wire.CodeConflict {

@@ -300,7 +300,7 @@ func (n *Node) Superseded() <-chan struct{} { return n.members.Superseded() }
 // SetAside closes the node and moves the provisional cluster's files to a folder of their own.
 func (n *Node) SetAside() error {
 	if err := n.Close(); err != nil {
-		n.core.Log.Warn("the provisional cluster did not end in order", "error", err)
+		n.core.Log.Warn("the provisional cluster did not shut down gracefully", "error", err)
 	}
 	return n.members.SetAside()
 }

@@ -32,9 +32,9 @@ func (n *Node) encryptOldBlobs(ctx context.Context) {
 	}
 	count, err := own.EncryptAll(ctx)
 	if err != nil && ctx.Err() == nil {
-		n.core.Log.Warn("some blobs are not encrypted; a restart tries again", "error", err)
+		n.core.Log.Warn("some blobs are not encrypted; restart the coordinator to retry", "error", err)
 	}
 	if count > 0 {
-		n.core.Log.Info("blobs of the time without a key are encrypted now", "blobs", count)
+		n.core.Log.Info("blobs that were stored before encryption was enabled are now encrypted", "blobs", count)
 	}
 }

@@ -223,10 +223,10 @@ func TestSimulatedStrangersAreRefused(t *testing.T) {
 		c2 := w.coordinatorsByID(api)["c2"]
 		fresh := wire.JoinRequest{ID: "c3", HTTP: "10.9.9.9:80", Raft: "c3", Level: wire.FeatureLevel}
 		for want, change := range map[string]func(q *wire.JoinRequest){
-			"coordinator c2 answers at " + c2.HTTP: func(q *wire.JoinRequest) { q.ID = "c2" },
-			"use a newer binary":                   func(q *wire.JoinRequest) { q.Level = 0 },
-			"another cluster's":                    func(q *wire.JoinRequest) { q.Cluster = "strange" },
-			"needs an id":                          func(q *wire.JoinRequest) { q.ID = "" },
+			"coordinator c2 is already running at " + c2.HTTP: func(q *wire.JoinRequest) { q.ID = "c2" },
+			"use a newer binary":                              func(q *wire.JoinRequest) { q.Level = 0 },
+			"belongs to another cluster":                      func(q *wire.JoinRequest) { q.Cluster = "strange" },
+			"needs an id":                                     func(q *wire.JoinRequest) { q.ID = "" },
 		} {
 			q := fresh
 			change(&q)
@@ -275,7 +275,7 @@ func TestSimulatedMinorityAcknowledgesNoBlob(t *testing.T) {
 			return err
 		}
 		err := put("few", w.addrs[2])
-		if code(err) != wire.CodeNoLeader || !strings.Contains(err.Error(), "is on 1 of 3 coordinators, 2 are needed: ") {
+		if code(err) != wire.CodeNoLeader || !strings.Contains(err.Error(), "is stored on 1 of 3 coordinators, but 2 are required: ") {
 			t.Errorf("the minority says %v", err)
 		}
 		if err := put("many", w.addrs[0]); err != nil {

@@ -74,10 +74,10 @@ func TestABadKeyIsNamedAndNeverShown(t *testing.T) {
 		mode os.FileMode
 		want string
 	}{
-		"open":    {"-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n", 0o644, "may be read by others"},
-		"no pem":  {"secret", 0o600, "is no PEM file"},
-		"no key":  {"-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n", 0o600, "is no ed25519 key"},
-		"nothing": {"", 0o600, "is no PEM file"},
+		"open":    {"-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n", 0o644, "readable by other users"},
+		"no pem":  {"secret", 0o600, "is not a PEM file"},
+		"no key":  {"-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n", 0o600, "is not an ed25519 key"},
+		"nothing": {"", 0o600, "is not a PEM file"},
 	} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "signing.key")

@@ -126,7 +126,7 @@ func TestAModelForgetsAStudent(t *testing.T) {
 	if _, err := h.api.ForgetStudents(t.Context(), wire.ForgetStudentsRequest{Students: []wire.StudentToForget{{Student: student}}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.api.Erasure(t.Context(), student); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "no certificate yet") {
+	if _, err := h.api.Erasure(t.Context(), student); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "not available yet") {
 		t.Errorf("before anything is erased: %v", err)
 	}
 	fresh := newTrainer(t)
@@ -141,7 +141,7 @@ func TestAModelForgetsAStudent(t *testing.T) {
 	if err != nil || next.Version != 2 || next.WeightsHash != want.WeightsHash || next.WeightsHash == old.WeightsHash {
 		t.Errorf("in production is %+v, want the weights %s of a fresh cluster, %v", next.ModelVersion, want.WeightsHash, err)
 	}
-	for version, want := range map[int]string{1: "dkt@1 is forgotten", 2: "the uploaded file was removed"} {
+	for version, want := range map[int]string{1: "dkt@1 cannot be reproduced: it was trained on erased students", 2: "the uploaded file was deleted"} {
 		if _, err := h.api.Reproduce(t.Context(), "dkt", version); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), want) {
 			t.Errorf("version %d is reproduced: %v", version, err)
 		}

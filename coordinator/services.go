@@ -145,7 +145,7 @@ func (n *Node) diskOfStudents(kept *retention.Service) erasure.Disk {
 		Clean: []func(ctx context.Context, v *state.View, through uint64) error{
 			func(context.Context, *state.View, uint64) error {
 				if !n.members.Plan.IsFinished() {
-					return errors.New("this coordinator has yet to send what it had written to a provisional cluster")
+					return errors.New("this coordinator has not yet resent the writes that it made to a provisional cluster")
 				}
 				return nil
 			},
@@ -184,7 +184,7 @@ func (n *Node) checkRecorded(through uint64) error {
 	}
 	recorded, err := n.audit.MarkPosition()
 	if err == nil && recorded < through {
-		err = errors.New("the audit trail has yet to record Raft's log")
+		err = errors.New("the audit trail has not caught up with the Raft log")
 	}
 	return err
 }

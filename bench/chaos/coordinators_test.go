@@ -322,7 +322,7 @@ func (s *trio) minority() {
 			s.t.Errorf("%v in a minority: %v", command, err)
 			continue
 		}
-		for _, part := range []string{"1 of 3 coordinators up, 2 needed", s.addrs[0] + " (connection refused)", s.addrs[1] + " (accepts connections, does not answer)"} {
+		for _, part := range []string{"1 of 3 coordinators up, 2 needed", s.addrs[0] + " (connection refused)", s.addrs[1] + " (accepts connections but does not respond)"} {
 			if !strings.Contains(err.Error(), part) {
 				s.t.Errorf("%v does not say %q: %v", command, part, err)
 			}

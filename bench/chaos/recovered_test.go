@@ -74,7 +74,7 @@ func (s *trio) notWhileOthersAnswer(id string) {
 	s.t.Helper()
 	s.refusesRecovery(id, "in use")
 	s.must(s.Signal(id, syscall.SIGKILL))
-	s.refusesRecovery(id, "that is a majority of 3 coordinators")
+	s.refusesRecovery(id, "form a quorum of the 3 coordinators")
 }
 
 func (s *trio) refusesRecovery(id, why string) {

@@ -155,7 +155,7 @@ func TestInteropPeopleLogInThroughACertifiedProvider(t *testing.T) {
 		}
 		p, err := v.Verify(t.Context(), got.IDToken, got.Secret)
 		if name == "ben" {
-			refused(t, err, "ben@example.org is in no group that may log in: has guests; needs one of research")
+			refused(t, err, "ben@example.org is not in a group that may log in: the user's groups are guests; the allowed groups are research")
 			continue
 		}
 		if err != nil || p.Name != "ann@example.org" || p.Role != wire.AccessOperator {

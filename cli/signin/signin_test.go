@@ -139,7 +139,7 @@ func TestACodeMayBeExchangedElsewhere(t *testing.T) {
 	r := requestTo(p, b.open)
 	_, err := signin.Run(t.Context(), r)
 	b.pending.Wait()
-	refused(t, err, "invalid_client", "how it is registered")
+	refused(t, err, "invalid_client", "check its registration")
 	r.Exchange = func(_ context.Context, c oidc.Code) (string, error) {
 		if c.Code == "" || c.Verifier == "" || !strings.HasPrefix(c.RedirectURI, "http://127.0.0.1:") {
 			t.Errorf("code %+v", c)
@@ -182,7 +182,7 @@ func TestAReloadedPageDoesNotUseTheCodeAgain(t *testing.T) {
 func TestErrorsOfTheProviderAreShownHereAndInTheBrowser(t *testing.T) {
 	t.Parallel()
 	for path, c := range map[string]struct{ code, want string }{
-		"/auth":  {"access_denied", "the login was refused or given up"},
+		"/auth":  {"access_denied", "the login was denied or cancelled"},
 		"/token": {"server_error", "server_error (as the test wants)"},
 	} {
 		p := oidctest.Start(t)
@@ -283,7 +283,7 @@ func TestALoginOnAnotherDevice(t *testing.T) {
 	r := requestTo(p, new(browser).open)
 	r.Device = true
 	_, err := signin.Run(t.Context(), r)
-	refused(t, err, "offers no login on another device")
+	refused(t, err, "does not support device login")
 
 	p.OfferDevice()
 	r.Device, r.Browser = false, nil // it is taken where there is no browser
@@ -301,7 +301,7 @@ func TestALoginOnAnotherDevice(t *testing.T) {
 	}
 	p.Refuse("/token", "access_denied")
 	_, err = signin.Run(t.Context(), r)
-	refused(t, err, "the login was refused or given up")
+	refused(t, err, "the login was denied or cancelled")
 }
 
 // A client with a secret asks through the coordinator, which has it, as rarely as the provider wants.

@@ -55,9 +55,9 @@ def trainings_are_runs():
     rest = client.search_runs(["0"], max_results=2, page_token=first.token)
     assert [r.info.run_id for r in [*first, *rest]] == list(frame.index) and not rest.token
     assert [e.name for e in mlflow.search_experiments()] == ["Default"] and mlflow.get_experiment_by_name("other") is None
-    refused("INVALID_PARAMETER_VALUE", "want AND, got OR", mlflow.search_runs, filter_string="metrics.a > 1 OR metrics.b > 1")
+    refused("INVALID_PARAMETER_VALUE", "expected AND, got OR", mlflow.search_runs, filter_string="metrics.a > 1 OR metrics.b > 1")
     refused("RESOURCE_DOES_NOT_EXIST", "Run with id=none not found", client.get_run, "none")
-    refused("ENDPOINT_NOT_FOUND", "no traces", client.delete_traces, "0", max_timestamp_millis=1)
+    refused("ENDPOINT_NOT_FOUND", "not traces", client.delete_traces, "0", max_timestamp_millis=1)
 
 
 def models_are_registered():

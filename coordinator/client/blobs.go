@@ -35,7 +35,7 @@ func (c *Client) Blobs(known ...error) *Blobs {
 	return b
 }
 
-var errAltered = errors.New("blob altered")
+var errAltered = errors.New("blob is corrupt")
 
 // Put uploads what r gives under its hash; the blob is durable when it returns.
 // A reader that can't seek is kept in a temporary file first, since the hash
@@ -118,7 +118,7 @@ func (c *checked) Read(p []byte) (int, error) {
 	c.sum.Write(p[:n])
 	if errors.Is(err, io.EOF) {
 		if got := hex.EncodeToString(c.sum.Sum(nil)); got != c.want {
-			return n, fmt.Errorf("%w: %s came with the bytes of %s", c.not, c.want, got)
+			return n, fmt.Errorf("%w: requested %s, but the content has the hash %s", c.not, c.want, got)
 		}
 	}
 	return n, err

@@ -190,7 +190,7 @@ func (c *Client) once(ctx context.Context, addr string, k call) (*http.Response,
 	if r.StatusCode < 300 {
 		text, err := io.ReadAll(r.Body)
 		if err != nil {
-			return nil, fmt.Errorf("%s %s: read answer: %w", k.method, k.path, err)
+			return nil, fmt.Errorf("%s %s: read response: %w", k.method, k.path, err)
 		}
 		r.Body = io.NopCloser(bytes.NewReader(text))
 		return r, nil
@@ -247,7 +247,7 @@ func (c *Client) do(ctx context.Context, method, path string, in, out any) (inde
 	}
 	if out != nil {
 		if err := json.NewDecoder(r.Body).Decode(out); err != nil {
-			return 0, fmt.Errorf("%s %s: decode answer: %w", method, path, err)
+			return 0, fmt.Errorf("%s %s: decode response: %w", method, path, err)
 		}
 	}
 	return index, nil

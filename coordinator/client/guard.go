@@ -19,7 +19,7 @@ const (
 	askWait  = time.Second            // for an answer; then another coordinator is asked
 )
 
-var errSilent = errors.New("accepts connections, does not answer")
+var errSilent = errors.New("accepts connections but does not respond")
 
 // guarded sends a request, and gives it up when the coordinator does not live. With one
 // address there is nobody else to ask: only who wants to know of it does not wait.

@@ -112,9 +112,9 @@ func TestAnErrorSaysWhoDidNotAnswer(t *testing.T) {
 		net.Silence("c1")
 		for _, addrs := range [][]string{{frozen}, {frozen, l.Addr().String()}, {l.Addr().String(), frozen}} {
 			silent, took, err := ask(addrs...)
-			want := "1 of 3 coordinators up, 2 needed; no answer from http://" + frozen
+			want := "1 of 3 coordinators up, 2 needed; no response from http://" + frozen
 			if len(addrs) == 1 {
-				want = "no coordinator answers: http://" + frozen
+				want = "no coordinator responds: http://" + frozen
 			}
 			if reply, ok := errors.AsType[*wire.Error](err); !ok || reply.Code != wire.CodeNoLeader || !strings.HasPrefix(reply.Message, want) {
 				t.Errorf("%v: %v", addrs, err)

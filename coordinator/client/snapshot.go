@@ -83,7 +83,7 @@ func (c *Client) Restore(ctx context.Context, index uint64, hash string, size in
 	}
 	defer answer.Body.Close() //nolint:errcheck // read only
 	if err := json.NewDecoder(answer.Body).Decode(&r); err != nil {
-		return r, fmt.Errorf("restore: decode answer: %w", err)
+		return r, fmt.Errorf("restore: decode response: %w", err)
 	}
 	return r, nil
 }

@@ -30,9 +30,9 @@ func (f failures) unavailable(addrs []string) error {
 	list := strings.Join(silent, ", ")
 	switch {
 	case reason == "":
-		reason = "no coordinator answers: " + list
+		reason = "no coordinator responds: " + list
 	case list != "":
-		reason += "; no answer from " + list
+		reason += "; no response from " + list
 	}
 	return &wire.Error{Code: wire.CodeNoLeader, Message: reason}
 }

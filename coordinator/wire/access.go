@@ -17,19 +17,19 @@ func Roles() []Access {
 	return []Access{AccessAdmin, AccessOperator, AccessViewer, AccessApp, AccessNode}
 }
 
-// Token is the record of a token. The token itself is known to its holder alone.
+// Token is the record of a token. Only its holder knows the secret.
 type Token struct {
 	ID      string `json:"id"`   // the first characters of Hash
-	Name    string `json:"name"` // who or what has it, for people
+	Name    string `json:"name"` // human-readable name of the holder
 	Role    Access `json:"role"`
-	Hash    string `json:"hash,omitempty"` // SHA-256 of its secret, hex; no reply has it
+	Hash    string `json:"hash,omitempty"` // SHA-256 of its secret, in hex; never included in responses
 	By      string `json:"by"`
 	Created int64  `json:"created_ms"`
 	Expires int64  `json:"expires_ms,omitempty"` // 0: never
 
-	// Of a token with which a node joins the cluster:
+	// Set for a token with which a node joins the cluster.
 	Node   Role   `json:"node,omitempty"`    // coordinator or worker
-	NodeID string `json:"node_id,omitempty"` // of the only node that may use it; empty: any
+	NodeID string `json:"node_id,omitempty"` // id of the only node that may use it; empty allows any node
 }
 
 // FirstAdmin is the name of the token that a cluster with TLS begins with. A coordinator makes it.
@@ -45,17 +45,17 @@ type DeleteToken struct {
 	ID string `json:"id"`
 }
 
-// Authority is one of the cluster's certificate authorities. The newest signs; those before it
-// are trusted for some time more.
+// Authority is one of the cluster's certificate authorities (CAs). The newest CA signs certificates; earlier CAs
+// remain trusted for a grace period.
 type Authority struct {
-	ID    string `json:"id"`              // SHA-256 of Cert in base64url; tokens have it
+	ID    string `json:"id"`              // SHA-256 of cert in base64url; tokens contain it
 	Cert  []byte `json:"cert"`            // DER
 	Key   []byte `json:"key,omitempty"`   // PKCS 8; only coordinators have it
-	Cross []byte `json:"cross,omitempty"` // the same name and key, certified by the authority before
-	// Gossip is a key of the nodes' gossip that came with this authority.
+	Cross []byte `json:"cross,omitempty"` // cross-certificate: the same name and key, signed by the previous CA
+	// Gossip is the gossip encryption key that was created with this CA.
 	Gossip []byte `json:"gossip,omitempty"`
 	Since  int64  `json:"since_ms"`
-	Until  int64  `json:"until_ms,omitempty"` // trusted until then; 0: it is the newest
+	Until  int64  `json:"until_ms,omitempty"` // end of the grace period; 0 for the newest CA
 }
 
 // PutAuthority adds an authority, which signs from now on.
@@ -77,35 +77,35 @@ type PutAuthority struct {
 //	POST /v1/ca/rotate          RotateCARequest SubmitReply
 //	POST /v1/certificates       CertificateRequest CertificateReply (of a node)
 
-// WhoAmI says how the cluster knows the caller.
+// WhoAmI is the caller's identity and role.
 type WhoAmI struct {
 	Name string `json:"name"`
 	Role Access `json:"role"`
 }
 
-// CAReply lists the authorities that are trusted, the newest first.
+// CAReply lists the trusted certificate authorities, newest first.
 type CAReply struct {
-	Authorities []Authority `json:"authorities"` // without keys
+	Authorities []Authority `json:"authorities"` // the CAs, without their keys
 }
 
-// RotateCARequest asks for a new authority.
+// RotateCARequest asks for a new certificate authority (CA).
 type RotateCARequest struct {
-	GraceMS int64 `json:"grace_ms"` // how long the one before stays trusted
+	GraceMS int64 `json:"grace_ms"` // how long the previous CA remains trusted
 }
 
-// CertificateRequest is a node's request for a certificate. It is authorized by a token that
-// lets a node join, or by the certificate that the node has.
+// CertificateRequest is a node's request for a certificate. A join token or the node's current certificate authorizes
+// it.
 type CertificateRequest struct {
 	Role  Role     `json:"role"`
 	ID    string   `json:"id"`
 	Key   []byte   `json:"key"`   // the public key, PKIX
-	Hosts []string `json:"hosts"` // names and addresses at which people reach the node
+	Hosts []string `json:"hosts"` // host names and addresses at which clients reach the node
 }
 
-// CertificateReply has a node's certificate and whom it can trust.
+// CertificateReply has a node's certificate and the CAs that the node should trust.
 type CertificateReply struct {
 	Cert        []byte      `json:"cert"`        // DER
-	Authorities []Authority `json:"authorities"` // the newest first, with gossip's keys, without their own
+	Authorities []Authority `json:"authorities"` // newest first, with gossip keys but without private keys
 }
 
 // How people log in through an OpenID Connect provider:
@@ -116,15 +116,15 @@ type CertificateReply struct {
 //	POST /v1/login/device/token LoginDeviceCode LoginDeviceReply
 //	POST /v1/login      LoginRequest LoginReply
 
-// LoginInfo says where people log in.
+// LoginInfo has the cluster's single sign-on settings.
 type LoginInfo struct {
 	Issuer   string   `json:"issuer"`
 	ClientID string   `json:"client_id"`
 	Scopes   []string `json:"scopes,omitempty"`
-	CA       []byte   `json:"ca,omitempty"` // PEM; empty: the system's
-	Exchange bool     `json:"exchange"`     // the coordinator gets the ID token for a code
-	// Page is where the coordinator's page sends people. It adds state, nonce and code_challenge; empty: it
-	// takes tokens alone.
+	CA       []byte   `json:"ca,omitempty"` // CA certificates in PEM; empty means the system's CAs
+	Exchange bool     `json:"exchange"`     // the coordinator exchanges authorization codes for ID tokens
+	// Page is the URL to which the web UI redirects users, after adding state, nonce and code_challenge. If it is empty,
+	// the web UI accepts only tokens.
 	Page string `json:"page,omitempty"`
 }
 
@@ -140,31 +140,31 @@ type LoginCodeReply struct {
 	IDToken string `json:"id_token"`
 }
 
-// LoginDevice is what the provider answers to the start of a login on another device (RFC 8628, section 3.2).
+// LoginDevice is the provider's response to the start of a device login (RFC 8628, section 3.2).
 type LoginDevice struct {
-	DeviceCode      string `json:"device_code"` // only the program that logs somebody in may know it
-	UserCode        string `json:"user_code"`   // the person enters it
+	DeviceCode      string `json:"device_code"` // secret of the program that performs the login
+	UserCode        string `json:"user_code"`   // the code that the user enters
 	VerificationURI string `json:"verification_uri"`
-	ExpiresIn       int64  `json:"expires_in,omitempty"` // seconds; 0: the provider does not say
-	Interval        int64  `json:"interval,omitempty"`   // seconds between two requests for the token; 0: 5
+	ExpiresIn       int64  `json:"expires_in,omitempty"` // in seconds; 0 if the provider does not specify it
+	Interval        int64  `json:"interval,omitempty"`   // seconds between polls for the token; 0 means 5
 }
 
-// LoginDeviceCode asks for the ID token of a login on another device.
+// LoginDeviceCode polls for the ID token of a device login.
 type LoginDeviceCode struct {
 	DeviceCode string `json:"device_code"`
 }
 
-// LoginDeviceReply has the ID token of a login on another device, or says what it waits for.
+// LoginDeviceReply has the ID token of a device login, or the reason why it is not available yet.
 type LoginDeviceReply struct {
 	IDToken string `json:"id_token,omitempty"`
 	Wait    string `json:"wait,omitempty"` // authorization_pending, or slow_down: wait 5 seconds longer each time
 }
 
-// LoginRequest asks for a token for whoever an ID token is for.
+// LoginRequest requests a cohort token for the subject of an ID token.
 type LoginRequest struct {
 	IDToken string `json:"id_token"`
 	Nonce   string `json:"nonce"` // the secret whose hash is the ID token's nonce
-	Hash    string `json:"hash"`  // SHA-256 of the secret that the caller has drawn for the token, hex
+	Hash    string `json:"hash"`  // SHA-256 of the token secret that the caller generated, in hex
 }
 
 // LoginReply says who has logged in, and until when.

@@ -17,20 +17,20 @@ type Alert struct {
 	Labels   map[string]string `json:"labels"`
 	Status   AlertStatus       `json:"status"`
 	Text     string            `json:"text"`  // what is wrong, and what to do
-	Count    int               `json:"count"` // things that fire under it, at most at once
+	Count    int               `json:"count"` // maximum number of items that were firing at the same time
 	Since    int64             `json:"since_ms"`
 	Ended    int64             `json:"ended_ms,omitempty"`
-	Grown    int64             `json:"grown_ms,omitempty"` // when Count last rose
-	Notified map[string]int64  `json:"notified,omitempty"` // receiver → when it was last told
+	Grown    int64             `json:"grown_ms,omitempty"` // when count last increased
+	Notified map[string]int64  `json:"notified,omitempty"` // time of the last notification, by receiver
 	By       string            `json:"by,omitempty"`       // who acknowledged it
 	Note     string            `json:"note,omitempty"`
 	Meta
 }
 
-// Silence holds back the notices of incidents that match, not the incidents.
+// Silence suppresses the notifications of matching alerts. The alerts themselves are still raised.
 type Silence struct {
 	ID     string            `json:"id"`
-	Rule   string            `json:"rule,omitempty"` // empty: all
+	Rule   string            `json:"rule,omitempty"` // empty matches all rules
 	Labels map[string]string `json:"labels,omitempty"`
 	Until  int64             `json:"until_ms"`
 	By     string            `json:"by"`

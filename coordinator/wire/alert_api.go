@@ -9,22 +9,22 @@ package wire
 //	POST /v1/silences                 SilenceRequest  SubmitReply
 //	POST /v1/silences/{id}/end                        SubmitReply
 
-// AlertView is an incident as a person or a program sees it.
+// AlertView is an alert as the API returns it.
 type AlertView struct {
 	Alert
-	Silence string `json:"silence,omitempty"` // that holds back its notices now
+	Silence string `json:"silence,omitempty"` // the silence that currently suppresses notifications
 }
 
-// AckRequest says that who asks takes care of an incident.
+// AckRequest acknowledges an alert on behalf of the caller.
 type AckRequest struct {
 	Note string `json:"note,omitempty"`
 }
 
-// SilenceRequest holds back notices. At least one of Rule, Labels and All is given.
+// SilenceRequest suppresses notifications. At least one of Rule, Labels and All is required.
 type SilenceRequest struct {
 	Rule   string            `json:"rule,omitempty"`
 	Labels map[string]string `json:"labels,omitempty"`
-	All    bool              `json:"all,omitempty"` // whatever it is
+	All    bool              `json:"all,omitempty"` // match all alerts
 	ForMS  int64             `json:"for_ms"`
 	Reason string            `json:"reason"`
 }

@@ -64,19 +64,19 @@ const (
 	HeaderError   = "Cohort-Error" // the message of an error whose answer has no body, as to HEAD
 )
 
-// SubmitRequest carries a job file as the client resolved it: paths of client
-// files already replaced by "sha256:HASH" of uploaded blobs.
+// SubmitRequest carries a job file in which the client has replaced local paths with the "sha256:HASH" of uploaded
+// blobs.
 type SubmitRequest struct {
 	Spec string `json:"spec"` // YAML text
 }
 
-// SubmitReply answers a write.
+// SubmitReply is the response to a write.
 type SubmitReply struct {
 	ID    string `json:"id"`
 	Index uint64 `json:"index"`
 }
 
-// PlanReply says what a submit would do.
+// PlanReply describes what submitting a job would do.
 type PlanReply struct {
 	Stages []PlannedStage `json:"stages"`
 	Index  uint64         `json:"index"`
@@ -92,66 +92,64 @@ const (
 	ActionAsk   Action = "ask"
 )
 
-// PlannedStage is a stage, what would be done with it, and why.
+// PlannedStage is a stage with its planned action and the reason for it.
 type PlannedStage struct {
 	Stage
 	Action Action `json:"action"`
 	Why    string `json:"why"`
 }
 
-// RetryRequest takes a job up again, from a stage or from what is not done.
+// RetryRequest retries a job, either from a given stage or from its unfinished stages.
 type RetryRequest struct {
 	From       string `json:"from,omitempty"`
 	CheckIndex uint64 `json:"check_index,omitempty"`
 }
 
-// StopRequest says why.
+// StopRequest gives the reason for stopping.
 type StopRequest struct {
 	Reason     string `json:"reason"`
 	CheckIndex uint64 `json:"check_index,omitempty"`
 }
 
-// Progress is a worker's report of a task: soft state on the leader, refilled
-// by the next report.
+// Progress is a worker's progress report for a task. The leader keeps it only in memory; the next report replaces it.
 type Progress struct {
 	Task     string   `json:"task"`
 	Token    uint64   `json:"token"`
-	Message  string   `json:"message,omitempty"` // what it does now, for a person
-	Done     int64    `json:"done"`              // of Total units: steps, rows, shards
+	Message  string   `json:"message,omitempty"` // human-readable description of the current activity
+	Done     int64    `json:"done"`              // completed units (steps, rows or shards) out of total
 	Total    int64    `json:"total"`
 	Epoch    int      `json:"epoch,omitempty"`
 	Epochs   int      `json:"epochs,omitempty"`
-	Loss     float64  `json:"loss,omitempty"`          // of the last finished epoch, or so far in the first
-	ValidAUC float64  `json:"valid_auc,omitempty"`     // of the last finished epoch
-	Norm     float64  `json:"gradient_norm,omitempty"` // L2, of the last step of an epoch, or the last one that was clipped
+	Loss     float64  `json:"loss,omitempty"`          // loss of the last finished epoch; during the first epoch, the loss so far
+	ValidAUC float64  `json:"valid_auc,omitempty"`     // validation AUC of the last finished epoch
+	Norm     float64  `json:"gradient_norm,omitempty"` // L2 norm at the last step of an epoch, or at the last clipped step
 	Rate     float64  `json:"answers_per_second,omitempty"`
 	Lines    []string `json:"lines,omitempty"` // log lines since the last report
 	// LengthNote explains Epochs to a person if the training chooses its own length. Epochs can then grow.
 	LengthNote string `json:"length_note,omitempty"`
 
-	Membership *Membership `json:"membership,omitempty"` // of an elastic stage's task
+	Membership *Membership `json:"membership,omitempty"` // set for a task of an elastic stage
 }
 
-// RoundRequest is the request of an elastic stage's task that is in no working round: it is
-// there, and ready for the next. Soft state of the leader, said again until a
-// newer round is known.
+// RoundRequest reports that a task of an elastic stage is in no working round and is ready for the next one. The
+// leader keeps it only in memory, so the task repeats it until it learns of a newer round.
 type RoundRequest struct {
 	Task  string `json:"task"`
 	Token uint64 `json:"token"`
 	Round uint64 `json:"round"` // newest one that the task knows; 0: none
-	// Of a member whose round has broken:
+	// Set by a member whose round has failed.
 	Steps   int    `json:"steps,omitempty"`   // completed in that round
 	Accused string `json:"accused,omitempty"` // task that this one could not reach
 }
 
-// Membership is how a task fares among the changing members of its stage.
+// Membership has a task's statistics about membership changes in its stage.
 type Membership struct {
 	Round  uint64 `json:"round"`
-	Share  int    `json:"sequences_share"` // per mille of a step's answers that it is dealt
-	Twice  int    `json:"steps_twice"`     // steps that it had computed, lost with a round, and computed again
-	Reload int    `json:"reloads"`         // checkpoints that it read although it had trained already
-	// Recoveries count the rounds that a loss ended. Each takes from the last step done
-	// before it to the first one after.
+	Share  int    `json:"sequences_share"` // its share of each step's answers, in thousandths
+	Twice  int    `json:"steps_twice"`     // steps that were lost with a round and computed again
+	Reload int    `json:"reloads"`         // checkpoints that it loaded after it had started training
+	// Recoveries counts the rounds that ended with the loss of a member. A recovery lasts from the last step before the
+	// loss to the first step after it.
 	Recoveries int   `json:"recoveries"`
 	LastMS     int64 `json:"last_recovery_ms"`
 	WorstMS    int64 `json:"worst_recovery_ms"`
@@ -167,12 +165,12 @@ func (m Membership) AtLeast(old Membership) Membership {
 	return m
 }
 
-// TrainingView is how the members of a job's training fare, as the one that went
-// through most tells it.
+// TrainingView has the membership statistics of a job's training run, as reported by the member that has seen the most
+// changes.
 type TrainingView struct {
 	Stage      string       `json:"stage"`
 	Round      uint64       `json:"round"`
-	Rounds     int          `json:"rounds"` // so far
+	Rounds     int          `json:"rounds"` // number of rounds so far
 	Losses     int          `json:"losses"` // members lost so far
 	Twice      int          `json:"steps_twice"`
 	Reloads    int          `json:"reloads"`
@@ -189,13 +187,14 @@ type MemberView struct {
 	Share int `json:"sequences_share"`
 }
 
-// JobView is a job as a person or a program sees it. Result merges the result
-// objects of the job's stages, later stages last. What the leader does not know of a
-// training, as after a change of leader, is 0 here and absent in JSON.
+// JobView is a job as the API returns it. Result merges the results of the job's stages; later stages take precedence.
+// Training statistics that the leader does not know, for example after a leader change, are 0 in Go and absent in
+// JSON.
 type JobView struct {
 	Job
 	Nickname string `json:"nickname,omitempty"` // see Job.NicknameOrDefault
-	// Worked is for how many milliseconds a stage of the job ran, Waited for how many none did.
+	// Worked is the time in milliseconds during which a stage of the job was running. Waited is the time during which none
+	// was.
 	Worked int64 `json:"worked_ms"`
 	Waited int64 `json:"waited_ms"`
 	// LengthNote explains Epochs to a person if the training chooses its own length. Epochs can then grow.
@@ -206,11 +205,11 @@ type JobView struct {
 	Loss     float64                    `json:"loss,omitempty"`
 	ValidAUC float64                    `json:"valid_auc,omitempty"`
 	Rate     float64                    `json:"answers_per_second,omitempty"`
-	Progress []Progress                 `json:"progress"` // of running tasks
+	Progress []Progress                 `json:"progress"` // progress of the running tasks
 	Stages   []StageView                `json:"stages,omitempty"`
-	Counts   map[Status]int             `json:"stage_counts,omitempty"` // of all stages
+	Counts   map[Status]int             `json:"stage_counts,omitempty"` // counts over all stages
 	LeftOut  int                        `json:"stages_left_out,omitempty"`
-	Training *TrainingView              `json:"training,omitempty"` // of an elastic stage: the one that runs, or ran last
+	Training *TrainingView              `json:"training,omitempty"` // the running or most recent elastic stage
 	Result   map[string]json.RawMessage `json:"result"`
 }
 
@@ -218,15 +217,14 @@ type JobView struct {
 type StageView struct {
 	Stage
 	TaskList []Task `json:"task_list"`
-	// Parts counts the trials or folds that are parts of this one, where their stages
-	// are not listed.
+	// Parts counts this stage's trials or folds, if their stages are not listed.
 	Parts map[Status]int `json:"parts,omitempty"`
-	// Best is the highest value that one of them came to so far.
+	// Best is the highest value that any part has reached so far.
 	Best *float64 `json:"best,omitempty"`
 }
 
-// NodeView is a node with what runs on it. Alive is gossip's word. Used is what its tasks were given,
-// Machine what its machine really uses; nil: that is not known yet.
+// NodeView is a node with its running tasks. Alive is the status that gossip reports. Used is the resources granted to
+// its tasks. Machine is the actual usage of its machine, or null if that is not known yet.
 type NodeView struct {
 	Node
 	Alive   bool        `json:"alive"`
@@ -235,14 +233,14 @@ type NodeView struct {
 	Tasks   []string    `json:"tasks"`
 }
 
-// MachineUse is what all processes of a node's machine use, on average over the last seconds, and what
-// the machine has: a node may offer less. It is soft state.
+// MachineUse is the resource usage of all processes on a node's machine, averaged over the last few seconds, and the
+// machine's capacity. A node may offer less than that capacity. It is not replicated.
 type MachineUse struct {
 	Cores       float64 `json:"cores"`
 	MemoryBytes int64   `json:"memory_bytes"`
 	AllCores    int     `json:"all_cores"`
 	AllMemory   int64   `json:"all_memory_bytes"`
-	// Of the disk that the data folder is on, for workers. 0: not known.
+	// Size of the disk with a worker's data directory; 0 if unknown.
 	Disk     int64 `json:"disk_bytes,omitempty"`
 	DiskFree int64 `json:"disk_free_bytes,omitempty"`
 }
@@ -253,11 +251,11 @@ func LowDisk(all, free int64) bool { return all > 0 && free < max(1<<30, all/20)
 // RegisterReply tells a worker where the data plane is.
 type RegisterReply struct {
 	Index   uint64 `json:"index"`
-	Stream  string `json:"stream"`                  // NATS URLs with commas between, empty when the lake is the only way
+	Stream  string `json:"stream"`                  // comma-separated NATS URLs; empty if data is available only from the lake
 	LeaseMS int64  `json:"lease_ms"`                // length of a lease
-	Level   int    `json:"feature_level,omitempty"` // that the registration was kept at, or a lower one
+	Level   int    `json:"feature_level,omitempty"` // the feature level at which the registration was stored, or a lower one
 
-	Gossip []string `json:"gossip,omitempty"` // where the coordinators gossip
+	Gossip []string `json:"gossip,omitempty"` // gossip addresses of the coordinators
 }
 
 // RenewRequest keeps a node and its leases alive.
@@ -267,25 +265,25 @@ type RenewRequest struct {
 	Machine *MachineUse `json:"machine,omitempty"`
 }
 
-// RenewReply names the assignments that are no longer the node's.
+// RenewReply lists the assignments that the node no longer holds.
 type RenewReply struct {
 	Lost []TokenOf `json:"lost"`
 	Gone bool      `json:"gone"` // the node must register again
-	// Level is the cluster's feature level. Where it is above that of the registration, the
-	// node registers again in the same session: more is kept of what it reports.
+	// Level is the cluster's feature level. If it is higher than the level of the registration, the node registers again
+	// in the same session, so that the cluster stores the fields of the new level.
 	Level int `json:"feature_level,omitempty"`
-	// Erased is the last erasure of students. Where it is another than the last one that the node has followed,
-	// the node removes what its cache has of earlier jobs.
+	// Erased identifies the latest erasure of students. If it differs from the last erasure that the node has seen, the
+	// node removes earlier jobs' data from its cache.
 	Erased uint64 `json:"erased,omitempty"`
 }
 
-// Assignment is all a worker needs to run a task.
+// Assignment has everything that a worker needs to run a task.
 type Assignment struct {
 	Task  Task   `json:"task"`
-	Stage Stage  `json:"stage"` // Inputs resolved to content hashes
+	Stage Stage  `json:"stage"` // the stage, with its inputs resolved to content hashes
 	Round *Round `json:"round,omitempty"`
-	At    int64  `json:"at_ms"`          // that the job's run is for
-	Last  string `json:"last,omitempty"` // the plan of the head of the stage's line
+	At    int64  `json:"at_ms"`          // the scheduled time of the job's run
+	Last  string `json:"last,omitempty"` // the plan of the latest result in the stage's line
 	// Production describes the version whose weights are the input "production" of an evaluation.
 	Production *Lineage `json:"production,omitempty"`
 	// Level is the cluster's feature level; 0: it is below LevelSafeguards.
@@ -306,38 +304,38 @@ type LogLine struct {
 	Text string `json:"text"`
 }
 
-// LogsReply is a page of a job's log; Next is the from of the next page.
+// LogsReply is one page of a job's log. Pass Next as the from parameter of the next request.
 type LogsReply struct {
 	Lines []LogLine `json:"lines"`
 	Next  uint64    `json:"next"`
 }
 
-// ReadyReply says that the cluster takes writes, and that the coordinator that answers has caught up.
+// ReadyReply confirms that the cluster accepts writes and that the responding coordinator has caught up.
 type ReadyReply struct {
 	Ready  bool   `json:"ready"`
 	Leader string `json:"leader"`
-	Index  uint64 `json:"index,omitempty"` // of the last command that the leader had applied; 0: the release before does not say
+	Index  uint64 `json:"index,omitempty"` // index of the last command that the leader had applied; 0 from an older release
 }
 
-// LiveReply says how a coordinator itself is, whether there is a leader or not.
+// LiveReply is a coordinator's own liveness status, with or without a leader.
 type LiveReply struct {
 	Live     bool   `json:"live"`
 	Node     string `json:"node"`
-	Starting bool   `json:"starting,omitempty"` // it still reads its data folder
+	Starting bool   `json:"starting,omitempty"` // it is still reading its data directory
 }
 
-// TransferRequest asks the leader to let another coordinator lead.
+// TransferRequest asks the leader to transfer leadership to another coordinator.
 type TransferRequest struct {
-	From string `json:"from,omitempty"` // id of the leader that is meant: where another one leads, nothing is left to do
-	To   string `json:"to,omitempty"`   // id; empty: any that has caught up
+	From string `json:"from,omitempty"` // id of the expected leader; if another coordinator is the leader, nothing is done
+	To   string `json:"to,omitempty"`   // id of the new leader; empty selects any coordinator that has caught up
 }
 
-// TransferReply says who leads now.
+// TransferReply identifies the current leader.
 type TransferReply struct {
 	Leader string `json:"leader"`
 }
 
-// StatusReply says how the cluster is.
+// StatusReply is the status of the cluster.
 type StatusReply struct {
 	Node    string   `json:"node"`
 	Leader  string   `json:"leader"`
@@ -345,7 +343,8 @@ type StatusReply struct {
 	Index   uint64   `json:"index"`
 	Level   int      `json:"feature_level"`
 	Version string   `json:"version"`
-	// DiskFull says that the coordinator which answers can't write to its disk, and so take no part in an election.
+	// DiskFull means that the responding coordinator cannot write to its disk, and therefore cannot take part in an
+	// election.
 	DiskFull bool `json:"disk_full,omitempty"`
 }
 

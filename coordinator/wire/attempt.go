@@ -20,14 +20,14 @@ const HeaderModel = "Cohort-Model"
 // a leader for ten seconds and goes on by the last routes it knows.
 const HeaderDegraded = "Cohort-Degraded"
 
-// AttemptLog is where the attempt log stands.
+// AttemptLog is the status of the attempt log.
 type AttemptLog struct {
-	Last   uint64 `json:"last"`      // Seq of the newest attempt; 0: none
-	Sealed uint64 `json:"sealed"`    // Seq of the last one in a segment; those after it are in the state
+	Last   uint64 `json:"last"`      // sequence number of the newest attempt; 0 if there is none
+	Sealed uint64 `json:"sealed"`    // sequence number of the last sealed attempt; later attempts are in the state
 	Known  int    `json:"known"`     // sealed attempts whose ids are still in the state
-	Oldest int64  `json:"oldest_ms"` // when the first one that is not sealed came in; 0: all are sealed
-	Time   int64  `json:"time_us"`   // the latest time given to an attempt without one
-	// Lost is how many places of the log are in segments that were written off.
+	Oldest int64  `json:"oldest_ms"` // arrival time of the oldest unsealed attempt; 0 if all are sealed
+	Time   int64  `json:"time_us"`   // the latest time assigned to an attempt that had no time
+	// Lost is the number of log positions in segments that were written off.
 	Lost uint64 `json:"lost,omitempty"`
 }
 
@@ -37,35 +37,35 @@ type AttemptPosition struct {
 	Index uint64 `json:"index"` // of the command that brought it; 0 once it is sealed
 }
 
-// AttemptsReply says what became of attempts, and what the model says after the
-// last of them.
+// AttemptsReply reports which attempts were recorded, and the model's prediction after the last attempt.
 type AttemptsReply struct {
 	Student  string             `json:"student"`
-	Accepted int                `json:"accepted"` // attempts now in the log, those sent before among them
-	Model    *ServedModel       `json:"model"`    // null: none answered; Why says why
+	Accepted int                `json:"accepted"` // number of the request's attempts that are now in the log, including duplicates
+	Model    *ServedModel       `json:"model"`    // null if no model responded; why gives the reason
 	P        map[string]float64 `json:"p,omitempty"`
 	Next     *Advice            `json:"next,omitempty"`
-	Mastery  map[string]Mastery `json:"mastery,omitempty"` // of the skills that the student has met
+	Mastery  map[string]Mastery `json:"mastery,omitempty"` // mastery of each skill that the student has practised
 	Why      string             `json:"why,omitempty"`
 	// Unknown lists the skills of the request that the model does not know. Their attempts are stored too.
 	Unknown []string `json:"unknown,omitempty"`
-	// BeyondSkills is as in StudentView. After a holiday, it has the skills that the student has not practised again.
+	// BeyondSkills has the same meaning as in StudentView. After a holiday, it lists the skills that the student has not
+	// practised since.
 	BeyondSkills []string `json:"beyond_data_skills,omitempty"`
-	// WrongClock has the ids of attempts whose time_us can't be right: before 1990, or in the future. They count as
-	// answered when they came in.
+	// WrongClock lists the ids of attempts with an implausible time_us (before 1990, or in the future). Their arrival time
+	// is used instead.
 	WrongClock []string `json:"wrong_clock,omitempty"`
 }
 
-// ServedModel is who answered.
+// ServedModel identifies the model version that served a request.
 type ServedModel struct {
 	Name    string `json:"name"`
 	Version int    `json:"version"`
-	// Learned is the position in the log of attempts up to which live answers correct the predictions of questions;
-	// absent: the model answers as it was trained.
+	// Learned is the attempt log position up to which live answers have updated item difficulty. It is absent if the model
+	// is served as it was trained.
 	Learned uint64 `json:"learned,omitempty"`
 }
 
-// Advice is the skill to be asked next, and P(correct) of it.
+// Advice is the recommended next skill and its P(correct).
 type Advice struct {
 	Skill string  `json:"skill"`
 	P     float64 `json:"p"`
@@ -76,8 +76,7 @@ type SealReply struct {
 	Segments []AttemptSegment `json:"segments"`
 }
 
-// LiveWindow is what one gateway saw of a version lately, so that what several
-// saw can be added up.
+// LiveWindow is one gateway's recent statistics for a version. The windows of several gateways can be added up.
 type LiveWindow struct {
 	Since     int64   `json:"since_ms"`
 	Requests  int64   `json:"requests"`
@@ -86,25 +85,24 @@ type LiveWindow struct {
 	Predicted float64 `json:"predicted"`
 	Right     int64   `json:"right"`
 	Answers   int64   `json:"answers"`
-	// ByProbability has the same answers by what was predicted for them; nil: the gateway is of a
-	// release that does not count them.
+	// ByProbability bins the same answers by predicted probability; null if the gateway's release does not count them.
 	ByProbability *AnswerCounts `json:"by_probability,omitempty"`
 }
 
-// GatewayReport is what a gateway tells the leader each second, and as soon as a replica does not answer.
+// GatewayReport is what a gateway sends to the leader every second, and as soon as a replica fails to respond.
 type GatewayReport struct {
 	Gateway string                        `json:"gateway"` // coordinator's id
 	Models  map[string]map[int]LiveWindow `json:"models"`  // by model and version
-	// Silent are addresses of replicas that did not answer a request.
+	// Silent lists the addresses of replicas that did not respond to a request.
 	Silent []string `json:"silent,omitempty"`
 }
 
-// GatewayStatus is how a gateway fares.
+// GatewayStatus is the status of a gateway.
 type GatewayStatus struct {
 	Gateway  string         `json:"gateway"`
 	Degraded bool           `json:"degraded"`
 	Leader   bool           `json:"leader"`
-	Silence  float64        `json:"silence_s"` // since it last heard of a leader
+	Silence  float64        `json:"silence_s"` // seconds since it last heard from a leader
 	Models   []GatewayModel `json:"models"`
 }
 
@@ -121,5 +119,5 @@ type GatewayReplica struct {
 	Version     int    `json:"version"`
 	Addr        string `json:"addr"`
 	Outstanding int64  `json:"outstanding"`
-	Shunned     bool   `json:"shunned,omitempty"` // it failed a moment ago and is asked last
+	Shunned     bool   `json:"shunned,omitempty"` // it failed recently and is tried last
 }

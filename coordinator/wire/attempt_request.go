@@ -9,18 +9,18 @@ import (
 	"cohort/dataplane/format/jsonscan"
 )
 
-// AttemptRequest is an answer that a student has given, as a program sends it.
+// AttemptRequest is a student's answer, as an application sends it.
 type AttemptRequest struct {
-	ID      *string     `json:"id"`                   // an attempt sent again under its id counts once
-	Student string      `json:"student,omitempty"`    // the one of the path, or absent
-	Item    SkillName   `json:"item,omitempty"`       // what was asked
-	Skill   *SkillName  `json:"skill,omitempty"`      // needed, unless skills are given
-	Skills  []SkillName `json:"skills,omitempty"`     // of an answer under several skills
-	Correct *bool       `json:"correct"`              // whether the answer was right
-	Time    int64       `json:"time_us,omitempty"`    // in microseconds since 1970; absent: now
+	ID      *string     `json:"id"`                   // idempotency key: an attempt that is sent again with the same id counts once
+	Student string      `json:"student,omitempty"`    // optional; must match the student in the path
+	Item    SkillName   `json:"item,omitempty"`       // the question that was asked
+	Skill   *SkillName  `json:"skill,omitempty"`      // required unless skills is set
+	Skills  []SkillName `json:"skills,omitempty"`     // the skills of an answer that involves several skills
+	Correct *bool       `json:"correct"`              // whether the answer was correct
+	Time    int64       `json:"time_us,omitempty"`    // Unix microseconds; the default is now
 	Elapsed int64       `json:"elapsed_ms,omitempty"` // response time
-	// What the student sent together, such as the id of a page or a quiz that was handed in. Without it, attempts of one
-	// request count as sent together if they have the same time, or none.
+	// Together identifies answers that the student submitted together, such as the id of a page or quiz. By default,
+	// attempts in one request count as submitted together if they have the same time or no time.
 	Together SkillName `json:"together,omitempty"`
 }
 

@@ -17,29 +17,30 @@ const (
 
 // AuditLine is a line of a coordinator's audit trail. Seq and Before come first in its JSON.
 type AuditLine struct {
-	Seq    uint64    `json:"seq"`    // counts the lines of the trail from 1
-	Before string    `json:"before"` // SHA-256 of the line before, in hex; empty: this is the first
+	Seq    uint64    `json:"seq"`    // sequence number of the line, starting at 1
+	Before string    `json:"before"` // SHA-256 of the previous line, in hex; empty for the first line
 	Node   string    `json:"node"`   // the coordinator
-	Log    uint64    `json:"log"`    // of a write: its index in Raft's log; else up to where the log is recorded
+	Log    uint64    `json:"log"`    // for a write, its Raft log index; otherwise the index up to which the log is recorded
 	Time   int64     `json:"time"`   // Unix milliseconds
 	Kind   AuditKind `json:"kind"`
 
 	Who    string `json:"who,omitempty"`
-	Role   Access `json:"role,omitempty"`   // of a request
-	From   string `json:"from,omitempty"`   // the address that it came from
+	Role   Access `json:"role,omitempty"`   // the caller's role, for a request
+	From   string `json:"from,omitempty"`   // the client's address
 	What   string `json:"what,omitempty"`   // the command, or method and route
 	On     string `json:"on,omitempty"`     // what the command changed, such as a job
-	Result string `json:"result,omitempty"` // ok, repeated, unknown or the code of an error; of a request: the HTTP status
+	Result string `json:"result,omitempty"` // ok, repeated, unknown or an error code; for a request, the HTTP status
 
-	Students []string `json:"students,omitempty"` // keyed hashes of their ids
-	Count    int      `json:"count,omitempty"`    // of attempts
-	Text     string   `json:"text,omitempty"`     // for people
+	Students []string `json:"students,omitempty"` // keyed hashes of the students' ids
+	Count    int      `json:"count,omitempty"`    // number of attempts
+	Text     string   `json:"text,omitempty"`     // human-readable description
 
-	// Of attempts that one sender sent within an hour at most, which have one line together:
+	// Counts is set on a summary line, which covers the attempts that one sender sent within at most an hour.
 	Counts []int `json:"counts,omitempty"` // how many are of each of Students
-	Since  int64 `json:"since,omitempty"`  // time of the first one, Unix milliseconds; Time is that of the last one
+	Since  int64 `json:"since,omitempty"`  // time of the first attempt, in Unix milliseconds; time is that of the last attempt
 
-	// Summed is up to where attempts are recorded, where that is less than Log: later ones are being summed.
+	// Summed is the log index up to which attempts are recorded, if that is lower than Log. Later attempts are still being
+	// summed.
 	Summed uint64 `json:"summed,omitempty"`
 }
 
@@ -68,42 +69,42 @@ type AuditKey struct {
 
 // PutAudit commits the head of a coordinator's audit trail, or the key of the trails.
 type PutAudit struct {
-	Key         []byte     `json:"key,omitempty"` // the first one stands
+	Key         []byte     `json:"key,omitempty"` // only the first key is kept
 	Coordinator string     `json:"coordinator,omitempty"`
 	Cluster     string     `json:"cluster,omitempty"`
 	Head        *AuditHead `json:"head,omitempty"`
-	After       uint64     `json:"after,omitempty"`   // Seq of the head that Head replaces; 0: there is none yet
-	Lost        bool       `json:"lost,omitempty"`    // the trail does not have the head that Head replaces
-	Removed     *AuditHead `json:"removed,omitempty"` // the last line that is to be removed by rule; from LevelSenders on
+	After       uint64     `json:"after,omitempty"`   // sequence number of the head being replaced; 0 if there is none yet
+	Lost        bool       `json:"lost,omitempty"`    // the trail no longer contains the head being replaced
+	Removed     *AuditHead `json:"removed,omitempty"` // the last line that a retention rule will remove; from LevelSenders on
 }
 
-// AuditPage is a part of a coordinator's audit trail.
+// AuditPage is one page of a coordinator's audit trail.
 type AuditPage struct {
 	Coordinator string            `json:"coordinator"`
 	Lines       []json.RawMessage `json:"lines"` // AuditLines as they were written, so that their hashes can be checked
-	Next        uint64            `json:"next"`  // Seq from which on to read the next page
-	End         bool              `json:"end"`   // there are no further lines yet
-	// Sums has attempts that are yet to be written, since further ones of their senders will be counted with them. It
-	// is there with the last page.
+	Next        uint64            `json:"next"`  // sequence number at which the next page starts
+	End         bool              `json:"end"`   // true if there are no further lines yet
+	// Sums has summary lines that are not written yet, because further attempts from the same senders may be added. Only
+	// the last page has it.
 	Sums []AuditLine `json:"sums,omitempty"`
-	// Student is the hash by which lines name the student of the query.
+	// Student is the hash that identifies the queried student in the lines.
 	Student string `json:"student,omitempty"`
 }
 
 // AuditCheck is the result of checking a coordinator's audit trail.
 type AuditCheck struct {
 	Coordinator string       `json:"coordinator"`
-	First       uint64       `json:"first"`             // Seq of the oldest line; 0: there is none
-	Last        uint64       `json:"last"`              // Seq of the newest line
-	Head        *AuditHead   `json:"head,omitempty"`    // the newest one that the cluster knows
-	Removed     *AuditHead   `json:"removed,omitempty"` // the last line that was removed by rule
-	Faults      []AuditFault `json:"faults,omitempty"`  // none: the trail is whole
+	First       uint64       `json:"first"`             // sequence number of the oldest line; 0 if there is none
+	Last        uint64       `json:"last"`              // sequence number of the newest line
+	Head        *AuditHead   `json:"head,omitempty"`    // the newest head that the cluster has recorded
+	Removed     *AuditHead   `json:"removed,omitempty"` // the last line that a retention rule removed
+	Faults      []AuditFault `json:"faults,omitempty"`  // empty if the trail is intact
 }
 
-// AuditFault is what is wrong with an audit trail.
+// AuditFault describes an integrity error in an audit trail.
 type AuditFault struct {
-	Seq  uint64 `json:"seq"`            // of the first line that is broken or missing
-	File string `json:"file,omitempty"` // where it is or should be, in the coordinator's data folder
-	Time int64  `json:"time,omitempty"` // what is missing is not newer, Unix milliseconds; 0: it is not known
+	Seq  uint64 `json:"seq"`            // sequence number of the first corrupt or missing line
+	File string `json:"file,omitempty"` // the affected file in the coordinator's data directory
+	Time int64  `json:"time,omitempty"` // the missing lines are no newer than this, in Unix milliseconds; 0 if unknown
 	Text string `json:"text"`
 }

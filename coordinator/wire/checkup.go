@@ -5,19 +5,20 @@ import "time"
 // CertificateNotice is how long before its end a certificate is a problem. Nodes renew their own two months before.
 const CertificateNotice = 14 * 24 * time.Hour
 
-// Checkup is how a coordinator finds its machine, and its way to the other coordinators.
+// Checkup is a coordinator's report on its machine and on its connectivity to the other coordinators.
 type Checkup struct {
 	Node     string `json:"node"`
-	Time     int64  `json:"time_ms"`    // of its clock
-	Disk     int64  `json:"disk_bytes"` // of its data folder; 0: not known
+	Time     int64  `json:"time_ms"`    // the time on the coordinator's clock
+	Disk     int64  `json:"disk_bytes"` // size of the disk with the data directory; 0 if unknown
 	DiskFree int64  `json:"disk_free_bytes"`
-	// Stream says that its server of the event stream is ready.
+	// Stream is true if the coordinator's event stream server is ready.
 	Stream bool `json:"stream_ready"`
-	// Unreachable are the ports of other coordinators to which it can't connect, each with the reason.
+	// Unreachable lists the ports of other coordinators that this one cannot connect to, each with the reason.
 	Unreachable []string `json:"unreachable"`
-	// Founds says that its file names no others to join: with an empty data folder it begins another cluster.
+	// Founds is true if the configuration file lists no coordinators to join. With an empty data directory, the
+	// coordinator would bootstrap a new cluster.
 	Founds bool `json:"founds"`
-	// CertificateEnds is when the certificate ends that people see, Unix milliseconds; 0: there is none.
+	// CertificateEnds is when the certificate presented to clients expires, in Unix milliseconds; 0 if there is none.
 	CertificateEnds int64 `json:"certificate_ends_ms,omitempty"`
 	// Panics maps each background service that has panicked to the time of its last panic, in Unix milliseconds.
 	Panics map[string]int64 `json:"panics,omitempty"`

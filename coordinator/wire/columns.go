@@ -7,9 +7,9 @@ type ColumnsRequest struct {
 	Header []string `json:"header"`
 }
 
-// ColumnsReply says which columns of a log have what an answer consists of, as the section data of a job file does. A
-// column that no name tells is empty.
+// ColumnsReply maps the fields of an answer to the columns of an event log, like the data section of a job file. A
+// field is empty if no column name matches it.
 type ColumnsReply struct {
-	Layout  string           `json:"layout,omitempty"` // wide: a row has all answers of a student
+	Layout  string           `json:"layout,omitempty"` // "wide" if each row has all answers of one student
 	Columns settings.Columns `json:"columns"`
 }

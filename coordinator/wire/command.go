@@ -159,8 +159,8 @@ type TaskResult struct {
 	Dataset *Dataset          `json:"dataset,omitempty"` // an import's record
 	// Features is a features stage's record.
 	Features *FeatureSet `json:"features,omitempty"`
-	// Evaluation is an evaluate stage's record, Version a register stage's; the
-	// latter's number and signature are the leader's to give.
+	// Evaluation is the record of an evaluate stage, and Version is the record of a register stage. The leader assigns the
+	// version's number and signature.
 	Evaluation *Evaluation   `json:"evaluation,omitempty"`
 	Version    *ModelVersion `json:"version,omitempty"`
 }
@@ -225,9 +225,8 @@ type SetFeatureLevel struct {
 	Level int `json:"level"`
 }
 
-// PutPlan commits what a stage will read, before it reads it. The first plan of
-// a stage stands; the outcome's ID is the plan that holds. Where that is one that
-// was carried out before, the stage is done with its result, and Reused is set.
+// PutPlan commits what a stage will read, before it reads it. Only a stage's first plan is kept; the outcome's ID
+// identifies that plan. If the same plan was carried out before, the stage reuses that result and Reused is set.
 type PutPlan struct {
 	Task  string `json:"task"`
 	Token uint64 `json:"token"`
@@ -243,13 +242,13 @@ type RetryJob struct {
 	CheckIndex uint64 `json:"check_index,omitempty"`
 }
 
-// Outcome is what Apply answers: the same on every replica.
+// Outcome is the result of applying a command. It is the same on every coordinator.
 type Outcome struct {
 	Index  uint64 `json:"index"`
-	Code   Code   `json:"code"`             // OK, or why the command changed nothing
-	Error  string `json:"error,omitempty"`  // one line
-	ID     string `json:"id,omitempty"`     // of the record made or changed
-	Reused bool   `json:"reused,omitempty"` // of PutPlan
+	Code   Code   `json:"code"`             // empty on success, otherwise an error code; a failed command changes nothing
+	Error  string `json:"error,omitempty"`  // one-line error message
+	ID     string `json:"id,omitempty"`     // id of the record that was created or changed
+	Reused bool   `json:"reused,omitempty"` // for PutPlan: an earlier result was reused
 }
 
 // Err returns why the command changed nothing; nil: it was carried out.
@@ -281,11 +280,11 @@ const (
 	CodeRolledBack Code = "rolled_back"
 )
 
-// Error is an Outcome or reply that is not OK, as a Go error.
+// Error is the body of an error response, and a failed Outcome as a Go error.
 type Error struct {
 	Code    Code   `json:"code"`
 	Message string `json:"error"`
-	Cluster string `json:"cluster,omitempty"` // that refuses a coordinator, by its name
+	Cluster string `json:"cluster,omitempty"` // name of the cluster that rejected a coordinator
 }
 
 func (e *Error) Error() string { return e.Message }

@@ -1,16 +1,16 @@
 package wire
 
-// DatasetCounts describes the answers of a data set. An answer under several skills has an event for each, and counts
+// DatasetCounts summarises the answers in a dataset. An answer with several skills has one event per skill, but counts
 // once.
 type DatasetCounts struct {
 	Answers int64 `json:"answers"`
-	Right   int64 `json:"right"` // answers that are right
-	// From and To are the times of the first and the last answer; 0: times only give an order.
+	Right   int64 `json:"right"` // number of correct answers
+	// From and To are the times of the first and last answer; 0 if the times only define an order.
 	From       int64             `json:"from_ms,omitempty"`
 	To         int64             `json:"to_ms,omitempty"`
 	PerStudent AnswersPerStudent `json:"per_student"`
-	Months     []AnswersOf       `json:"months"`   // such as "2026-03", in UTC: all from that of From to that of To
-	BySkill    []AnswersOf       `json:"by_skill"` // the 1,000 skills with the most answers, these first
+	Months     []AnswersOf       `json:"months"`   // every month from the first to the last answer, such as "2026-03", in UTC
+	BySkill    []AnswersOf       `json:"by_skill"` // the 1,000 skills with the most answers, in descending order
 }
 
 // AnswersOf counts the answers of a month or a skill.
@@ -20,12 +20,12 @@ type AnswersOf struct {
 	Right   int64  `json:"right"`
 }
 
-// AnswersPerStudent says how many answers students have given.
+// AnswersPerStudent is the distribution of the number of answers per student.
 type AnswersPerStudent struct {
 	Least  int64           `json:"least"`
 	Median int64           `json:"median"`
 	Most   int64           `json:"most"`
-	Ranges []StudentsRange `json:"ranges"` // 1, 2 to 3, 4 to 7 and so on: all from that of Least to that of Most
+	Ranges []StudentsRange `json:"ranges"` // histogram buckets (1, 2 to 3, 4 to 7, ...) from the minimum to the maximum
 }
 
 // StudentsRange counts the students who have given From to To answers, both included.
@@ -35,19 +35,19 @@ type StudentsRange struct {
 	Students int64 `json:"students"`
 }
 
-// DatasetLineage says where a data set came from, and which jobs have used it.
+// DatasetLineage describes where a dataset came from and which jobs have used it.
 type DatasetLineage struct {
-	Origin   *DatasetOrigin `json:"origin,omitempty"`    // nil: the jobs that made it are deleted
-	Jobs     []DatasetJob   `json:"jobs"`                // the 100 newest, these first
-	MoreJobs int            `json:"more_jobs,omitempty"` // how many are not in Jobs
+	Origin   *DatasetOrigin `json:"origin,omitempty"`    // null if the jobs that created it were deleted
+	Jobs     []DatasetJob   `json:"jobs"`                // the 100 newest jobs, newest first
+	MoreJobs int            `json:"more_jobs,omitempty"` // number of further jobs that are not listed
 }
 
-// DatasetOrigin says how the newest job that made a data set has read it.
+// DatasetOrigin describes how the source was read by the newest job that created the dataset.
 type DatasetOrigin struct {
 	Job      string          `json:"job"`
-	Source   string          `json:"source"` // for people, and without secrets
+	Source   string          `json:"source"` // human-readable description of the source, without secrets
 	Columns  []DatasetColumn `json:"columns"`
-	ReadAs   []string        `json:"read_as,omitempty"` // how the source is written, as far as that was recognised
+	ReadAs   []string        `json:"read_as,omitempty"` // the detected format of the source
 	LeftOut  []LeftOut       `json:"left_out,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
 }
@@ -58,7 +58,7 @@ type DatasetColumn struct {
 	Column string `json:"column"`
 }
 
-// DatasetJob is a job that has made or read a data set.
+// DatasetJob is a job that created or read a dataset.
 type DatasetJob struct {
 	ID        string `json:"id"`
 	Kind      string `json:"kind"`

@@ -6,10 +6,10 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-// Route is a version's part of the traffic.
+// Route is a version's share of the traffic.
 type Route struct {
 	Version int `json:"version"`
-	Percent int `json:"percent"` // of students; all routes sum to 100
+	Percent int `json:"percent"` // percentage of students; all routes sum to 100
 }
 
 // DeploymentStatus is where a deployment stands.
@@ -30,20 +30,21 @@ type Deployment struct {
 	Model    string             `json:"model"`
 	Status   DeploymentStatus   `json:"status"`
 	Reason   string             `json:"reason"`
-	Routes   []Route            `json:"routes"`             // the traffic as it is; empty: none yet
-	Next     int                `json:"next,omitempty"`     // version that is on its way; 0: none
-	Previous int                `json:"previous,omitempty"` // that a rollback goes to; 0: none
-	Jobs     map[int]string     `json:"jobs"`               // version → job whose tasks are its replicas
+	Routes   []Route            `json:"routes"`             // the current traffic split; empty if there is no traffic yet
+	Next     int                `json:"next,omitempty"`     // the version being rolled out; 0 if none
+	Previous int                `json:"previous,omitempty"` // the version that a rollback returns to; 0 if none
+	Jobs     map[int]string     `json:"jobs"`               // the job that runs the replicas, by version
 	Spec     jobfile.DeploySpec `json:"spec"`
-	Auto     bool               `json:"auto"`             // the leader moves traffic as the strategy says
+	Auto     bool               `json:"auto"`             // the leader shifts traffic automatically, according to the strategy
 	Moved    int64              `json:"moved_ms"`         // when Routes last changed
-	Started  int64              `json:"started_ms"`       // when Next was put on its way
-	Undone   bool               `json:"undone,omitempty"` // the leader itself has taken Next's traffic back
-	// Forced is the reason for which an admin passed over the gates of Next.
+	Started  int64              `json:"started_ms"`       // when the rollout of the next version started
+	Undone   bool               `json:"undone,omitempty"` // the leader rolled the next version back automatically
+	// Forced is the reason that an admin gave for overriding the gates of Next.
 	Forced string `json:"forced,omitempty"`
-	// TrafficIndex is the log index since which it has had traffic; 0: none, or since before LevelDefaultModel.
+	// TrafficIndex is the log index since which the model has had traffic; 0 if it has none, or has had it since before
+	// LevelDefaultModel.
 	TrafficIndex uint64 `json:"traffic_index,omitempty"`
-	// DefaultIndex is the log index at which somebody last made its model the default; 0: never.
+	// DefaultIndex is the log index at which the model was last made the default; 0 if never.
 	DefaultIndex uint64 `json:"default_index,omitempty"`
 	Meta
 }
@@ -81,12 +82,11 @@ type ServeSettings struct {
 	Public    []byte `json:"public"` // key that must have signed
 }
 
-// TaskReady says that a service's task serves at an address. It holds until the
-// task's token ends.
+// TaskReady reports that a service task is serving at an address. It is valid until the assignment ends.
 type TaskReady struct {
 	Task  string `json:"task"`
 	Token uint64 `json:"token"`
-	Addr  string `json:"addr"` // HOST:PORT, or HOST:PORT/PATH, at which it answers HTTP; empty: no longer ready
+	Addr  string `json:"addr"` // HTTP address, HOST:PORT or HOST:PORT/PATH; empty if the task is no longer ready
 }
 
 // StartDeployment starts replicas of a version beside those that serve. Job and
@@ -104,7 +104,7 @@ type StartDeployment struct {
 	Unattended bool               `json:"unattended,omitempty"` // see DeployRequest
 	Job        Job                `json:"job"`
 	Stages     []Stage            `json:"stages"`
-	CheckIndex uint64             `json:"check_index,omitempty"` // of the deployment
+	CheckIndex uint64             `json:"check_index,omitempty"` // expected index of the deployment
 }
 
 // MoveTraffic changes who answers. It is refused unless each version with a part
@@ -119,14 +119,14 @@ type MoveTraffic struct {
 	Force      bool    `json:"force,omitempty"`
 	Admin      bool    `json:"admin,omitempty"`
 	Reason     string  `json:"reason,omitempty"`
-	CheckIndex uint64  `json:"check_index,omitempty"` // of the deployment
+	CheckIndex uint64  `json:"check_index,omitempty"` // expected index of the deployment
 }
 
 // StopDeployment ends the replicas of a version, which must have no traffic, or
 // all of them.
 type StopDeployment struct {
 	Model      string `json:"model"`
-	Version    int    `json:"version,omitempty"` // 0: all
+	Version    int    `json:"version,omitempty"` // 0 stops all versions
 	Reason     string `json:"reason,omitempty"`
 	CheckIndex uint64 `json:"check_index,omitempty"`
 }
@@ -169,7 +169,7 @@ type AppendAttempts struct {
 type Sender struct {
 	Who  string `json:"who,omitempty"`
 	Role Access `json:"role,omitempty"`
-	From string `json:"from,omitempty"` // the address that it came from
+	From string `json:"from,omitempty"` // the client's address
 }
 
 // SealAttempts puts the log's oldest attempts, up to a position, into a blob
@@ -178,9 +178,9 @@ type SealAttempts struct {
 	Segment AttemptSegment `json:"segment"`
 }
 
-// AttemptSegment is a sealed part of the attempt log: JSON lines of Attempt, zstd.
+// AttemptSegment is a sealed part of the attempt log: one Attempt per line of JSON, compressed with zstd.
 type AttemptSegment struct {
-	First uint64 `json:"first"` // Seq of the first attempt
+	First uint64 `json:"first"` // sequence number of the first attempt
 	Last  uint64 `json:"last"`
 	Hash  string `json:"hash"`
 	Bytes int64  `json:"bytes"`

@@ -14,17 +14,18 @@ import "cohort/coordinator/jobfile"
 
 // DeployRequest starts replicas of a version.
 type DeployRequest struct {
-	Version int `json:"version,omitempty"` // 0: the one in staging, else in production, else the newest
-	// Spec with no replicas is the deployment's own, or DefaultDeploy.
+	Version int `json:"version,omitempty"` // 0 selects the version in staging, otherwise in production, otherwise the newest
+	// Spec is the deployment's settings. If it has no replicas, the current settings or DefaultDeploy apply.
 	Spec       jobfile.DeploySpec `json:"spec"`
-	Auto       bool               `json:"auto"`            // traffic moves by itself, as Spec says
-	Force      bool               `json:"force,omitempty"` // pass over the gates: an admin may, with Reason
+	Auto       bool               `json:"auto"`            // shift traffic automatically, according to spec
+	Force      bool               `json:"force,omitempty"` // override failed gates (admin only; requires reason)
 	Reason     string             `json:"reason,omitempty"`
-	CheckIndex uint64             `json:"check_index,omitempty"` // of the deployment
-	// Default makes the model answer requests that name none, once it has traffic. It is also for a version
-	// that is deployed already.
+	CheckIndex uint64             `json:"check_index,omitempty"` // expected index of the deployment
+	// Default makes this the default model once it has traffic: it then serves requests that name no model. It also
+	// applies to a version that is already deployed.
 	Default bool `json:"default,omitempty"`
-	// Unattended says that a pipeline asks, not a person. A version that was rolled back is then refused with CodeRolledBack.
+	// Unattended marks a request from a pipeline rather than a user. A version that was rolled back is then rejected with
+	// CodeRolledBack.
 	Unattended bool `json:"unattended,omitempty"`
 }
 
@@ -35,11 +36,11 @@ func CheckDefaultModel(level int) error {
 	}
 	return &Error{
 		Code:    CodeConflict,
-		Message: `which model is the default can't be said before the cluster's upgrade is finished: "cohort operator upgrade finish"`,
+		Message: `the default model cannot be set until the cluster upgrade is finished: run "cohort operator upgrade finish"`,
 	}
 }
 
-// TrafficRequest moves traffic. Routes are of /traffic alone.
+// TrafficRequest shifts traffic. Routes applies only to the /traffic route.
 type TrafficRequest struct {
 	Routes     []Route `json:"routes,omitempty"`
 	Force      bool    `json:"force,omitempty"`
@@ -47,18 +48,18 @@ type TrafficRequest struct {
 	CheckIndex uint64  `json:"check_index,omitempty"`
 }
 
-// UndeployRequest ends the replicas of a version that has no traffic, or all.
+// UndeployRequest stops the replicas of one version that has no traffic, or of all versions.
 type UndeployRequest struct {
-	Version    int    `json:"version,omitempty"` // 0: all
+	Version    int    `json:"version,omitempty"` // 0 stops all versions
 	Reason     string `json:"reason,omitempty"`
 	CheckIndex uint64 `json:"check_index,omitempty"`
 }
 
-// DeploymentView is a deployment as a person or a program sees it.
+// DeploymentView is a deployment as the API returns it.
 type DeploymentView struct {
 	Deployment
-	Default  bool              `json:"default"`  // it answers requests that name no model
-	Versions []DeployedVersion `json:"versions"` // the newest first
+	Default  bool              `json:"default"`  // the model serves requests that name no model
+	Versions []DeployedVersion `json:"versions"` // newest first
 }
 
 // DeployedVersion is a version that has replicas.
@@ -68,7 +69,7 @@ type DeployedVersion struct {
 	Job     string     `json:"job"`
 	Ready   int        `json:"ready"`
 	Wanted  int        `json:"wanted"`
-	Addrs   []string   `json:"addrs"`            // of those ready
-	Reason  string     `json:"reason,omitempty"` // why not all are ready
-	Live    *LiveStats `json:"live,omitempty"`   // nil: it answered nothing of late
+	Addrs   []string   `json:"addrs"`            // addresses of the ready replicas
+	Reason  string     `json:"reason,omitempty"` // why some replicas are not ready
+	Live    *LiveStats `json:"live,omitempty"`   // null if it has served no requests recently
 }

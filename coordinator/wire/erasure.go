@@ -20,7 +20,7 @@ const ErasureFormat = 1
 type ErasureCertificate struct {
 	FormatVersion int      `json:"format_version"`
 	Statement     string   `json:"statement"` // the same in words
-	Salt          []byte   `json:"salt"`      // of the hashes
+	Salt          []byte   `json:"salt"`      // salt of the hashes
 	ID            string   `json:"id"`        // see HashStudent
 	Masked        []string `json:"masked"`    // see HashMasked
 	Requested     int64    `json:"requested_ms"`
@@ -69,7 +69,7 @@ type CurrentVersion struct {
 	JobFile     string `json:"job_file"`
 }
 
-// SignedErasure is a certificate with the signature of a coordinator.
+// SignedErasure is an erasure certificate signed by a coordinator.
 type SignedErasure struct {
 	Certificate json.RawMessage `json:"certificate"` // an ErasureCertificate; the signature does not depend on its white space
 	Key         string          `json:"key"`         // id of the signing key
@@ -96,7 +96,7 @@ func SignErasure(c ErasureCertificate, key ed25519.PrivateKey) (s SignedErasure,
 	}
 	public, ok := key.Public().(ed25519.PublicKey)
 	if !ok {
-		return s, errors.New("the signing key is no ed25519 key")
+		return s, errors.New("the signing key is not an ed25519 key")
 	}
 	text, err := s.signedText()
 	if err != nil {
@@ -124,13 +124,13 @@ func (s *SignedErasure) Open(public []byte) (c ErasureCertificate, err error) {
 	}
 	signature, err := hex.DecodeString(s.Signature)
 	if err != nil || len(public) != ed25519.PublicKeySize || !ed25519.Verify(public, text, signature) {
-		return c, errors.New("the signature is not key " + KeyID(public) + "'s: the certificate was altered, or another key signed it")
+		return c, errors.New("the signature does not match key " + KeyID(public) + ": the certificate was altered, or another key signed it")
 	}
 	if err := json.Unmarshal(s.Certificate, &c); err != nil {
 		return c, fmt.Errorf("certificate: %w", err)
 	}
 	if c.FormatVersion != ErasureFormat {
-		return c, fmt.Errorf("the certificate has format version %d, this program knows %d: use a newer release", c.FormatVersion, ErasureFormat)
+		return c, fmt.Errorf("the certificate has format version %d, but this binary supports version %d: use a newer release", c.FormatVersion, ErasureFormat)
 	}
 	return c, nil
 }
@@ -142,13 +142,13 @@ func (c *ErasureCertificate) IsOf(student string) bool { return HashStudent(c.Sa
 func (c *ErasureCertificate) Describe() string {
 	day := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
 	var b strings.Builder
-	fmt.Fprintf(&b, "The student with this id asked on %s to be forgotten. Since %s no data that the cluster uses have anything of the student.", day(c.Requested), day(c.Erased))
+	fmt.Fprintf(&b, "Erasure of the student with this id was requested on %s. Since %s, none of the data that the cluster uses contains anything about the student.", day(c.Requested), day(c.Erased))
 	switch {
 	case len(c.Models) > 0:
 	case len(c.Unsearched) > 0 || c.MLflowUnsearched:
-		b.WriteString(" No model that the cluster has trained had learned from the student.")
+		b.WriteString(" No model that the cluster trained was trained on the student's data.")
 	default:
-		b.WriteString(" No model had learned from the student.")
+		b.WriteString(" No model was trained on the student's data.")
 	}
 	for _, m := range c.Models {
 		var deleted, same []string
@@ -161,18 +161,18 @@ func (c *ErasureCertificate) Describe() string {
 			}
 		}
 		if len(deleted) > 0 {
-			fmt.Fprintf(&b, " The weights of %s, which had learned or may have learned from the student, are deleted.", strings.Join(deleted, ", "))
+			fmt.Fprintf(&b, " The weights of %s, which were or may have been trained on the student's data, have been deleted.", strings.Join(deleted, ", "))
 		}
 		if len(same) > 0 {
-			fmt.Fprintf(&b, " %s had learned nothing from the student: trained again without the student, the model has the same weights.", strings.Join(same, ", "))
+			fmt.Fprintf(&b, " %s had learned nothing from the student: retraining without the student produced the same weights.", strings.Join(same, ", "))
 		}
 		if m.Current != nil {
-			fmt.Fprintf(&b, " %s@%d is in production, which was trained without the student.", m.Model, m.Current.Version)
+			fmt.Fprintf(&b, " %s@%d is in production and was trained without the student.", m.Model, m.Current.Version)
 		}
 	}
 	b.WriteString(describeUnsearched(c.Unsearched))
 	if len(c.Lost) > 0 {
-		fmt.Fprintf(&b, " Files that the cluster has lost could not be searched, and are listed as lost: %d.", len(c.Lost))
+		fmt.Fprintf(&b, " Lost files that could not be searched (listed as lost): %d.", len(c.Lost))
 	}
 	if c.MLflowUnsearched {
 		b.WriteString(" The runs and artifacts of MLflow's clients could not be searched, and are still stored." +
@@ -189,10 +189,10 @@ func describeUnsearched(all []UnsearchedFiles) (text string) {
 		}
 	}
 	if files > 0 {
-		text = fmt.Sprintf(" Files that clients have stored could not be searched, and are listed as unsearched: %d.", files)
+		text = fmt.Sprintf(" Files uploaded by clients that could not be searched (listed as unsearched): %d.", files)
 	}
 	if len(learned) > 0 {
-		text += fmt.Sprintf(" Those in %s come from runs that had read data of a forgotten student, and stay until their registered versions are deleted.", strings.Join(learned, ", "))
+		text += fmt.Sprintf(" The files in %s come from runs that read data of an erased student. They remain until their registered versions are deleted.", strings.Join(learned, ", "))
 	}
 	return text
 }

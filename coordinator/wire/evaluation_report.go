@@ -10,31 +10,31 @@ type EvaluationReport struct {
 type EvaluationCurves struct {
 	Calibration CalibrationTables `json:"calibration"`
 
-	// The fields below are absent from reports of evaluations from before feature level 8.
+	// ROC and the following fields are absent from evaluations made before feature level 8.
 	ROC    *ROCCurves      `json:"roc,omitempty"`
-	Skills []SkillMeasures `json:"skills,omitempty"` // by their number of answers, the highest first
-	// SkillsLeftOut is how many skills have fewer answers than those in Skills, of which there are at
-	// most 1,000.
+	Skills []SkillMeasures `json:"skills,omitempty"` // sorted by number of answers, descending
+	// SkillsLeftOut is the number of skills omitted from Skills, which lists at most the 1,000 with the most answers.
 	SkillsLeftOut int `json:"skills_left_out,omitempty"`
 	// Groups is absent from reports of evaluations from before feature level 11.
 	Groups *AnswerGroups `json:"groups,omitempty"`
 }
 
-// AnswerGroups splits the answers of the held-out students in several ways, each time into groups that have every answer
-// once. The group "unknown" is there only if it has answers.
+// AnswerGroups splits the answers of held-out students in several ways. In each split, every answer belongs to exactly
+// one group. The group "unknown" is present only if it has answers.
 type AnswerGroups struct {
-	// EarlierAnswers has the groups by how many answers the student had given before: "1-2", "3-5", "6-10", "more".
+	// EarlierAnswers groups answers by the number of the student's earlier answers: "1-2", "3-5", "6-10", "more".
 	EarlierAnswers []GroupMeasures `json:"earlier_answers"`
 	// Pause has the groups by the time since the student's previous answer on the same skill: "same day" (below 36 hours),
 	// "week" (below 8 days), "month" (below 31 days), "longer", "first on the skill", "unknown". It is absent if the log has
 	// no times.
 	Pause []GroupMeasures `json:"pause,omitempty"`
-	// Question has the groups by what is known of the question: "new" (no answer of the training is to it), "rare" (fewer
-	// than 10 are), "known", "seen before" (by this student, whatever the training has), "unknown" (without an item).
+	// Question groups answers by how well the question is known: "new" (no answers in the training data), "rare" (fewer
+	// than 10), "known", "seen before" (answered earlier by this student, regardless of the training data), "unknown" (no
+	// item).
 	Question []GroupMeasures `json:"question,omitempty"`
 }
 
-// GroupMeasures are of the answers of a group.
+// GroupMeasures are the metrics for one group of answers.
 type GroupMeasures struct {
 	Name      string       `json:"name"`
 	Answers   int64        `json:"answers"`
@@ -42,13 +42,13 @@ type GroupMeasures struct {
 	Baseline  PartMeasures `json:"baseline,omitzero"`
 }
 
-// PartMeasures are of one model on some of the answers.
+// PartMeasures are the metrics of one model on a subset of the answers.
 type PartMeasures struct {
-	AUC         *float64 `json:"auc,omitempty"`               // nil: fewer than 10 answers are right, or fewer than 10 are wrong
-	Calibration *float64 `json:"calibration_error,omitempty"` // nil: there are fewer than 20 answers
+	AUC         *float64 `json:"auc,omitempty"`               // null with fewer than 10 correct or fewer than 10 incorrect answers
+	Calibration *float64 `json:"calibration_error,omitempty"` // null with fewer than 20 answers
 }
 
-// CalibrationTables say how often what a model predicts comes true.
+// CalibrationTables compare predicted probabilities with observed outcomes.
 type CalibrationTables struct {
 	Candidate []CalibrationBin `json:"candidate"`
 	Baseline  []CalibrationBin `json:"baseline"`
@@ -59,12 +59,12 @@ type CalibrationBin struct {
 	Low       float64 `json:"low"`
 	High      float64 `json:"high"`
 	Predicted float64 `json:"predicted"` // mean P(correct); 0 without answers
-	Observed  float64 `json:"observed"`  // share of right answers; 0 without answers
+	Observed  float64 `json:"observed"`  // fraction of correct answers; 0 without answers
 	Answers   int64   `json:"answers"`
 }
 
-// ROCCurves go from (0, 0) to (1, 1). The area under each is its model's AUC, except for what the points
-// that are left out change.
+// ROCCurves run from (0, 0) to (1, 1). The area under each curve is its model's AUC, apart from the effect of omitted
+// points.
 type ROCCurves struct {
 	Candidate []ROCPoint `json:"candidate"`
 	Baseline  []ROCPoint `json:"baseline"`
@@ -72,16 +72,16 @@ type ROCCurves struct {
 
 // ROCPoint has the rates at one threshold of P(correct).
 type ROCPoint struct {
-	FPR float64 `json:"fpr"` // share of the wrong answers that are predicted to be right
-	TPR float64 `json:"tpr"` // share of the right answers that are predicted to be right
+	FPR float64 `json:"fpr"` // false positive rate: the fraction of incorrect answers predicted as correct
+	TPR float64 `json:"tpr"` // true positive rate: the fraction of correct answers predicted as correct
 }
 
-// SkillMeasures are of the answers to the questions on one skill.
+// SkillMeasures are the metrics for the answers on one skill.
 type SkillMeasures struct {
 	Skill   string  `json:"skill"`
 	Answers int64   `json:"answers"`
-	Right   float64 `json:"right"` // share of right answers
-	// AUC is absent where fewer than 10 answers are right, or fewer than 10 are wrong.
+	Right   float64 `json:"right"` // fraction of correct answers
+	// AUC is absent with fewer than 10 correct or fewer than 10 incorrect answers.
 	AUC *SkillAUC `json:"auc,omitempty"`
 }
 

@@ -15,10 +15,10 @@ type FeatureColumn struct {
 	Type string `json:"type"`
 }
 
-// FeatureSetView is a feature set with what its manifest says.
+// FeatureSetView is a feature set with the contents of its manifest.
 type FeatureSetView struct {
 	FeatureSet
-	Code           int            `json:"code"` // version of the features
+	Code           int            `json:"code"` // version of the feature code
 	Mask           string         `json:"mask"` // fingerprint of the mask key
 	Events         int64          `json:"events"`
 	Recent         int            `json:"recent"`
@@ -33,19 +33,19 @@ type FeatureSetView struct {
 	Tables         []FeatureTable `json:"tables"`
 }
 
-// StudentFeatures are a student's rows at a cut: as stored in the set or, at
-// another cut, computed now from his events.
+// StudentFeatures are a student's feature rows at a cutoff time. At the feature set's own cutoff they are the stored
+// rows; at any other cutoff they are computed from the student's events.
 type StudentFeatures struct {
 	Set     string         `json:"set"`
-	Student string         `json:"student"` // masked
-	Cut     int64          `json:"cut"`     // microseconds; 0: all events
+	Student string         `json:"student"` // masked student id
+	Cut     int64          `json:"cut"`     // cutoff in microseconds; 0 includes all events
 	Stored  bool           `json:"stored"`
 	Tables  []FeatureRows  `json:"tables"`
-	Events  []FeatureEvent `json:"events,omitempty"` // the last ones before the cut, oldest first
+	Events  []FeatureEvent `json:"events,omitempty"` // the last events before the cutoff, oldest first
 }
 
-// FeatureRows are rows of a table. A value is a text, a whole number, or a
-// float64 whose decimal text reads back to the same bits; null is "not applicable".
+// FeatureRows are rows of a feature table. A value is a string, an integer, or a float64 whose decimal form parses
+// back to the same bits. Null means "not applicable".
 type FeatureRows struct {
 	Name    string   `json:"name"`
 	Columns []string `json:"columns"`
@@ -54,7 +54,7 @@ type FeatureRows struct {
 
 // FeatureEvent is an event of a student's history.
 type FeatureEvent struct {
-	Time      int64  `json:"time"` // microseconds, or an order
+	Time      int64  `json:"time"` // microseconds, or only a sort order
 	Item      string `json:"item"`
 	Skill     string `json:"skill"`
 	Correct   bool   `json:"correct"`
@@ -81,7 +81,7 @@ type FeatureTableDiff struct {
 // FeatureColumnDiff says how a column changed.
 type FeatureColumnDiff struct {
 	Name           string   `json:"name"`
-	Only           string   `json:"only,omitempty"`            // "a" or "b": the other set has no such column
+	Only           string   `json:"only,omitempty"`            // "a" or "b" if only that set has the column
 	Changed        int64    `json:"changed"`                   // rows whose values differ
 	MeanDifference *float64 `json:"mean_difference,omitempty"` // b − a, over changed rows with a number in both
 }

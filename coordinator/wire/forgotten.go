@@ -12,15 +12,16 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// ForgottenStudent is a student who has asked to be forgotten. The record does not tell who that is, but
-// whoever has an id can tell whether it is hers.
+// ForgottenStudent records a request to erase a student. The record does not reveal the student's id, but anyone who
+// has an id can check whether it matches.
 type ForgottenStudent struct {
-	Salt []byte `json:"salt"` // of the hashes
-	ID   string `json:"id"`   // hash of her id, see HashStudent
-	// Masked are hashes of the ids that data sets have for her, see HashMasked: one for each mask key.
+	Salt []byte `json:"salt"` // salt of the hashes
+	ID   string `json:"id"`   // hash of the student's id; see HashStudent
+	// Masked has hashes of the student's masked ids in datasets, one per mask key; see HashMasked.
 	Masked    []string `json:"masked"`
 	Requested int64    `json:"requested_ms"`
-	// Erased is when nothing that the state names held anything of hers any more; 0: not yet.
+	// Erased is the time from which nothing that the state references contains the student's data; 0 if the erasure is not
+	// finished.
 	Erased int64 `json:"erased_ms,omitempty"`
 	// Redacted is set once the id is also gone from file names and messages, from LevelSafeguards on.
 	Redacted bool `json:"redacted,omitempty"`
@@ -141,20 +142,20 @@ type LearnedVersion struct {
 	DropWeights bool `json:"drop_weights,omitempty"`
 }
 
-// RemainingData are the data of a version without the students who were forgotten since it was trained.
+// RemainingData is a version's training data without the students who were erased after it was trained.
 type RemainingData struct {
-	Since      int64  `json:"since_ms"`             // when the first of them was erased
-	Dataset    string `json:"dataset"`              // as it went into the training
-	Extraction string `json:"extraction,omitempty"` // that the data set was made of
+	Since      int64  `json:"since_ms"`             // when the first of the students was erased
+	Dataset    string `json:"dataset"`              // the dataset as it was used for training
+	Extraction string `json:"extraction,omitempty"` // the extraction from which the dataset was made
 	Folds      string `json:"folds,omitempty"`
-	// Students are the ids of the records of the students; empty: it is not known which they are.
+	// Students lists the ids of the students' erasure records; empty if they are unknown.
 	Students []string `json:"students,omitempty"`
-	// Job is the newest one that trains the model again from these data, see RetrainModel.
+	// Job is the newest job that retrains the model on this data; see RetrainModel.
 	Job string `json:"job,omitempty"`
 }
 
-// CleanedDisk says that a coordinator's disk has nothing of the students any more who were erased by the
-// command with an index.
+// CleanedDisk reports that a coordinator's disk no longer holds data of the students who were erased up to a log
+// index.
 type CleanedDisk struct {
 	Coordinator string `json:"coordinator"`
 	Through     uint64 `json:"through"`

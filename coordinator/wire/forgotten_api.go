@@ -6,39 +6,39 @@ package wire
 //	POST /v1/forgotten/found  ForgetStudentsRequest  FoundStudents
 //	GET  /v1/forgotten  -                      ForgottenReply
 
-// ForgetStudentsRequest asks to forget students.
+// ForgetStudentsRequest requests the erasure of students.
 type ForgetStudentsRequest struct {
 	Students []StudentToForget `json:"students,omitempty"`
-	// Records are of students whom a cluster has forgotten whose backup is restored.
+	// Records are the erasure records of a cluster whose backup is being restored.
 	Records []ForgottenStudent `json:"records,omitempty"`
 }
 
-// StudentToForget names a student.
+// StudentToForget identifies a student to erase.
 type StudentToForget struct {
 	Student string `json:"student"` // the id as the application writes it
-	// Masked are her ids in data sets whose mask key no coordinator knows, by the key's fingerprint.
+	// Masked has the student's masked ids, by key fingerprint, for datasets whose mask key no coordinator has.
 	Masked map[string]string `json:"masked,omitempty"`
 }
 
-// FoundStudents says what the cluster has of students, in the order of the request.
+// FoundStudents lists the data that the cluster holds about each student, in request order.
 type FoundStudents struct {
 	Students []FoundStudent `json:"students"`
 }
 
-// FoundStudent is what would be erased of a student.
+// FoundStudent lists the data that erasing a student would remove.
 type FoundStudent struct {
 	Student   string   `json:"student"`
-	Attempts  uint64   `json:"attempts"`  // in the attempt log
-	Datasets  []string `json:"datasets"`  // data sets with answers of hers
-	Forgotten bool     `json:"forgotten"` // she is forgotten already
+	Attempts  uint64   `json:"attempts"`  // number of attempts in the attempt log
+	Datasets  []string `json:"datasets"`  // datasets that contain the student's answers
+	Forgotten bool     `json:"forgotten"` // the student is already erased
 }
 
-// ForgottenReply says which students are forgotten, and what is still to be done.
+// ForgottenReply lists the erased students and the erasure work that remains.
 type ForgottenReply struct {
 	Students []*ForgottenStudent `json:"students"`
-	// Waiting are jobs that have not ended and read data of the students, which are erased afterwards.
+	// Waiting lists unfinished jobs that read the students' data. That data is erased after the jobs end.
 	Waiting []string `json:"waiting"`
-	// Disks are the coordinators whose disks are not clean yet.
+	// Disks lists the coordinators whose disks may still hold the students' data.
 	Disks []string `json:"disks"`
 	// Blocked is the error of the last attempt to erase, such as a blob that is lost and not written off.
 	Blocked string `json:"blocked,omitempty"`

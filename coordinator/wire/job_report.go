@@ -1,11 +1,11 @@
 package wire
 
-// JobReport has what a job's stages have found beside their results.
+// JobReport has a job's data checks and its test metrics by skill.
 type JobReport struct {
 	Job    string      `json:"job"`
-	Checks []DataCheck `json:"checks,omitempty"` // of its validate stage; absent: it has none, or that has not ended
-	// Skills has the test answers by skill, those with the most answers first; at most 1,000, and SkillsLeftOut is how many
-	// more there are. It is absent before the test, and where its predictions are not kept.
+	Checks []DataCheck `json:"checks,omitempty"` // checks of the validate stage; absent if there is none or it has not ended
+	// Skills has the test metrics by skill, sorted by number of answers, descending. It lists at most 1,000 skills;
+	// SkillsLeftOut counts the rest. It is absent before the test, and if the test predictions are not stored.
 	Skills        []TestedSkill `json:"skills,omitempty"`
 	SkillsLeftOut int           `json:"skills_left_out,omitempty"`
 }
@@ -18,13 +18,13 @@ type DataCheck struct {
 	Lines  []string `json:"lines,omitempty"` // details
 }
 
-// TestedSkill says how a model has predicted the test answers on a skill.
+// TestedSkill has a model's test metrics for one skill.
 type TestedSkill struct {
 	Skill     string   `json:"skill"`
 	Answers   int64    `json:"answers"`
-	Right     float64  `json:"right"`         // share of right answers
+	Right     float64  `json:"right"`         // fraction of correct answers
 	Predicted float64  `json:"predicted"`     // mean P(correct)
-	AUC       *float64 `json:"auc,omitempty"` // nil: fewer than 10 answers are right, or fewer than 10 are wrong
+	AUC       *float64 `json:"auc,omitempty"` // null with fewer than 10 correct or fewer than 10 incorrect answers
 }
 
 // TestDifference says how a run's AUC on held-out students differs from that of another run.
@@ -34,8 +34,8 @@ type TestDifference struct {
 	Reason   string       `json:"reason,omitempty"` // why there is no interval
 }
 
-// AUCInterval is a difference of two AUCs with its 95 % confidence interval. That covers the chance of which students were
-// held out, not that of the trainings' seeds.
+// AUCInterval is the difference between two AUCs, with its 95 % confidence interval. The interval covers the sampling
+// of held-out students, not the variation between training seeds.
 type AUCInterval struct {
 	Difference float64 `json:"difference"`
 	Low        float64 `json:"low"`

@@ -1,17 +1,16 @@
 package wire
 
-// LiveStats are what the gateways saw of a version that answers. Requests,
-// Errors and P99MS are of the last ten seconds or so, from Since on; the answers
-// are the version's last thousand at most, none older than five minutes, since
-// there are fewer of them.
+// LiveStats are the gateways' statistics for a serving version. Requests, Errors and P99MS cover about the last ten
+// seconds, starting at Since. Answers are less frequent, so their statistics cover up to the last 1,000 answers of the
+// past five minutes.
 type LiveStats struct {
 	Version  int     `json:"version"`
 	Since    int64   `json:"since_ms"` // Unix milliseconds
 	Requests int64   `json:"requests"`
-	Errors   int64   `json:"errors"`           // requests that no replica answered as it should
+	Errors   int64   `json:"errors"`           // requests that no replica served successfully
 	P99MS    float64 `json:"p99_ms,omitempty"` // 0: there were no requests
-	// Predicted sums P(correct) before each answer that came in, Right counts those
-	// that were correct, Answers all.
+	// Predicted is the sum of P(correct) before each incoming answer. Right counts the correct answers, and Answers counts
+	// all answers.
 	Predicted float64 `json:"predicted"`
 	Right     int64   `json:"right"`
 	Answers   int64   `json:"answers"`

@@ -1,16 +1,16 @@
 package wire
 
-// LiveReport says how a version of a model has predicted the answers that came in since it got traffic, those of students who
-// were asked by other versions among them.
+// LiveReport has a version's prediction quality on the answers that arrived since it first received traffic, including
+// answers of students served by other versions.
 type LiveReport struct {
 	Model ServedModel `json:"model"`
-	// ReportedAUC is that of the held-out students when the version was evaluated; absent: it was not.
+	// ReportedAUC is the AUC on held-out students when the version was evaluated; absent if it was not evaluated.
 	ReportedAUC float64 `json:"reported_auc,omitempty"`
 	LiveMeasures
-	Groups *AnswerGroups `json:"groups,omitempty"` // Candidate alone is set
-	// Mastered is how the promise of the model held; absent: it makes none.
+	Groups *AnswerGroups `json:"groups,omitempty"` // only the candidate's metrics are set
+	// Mastered reports how well the model's mastery promise held; absent if it makes none.
 	Mastered *LivePromise `json:"mastered,omitempty"`
-	Days     []LiveDay    `json:"days"` // in UTC, of all versions of the model, the oldest first
+	Days     []LiveDay    `json:"days"` // one entry per UTC day, across all versions of the model, oldest first
 }
 
 // LiveMeasures are of some answers.
@@ -20,16 +20,16 @@ type LiveMeasures struct {
 	PartMeasures
 }
 
-// LiveDay is how a version predicted the answers of a day.
+// LiveDay has a version's prediction quality on the answers of one day.
 type LiveDay struct {
 	Day     string `json:"day"` // such as 2026-05-31
 	Version int    `json:"version"`
 	LiveMeasures
 }
 
-// LivePromise counts answers on skills that the model had called mastered.
+// LivePromise counts answers on skills that the model had reported as mastered.
 type LivePromise struct {
-	Promised float64 `json:"promised"` // share that is right, or more
+	Promised float64 `json:"promised"` // the promised minimum fraction of correct answers
 	Answers  int64   `json:"answers"`
 	Right    int64   `json:"right"`
 }

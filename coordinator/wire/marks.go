@@ -6,16 +6,16 @@ import (
 	"unicode/utf8"
 )
 
-// JobMarks are what people have said of a job. They have no part in what it does.
+// JobMarks are users' annotations of a job. They do not affect how it runs.
 type JobMarks struct {
-	Nickname string `json:"nickname,omitempty"` // chosen by a person, in place of the one that follows from the id
+	Nickname string `json:"nickname,omitempty"` // chosen by a user; replaces the nickname derived from the id
 	Note     string `json:"note,omitempty"`
-	Starred  bool   `json:"starred,omitempty"` // no rule of retention deletes the job
-	// Dismissed says that the job's failure, or its model that is not in production, needs no person. A retry clears it.
+	Starred  bool   `json:"starred,omitempty"` // retention rules never delete a starred job
+	// Dismissed means that the job's failure, or its unpromoted model, no longer needs attention. A retry clears it.
 	Dismissed bool `json:"dismissed,omitempty"`
 }
 
-// MarkJob changes the marks of a job. A field that is nil stays as it is, and an empty text takes a mark away.
+// MarkJob changes a job's annotations. A null field is left unchanged, and an empty string clears the annotation.
 type MarkJob struct {
 	Job       string  `json:"job,omitempty"` // the API takes it from the path
 	Nickname  *string `json:"nickname,omitempty"`

@@ -6,22 +6,22 @@ package wire
 //	GET  /v1/compare?job=A&job=B&epochs=no   Comparison (without epochs=no: with curves)
 //	POST /v1/tasks/epochs   PutEpochs        Outcome (a worker's)
 
-// EpochMetrics are what one epoch of a training came to.
+// EpochMetrics are the metrics of one training epoch.
 type EpochMetrics struct {
-	Epoch         int     `json:"epoch"` // from 1
-	Loss          float64 `json:"loss"`  // mean over the training part, nats an answer
+	Epoch         int     `json:"epoch"` // starts at 1
+	Loss          float64 `json:"loss"`  // mean loss on the training set, in nats per answer
 	ValidLoss     float64 `json:"valid_loss"`
 	ValidAUC      float64 `json:"valid_auc"`
 	ValidAccuracy float64 `json:"valid_accuracy"`
 	Rate          float64 `json:"learning_rate"`
-	Seconds       float64 `json:"seconds,omitempty"` // with validation; 0: not known
+	Seconds       float64 `json:"seconds,omitempty"` // duration including validation; 0 if unknown
 	// Rejected is true if the epoch had the highest validation AUC so far, but did not become the best one because of its
 	// validation log loss. It requires train.length: auto.
 	Rejected bool `json:"rejected,omitempty"`
 }
 
-// PutEpochs adds epochs to those of a training stage, under the token of one of its tasks. Epochs that
-// the stage has already are skipped; between them and the new ones none may be missing.
+// PutEpochs appends epochs to a training stage, under the token of one of its tasks. Epochs that the stage already has
+// are skipped. The new epochs must follow them without a gap.
 type PutEpochs struct {
 	Task   string         `json:"task"`
 	Token  uint64         `json:"token"`
@@ -36,7 +36,7 @@ type StageEpochs struct {
 	Meta
 }
 
-// JobMetrics are the metrics of a job's trainings: of the model, of folds and of trials.
+// JobMetrics are the metrics of a job's training runs: the model, the folds and the trials.
 type JobMetrics struct {
 	Job    string         `json:"job"`
 	Name   string         `json:"name"`
@@ -44,18 +44,18 @@ type JobMetrics struct {
 	Stages []StageMetrics `json:"stages"`
 }
 
-// StageMetrics are the metrics of one training.
+// StageMetrics are the metrics of one training run.
 type StageMetrics struct {
 	Stage   string         `json:"stage"`
 	Kind    string         `json:"kind"`            // train | trial
-	Of      string         `json:"of,omitempty"`    // the stage that it is a part of
-	Fold    int            `json:"fold,omitempty"`  // of a cross-validation, from 1
-	Trial   *int           `json:"trial,omitempty"` // of a study, from 0, at its furthest rung
+	Of      string         `json:"of,omitempty"`    // the parent stage
+	Fold    int            `json:"fold,omitempty"`  // cross-validation fold, starting at 1
+	Trial   *int           `json:"trial,omitempty"` // trial number in a study, starting at 0; the metrics are from its furthest rung
 	Status  Status         `json:"status"`
-	Planned int            `json:"epochs_planned"`   // the most that it trains
+	Planned int            `json:"epochs_planned"`   // maximum number of epochs
 	Length  string         `json:"length,omitempty"` // train.length; auto: validation log loss decides when training ends
-	Reused  string         `json:"reused,omitempty"` // "JOB/STAGE" whose result, and epochs, these are
-	Best    int            `json:"best_epoch"`       // with the highest validation AUC that was not rejected; 0 before one has ended
+	Reused  string         `json:"reused,omitempty"` // "JOB/STAGE" whose cached result and epochs were reused
+	Best    int            `json:"best_epoch"`       // the epoch with the highest validation AUC that was not rejected; 0 before the first has ended
 	Epochs  []EpochMetrics `json:"epochs"`
 }
 
@@ -71,10 +71,10 @@ func BestEpoch(epochs []EpochMetrics) *EpochMetrics {
 	return best
 }
 
-// Comparison sets jobs side by side.
+// Comparison compares jobs side by side.
 type Comparison struct {
 	Runs     []ComparedRun     `json:"runs"`
-	Settings []ComparedSetting `json:"settings"` // those that differ, by key
+	Settings []ComparedSetting `json:"settings"` // the settings that differ, sorted by key
 }
 
 // ComparedRun is a job with the metrics of its model.
@@ -86,15 +86,15 @@ type ComparedRun struct {
 	Status    Status         `json:"status"`
 	Submitted int64          `json:"submitted_ms"`
 	Ended     int64          `json:"ended_ms"`
-	Stage     string         `json:"stage"`            // that trains the model; empty: none does
+	Stage     string         `json:"stage"`            // the stage that trains the model; empty if there is none
 	Best      *EpochMetrics  `json:"best,omitempty"`   // the epoch whose weights are the model
 	Last      *EpochMetrics  `json:"last,omitempty"`   // the newest epoch
-	Test      *Measures      `json:"test,omitempty"`   // on held-out students
-	Epochs    []EpochMetrics `json:"epochs,omitempty"` // in order
+	Test      *Measures      `json:"test,omitempty"`   // metrics on held-out students
+	Epochs    []EpochMetrics `json:"epochs,omitempty"` // metrics of each epoch, in order
 }
 
 // ComparedSetting is a setting of the compared jobs.
 type ComparedSetting struct {
-	Key    string `json:"key"`    // of the job file, such as train.lr
-	Values []any  `json:"values"` // in the order of the runs; nil: the run has no such setting
+	Key    string `json:"key"`    // the job file key, such as train.lr
+	Values []any  `json:"values"` // one value per run, in order; null if the run has no such setting
 }

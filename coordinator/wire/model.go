@@ -2,15 +2,15 @@ package wire
 
 import "cohort/coordinator/jobfile"
 
-// Model is a registered name with versions, of which one at most is in
-// production, not counting external ones. Every change of a version's stage is one command.
+// Model is a registered name with versions. At most one version, not counting external versions, is in production.
+// Each stage change is a single command.
 type Model struct {
 	Name       string `json:"name"`
-	Versions   int    `json:"versions"`           // numbers given so far, from 1; a deleted one's is not given again
+	Versions   int    `json:"versions"`           // the highest version number assigned so far; numbers are never reused
 	Production int    `json:"production"`         // 0: none
 	Staging    int    `json:"staging"`            // 0: none
-	Previous   int    `json:"previous,omitempty"` // was in production before; 0: none
-	// Aliases name versions beside the stages.
+	Previous   int    `json:"previous,omitempty"` // the previous production version; 0 if none
+	// Aliases are additional names for versions.
 	Aliases map[string]int `json:"aliases,omitempty"`
 	// Rollbacks lists the versions that only a person may deploy or promote; from LevelSafeguards on.
 	Rollbacks []Rollback `json:"rollbacks,omitempty"`
@@ -32,25 +32,25 @@ const (
 	Archived    ModelStage = "archived"
 )
 
-// ModelVersion is one trained model with where it comes from. Its Manifest, a
-// blob, repeats what makes it; the signature is over that blob's hash.
+// ModelVersion is one trained model with its provenance. Its manifest is a blob that records how it was made; the
+// signature covers that blob's hash.
 type ModelVersion struct {
 	Model    string     `json:"model"`
 	Version  int        `json:"version"`
 	Stage    ModelStage `json:"stage"`
 	Manifest string     `json:"manifest"` // content hash of ModelManifest as JSON
 	Weights  string     `json:"weights"`  // content hash of the weights' file, safetensors
-	// WeightsHash is weights_sha256 of the training: of the numbers alone.
+	// WeightsHash is the training run's weights_sha256: a hash of the parameter values only.
 	WeightsHash string  `json:"weights_sha256"`
 	Engine      string  `json:"engine"`        // hash class: kernels | graph
-	Evaluation  string  `json:"evaluation"`    // id; empty: none
-	AUC         float64 `json:"auc,omitempty"` // of the evaluation's held-out students
-	Job         string  `json:"job"`           // that made it
+	Evaluation  string  `json:"evaluation"`    // id of the evaluation; empty if there is none
+	AUC         float64 `json:"auc,omitempty"` // AUC on the evaluation's held-out students
+	Job         string  `json:"job"`           // the job that created it
 	Signature   []byte  `json:"signature"`     // ed25519, over SignedText(Manifest)
 	Key         string  `json:"key"`           // id of the signing key
 	Notes       string  `json:"notes,omitempty"`
 	Created     int64   `json:"created_ms"`
-	// Remaining is set once students are forgotten whom the version has learned from.
+	// Remaining is set once students in the version's training data have been erased.
 	Remaining *RemainingData    `json:"remaining,omitempty"`
 	Tags      map[string]string `json:"tags,omitempty"`
 	// External is set for a version that no pipeline has registered. The fields from Manifest to Key are then empty.
@@ -99,14 +99,14 @@ type ModelChange struct {
 	Index   uint64     `json:"index"` // Raft index of the command
 	Time    int64      `json:"time_ms"`
 	Actor   string     `json:"actor"`
-	What    string     `json:"what"` // one of the Change… below
+	What    string     `json:"what"` // the kind of change
 	From    ModelStage `json:"from,omitempty"`
 	To      ModelStage `json:"to,omitempty"`
-	// Before is the version that was in production when What moved it.
+	// Before is the version that was in production before this change.
 	Before int    `json:"before,omitempty"`
-	Alias  string `json:"alias,omitempty"` // set to Version, or dropped where that is 0
+	Alias  string `json:"alias,omitempty"` // the alias that was set to version, or removed if version is 0
 	Reason string `json:"reason,omitempty"`
-	Passed string `json:"passed_over,omitempty"` // gates that an admin passed over
+	Passed string `json:"passed_over,omitempty"` // gates that an admin overrode
 	// External says that Version is an external one.
 	External bool `json:"external,omitempty"`
 }
@@ -132,11 +132,11 @@ const (
 type SigningKey struct {
 	ID     string `json:"id"`     // first 16 hex digits of the SHA-256 of Public
 	Public []byte `json:"public"` // ed25519
-	Owner  string `json:"owner"`  // coordinator
+	Owner  string `json:"owner"`  // id of the coordinator
 	Meta
 }
 
-// Measures are of one model on held-out students.
+// Measures are the metrics of one model on held-out students.
 type Measures struct {
 	AUC         float64 `json:"auc"`
 	Accuracy    float64 `json:"accuracy"`
@@ -152,18 +152,19 @@ type Segment struct {
 	Candidate Measures `json:"candidate,omitzero"`
 	Baseline  Measures `json:"baseline,omitzero"`
 	Note      string   `json:"note,omitempty"` // why there are no measures
-	// AUCLow and AUCHigh bound the candidate's AUC, 95 %; of FirstAnswers alone.
+	// AUCLow and AUCHigh are the 95 % confidence interval of the candidate's AUC. Only the FirstAnswers segment has them.
 	AUCLow  float64 `json:"auc_low,omitempty"`
 	AUCHigh float64 `json:"auc_high,omitempty"`
-	// SkillMean compares the candidate with the mean of each skill; of FirstAnswers alone, and absent from records from
-	// before feature level 11.
+	// SkillMean compares the candidate with the per-skill mean. Only the FirstAnswers segment has it, from feature level
+	// 11 on.
 	SkillMean *MeanComparison `json:"skill_mean,omitempty"`
 }
 
-// MeanComparison says how much better a model predicts some answers than the mean of each skill does.
+// MeanComparison compares a model's predictions with the per-skill mean.
 type MeanComparison struct {
-	AUC float64 `json:"auc"` // of the mean
-	// Gain is the relative gain of AUC over the mean; Low and High bound it by a paired bootstrap over students, 95 %.
+	AUC float64 `json:"auc"` // AUC of the per-skill mean
+	// Gain is the relative AUC gain over the per-skill mean. Low and High are its 95 % confidence interval, from a paired
+	// bootstrap over students.
 	Gain     float64 `json:"gain"`
 	GainLow  float64 `json:"gain_low"`
 	GainHigh float64 `json:"gain_high"`
@@ -173,48 +174,47 @@ type MeanComparison struct {
 // it where questions come again: who has seen the solution gets it right, whatever the model knows.
 const FirstAnswers = "first answers to a question"
 
-// Evaluation compares a candidate with the production model, or with the
-// per-skill mean where there is none, on the same held-out students. Only the
-// task that evaluated writes it, under its live token.
+// Evaluation compares a candidate with the production model on the same held-out students. Without a production model,
+// the baseline is the per-skill mean. Only the evaluating task can write it, with its current fencing token.
 type Evaluation struct {
 	ID              string    `json:"id"` // "JOB/STAGE"
 	Model           string    `json:"model"`
-	Candidate       string    `json:"candidate"`                  // content hash of its weights
-	Baseline        int       `json:"baseline"`                   // version; 0: the per-skill mean
-	BaselineWeights string    `json:"baseline_weights,omitempty"` // of Baseline
+	Candidate       string    `json:"candidate"`                  // content hash of the candidate's weights
+	Baseline        int       `json:"baseline"`                   // the baseline version; 0 for the per-skill mean
+	BaselineWeights string    `json:"baseline_weights,omitempty"` // content hash of the baseline's weights
 	Dataset         string    `json:"dataset"`
 	Shards          string    `json:"shards"`
 	Split           Split     `json:"split"`
-	Of              Measures  `json:"of"`                 // the candidate
-	Against         Measures  `json:"against"`            // the baseline
-	Logistic        *Measures `json:"logistic,omitempty"` // a logistic regression with item, skill and earlier answers; nil in records from before feature level 6
+	Of              Measures  `json:"of"`                 // metrics of the candidate
+	Against         Measures  `json:"against"`            // metrics of the baseline
+	Logistic        *Measures `json:"logistic,omitempty"` // metrics of a logistic regression on item, skill and earlier answers; null in records from before feature level 6
 	Segments        []Segment `json:"segments,omitempty"`
-	// Gain is the relative gain of AUC over the baseline; Low and High bound it by
-	// a paired bootstrap over students, 95 %.
+	// Gain is the relative AUC gain over the baseline. Low and High are its 95 % confidence interval, from a paired
+	// bootstrap over students.
 	Gain     float64   `json:"gain"`
 	GainLow  float64   `json:"gain_low"`
 	GainHigh float64   `json:"gain_high"`
 	Folds    []float64 `json:"folds,omitempty"`  // AUC by fold of the cross-validation
-	Spread   float64   `json:"spread,omitempty"` // standard deviation over mean of Folds
-	Quality  string    `json:"quality"`          // what the data checks said: passed, or why not
-	Report   string    `json:"report"`           // blob: an EvaluationReport, JSON
+	Spread   float64   `json:"spread,omitempty"` // standard deviation of the folds' AUC divided by their mean
+	Quality  string    `json:"quality"`          // result of the data checks: passed, or the reason for failure
+	Report   string    `json:"report"`           // hash of the blob with the EvaluationReport as JSON
 	// Overlap is set if the baseline may have been trained on test students; from LevelSafeguards on.
 	Overlap *Overlap `json:"overlap,omitempty"`
 
-	// The fields below are Apply's.
+	// Gates has the result of each gate. The cluster sets this and the following fields.
 	Gates   []GateResult `json:"gates"`
 	Created int64        `json:"created_ms"`
 	Job     string       `json:"job"`
 	Meta
 }
 
-// GateResult is what one gate says.
+// GateResult is the result of one promotion gate.
 type GateResult struct {
 	Name  string  `json:"name"` // auc | first_answers | accuracy | improvement | logistic | fold_spread | quality | margin | comparison
 	Value float64 `json:"value"`
 	Bound float64 `json:"bound"`
 	Pass  bool    `json:"pass"`
-	Text  string  `json:"text"` // one line for a person
+	Text  string  `json:"text"` // one-line, human-readable explanation
 }
 
 // EvaluateSettings are of the stage weights + shards → evaluation on the test
@@ -267,38 +267,39 @@ type PutKey struct {
 	Key SigningKey `json:"key"`
 }
 
-// Promote moves a version to a stage. Into production it is refused, with
-// CodeGate, unless its evaluation's gates all pass, and with CodeConflict where
-// production is not the baseline that the evaluation compared with.
+// Promote moves a version to a stage. Promotion to production fails with CodeGate unless all gates pass, and with
+// CodeConflict if the production version is not the baseline of the evaluation.
 type Promote struct {
 	Model      string     `json:"model"`
 	Version    int        `json:"version"`
 	Stage      ModelStage `json:"stage"`
-	Rollback   bool       `json:"rollback,omitempty"` // to Version, which was in production before: gates are not asked again
-	Force      bool       `json:"force,omitempty"`    // an admin passes over the gates: Reason must say why
-	Admin      bool       `json:"admin,omitempty"`    // the API's finding: the actor is one
+	Rollback   bool       `json:"rollback,omitempty"` // return to a previous production version without checking its gates again
+	Force      bool       `json:"force,omitempty"`    // override failed gates (admin only; requires reason)
+	Admin      bool       `json:"admin,omitempty"`    // set by the API: the caller is an admin
 	Reason     string     `json:"reason,omitempty"`
-	CheckIndex uint64     `json:"check_index,omitempty"` // of the model
+	CheckIndex uint64     `json:"check_index,omitempty"` // expected index of the model
 	// ArchiveExternal archives the other external versions in Stage, if that is staging or production.
 	ArchiveExternal bool `json:"archive_external,omitempty"`
-	// Unattended says that a pipeline asks, not a person. A version that was rolled back is then refused with CodeRolledBack.
+	// Unattended marks a request from a pipeline rather than a user. A version that was rolled back is then rejected with
+	// CodeRolledBack.
 	Unattended bool `json:"unattended,omitempty"`
 }
 
-// SetModel sets an alias, a note or takes either away.
+// SetModel sets or removes an alias or a note.
 type SetModel struct {
 	Model      string  `json:"model"`
 	Version    int     `json:"version"`
 	Alias      string  `json:"alias,omitempty"`
-	Drop       bool    `json:"drop,omitempty"` // the alias
+	Drop       bool    `json:"drop,omitempty"` // remove the alias
 	Notes      *string `json:"notes,omitempty"`
 	CheckIndex uint64  `json:"check_index,omitempty"`
-	// AnyAlias takes a new alias that CheckAlias refuses. The API sets it for clients that have rules of their own.
+	// AnyAlias allows a new alias that CheckAlias would reject. The API sets it for clients that have their own naming
+	// rules.
 	AnyAlias bool `json:"any_alias,omitempty"`
 }
 
-// DeleteVersion deletes a version that is in no stage, no alias and no deployment, and has no copy. An external one is
-// deleted in any case, with its aliases.
+// DeleteVersion deletes a version that has no stage, alias, deployment or copy. An external version is always deleted,
+// together with its aliases.
 type DeleteVersion struct {
 	Model   string `json:"model"`
 	Version int    `json:"version"`

@@ -26,10 +26,10 @@ type ModelView struct {
 	List []ModelVersion `json:"list"`
 }
 
-// VersionView is a version with what its evaluation found.
+// VersionView is a version with its evaluation.
 type VersionView struct {
 	ModelVersion
-	Found *Evaluation `json:"found,omitempty"` // nil: it was not evaluated
+	Found *Evaluation `json:"found,omitempty"` // the evaluation; null if the version was not evaluated
 }
 
 // VersionAdvice says what the owner of a version should do about it.
@@ -37,7 +37,7 @@ type VersionAdvice struct {
 	Retrain string `json:"retrain,omitempty"` // why and how the model should be retrained; absent: there is no such need
 }
 
-// HistoryReply is a model's history up to a time, and where it stood then.
+// HistoryReply is a model's history up to a given time, and its state at that time.
 type HistoryReply struct {
 	Model      string        `json:"model"`
 	At         int64         `json:"at_ms,omitempty"` // 0: now
@@ -46,7 +46,7 @@ type HistoryReply struct {
 	Changes    []ModelChange `json:"changes"`         // oldest first
 }
 
-// ReproduceRequest asks for a version to be made again from its record.
+// ReproduceRequest asks to reproduce a version from its manifest.
 type ReproduceRequest struct {
 	Version int `json:"version"`
 }

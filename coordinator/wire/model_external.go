@@ -2,16 +2,17 @@ package wire
 
 import "fmt"
 
-// External says where the files of a version are that no pipeline of this cluster has registered. Such a version has
-// neither weights nor a manifest, so it is never served, and it takes no other version's place in a stage.
+// External locates the files of a version that was not registered by a pipeline of this cluster. An external version
+// has no weights or manifest, so it is never served, and it never displaces another version from a stage.
 type External struct {
-	Source   string `json:"source"`             // the address by which the client named the files
-	Location string `json:"location,omitempty"` // what Source stood for at that time; empty: itself
+	Source   string `json:"source"`             // the source address that the client gave
+	Location string `json:"location,omitempty"` // the location that source resolved to at registration; empty if it is source itself
 	Run      string `json:"run,omitempty"`      // id of the run that made the files
-	RunLink  string `json:"run_link,omitempty"` // where a person reads of that run
+	RunLink  string `json:"run_link,omitempty"` // link to a page about the run
 	// LoggedModel is the id under which the run has logged the files.
 	LoggedModel string `json:"logged_model,omitempty"`
-	// Original is set if the files are those of a pipeline's version. Its gates then hold for this copy.
+	// Original is set if the files belong to a version that a pipeline registered. That version's gates then apply to this
+	// copy.
 	Original VersionRef `json:"original,omitzero"`
 }
 
@@ -27,11 +28,11 @@ type VersionRef struct {
 	Version int    `json:"version"`
 }
 
-// ExternalVersions is what a model keeps once it has had an external version.
+// ExternalVersions is the extra state of a model that has had an external version.
 type ExternalVersions struct {
-	Production []int `json:"production,omitempty"` // the external versions in that stage, ascending
-	Staging    []int `json:"staging,omitempty"`    // likewise
-	// LastTrained is what Model.LastTrained returns.
+	Production []int `json:"production,omitempty"` // the external versions in production, ascending
+	Staging    []int `json:"staging,omitempty"`    // the external versions in staging, ascending
+	// LastTrained is the value that Model.LastTrained returns.
 	LastTrained int `json:"last_trained,omitempty"`
 }
 

@@ -25,10 +25,10 @@ const (
 // the compared students. If Compared is 0, they cover all test students, and the per-skill mean is the baseline.
 type Overlap struct {
 	Cause    OverlapCause `json:"cause"`
-	Students int          `json:"students"` // in the test part
+	Students int          `json:"students"` // number of students in the test set
 	// Compared is the number of test students that neither model was trained on; 0 if too few are known for a comparison.
 	Compared int       `json:"compared"`
-	Of       *Measures `json:"of,omitempty"` // the candidate, on the compared students
+	Of       *Measures `json:"of,omitempty"` // metrics of the candidate on the compared students
 	// FirstAnswers is the segment of that name for all test students, against the per-skill mean. Its gate uses it.
 	FirstAnswers *Segment `json:"first_answers,omitempty"`
 }

@@ -1,20 +1,20 @@
 package wire
 
-// Overview is what a person wants to know first of a cluster.
+// Overview summarises the state of a cluster.
 type Overview struct {
 	Production []ProductionModel `json:"production"`
-	// Open has the jobs that have not ended, but for replicas: those that run, then those that wait, each the newest
-	// first. OpenLeftOut is how many more there are.
+	// Open lists unfinished jobs other than serving replicas: running jobs, then waiting jobs, each newest first.
+	// OpenLeftOut counts the jobs that are omitted.
 	Open        []JobView   `json:"open"`
 	OpenLeftOut int         `json:"open_left_out,omitempty"`
-	Attention   []Attention `json:"attention"` // the newest first; alerts are not among them
+	Attention   []Attention `json:"attention"` // items that need attention, newest first; alerts are not included
 }
 
-// ProductionModel is a model that has a version in production, or that answers students.
+// ProductionModel is a model that has a production version or is serving.
 type ProductionModel struct {
 	Model
-	AUC        float64         `json:"auc,omitempty"`        // of the version in production, on held-out students
-	Deployment *DeploymentView `json:"deployment,omitempty"` // nil: it answers nobody
+	AUC        float64         `json:"auc,omitempty"`        // AUC of the production version on held-out students
+	Deployment *DeploymentView `json:"deployment,omitempty"` // null if the model is not serving
 }
 
 // AttentionKind says why something needs a person.
@@ -34,7 +34,7 @@ const (
 	TrafficTakenBack AttentionKind = "traffic_taken_back"
 )
 
-// Attention is something that waits for a person, until somebody acts on it or dismisses its job (JobMarks).
+// Attention is an item that needs attention until a user acts on it or dismisses its job (JobMarks).
 type Attention struct {
 	Kind    AttentionKind `json:"kind"`
 	Job     string        `json:"job"`

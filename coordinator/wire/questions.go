@@ -26,20 +26,20 @@ type PutQuestions struct {
 	CheckIndex uint64 `json:"check_index,omitempty"` // ModifyIndex of the sums that these continue; 0: there are none
 }
 
-// ItemsReply lists questions by how far their answers are from what the model expects, the farthest first.
+// ItemsReply lists questions by how far their answers deviate from the model's expectation, largest deviation first.
 type ItemsReply struct {
 	Model ServedModel `json:"model"`
 	Items []LiveItem  `json:"items"`
 }
 
-// LiveItem is how a question was answered since the model was deployed.
+// LiveItem has the statistics of a question's answers since the model was deployed.
 type LiveItem struct {
 	Item     string  `json:"item"`
 	Answers  int64   `json:"answers"`
 	Right    int64   `json:"right"`
-	Expected float64 `json:"expected"` // right answers, by how the question was answered in training
-	// Deviation is Right less Expected, in standard deviations of what chance would do.
+	Expected float64 `json:"expected"` // expected number of correct answers, based on the training data
+	// Deviation is Right minus Expected, in standard deviations.
 	Deviation  float64 `json:"deviation"`
-	Correction float64 `json:"correction"`    // that the model adds to its logit of the question now
-	New        bool    `json:"new,omitempty"` // the training has no answer to it
+	Correction float64 `json:"correction"`    // the correction that the model currently adds to the question's logit
+	New        bool    `json:"new,omitempty"` // the question does not occur in the training data
 }

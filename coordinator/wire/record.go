@@ -22,15 +22,15 @@ type Job struct {
 	Kind     string `json:"kind"`
 	Priority int    `json:"priority"`
 	Status   Status `json:"status"`
-	Reason   string `json:"reason"`    // what a person should know or do, in any non-terminal or failed state
+	Reason   string `json:"reason"`    // explanation of an unfinished or failed status
 	Spec     string `json:"spec"`      // the job file's text as resolved by the client
 	SpecHash string `json:"spec_hash"` // SHA-256 of Spec, hex
-	// At is the time that the run is for: of its firing, or of its submission.
+	// At is the scheduled time of the run, or the submission time if the job was not scheduled.
 	At       int64    `json:"at_ms,omitempty"`
-	Schedule string   `json:"schedule,omitempty"` // that fired it
-	Warning  string   `json:"warning,omitempty"`  // what a person should look at though nothing failed
+	Schedule string   `json:"schedule,omitempty"` // the schedule that started the job
+	Warning  string   `json:"warning,omitempty"`  // a problem that needs attention although nothing failed
 	Marks    JobMarks `json:"marks,omitzero"`     // from feature level 13 on
-	// Times are the leader's, Unix milliseconds; zero is not yet.
+	// Times come from the leader's clock, in Unix milliseconds; 0 means not yet.
 	Submitted int64 `json:"submitted_ms"`
 	Ended     int64 `json:"ended_ms"`
 	Meta
@@ -42,51 +42,51 @@ type Stage struct {
 	Name  string          `json:"name"`
 	Kind  stagekind.Kind  `json:"kind"`
 	Run   jobfile.RunKind `json:"run"`
-	Order int             `json:"order,omitempty"` // among the job's stages: each after those it waits for
+	Order int             `json:"order,omitempty"` // position among the job's stages, in dependency order
 	After []string        `json:"after"`           // names of stages that must be done first
 	Waits int             `json:"-"`               // not 0: stages that it waits for are not done; derived
-	// Inputs are name → content hash, or a reference: "STAGE/OUTPUT" of an earlier
-	// stage; "^OUTPUT" of the newest result of the same Line; "~OUTPUT" likewise,
-	// where it only saves work and moves no byte of the result; "@MODEL" the weights
-	// of the model's version in production, left out where there is none.
+	// Inputs maps each name to a content hash or a reference. "STAGE/OUTPUT" is an output of an earlier stage. "^OUTPUT"
+	// is an output of the newest result in the same Line. "~OUTPUT" is the same, but only saves work and does not affect
+	// the result. "@MODEL" is the weights of the model's production version, and is omitted if there is none.
 	Inputs map[string]string `json:"inputs"`
 	// Line names the runs of one stage that build on each other ("validate/NAME").
 	Line     string          `json:"line,omitempty"`
 	Settings json.RawMessage `json:"settings"` // ImportSettings, ShardSettings, …
 	Tasks    int             `json:"tasks"`
-	Min      int             `json:"min,omitempty"`    // of an elastic stage: tasks that it needs to go on; Tasks is the most
-	Fan      bool            `json:"fan,omitempty"`    // a fan: stages are added that it waits for, until CloseFanOut gives it their results as its inputs
-	Closed   bool            `json:"closed,omitempty"` // of a fan: no more are added
-	// Of names the stage that this one is a part of, and which has its result. If that stage is a fan-out, a failure of
-	// this one is a result like any other, and does not fail the job.
+	Min      int             `json:"min,omitempty"`    // for an elastic stage: the minimum number of tasks; tasks is the maximum
+	Fan      bool            `json:"fan,omitempty"`    // a fan-out stage: it waits for added stages until CloseFanOut makes their results its inputs
+	Closed   bool            `json:"closed,omitempty"` // for a fan-out stage: no more parts will be added
+	// Of is the parent stage, which receives this stage's result. If the parent is a fan-out stage, a failure of this
+	// stage counts as a result and does not fail the job.
 	Of        string    `json:"of,omitempty"`
-	Retries   int       `json:"retries"` // failures of a task's own that are retried
+	Retries   int       `json:"retries"` // how often a task is retried after it fails
 	Resources Resources `json:"resources"`
 	GPU       int       `json:"gpu,omitempty"`        // percent of one GPU's memory that a task asks for
-	OrCPU     bool      `json:"or_cpu,omitempty"`     // it does without one where none is free
-	Version   int       `json:"version,omitempty"`    // of what the kind does, part of Key; 0: the result is never reused
-	Code      int       `json:"code,omitempty"`       // version that its tasks run; see CodeVersion
-	Timeout   int64     `json:"timeout_ms,omitempty"` // of one attempt; 0: none
+	OrCPU     bool      `json:"or_cpu,omitempty"`     // fall back to the CPU if no GPU is free
+	Version   int       `json:"version,omitempty"`    // version of the stage kind, part of the cache key; 0 disables caching
+	Code      int       `json:"code,omitempty"`       // the code version that its tasks run; see CodeVersion
+	Timeout   int64     `json:"timeout_ms,omitempty"` // timeout of one attempt; 0 for none
 
-	// Key addresses the result: kind, version, settings, inputs and, of an
-	// extract, the plan. Set when the stage is ready (an extract: has a plan).
+	// Key is the cache key of the result. It covers the kind, version, settings, inputs and, for an extract stage, the
+	// plan. It is set when the stage is ready or, for an extract stage, has a plan.
 	Key      string            `json:"key,omitempty"`
 	Plan     string            `json:"plan,omitempty"`     // content hash of what an extract reads, committed before it is read
-	Resolved map[string]string `json:"resolved,omitempty"` // Inputs when the stage became ready, references replaced
-	Fresh    bool              `json:"fresh,omitempty"`    // run though nothing has changed
-	Reused   string            `json:"reused,omitempty"`   // "JOB/STAGE" whose result this is: nothing has changed since
+	Resolved map[string]string `json:"resolved,omitempty"` // the inputs when the stage became ready, with references resolved
+	Fresh    bool              `json:"fresh,omitempty"`    // run even if nothing has changed
+	Reused   string            `json:"reused,omitempty"`   // "JOB/STAGE" whose cached result was reused
 
 	Status     Status            `json:"status"`
 	Reason     string            `json:"reason"`
 	Outputs    map[string]string `json:"outputs"` // name → content hash
 	Result     json.RawMessage   `json:"result,omitempty"`
-	Round      uint64            `json:"round"` // of a gang or elastic stage: the newest round, 0 before the first
+	Round      uint64            `json:"round"` // for a gang or elastic stage: the newest round; 0 before the first
 	Checkpoint *Checkpoint       `json:"checkpoint,omitempty"`
-	Earlier    []Checkpoint      `json:"earlier,omitempty"` // of an elastic stage: those before it, the newest first, in case it can't be read
-	Cause      Cause             `json:"cause,omitempty"`   // of a failed stage
+	Earlier    []Checkpoint      `json:"earlier,omitempty"` // for an elastic stage: earlier checkpoints, newest first, used if the latest is unreadable
+	Cause      Cause             `json:"cause,omitempty"`   // cause of the failure, if the stage failed
 	Started    int64             `json:"started_ms"`
 	Ended      int64             `json:"ended_ms"`
-	// Ran has from when until when it was running, also before retries; the last end is 0 while it is. See LevelRunTimes.
+	// Ran lists the intervals during which the stage was running, including those before retries. The last interval ends
+	// at 0 while it is running. See LevelRunTimes.
 	Ran [][2]int64 `json:"ran_ms,omitempty"`
 	Meta
 }
@@ -126,32 +126,32 @@ type Task struct {
 	Token    uint64    `json:"token"` // Raft index of the assignment; the fencing token
 	Granted  Resources `json:"granted"`
 	Attempt  int       `json:"attempt"`         // assignments so far
-	Failures int       `json:"failures"`        // own failures so far
+	Failures int       `json:"failures"`        // number of failures so far, not counting lost workers
 	Pause    int64     `json:"not_before_ms"`   // back-off: not placed before this leader time
-	Error    string    `json:"error"`           // the last own failure
-	Cause    Cause     `json:"cause,omitempty"` // of it
-	Addr     string    `json:"addr,omitempty"`  // where a service's task is ready to serve, HOST:PORT; ends with the token
-	// Recalled, of an elastic stage's task, says why its place is wanted back: it
-	// leaves after a step, and nothing is lost. Ends with the token.
+	Error    string    `json:"error"`           // the task's last error
+	Cause    Cause     `json:"cause,omitempty"` // cause of the error
+	Addr     string    `json:"addr,omitempty"`  // HOST:PORT at which a service task is ready; cleared when the assignment ends
+	// Recalled is the reason why a task of an elastic stage is being preempted. The task leaves after a step, so no work
+	// is lost. It is cleared when the assignment ends.
 	Recalled string `json:"recalled,omitempty"`
-	// Replaces is the id of the replica whose place this one takes when that one ends. It is empty from then on.
+	// Replaces is the id of the replica that this one will replace. It is cleared when that replica ends.
 	Replaces string `json:"replaces,omitempty"`
 	Meta
 }
 
-// Round is one membership of a stage that trains together. Its Number is the Raft
-// index of the record; every frame between members carries it.
+// Round is one membership configuration of a distributed training stage. Its Number is the Raft index of the record;
+// every frame between members carries it.
 type Round struct {
 	Job     string   `json:"job"`
 	Stage   string   `json:"stage"`
 	Number  uint64   `json:"number"`
-	Members []Member `json:"members"` // in rank order; of an elastic stage none: it is adjourned
-	From    string   `json:"from"`    // of a gang: checkpoint hash to start at, empty for the beginning
-	// Checkpoints, of an elastic stage, are where to start where no member knows more,
-	// the newest first; none: at the beginning.
+	Members []Member `json:"members"` // in rank order; empty if an elastic stage is suspended
+	From    string   `json:"from"`    // for a gang stage: hash of the checkpoint to start from; empty to start from the beginning
+	// Checkpoints are the starting points of an elastic stage if no member has a newer state, newest first. If there are
+	// none, training starts from the beginning.
 	Checkpoints []Checkpoint `json:"checkpoints,omitempty"`
-	// Orderly, of an elastic stage: all members of the round before are there to end
-	// it together after a step. Else it is over at once.
+	// Orderly means that all members of an elastic stage's previous round are present and end it together after a step.
+	// Otherwise the previous round ends immediately.
 	Orderly bool `json:"orderly,omitempty"`
 	Count   int  `json:"count,omitempty"`  // rounds of the stage so far
 	Losses  int  `json:"losses,omitempty"` // members lost so far
@@ -163,17 +163,17 @@ func (r *Round) Rank(task string) int {
 	return slices.IndexFunc(r.Members, func(m Member) bool { return m.Task == task })
 }
 
-// Member is one seat of a round.
+// Member is one participant in a training round.
 type Member struct {
 	Task  string `json:"task"`
-	Token uint64 `json:"token,omitempty"` // of an elastic stage: the assignment; a task placed again is another member
+	Token uint64 `json:"token,omitempty"` // in an elastic stage, the assignment's token; a reassigned task is a new member
 	Node  string `json:"node"`
 	Addr  string `json:"addr"` // the worker's member listener, HOST:PORT
 }
 
 // Checkpoint points at a durable training state in the blob store.
 type Checkpoint struct {
-	Hash  string `json:"hash"` // of the checkpoint's manifest blob
+	Hash  string `json:"hash"` // hash of the checkpoint's manifest blob
 	Epoch int    `json:"epoch"`
 	Step  int    `json:"step"`
 	Round uint64 `json:"round"`
@@ -198,8 +198,8 @@ const (
 	NodeDown     NodeStatus = "down"
 )
 
-// Node is a worker known to the cluster. Session is drawn by the process at
-// each start, so that a restarted worker is a new holder of leases.
+// Node is a worker known to the cluster. The process generates a new Session at each start, so a restarted worker is a
+// new lease holder.
 type Node struct {
 	ID        string     `json:"id"`
 	Session   string     `json:"session"`
@@ -213,17 +213,17 @@ type Node struct {
 	Status    NodeStatus `json:"status"`
 	Reason    string     `json:"reason"`
 
-	// Stages are the versions of each kind of stage that it runs, from feature level
-	// LevelVersions on. None: it runs those of the level before.
+	// Stages lists the supported versions of each stage kind, from feature level LevelVersions on. If it is empty, the
+	// worker supports the versions of the previous level.
 	Stages map[stagekind.Kind][]int `json:"stages,omitempty"`
 	Meta
 }
 
-// GPU is one of a node's.
+// GPU describes a GPU of a node.
 type GPU struct {
 	Name     string `json:"name"`
 	MemoryMB int64  `json:"memory_mb"`
-	Driver   string `json:"driver"` // version
+	Driver   string `json:"driver"` // driver version
 	// Capability is the CUDA compute capability, such as 8.6, from feature level LevelSafeguards on. 0 means unknown.
 	Capability float64 `json:"compute_capability,omitempty"`
 }
@@ -231,14 +231,14 @@ type GPU struct {
 // Dataset is an imported event log in the lake.
 type Dataset struct {
 	ID       string `json:"id"`       // content hash of the dataset's manifest
-	Name     string `json:"name"`     // what the person called it
+	Name     string `json:"name"`     // the name that the user gave it
 	Events   int64  `json:"events"`   // rows kept
 	Students int64  `json:"students"` // distinct masked students
 	Skills   int64  `json:"skills"`
 	Mask     string `json:"mask"` // fingerprint of the mask key
 	Created  int64  `json:"created_ms"`
-	// Imported is set when the job of kind import that made it is forgotten: it then stays until a
-	// person deletes it.
+	// Imported is set when the import job that created the dataset is deleted. The dataset then remains until a user
+	// deletes it.
 	Imported bool `json:"imported,omitempty"`
 	Meta
 }
@@ -246,12 +246,12 @@ type Dataset struct {
 // FeatureSet is a set of feature tables in the lake.
 type FeatureSet struct {
 	ID       string `json:"id"`       // content hash of its manifest
-	Name     string `json:"name"`     // of the pipeline that made it
-	Dataset  string `json:"dataset"`  // that it was made of
-	Cut      int64  `json:"cut"`      // microseconds: events at or after it are not seen; 0: all are
-	Students int64  `json:"students"` // rows of the tables
+	Name     string `json:"name"`     // name of the pipeline that produced it
+	Dataset  string `json:"dataset"`  // the source dataset
+	Cut      int64  `json:"cut"`      // cutoff in microseconds: events at or after it are excluded; 0 includes all
+	Students int64  `json:"students"` // number of students, and of rows in the tables
 	Items    int64  `json:"items"`
 	Created  int64  `json:"created_ms"`
-	Job      string `json:"job"` // that made it last
+	Job      string `json:"job"` // the job that last produced it
 	Meta
 }

@@ -34,34 +34,34 @@ type DeleteJobs struct {
 // MostDeleted is the most jobs of one DeleteJobs command.
 const MostDeleted = 500
 
-// DeleteRequest deletes a job or a data set because a person says so.
+// DeleteRequest deletes a job or a dataset at a user's request.
 type DeleteRequest struct {
 	Reason string `json:"reason,omitempty"`
-	// WithJobs, of a data set, deletes the ended jobs that have read it, too.
+	// WithJobs also deletes the finished jobs that read the dataset.
 	WithJobs bool `json:"with_jobs,omitempty"`
 }
 
-// CleanRequest removes what the rules allow to remove.
+// CleanRequest applies the retention rules.
 type CleanRequest struct {
-	DryRun bool `json:"dry_run,omitempty"` // only say what would go
+	DryRun bool `json:"dry_run,omitempty"` // only report what would be removed
 }
 
-// CleanReply says what was removed, or would be.
+// CleanReply reports what was removed or, in a dry run, would be removed.
 type CleanReply struct {
 	Jobs     []DeletedJob `json:"jobs"`
-	Datasets []Dataset    `json:"datasets"` // that only those jobs had
-	// Files and Bytes are those of the leader that nothing needs once the jobs are deleted; each of
-	// the other coordinators has about as many.
+	Datasets []Dataset    `json:"datasets"` // datasets that only the deleted jobs used
+	// Files and Bytes count the leader's files that are unreferenced once the jobs are deleted. The other coordinators
+	// have about as many.
 	Files int   `json:"files"`
 	Bytes int64 `json:"bytes"`
-	// Fresh files, with FreshBytes, are needed by nothing either, but still in their time of grace.
+	// Fresh and FreshBytes count unreferenced files that are still in their grace period.
 	Fresh      int   `json:"fresh"`
 	FreshBytes int64 `json:"fresh_bytes"`
 	Grace      int64 `json:"grace_ms"`
-	Needed     int64 `json:"needed_bytes"` // of the files that stay
+	Needed     int64 `json:"needed_bytes"` // total size of the files that remain
 }
 
-// DeletedJob is a job that a rule deletes.
+// DeletedJob is a job that a retention rule deletes.
 type DeletedJob struct {
 	ID    string `json:"id"`
 	Name  string `json:"name"`

@@ -11,14 +11,14 @@ type Schedule struct {
 	Priority int                  `json:"priority"`
 	Spec     string               `json:"spec"`      // the job file's text as resolved by the client
 	SpecHash string               `json:"spec_hash"` // SHA-256 of Spec, hex
-	When     jobfile.ScheduleSpec `json:"when"`      // with its defaults
+	When     jobfile.ScheduleSpec `json:"when"`      // the schedule's settings, with defaults applied
 	Paused   bool                 `json:"paused"`
-	Next     int64                `json:"next_ms"`        // of the firings, the first that is not settled; 0: none
-	Last     int64                `json:"last_ms"`        // the newest that is
-	Run      string               `json:"run"`            // job of the newest run, which may go on
-	Waiting  []Firing             `json:"waiting"`        // firings to be started, the next first
-	Runs     []Firing             `json:"runs"`           // the newest KeepFirings that came to an end of their wait, newest last
-	Made     int                  `json:"backfills_made"` // numbers them
+	Next     int64                `json:"next_ms"`        // the next scheduled time that has not been settled; 0 if none
+	Last     int64                `json:"last_ms"`        // the newest scheduled time that has been settled
+	Run      string               `json:"run"`            // job of the newest run, which may still be running
+	Waiting  []Firing             `json:"waiting"`        // runs that are waiting to start, in order
+	Runs     []Firing             `json:"runs"`           // the most recent runs that are no longer waiting (at most KeepFirings), newest last
+	Made     int                  `json:"backfills_made"` // counter that numbers the backfills
 	Meta
 }
 
@@ -36,14 +36,14 @@ const (
 	FiringMissed  FiringState = "missed"  // nobody led at that time, and catchup left it out
 )
 
-// Firing is one time at which a schedule was to run.
+// Firing is one scheduled run of a schedule.
 type Firing struct {
-	At      int64       `json:"at_ms"` // the time that the run is for
+	At      int64       `json:"at_ms"` // the scheduled time
 	By      string      `json:"by"`    // cron, catchup or trigger
 	State   FiringState `json:"state"`
 	Reason  string      `json:"reason,omitempty"`
 	Job     string      `json:"job,omitempty"`
-	Settled int64       `json:"settled_ms"` // when it got its state
+	Settled int64       `json:"settled_ms"` // when it reached its current state
 }
 
 // What a firing came by.
@@ -59,23 +59,23 @@ type Backfill struct {
 	ID       string `json:"id"` // "SCHEDULE-bN"
 	Schedule string `json:"schedule"`
 	Kind     string `json:"kind"`
-	Priority int    `json:"priority"` // of its runs
+	Priority int    `json:"priority"` // priority of its runs
 	Spec     string `json:"spec"`
 	SpecHash string `json:"spec_hash"`
 	Cron     string `json:"cron"`
 	Zone     string `json:"zone"`
 
-	From          int64 `json:"from_ms"` // firings in [From, To)
+	From          int64 `json:"from_ms"` // start of the range (inclusive); the end is exclusive
 	To            int64 `json:"to_ms"`
-	Parallel      int   `json:"parallel"` // runs at a time, at most
+	Parallel      int   `json:"parallel"` // maximum number of concurrent runs
 	StopOnFailure bool  `json:"stop_on_failure,omitempty"`
 
-	Total   int      `json:"total"`   // firings in the range
-	Next    int64    `json:"next_ms"` // the first that was not started; 0: none is left
-	Active  []string `json:"active"`  // jobs that were not seen to end
+	Total   int      `json:"total"`   // number of scheduled runs in the range
+	Next    int64    `json:"next_ms"` // scheduled time of the next run to start; 0 if none is left
+	Active  []string `json:"active"`  // jobs that are not known to have ended
 	Started int      `json:"started"`
 	Done    int      `json:"done"`
-	Failed  int      `json:"failed"` // or stopped
+	Failed  int      `json:"failed"` // number of failed or stopped runs
 	Status  Status   `json:"status"` // running, done, failed or stopped
 	Reason  string   `json:"reason"`
 	Created int64    `json:"created_ms"`

@@ -8,21 +8,20 @@ type ScheduleRequest struct {
 	CheckIndex uint64 `json:"check_index,omitempty"`
 }
 
-// CheckRequest is a write that says no more than what it expects.
+// CheckRequest is the body of a write whose only parameter is the expected index (compare-and-set).
 type CheckRequest struct {
 	CheckIndex uint64 `json:"check_index,omitempty"`
 }
 
-// TriggerReply names the job. Waiting: it starts when the run before has ended.
+// TriggerReply identifies the triggered job. If Waiting is set, the job starts after the previous run has ended.
 type TriggerReply struct {
 	ID      string `json:"id"`
 	Waiting bool   `json:"waiting"`
 	Index   uint64 `json:"index"`
 }
 
-// BackfillRequest names firings in [From, To): 2006-01-02, which is a day's
-// beginning in the schedule's zone, or RFC 3339. Priority nil is 50 below the
-// schedule's.
+// BackfillRequest selects the scheduled runs in [From, To). Each time is RFC 3339, or a date such as 2006-01-02, which
+// means the start of that day in the schedule's time zone. The default priority is 50 below the schedule's.
 type BackfillRequest struct {
 	From          string `json:"from"`
 	To            string `json:"to"`
@@ -42,27 +41,27 @@ type BackfillPlan struct {
 	Priority int   `json:"priority"`
 }
 
-// FiringView is a firing with how its job stands.
+// FiringView is a scheduled run with the status of its job.
 type FiringView struct {
 	Firing
-	Status  Status `json:"status,omitempty"` // of the job; empty: there is none
+	Status  Status `json:"status,omitempty"` // status of the job; empty if there is no job
 	Problem string `json:"problem,omitempty"`
 	Warning string `json:"warning,omitempty"`
 	Ended   int64  `json:"ended_ms,omitempty"`
 }
 
-// BackfillView is a backfill with its runs counted by now.
+// BackfillView is a backfill with the current counts of its runs.
 type BackfillView struct {
 	Backfill
 	Running int `json:"running"`
-	Left    int `json:"left"` // not started
+	Left    int `json:"left"` // number of runs that have not started
 }
 
-// ScheduleView is a schedule as a person or a program sees it: History has both
-// what waits and what does not any more, in the order of settling, the newest last.
+// ScheduleView is a schedule as the API returns it. History has both the waiting and the settled runs, in the order in
+// which they were settled, newest last.
 type ScheduleView struct {
 	Schedule
-	Upcoming  []int64        `json:"upcoming_ms"` // the next firings; none while it is paused
+	Upcoming  []int64        `json:"upcoming_ms"` // the next scheduled times; empty while the schedule is paused
 	History   []FiringView   `json:"history"`
 	Backfills []BackfillView `json:"backfills"`
 }

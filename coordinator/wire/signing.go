@@ -28,7 +28,7 @@ func (v *ModelVersion) Differs(m ModelManifest) string {
 		{"engine", m.Engine, v.Engine},
 	} {
 		if f[1] != f[2] {
-			return fmt.Sprintf("%s is %q, the version's is %q", f[0], f[1], f[2])
+			return fmt.Sprintf("%s is %q, but the version has %q", f[0], f[1], f[2])
 		}
 	}
 	return ""

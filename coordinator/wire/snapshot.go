@@ -31,14 +31,14 @@ type SnapshotContents struct {
 	Schedules   int    `json:"schedules"`
 	Versions    int    `json:"model_versions"`
 	Deployments int    `json:"deployments"`
-	SigningKeys int    `json:"signing_keys"` // public halves, which verify models
+	SigningKeys int    `json:"signing_keys"` // public keys, which verify models
 	Attempts    uint64 `json:"attempts"`
 }
 
 // RestoreReply says what a restored cluster holds.
 type RestoreReply struct {
 	Index     uint64           `json:"index"`
-	StateHash string           `json:"state_sha256,omitempty"` // of the state as it was read
+	StateHash string           `json:"state_sha256,omitempty"` // hash of the state as it was read
 	Contents  SnapshotContents `json:"contents"`
 }
 
@@ -46,7 +46,7 @@ type RestoreReply struct {
 type Backup struct {
 	Taken int64  `json:"taken_ms"`
 	Index uint64 `json:"index"`
-	To    string `json:"to"` // folder, file or bucket, without what could be secret
+	To    string `json:"to"` // the directory, file or bucket, with secrets removed
 	Bytes int64  `json:"bytes"`
 }
 

@@ -104,20 +104,21 @@ type StepReply struct {
 	Has uint64 `json:"has,omitempty"`
 }
 
-// Mastery is what a student has shown of a skill. Unlike P(correct), a right answer never lowers it, a
-// wrong one never raises it, and answers on other skills do not change it.
+// Mastery is a student's demonstrated command of a skill. Unlike P(correct), it never falls after a correct answer,
+// never rises after an incorrect answer, and is not affected by answers on other skills.
 type Mastery struct {
-	P     float64       `json:"p"`               // P(correct) as of the last answer that moved it
-	Moved []MasteryMove `json:"moved,omitempty"` // the last few answers that moved it, the oldest first
+	P     float64       `json:"p"`               // P(correct) as of the last answer that changed it
+	Moved []MasteryMove `json:"moved,omitempty"` // the last few answers that changed it, oldest first
 	// Mastered is "yes", "not yet", "too few answers to say" or "the data support no promise"; absent: the job file asked for
 	// no promise.
 	Mastered string `json:"mastered,omitempty"`
-	// Lapsed means that the skill was mastered, that a pause withdrew the yes, and that no wrong answer on the skill has followed.
+	// Lapsed means that the skill was mastered, that this status expired after a pause, and that there has been no
+	// incorrect answer on the skill since.
 	Lapsed bool `json:"lapsed,omitempty"`
 }
 
-// MasteryMove is an answer that moved a mastery.
+// MasteryMove is an answer that changed a mastery.
 type MasteryMove struct {
 	At uint64  `json:"at"` // position of the answer in the student's log, from 0
-	By float64 `json:"by"` // above 0 after a right answer, below 0 after a wrong one
+	By float64 `json:"by"` // positive after a correct answer, negative after an incorrect answer
 }

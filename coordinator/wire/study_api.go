@@ -2,39 +2,36 @@ package wire
 
 import "encoding/json"
 
-// StudyView is a study as a person or a program sees it.
-//
-//	GET /v1/studies?limit=N   []StudyView (newest first, without trials)
-//	GET /v1/studies/{job}     StudyView
+// StudyView is a hyperparameter search (study) as the API returns it.
 type StudyView struct {
 	Job       string `json:"job"`
-	Name      string `json:"name"` // of the job
+	Name      string `json:"name"` // name of the job
 	Status    Status `json:"status"`
 	Reason    string `json:"reason"`
 	Sampler   string `json:"sampler"`
-	Trials    int    `json:"trials"` // that it is to have
-	Ended     int    `json:"ended"`  // failed ones among them
+	Trials    int    `json:"trials"` // planned number of trials
+	Ended     int    `json:"ended"`  // number of ended trials, including failed trials
 	Failed    int    `json:"failed"`
 	Running   int    `json:"running"`
 	Submitted int64  `json:"submitted_ms"`
 	// Best is the best trial so far; nil before the first has ended.
 	Best       *Trial             `json:"best"`
-	Importance map[string]float64 `json:"importance,omitempty"` // once the study has ended
-	Table      []TrialView        `json:"table,omitempty"`      // by number
+	Importance map[string]float64 `json:"importance,omitempty"` // set once the study has ended
+	Table      []TrialView        `json:"table,omitempty"`      // the trials, sorted by number
 }
 
-// TrialView is a trial, at the furthest rung that it got to.
+// TrialView is a trial at the furthest rung that it reached.
 type TrialView struct {
 	Number  int                        `json:"number"`
 	Rung    int                        `json:"rung"`
 	Status  Status                     `json:"status"`
 	Reason  string                     `json:"reason"`
-	Epochs  int                        `json:"epochs"` // completed at the furthest rung that ended
-	Value   *float64                   `json:"value"`  // nil: no rung has ended well
+	Epochs  int                        `json:"epochs"` // epochs completed at the furthest finished rung
+	Value   *float64                   `json:"value"`  // null if no rung has succeeded
 	Params  map[string]json.RawMessage `json:"params"`
 	Best    bool                       `json:"best,omitempty"`
-	Reused  string                     `json:"reused,omitempty"` // "JOB/STAGE" whose result the furthest rung's is
-	Nodes   []string                   `json:"nodes,omitempty"`  // that run or ran the furthest rung
+	Reused  string                     `json:"reused,omitempty"` // "JOB/STAGE" whose cached result the furthest rung reused
+	Nodes   []string                   `json:"nodes,omitempty"`  // workers that run or ran the furthest rung
 	Started int64                      `json:"started_ms"`
 	Ended   int64                      `json:"ended_ms"`
 }

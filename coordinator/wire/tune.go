@@ -31,11 +31,11 @@ type TrialSettings struct {
 	Params map[string]json.RawMessage `json:"params"`
 }
 
-// Trial is what one rung of a trial came to.
+// Trial is the result of one rung of a trial.
 type Trial struct {
 	Number  int                        `json:"number"`
 	Rung    int                        `json:"rung"`
-	Epochs  int                        `json:"epochs"` // completed; early stopping makes them fewer
+	Epochs  int                        `json:"epochs"` // completed epochs; early stopping may reduce the number
 	Value   float64                    `json:"value"`  // best validation AUC so far
 	Params  map[string]json.RawMessage `json:"params"`
 	Weights string                     `json:"weights_sha256"`

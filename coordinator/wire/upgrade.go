@@ -12,17 +12,16 @@ import (
 // a person's word. Until then the release before can return.
 const UpgradeWait = 24 * time.Hour
 
-// Upgrade is how far a cluster is on the way to a higher feature level.
+// Upgrade is a cluster's progress towards a higher feature level.
 type Upgrade struct {
-	Level int `json:"feature_level"` // in use
-	// Next is the highest level that a coordinator's binary knows. Where that is Level,
-	// there is nothing to finish.
+	Level int `json:"feature_level"` // the feature level in use
+	// Next is the highest level that any coordinator's binary supports. If it equals Level, no upgrade is pending.
 	Next int `json:"next_level"`
-	// Behind are the voters that do not report Next, as they are heard of now.
+	// Behind lists the voters that currently do not report support for Next.
 	Behind []Coordinator `json:"behind,omitempty"`
-	// Workers are the ids of those that would get no task of some kind any more.
+	// Workers lists the ids of workers that could no longer run some kind of task at the next level.
 	Workers []string `json:"workers,omitempty"`
-	// Due is when Next is used by itself, Unix milliseconds; 0: not yet known.
+	// Due is when the cluster will switch to Next automatically, in Unix milliseconds; 0 if not known yet.
 	Due int64 `json:"due_ms,omitempty"`
 }
 
@@ -34,7 +33,7 @@ func (u Upgrade) Pending() bool { return u.Next > u.Level }
 func (u Upgrade) Check() error {
 	if len(u.Behind) == 0 && len(u.Workers) > 0 {
 		return &Error{Code: CodeConflict, Message: fmt.Sprintf(
-			"feature level %d has tasks that worker %s can't do: upgrade it, or stop it", u.Next, strings.Join(u.Workers, " and worker "))}
+			"feature level %d has tasks that worker %s cannot run: upgrade or stop the worker", u.Next, strings.Join(u.Workers, " and worker "))}
 	}
 	if len(u.Behind) == 0 {
 		return nil
@@ -42,12 +41,12 @@ func (u Upgrade) Check() error {
 	var who []string
 	for _, c := range u.Behind {
 		if c.Alive {
-			who = append(who, fmt.Sprintf("%s, which knows level %d: upgrade it", c.ID, c.Level))
+			who = append(who, fmt.Sprintf("%s, which supports only level %d: upgrade it", c.ID, c.Level))
 		} else {
-			who = append(who, c.ID+", which is not heard of: start it, or remove it for good")
+			who = append(who, c.ID+", which is unreachable: start it, or remove it permanently")
 		}
 	}
-	return &Error{Code: CodeConflict, Message: fmt.Sprintf("feature level %d needs coordinator %s", u.Next, strings.Join(who, "; and coordinator "))}
+	return &Error{Code: CodeConflict, Message: fmt.Sprintf("feature level %d is blocked by coordinator %s", u.Next, strings.Join(who, "; and by coordinator "))}
 }
 
 // UpgradeOf is what the coordinators' reports come to in a cluster of a feature level.

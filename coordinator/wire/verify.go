@@ -49,11 +49,12 @@ type VerifyRequest struct {
 // VerifyReply is the result of one step of a verification.
 type VerifyReply struct {
 	Coordinators []VerifiedCopies `json:"coordinators"`
-	// Next has the position of each coordinator that has not finished. The last response has none, but the fields below.
+	// Next has the position of each coordinator that has not finished. The last response has no positions, and has the
+	// following fields instead.
 	Next   map[string]string `json:"next,omitempty"`
 	Needed int               `json:"needed"` // number of blobs that the cluster needs
 	Lost   []LostBlob        `json:"lost"`
-	// WrittenOff are lost blobs that the cluster continues without, but takes back from a backup.
+	// WrittenOff lists lost blobs that the cluster continues without, but that can still be restored from a backup.
 	WrittenOff []LostBlob `json:"written_off,omitempty"`
 }
 

@@ -36,7 +36,7 @@ type WriteOffRequest struct {
 type WriteOffReply struct {
 	Hash       string   `json:"hash"`
 	What       string   `json:"what"`    // what the blob is needed for
-	Effects    []string `json:"effects"` // of the write-off, as sentences
+	Effects    []string `json:"effects"` // the effects of the write-off, as sentences
 	WrittenOff bool     `json:"written_off"`
 }
 

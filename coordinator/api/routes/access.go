@@ -48,13 +48,13 @@ func (a *api) createToken(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if t.Name == "" {
-		return invalidRequest("a token needs a name: who or what will have it?")
+		return invalidRequest("a token needs a name that identifies the person or program that will use it")
 	}
 	if t.Name == wire.FirstAdmin {
-		return invalidRequest("the name %q is that of the cluster's first token: choose another", t.Name)
+		return invalidRequest("the name %q is reserved for the cluster's first token: choose another name", t.Name)
 	}
 	if (t.Role == wire.AccessNode) != (t.Node != "") {
-		return invalidRequest("a token of the role node says what joins with it, coordinator or worker; others don't")
+		return invalidRequest("a token with the role node must specify whether a coordinator or a worker joins with it; tokens with other roles must not")
 	}
 	t.ID, t.By, t.Created = access.TokenID(t.Hash), access.Of(r.Context()).Name, time.Now().UnixMilli()
 	return a.proposeForID(w, r, wire.CmdPutToken, wire.PutToken{Token: t})
@@ -82,7 +82,7 @@ func (a *api) rotateAuthority(w http.ResponseWriter, r *http.Request) error {
 	}
 	grace := time.Duration(q.GraceMS) * time.Millisecond
 	if grace < leastGrace {
-		return invalidRequest("a grace of %v is too short: nodes need %v to learn of the new authority", grace, leastGrace)
+		return invalidRequest("a grace period of %v is too short: nodes need %v to receive the new certificate authority (CA)", grace, leastGrace)
 	}
 	all, now := a.State.Read().Authorities(nil), time.Now()
 	if len(all) == 0 {
@@ -99,7 +99,7 @@ func (a *api) rotateAuthority(w http.ResponseWriter, r *http.Request) error {
 
 func noAuthority() error {
 	return &wire.Error{
-		Code: wire.CodeConflict, Message: "this cluster has no certificate authority: its coordinators run without TLS",
+		Code: wire.CodeConflict, Message: "this cluster has no certificate authority (CA) because its coordinators run without TLS",
 	}
 }
 
@@ -114,7 +114,7 @@ func (a *api) issueCertificate(w http.ResponseWriter, r *http.Request) error {
 	if id.Node != q.Role || id.NodeID != q.ID && (id.NodeID != "" || !id.Joining) {
 		return &wire.Error{
 			Code:    wire.CodeDenied,
-			Message: "this token or certificate is not for " + string(q.Role) + " " + q.ID + ": make one with \"cohort operator join-token\"",
+			Message: "this token or certificate is not valid for " + string(q.Role) + " " + q.ID + ": create a join token with \"cohort operator join-token\"",
 		}
 	}
 	all, now := a.State.Read().Authorities(nil), time.Now()

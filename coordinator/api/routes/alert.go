@@ -115,11 +115,11 @@ func (a *api) createSilence(w http.ResponseWriter, r *http.Request) error {
 func checkSilence(q wire.SilenceRequest) error {
 	switch {
 	case strings.TrimSpace(q.Reason) == "":
-		return invalidRequest("a silence needs a reason, for whoever wonders why nothing is told")
+		return invalidRequest("a silence needs a reason, so that others know why notifications are suppressed")
 	case q.ForMS < 1 || q.ForMS > longestSilence.Milliseconds():
-		return invalidRequest("a silence lasts up to %d hours, not %d ms", int(longestSilence.Hours()), q.ForMS)
+		return invalidRequest("the maximum duration of a silence is %d hours, got %d ms", int(longestSilence.Hours()), q.ForMS)
 	case q.All != (q.Rule == "" && len(q.Labels) == 0):
-		return invalidRequest("say what is silenced: a rule, labels, or all")
+		return invalidRequest("specify which alerts to silence: a rule, labels, or all")
 	}
 	for name := range q.Labels {
 		if !slices.Contains(jobfile.AlertLabels(), name) {

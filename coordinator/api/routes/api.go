@@ -302,10 +302,7 @@ func (a *api) propose(r *http.Request, n wire.Number, command any) (wire.Outcome
 	if err != nil {
 		return out, err
 	}
-	if out.Code != wire.OK {
-		return out, &wire.Error{Code: out.Code, Message: out.Error}
-	}
-	return out, nil
+	return out, service.Refusal(out)
 }
 
 // query has the parameters of a blocking query.
@@ -317,12 +314,12 @@ type query struct {
 func parseQuery(r *http.Request) (q query, err error) {
 	if s := r.URL.Query().Get("index"); s != "" {
 		if q.index, err = strconv.ParseUint(s, 10, 64); err != nil {
-			return q, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("index %q is no number", s)}
+			return q, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("index %q is not a number", s)}
 		}
 	}
 	if s := r.URL.Query().Get("wait"); s != "" {
 		if q.wait, err = time.ParseDuration(s); err != nil || q.wait < 0 {
-			return q, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("wait %q is no duration such as 30s", s)}
+			return q, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("wait %q is not a duration such as 30s", s)}
 		}
 	}
 	q.wait = min(q.wait, maxWait)
@@ -368,7 +365,7 @@ func countParameter(r *http.Request, name string, n int) (int, error) {
 	}
 	n, err := strconv.Atoi(s)
 	if err != nil || n < 0 {
-		return 0, invalidRequest("%s %q is no count", name, s)
+		return 0, invalidRequest("%s %q is not a non-negative integer", name, s)
 	}
 	return n, nil
 }
@@ -383,4 +380,8 @@ func listLimit(r *http.Request, defaultLimit int) (int, error) {
 
 func notFound(what, id string) error {
 	return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no %s %q", what, id)}
+}
+
+func versionNotFound(model, version string) error {
+	return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("model %s has no version %q", model, version)}
 }

@@ -35,7 +35,7 @@ func (a *api) admit(pattern string, r *http.Request) (*http.Request, error) {
 	}
 	if r.TLS != nil && !id.Proven && (err != nil || strings.HasPrefix(pattern, "POST /v1/login")) {
 		if from, _, _ := net.SplitHostPort(r.RemoteAddr); a.refusals.tooMany(from) {
-			return r, &wire.Error{Code: wire.CodeTooMany, Message: "too many requests from this address were refused: wait a minute"}
+			return r, &wire.Error{Code: wire.CodeTooMany, Message: "too many requests from this address were rejected: try again in a minute"}
 		}
 	}
 	if err != nil {
@@ -50,7 +50,7 @@ func (a *api) identify(r *http.Request) (access.Identity, error) {
 	id.From, _, _ = net.SplitHostPort(r.RemoteAddr) // empty in a simulation
 	var forwarded access.Identity
 	if text := r.Header.Get(headerFor); text != "" && json.Unmarshal([]byte(text), &forwarded) != nil {
-		return id, invalidRequest("the header %s is wrong", headerFor)
+		return id, invalidRequest("the header %s is invalid", headerFor)
 	}
 	if r.TLS == nil {
 		id.Role, id.From = wire.AccessAdmin, cmp.Or(forwarded.From, id.From)
@@ -85,11 +85,11 @@ func (a *api) holderOf(ctx context.Context, text string, id access.Identity) (ac
 		return access.Identity{}, a.noLeader()
 	}
 	if !ok {
-		return access.Identity{}, &wire.Error{Code: wire.CodeUnauthenticated, Message: "the token is not one of this cluster, or was revoked"}
+		return access.Identity{}, &wire.Error{Code: wire.CodeUnauthenticated, Message: "the token does not belong to this cluster, or it was revoked"}
 	}
 	if t.Expires != 0 && time.Now().UnixMilli() >= t.Expires {
 		return access.Identity{}, &wire.Error{
-			Code: wire.CodeUnauthenticated, Message: "the token " + t.Name + " has expired on " + time.UnixMilli(t.Expires).UTC().Format(time.DateTime),
+			Code: wire.CodeUnauthenticated, Message: "the token " + t.Name + " expired on " + time.UnixMilli(t.Expires).UTC().Format(time.DateTime),
 		}
 	}
 	id.Name, id.Role, id.Node, id.NodeID = t.Name, t.Role, t.Node, t.NodeID
@@ -148,10 +148,10 @@ func checkAccess(pattern string, id access.Identity, node string) error {
 	case may&kind == 0 && kind == stranger:
 		return &wire.Error{
 			Code:    wire.CodeUnauthenticated,
-			Message: "this cluster wants to know who asks: \"cohort login\", or send a token (COHORT_TOKEN, or the header Authorization: Bearer)",
+			Message: "this cluster requires authentication: run \"cohort login\", or send a token (COHORT_TOKEN, or the header Authorization: Bearer)",
 		}
 	case may&kind == 0:
-		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " may not do this: it takes the role " + rolesOf(may)}
+		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " is not allowed to do this: it requires the role " + rolesOf(may)}
 	case kind == worker && routes[pattern].traits&own != 0 && node != id.NodeID:
 		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " is not worker " + node}
 	}

@@ -51,10 +51,10 @@ func (a *api) readBackfill(r *http.Request) (b wire.Backfill, times []int64, err
 		b.Priority = *q.Priority
 	}
 	if q.Parallel < 1 || q.Parallel > mostParallel {
-		return b, nil, invalidRequest("parallel is %d; want 1 to %d", q.Parallel, mostParallel)
+		return b, nil, invalidRequest("parallel is %d, but must be between 1 and %d", q.Parallel, mostParallel)
 	}
 	if b.Priority < -100 || b.Priority > 100 {
-		return b, nil, invalidRequest("priority is %d; want -100 to 100", b.Priority)
+		return b, nil, invalidRequest("priority must be between -100 and 100, got %d", b.Priority)
 	}
 	times, err = fillRange(&b, q, s.When)
 	return b, times, err
@@ -73,10 +73,10 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 		return nil, invalidRequest("to: %v", err)
 	}
 	if b.From >= b.To {
-		return nil, invalidRequest("to is %s, not after from %s", q.To, q.From)
+		return nil, invalidRequest("to (%s) must be later than from (%s)", q.To, q.From)
 	}
 	if b.To > time.Now().UnixMilli() {
-		return nil, invalidRequest("to is %s, which is yet to come: a backfill is of the past", q.To)
+		return nil, invalidRequest("to (%s) is in the future: a backfill can only cover the past", q.To)
 	}
 	line, err := when.Line()
 	if err != nil {
@@ -85,9 +85,9 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 	times = line.Between(b.From, b.To, placement.MostBackfill+1)
 	switch {
 	case len(times) == 0:
-		return nil, invalidRequest("nothing fires from %s to %s", q.From, q.To)
+		return nil, invalidRequest("the schedule has no runs from %s to %s", q.From, q.To)
 	case len(times) > placement.MostBackfill:
-		return nil, invalidRequest("more than %d firings from %s to %s: take a part of them", placement.MostBackfill, q.From, q.To)
+		return nil, invalidRequest("the schedule has more than %d runs from %s to %s: choose a shorter range", placement.MostBackfill, q.From, q.To)
 	}
 	b.Total, b.Next = len(times), times[0]
 	return times, nil

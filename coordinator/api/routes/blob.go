@@ -14,7 +14,7 @@ import (
 func blobHash(r *http.Request) (string, error) {
 	hash := r.PathValue("hash")
 	if !lake.ValidHash(hash) {
-		return "", &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%q is no SHA-256 in lower-case hex", hash)}
+		return "", &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%q is not a SHA-256 hash in lower-case hexadecimal", hash)}
 	}
 	return hash, nil
 }
@@ -49,11 +49,11 @@ func (a *api) getBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) 
 	if errors.Is(err, lake.ErrCorrupt) {
 		// All bytes were sent. Cutting the response off would look like a lost connection, which
 		// clients retry for ever; so they check the hash of what they get.
-		a.Logger.Error("a blob is not what it was", "hash", hash, "error", err)
+		a.Logger.Error("a blob is corrupt", "hash", hash, "error", err)
 		return nil
 	}
 	if err != nil {
-		a.Logger.Warn("a blob broke off", "hash", hash, "error", err)
+		a.Logger.Warn("a blob transfer was interrupted", "hash", hash, "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the blob is incomplete
 	}
 	return nil
@@ -69,7 +69,7 @@ func putBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if got != hash {
-		return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("the bytes sent hash to %s, not %s", got, hash)}
+		return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("the uploaded content has the hash %s, not %s", got, hash)}
 	}
 	return writeAnswer(w, 0, map[string]any{"hash": got, "size": size})
 }

@@ -14,17 +14,17 @@ import (
 func CheckOrigin(text string) error {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
-		return fmt.Errorf("%q is no origin such as https://app.example.org: name each", text)
+		return fmt.Errorf("%q is not an origin such as https://app.example.org: list each origin in full", text)
 	}
 	if strings.ContainsFunc(u.Host, func(r rune) bool { return r > '~' }) {
-		return fmt.Errorf("%q is not as browsers send an origin: write the host in ASCII, as xn--…", text)
+		return fmt.Errorf("%q does not match the origin that browsers send: write the host in ASCII (Punycode, xn--…)", text)
 	}
 	host := strings.ToLower(u.Host)
 	if port := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]; strings.HasSuffix(host, port) {
 		host = strings.TrimSuffix(host, port)
 	}
 	if sent := u.Scheme + "://" + host; sent != text {
-		return fmt.Errorf("%q is not as browsers send an origin: write %s", text, sent)
+		return fmt.Errorf("%q does not match the origin that browsers send: write %s", text, sent)
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func TestOriginsAreWrittenAsBrowsersSendThem(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"https://app.example.org": "", "http://127.0.0.1:8080": "", "http://[::1]:8080": "",
-		"*": "is no origin", "null": "is no origin", "": "is no origin", "app.example.org": "is no origin", "ftp://x": "is no origin",
+		"*": "is not an origin", "null": "is not an origin", "": "is not an origin", "app.example.org": "is not an origin", "ftp://x": "is not an origin",
 		"https://app.example.org/": "write https://app.example.org", "https://App.example.org": "write https://app.example.org",
 		"https://app.example.org:443": "write https://app.example.org", "https://app.example.org/page?x=1": "write https://app.example.org",
 		"https://lernen.schön.example": "xn--",

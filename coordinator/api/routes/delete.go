@@ -21,7 +21,7 @@ func (a *api) deleteJob(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if named := v.JobsNamed(nil, ref, 2); len(named) > 1 && j.ID != ref {
-		return &wire.Error{Code: wire.CodeConflict, Message: "several jobs are called " + ref + ": give the id of one, such as " + named[1].ID}
+		return &wire.Error{Code: wire.CodeConflict, Message: "several jobs are named " + ref + ": specify a job id, such as " + named[1].ID}
 	}
 	return a.commitDeletion(w, r, v, wire.DeleteJobs{Jobs: []string{j.ID}, Reason: q.Reason}, j.ID)
 }
@@ -47,7 +47,7 @@ func (a *api) deleteDataset(w http.ResponseWriter, r *http.Request) error {
 // commitDeletion commits the deletion and answers with the id of what was deleted.
 func (a *api) commitDeletion(w http.ResponseWriter, r *http.Request, v *state.View, c wire.DeleteJobs, id string) error {
 	if v.Level() < wire.CmdDeleteJobs.Level() {
-		return &wire.Error{Code: wire.CodeConflict, Message: `the upgrade of this cluster is not finished: "cohort operator upgrade finish"`}
+		return &wire.Error{Code: wire.CodeConflict, Message: `the cluster upgrade is not finished: run "cohort operator upgrade finish"`}
 	}
 	out, err := a.propose(r, wire.CmdDeleteJobs, c)
 	if err != nil {

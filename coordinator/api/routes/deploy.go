@@ -167,7 +167,7 @@ func (a *api) routeToNext(_ wire.TrafficRequest, c *wire.MoveTraffic) error {
 	case !ok:
 		return notFound("deployment of model", c.Model)
 	case d.Next == 0:
-		return &wire.Error{Code: wire.CodeConflict, Message: "model " + c.Model + " has no version on its way: start one first"}
+		return &wire.Error{Code: wire.CodeConflict, Message: "model " + c.Model + " has no rollout in progress: start one with \"cohort deploy start\""}
 	case c.CheckIndex == 0:
 		c.CheckIndex = d.ModifyIndex
 	}

@@ -23,11 +23,11 @@ type either []any
 //
 //nolint:gochecknoglobals // only read
 var (
-	limit  = parameter{"limit", 0, "the most entries of the answer"}
-	model  = parameter{"model", "", "which model is asked; it may be left out where one is deployed. The header Cohort-Model says the same"}
-	ports  = parameter{"ports", true, "false: it does not try the way to the others"}
-	index  = parameter{"index", 0, "answer as soon as the state has a higher index than this, that of Cohort-Index of the answer before"}
-	wait   = parameter{"wait", "", "how long to wait for that at most, such as 30s"}
+	limit  = parameter{"limit", 0, "Maximum number of entries in the response."}
+	model  = parameter{"model", "", "Name of the model. Optional if only one model is deployed. The Cohort-Model header has the same effect."}
+	ports  = parameter{"ports", true, "If false, skip the connectivity check to the other coordinators."}
+	index  = parameter{"index", 0, "Blocking query: wait until the state's index is higher than this value. Pass the Cohort-Index header of the previous response."}
+	wait   = parameter{"wait", "", "Maximum time that a blocking query waits, such as 30s."}
 	change = []parameter{index, wait}
 )
 

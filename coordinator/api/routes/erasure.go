@@ -14,15 +14,15 @@ func (a *api) getErasure(w http.ResponseWriter, r *http.Request) error {
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
 		f, ok := v.ForgottenStudent(r.PathValue("student"))
 		if !ok {
-			return nil, &wire.Error{Code: wire.CodeNotFound, Message: `no student with this id was forgotten: "cohort student forget ID" begins that`}
+			return nil, &wire.Error{Code: wire.CodeNotFound, Message: `no erasure was requested for a student with this id: request it with "cohort student forget ID"`}
 		}
 		if e, ok := v.Erasure(on, f); ok {
 			return e.SignedErasure, nil
 		}
 		_, missing := placement.LearnedModels(v, f)
 		if len(missing) == 0 {
-			missing = []string{"it is being signed"}
+			missing = []string{"the certificate is being signed"}
 		}
-		return nil, &wire.Error{Code: wire.CodeConflict, Message: "there is no certificate yet: " + strings.Join(missing, "; ")}
+		return nil, &wire.Error{Code: wire.CodeConflict, Message: "the erasure certificate is not available yet: " + strings.Join(missing, "; ")}
 	})
 }

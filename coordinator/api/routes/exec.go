@@ -30,14 +30,14 @@ func (a *api) checkInputs(ctx context.Context, spec jobfile.Spec) error {
 func (a *api) checkFile(ctx context.Context, key, name string) error {
 	hash, ok := strings.CutPrefix(name, "sha256:")
 	if !ok {
-		return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%s: %q was not uploaded: submit with cohort job run", key, name)}
+		return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%s: %q was not uploaded: submit the job with \"cohort job run\"", key, name)}
 	}
 	has, err := a.Blobs.Has(ctx, hash)
 	if err != nil {
 		return err
 	}
 	if !has {
-		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("%s: no blob %s: upload the file first", key, hash)}
+		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("%s: blob %s does not exist: upload the file first", key, hash)}
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (a *api) listFeatureSets(w http.ResponseWriter, r *http.Request) error {
 func (a *api) findFeatureSet(ctx context.Context, id string) (*wire.FeatureSet, *lake.FeatureSet, error) {
 	record, candidates := a.State.Read().FindFeatureSet(nil, id)
 	if record == nil && candidates == nil {
-		return nil, nil, notFound("feature set, or pipeline with one,", id)
+		return nil, nil, notFound("feature set or pipeline with a feature set named", id)
 	}
 	if _, err := service.FoundOne(record, "feature set", id, candidates); err != nil {
 		return nil, nil, err
@@ -132,7 +132,7 @@ func (a *api) readEvents(ctx context.Context, dataset, student string, cut int64
 func computeFeatures(set *lake.FeatureSet, student string, events []dataplane.Event, cut int64) ([]lake.StudentRows, error) {
 	if set.Code < 1 || set.Code > feature.Version {
 		return nil, &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(
-			"the set was made by version %d of the features, this binary has %d: run its pipeline again", set.Code, feature.Version)}
+			"the feature set was computed by version %d of the feature code, but this binary has version %d: run its pipeline again", set.Code, feature.Version)}
 	}
 	if len(events) == 0 {
 		return nil, nil
@@ -155,7 +155,7 @@ func numberParameter(r *http.Request, name string, absent, most int64) (int64, e
 	}
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil || n < 0 || n > most {
-		return 0, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%s %q is no whole number of 0 to %d", name, s, most)}
+		return 0, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%s %q is not an integer between 0 and %d", name, s, most)}
 	}
 	return n, nil
 }

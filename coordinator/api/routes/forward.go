@@ -25,7 +25,7 @@ func (a *api) forward(w http.ResponseWriter, r *http.Request) error {
 	maps.Copy(w.Header(), reply.Header)
 	w.WriteHeader(reply.StatusCode)
 	if _, err := io.Copy(w, reply.Body); err != nil {
-		a.Logger.Debug("copy of the leader's answer broke off", "error", err)
+		a.Logger.Debug("forwarding the leader's response was interrupted", "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
 	}
 	return nil
@@ -49,7 +49,7 @@ func (a *api) askLeader(ctx context.Context, r *http.Request) (*http.Response, e
 	out.ContentLength = r.ContentLength
 	reply, err := a.Transport.RoundTrip(out)
 	if err != nil {
-		a.Logger.Debug("the leader does not answer", "leader", base, "error", err)
+		a.Logger.Debug("the leader does not respond", "leader", base, "error", err)
 		return nil, a.noLeader()
 	}
 	return reply, nil

@@ -174,7 +174,7 @@ func (a *api) listJobs(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
 	f := state.JobFilter{Name: q.Get("name"), Search: q.Get("search"), Status: wire.Status(q.Get("status")), Starred: q.Get("starred") == "true"}
 	if f.Status != "" && !slices.Contains(wire.Statuses(), f.Status) {
-		return invalidRequest("status %q is unknown, want one of %v", f.Status, wire.Statuses())
+		return invalidRequest("status %q is unknown: use one of %v", f.Status, wire.Statuses())
 	}
 	limit, err := listLimit(r, mostJobs)
 	if err != nil {
@@ -196,7 +196,7 @@ func (a *api) listJobs(w http.ResponseWriter, r *http.Request) error {
 	within := time.Duration(0)
 	if s := q.Get("since"); s != "" {
 		if within, err = time.ParseDuration(s); err != nil || within <= 0 {
-			return invalidRequest("since %q is no duration above zero, such as 24h", s)
+			return invalidRequest("since %q is not a positive duration such as 24h", s)
 		}
 	}
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
@@ -238,7 +238,7 @@ func (a *api) getJob(w http.ResponseWriter, r *http.Request) error {
 	} else if s != "" {
 		n, err := strconv.Atoi(s)
 		if err != nil || n < 1 {
-			return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("stages %q is no count, nor all", s)}
+			return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("stages %q is invalid: use a number or \"all\"", s)}
 		}
 		stages = n
 	}
@@ -278,7 +278,7 @@ func (a *api) readLogs(w http.ResponseWriter, r *http.Request) error {
 	from := uint64(0)
 	if s := r.URL.Query().Get("from"); s != "" {
 		if from, err = strconv.ParseUint(s, 10, 64); err != nil {
-			return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("from %q is no number", s)}
+			return &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("from %q is not a number", s)}
 		}
 	}
 	page, err := a.Logs.Read(r.Context(), j.ID, from, q.wait)

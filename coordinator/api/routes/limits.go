@@ -49,7 +49,7 @@ func limitBody(pattern string, w http.ResponseWriter, r *http.Request) error {
 }
 
 func tooLarge() error {
-	return &wire.Error{Code: wire.CodeInvalid, Message: "the request is too large: more than 4 MiB, which none of this kind needs"}
+	return &wire.Error{Code: wire.CodeInvalid, Message: "the request is too large: the maximum for this route is 4 MiB"}
 }
 
 // timedBody is a body that must go on arriving.
@@ -113,7 +113,7 @@ func (u *underWay) begin(id access.Identity) (done func(), err error) {
 	defer u.mu.Unlock()
 	if u.count[who] >= mostAtOnce {
 		return nil, &wire.Error{
-			Code: wire.CodeTooMany, Message: fmt.Sprintf("%d requests of %s are under way: wait for their answers", mostAtOnce, cmp.Or(id.Name, "this token")),
+			Code: wire.CodeTooMany, Message: fmt.Sprintf("%d requests from %s are already in progress: wait for their responses before sending more", mostAtOnce, cmp.Or(id.Name, "this token")),
 		}
 	}
 	if u.count == nil {

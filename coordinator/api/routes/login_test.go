@@ -48,7 +48,7 @@ func TestALoginOnAnotherDeviceGoesThroughTheCoordinator(t *testing.T) {
 		t.Errorf("after it: %+v, %v", r, err)
 	}
 	p.Refuse("/token", "access_denied")
-	if _, err := ask(); code(err) != wire.CodeUnauthenticated || !strings.Contains(err.Error(), "refused or given up") {
+	if _, err := ask(); code(err) != wire.CodeUnauthenticated || !strings.Contains(err.Error(), "denied or cancelled") {
 		t.Errorf("the person has refused: %v", err)
 	}
 }

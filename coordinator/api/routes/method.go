@@ -20,9 +20,9 @@ func (a *api) refusePage(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	if len(allowed) == 0 {
-		return &wire.Error{Code: wire.CodeNotFound, Message: "no such page: the API is below /v1/, and /v1/openapi.json describes it"}
+		return &wire.Error{Code: wire.CodeNotFound, Message: "no such route: the API is under /v1/ and is described by /v1/openapi.json"}
 	}
 	all := strings.Join(allowed, ", ")
 	w.Header().Set("Allow", all)
-	return &wire.Error{Code: wire.CodeMethod, Message: fmt.Sprintf("this page takes %s, not %.20s", all, r.Method)}
+	return &wire.Error{Code: wire.CodeMethod, Message: fmt.Sprintf("this route accepts %s, not %.20s", all, r.Method)}
 }

@@ -30,7 +30,7 @@ func TestWrongMethodsAreToldTheRightOnes(t *testing.T) {
 			t.Errorf("PATCH %s: %d, Allow: %s", path, w.Code, w.Header().Get("Allow"))
 		}
 	}
-	if w := send(http.MethodGet, "/v1/nothing"); w.Code != http.StatusNotFound || !strings.Contains(w.Body.String(), "no such page") || w.Header().Get("Allow") != "" {
+	if w := send(http.MethodGet, "/v1/nothing"); w.Code != http.StatusNotFound || !strings.Contains(w.Body.String(), "no such route") || w.Header().Get("Allow") != "" {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	if w := send(http.MethodGet, "/v1/openapi.json"); w.Code != http.StatusOK || w.Body.Len() != len(openAPI) {

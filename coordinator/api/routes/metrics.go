@@ -33,7 +33,7 @@ func (a *api) putEpochs(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if a.State.Read().Level() < wire.CmdPutEpochs.Level() {
-		return &wire.Error{Code: wire.CodeConflict, Message: "metrics of epochs are stored once the cluster's upgrade is finished"}
+		return &wire.Error{Code: wire.CodeConflict, Message: "epoch metrics cannot be stored until the cluster upgrade is finished"}
 	}
 	return a.proposeForOutcome(w, r, wire.CmdPutEpochs, q)
 }

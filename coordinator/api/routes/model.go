@@ -64,7 +64,7 @@ func findVersion(v *state.View, on *state.Watch, model, name string) (view wire.
 	}
 	version, ok := v.VersionNamed(on, model, name)
 	if !ok {
-		return view, notFound("version of model "+model+" that is called", name)
+		return view, versionNotFound(model, name)
 	}
 	view.ModelVersion = *version
 	if e, ok := v.Evaluation(on, version.Evaluation); ok {
@@ -101,7 +101,7 @@ func (a *api) getHistory(w http.ResponseWriter, r *http.Request) error {
 	if s := r.URL.Query().Get("at"); s != "" {
 		t, err := time.Parse(time.RFC3339, s)
 		if err != nil {
-			return invalidRequest("at %q is no time such as 2006-01-02T15:04:05Z", s)
+			return invalidRequest("at %q is not a time such as 2006-01-02T15:04:05Z", s)
 		}
 		at = t.UnixMilli()
 	}
@@ -186,7 +186,7 @@ func (a *api) setNotes(w http.ResponseWriter, r *http.Request) error {
 	}
 	q.Model, q.Alias, q.Drop, q.AnyAlias = r.PathValue("model"), "", false, false
 	if q.Notes == nil || len(*q.Notes) > service.LongestNotes {
-		return invalidRequest("notes are a text of at most %d bytes", service.LongestNotes)
+		return invalidRequest("notes must be a string of at most %d bytes", service.LongestNotes)
 	}
 	return a.proposeForOutcome(w, r, wire.CmdSetModel, q)
 }

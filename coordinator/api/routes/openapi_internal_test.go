@@ -84,13 +84,13 @@ func describeAPI(t *testing.T) object {
 		"openapi": "3.1.0",
 		"info": object{
 			"title": "cohort", "version": "1",
-			"description": "The API of cohort's coordinators. Every write may have the header Cohort-Request-Id: " +
-				"sent again under the same id, it counts once. Fields may be added at any time.",
+			"description": "The REST API of cohort's coordinators. Any write can carry a Cohort-Request-Id header: " +
+				"a request that is repeated with the same id is applied only once. Later releases may add fields.",
 		},
 		"paths": paths,
 		"components": object{
 			"schemas":         s.components,
-			"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer", "description": "\"cohort token create\" makes one"}},
+			"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer", "description": "Create a token with \"cohort token create\"."}},
 		},
 	}
 }
@@ -104,13 +104,13 @@ func (s *schemas) operation(method, path string, o route, reply object) object {
 	for _, p := range o.query {
 		parameters = append(parameters, object{"name": p.name, "in": "query", "description": p.text, "schema": s.of(reflect.TypeOf(p.value))})
 	}
-	success := object{"description": "Done"}
+	success := object{"description": "Success"}
 	if reply != nil {
 		success["content"] = reply
 	}
 	out := object{
 		"summary": o.summary, "operationId": operationID(method, path), "tags": []string{tagOf(path)},
-		"responses": object{"2XX": success, "default": object{"description": "Why not", "content": s.content(wire.Error{})}},
+		"responses": object{"2XX": success, "default": object{"description": "Error", "content": s.content(wire.Error{})}},
 	}
 	if len(parameters) > 0 {
 		out["parameters"] = parameters
@@ -119,7 +119,7 @@ func (s *schemas) operation(method, path string, o route, reply object) object {
 		out["requestBody"] = object{"content": s.content(o.body)}
 	}
 	if o.callers&stranger == 0 {
-		out["description"], out["security"] = "For the role "+rolesOf(o.callers)+".", []object{{"token": []string{}}}
+		out["description"], out["security"] = "Requires the role "+rolesOf(o.callers)+".", []object{{"token": []string{}}}
 	}
 	return out
 }

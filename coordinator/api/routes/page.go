@@ -16,7 +16,7 @@ func (a *api) servePage() {
 			return err
 		}
 		if !page.Has(r.URL.Path) {
-			return &wire.Error{Code: wire.CodeNotFound, Message: "no such file of the page"}
+			return &wire.Error{Code: wire.CodeNotFound, Message: "the web UI has no such file"}
 		}
 		page.ServeHTTP(w, r)
 		return nil
@@ -36,5 +36,5 @@ func checkOrigin(pattern string, r *http.Request) error {
 	if routes[pattern].callers&app != 0 || r.Header.Get("Authorization") != "" || sameOrigin.Check(r) == nil {
 		return nil
 	}
-	return &wire.Error{Code: wire.CodeDenied, Message: "a browser sent this for the page of another site: open the coordinator's own page"}
+	return &wire.Error{Code: wire.CodeDenied, Message: "cross-site browser requests are not allowed: use the coordinator's own web UI"}
 }

@@ -47,7 +47,7 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 		_, err = predictions.Convert(w, io.MultiReader(all...), format)
 	}
 	if err != nil {
-		a.Logger.Warn("predictions broke off", "job", j.ID, "error", err)
+		a.Logger.Warn("sending predictions was interrupted", "job", j.ID, "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
 	}
 	return nil
@@ -72,20 +72,20 @@ func predictionsOf(v *state.View, j *wire.Job) (files []string, err error) {
 		hash := s.Outputs["predictions"]
 		switch {
 		case s.Status != wire.Done && !j.Status.Final():
-			return refuse("is not tested yet: \"cohort job wait %s\" waits for it", j.ID)
+			return refuse("has not been tested yet: wait for it with \"cohort job wait %s\"", j.ID)
 		case s.Status != wire.Done:
-			return refuse("ended before stage %s had tested its model: \"cohort job retry %s\" goes on with it", s.Name, j.ID)
+			return refuse("ended before stage %s tested its model: resume it with \"cohort job retry %s\"", s.Name, j.ID)
 		case hash == wire.ErasedFile:
-			return refuse("has no predictions any more, since students of its data were forgotten: run it again")
+			return refuse("no longer has predictions because students in its data were erased: run it again")
 		case hash == "" && v.Level() < stagekind.Predictions:
-			return refuse("has no predictions, since the cluster's upgrade is not finished: \"cohort operator upgrade\" does that; then run it again")
+			return refuse("has no predictions because the cluster upgrade is not finished: finish it with \"cohort operator upgrade\", then run the job again")
 		case hash == "":
 			return refuse("was tested by an earlier release, which did not keep its predictions: run it again")
 		}
 		files = append(files, hash)
 	}
 	if len(files) == 0 {
-		return refuse("is of kind %s and tests no model: jobs of kind train and pipeline do", j.Kind)
+		return refuse("is of kind %s and does not test a model: only jobs of kind train and pipeline have predictions", j.Kind)
 	}
 	return files, nil
 }

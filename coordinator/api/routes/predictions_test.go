@@ -53,7 +53,7 @@ func TestPredictionsComeFromAllTestsOfAJob(t *testing.T) {
 	b.submit("folds", stagekind.Test, stagekind.Cross, stagekind.Evaluate)
 	b.end("folds/test0", b.put([]byte("first ")))
 	b.end("folds/cross-validate1", "")
-	refused("folds", `is not tested yet: "cohort job wait folds"`)
+	refused("folds", `has not been tested yet: wait for it with "cohort job wait folds"`)
 	b.end("folds/evaluate2", b.put([]byte("second")))
 	if text, err := read("folds"); text != "first second" || err != nil {
 		t.Errorf("%q, %v", text, err)
@@ -63,13 +63,13 @@ func TestPredictionsComeFromAllTestsOfAJob(t *testing.T) {
 	b.must(wire.CmdStopJob, wire.StopJob{Job: "stopped"})
 	refused("stopped", `"cohort job retry stopped"`)
 	b.submit("import", stagekind.Import)
-	refused("import", "tests no model")
+	refused("import", "does not test a model")
 	b.submit("earlier", stagekind.Test)
 	b.end("earlier/test0", "")
 	refused("earlier", "was tested by an earlier release, which did not keep its predictions: run it again")
 	b.submit("erased", stagekind.Test)
 	b.end("erased/test0", wire.ErasedFile)
-	refused("erased", "students of its data were forgotten: run it again")
+	refused("erased", "students in its data were erased: run it again")
 	if _, err := read("nobody"); code(err) != wire.CodeNotFound {
 		t.Errorf("an unknown job: %v", err)
 	}

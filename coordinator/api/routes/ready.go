@@ -23,19 +23,19 @@ func (m Majority) Reason() string {
 	needed := m.Voters/2 + 1
 	switch {
 	case m.Voters == 0:
-		return "no leader is known: this coordinator belongs to no cluster yet"
+		return "no leader is known: this coordinator has not joined a cluster yet"
 	case m.Up < needed:
 		return fmt.Sprintf("%d of %d coordinators up, %d needed", m.Up, m.Voters, needed)
 	}
 	if m.Up-len(m.Full) < needed {
 		return fmt.Sprintf("%d of %d coordinators up, %d needed that can write: the disk of %s is full", m.Up, m.Voters, needed, strings.Join(m.Full, ", "))
 	}
-	return fmt.Sprintf("no leader is known: the coordinators elect one, %d of %d are up", m.Up, m.Voters)
+	return fmt.Sprintf("no leader is known: an election is in progress, and %d of %d coordinators are up", m.Up, m.Voters)
 }
 
 // noLeader returns the error for a request that only a leader can answer.
 func (a *api) noLeader() error {
-	reason := "no leader is known: the coordinators elect one, or too few are up"
+	reason := "no leader is known: an election is in progress, or too few coordinators are up"
 	if a.Majority != nil {
 		if m := a.Majority(); m != nil {
 			reason = m.Reason()
@@ -52,7 +52,7 @@ const catchUpWait = time.Second
 // that has not can't take over from another that is restarted next.
 func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
 	if a.DiskFull != nil && a.DiskFull() {
-		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it can't take writes"}
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it cannot accept writes"}
 	}
 	if _, leads := a.Consensus.Serving(); leads { //nolint:contextcheck // only whether it leads is asked
 		return writeAnswer(w, 0, wire.ReadyReply{Ready: true, Leader: a.ID, Index: a.State.Read().Index()})
@@ -76,7 +76,7 @@ func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
 	}
 	if !a.Consensus.CaughtUp() || a.State.AwaitIndex(ctx, ready.Index) != nil {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf(
-			"coordinator %s is behind: it has applied entry %d, the leader %d", a.ID, a.State.Read().Index(), ready.Index)}
+			"coordinator %s is behind: it has applied log entry %d, and the leader has applied entry %d", a.ID, a.State.Read().Index(), ready.Index)}
 	}
 	return writeAnswer(w, 0, ready.ReadyReply)
 }
@@ -97,6 +97,6 @@ func Starting(id string) http.Handler {
 			return
 		}
 		w.Header().Set("Retry-After", "1")
-		a.writeError(w, r, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + id + " is starting: it reads its data folder"})
+		a.writeError(w, r, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + id + " is starting: it is reading its data directory"})
 	})
 }

@@ -29,10 +29,10 @@ func TestWhetherTheClusterTakesWrites(t *testing.T) {
 		{"a leader", leading{}, nil, http.StatusOK, `"ready":true`},
 		{"nothing counted yet", leaderless{}, nil, http.StatusServiceUnavailable, "no leader is known"},
 		{"a lost majority", leaderless{}, &Majority{Up: 1, Voters: 3}, http.StatusServiceUnavailable, "1 of 3 coordinators up, 2 needed"},
-		{"an election", leaderless{}, &Majority{Up: 2, Voters: 3}, http.StatusServiceUnavailable, "the coordinators elect one, 2 of 3 are up"},
+		{"an election", leaderless{}, &Majority{Up: 2, Voters: 3}, http.StatusServiceUnavailable, "an election is in progress, and 2 of 3 coordinators are up"},
 		{"full disks", leaderless{}, &Majority{Up: 3, Voters: 3, Full: []string{"c1", "c3"}}, http.StatusServiceUnavailable, "the disk of c1, c3 is full"},
-		{"one full disk", leaderless{}, &Majority{Up: 3, Voters: 3, Full: []string{"c1"}}, http.StatusServiceUnavailable, "elect one"},
-		{"a coordinator that joins", leaderless{}, &Majority{}, http.StatusServiceUnavailable, "belongs to no cluster yet"},
+		{"one full disk", leaderless{}, &Majority{Up: 3, Voters: 3, Full: []string{"c1"}}, http.StatusServiceUnavailable, "election is in progress"},
+		{"a coordinator that joins", leaderless{}, &Majority{}, http.StatusServiceUnavailable, "has not joined a cluster yet"},
 	} {
 		a := newAPI(Deps{
 			ID: "c1", State: state.New(), Consensus: s.node, Logger: slog.New(slog.DiscardHandler),
@@ -70,7 +70,7 @@ func TestACoordinatorThatIsBehindIsNotReady(t *testing.T) {
 		}
 	}
 	apply(6)
-	if status, body := ask("/ready"); status != http.StatusServiceUnavailable || !strings.Contains(body, "c1 is behind: it has applied entry 6, the leader 7") {
+	if status, body := ask("/ready"); status != http.StatusServiceUnavailable || !strings.Contains(body, "c1 is behind: it has applied log entry 6, and the leader has applied entry 7") {
 		t.Errorf("one entry behind: %d %s", status, body)
 	}
 	if status, body := ask("/live"); status != http.StatusOK || !strings.Contains(body, `"live":true`) {

@@ -38,8 +38,8 @@ func (a *api) reproduceVersion(w http.ResponseWriter, r *http.Request) error {
 		return invalidRequest("%v", err)
 	}
 	if erased {
-		return &wire.Error{Code: wire.CodeConflict, Message: versionRef(v) + " can't be made again from its source: the uploaded file " +
-			"was removed, since it held answers of students who are forgotten"}
+		return &wire.Error{Code: wire.CodeConflict, Message: versionRef(v) + " cannot be reproduced from its source: the uploaded file was " +
+			"deleted because it contained answers of erased students"}
 	}
 	m.Extraction = view.ExtractionOf(v, m.Extraction)
 	stages, err := placement.Reproduce(spec, placement.OriginalRun(view, made), m, v.Manifest)
@@ -58,7 +58,7 @@ func (a *api) reproduceVersion(w http.ResponseWriter, r *http.Request) error {
 
 // forgottenVersion refuses to make a version again that has learned from students who are forgotten.
 func forgottenVersion(v *wire.ModelVersion) error {
-	return &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf("%s is forgotten: it had learned from students who asked for that, and their data are gone since %s",
+	return &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf("%s cannot be reproduced: it was trained on erased students, whose data has been gone since %s",
 		versionRef(v), time.UnixMilli(v.Remaining.Since).UTC().Format(time.DateOnly))}
 }
 
@@ -69,14 +69,14 @@ func findVersionAndJob(view *state.View, model string, n int) (*wire.ModelVersio
 	}
 	v, ok := view.Version(nil, model, n)
 	if !ok {
-		return nil, nil, notFound("version of model "+model+" that is called", strconv.Itoa(n))
+		return nil, nil, versionNotFound(model, strconv.Itoa(n))
 	}
 	if v.External != nil {
 		return nil, nil, v.RefuseExternal()
 	}
 	made, ok := view.Job(nil, v.Job)
 	if !ok {
-		return nil, nil, notFound("job, which made "+versionRef(v)+", called", v.Job)
+		return nil, nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("job %q, which created %s, no longer exists", v.Job, versionRef(v))}
 	}
 	return v, made, nil
 }
@@ -92,10 +92,10 @@ func (a *api) signedManifest(r *http.Request, view *state.View, v *wire.ModelVer
 		return m, notFound("signing key", v.Key)
 	}
 	refuse := func(why string) error {
-		return &wire.Error{Code: wire.CodeConflict, Message: versionRef(v) + " is not what was registered: " + why}
+		return &wire.Error{Code: wire.CodeConflict, Message: versionRef(v) + " does not match what was registered: " + why}
 	}
 	if !v.SignedBy(key.Public) {
-		return m, refuse("the signature is not key " + v.Key + "'s of manifest " + v.Manifest)
+		return m, refuse("the signature was not made by key " + v.Key + " for manifest " + v.Manifest)
 	}
 	if m, err = service.ReadManifest(r.Context(), a.Blobs, v); err != nil {
 		if code := service.Fault(err).Code; code == wire.CodeNotFound || code == wire.CodeInvalid || errors.Is(err, lake.ErrCorrupt) {

@@ -92,8 +92,8 @@ func TestWhatCannotBeMadeAgainIsToldWhy(t *testing.T) {
 		want    string
 	}{
 		"model":   {"none", 1, wire.CodeNotFound, `no model "none"`},
-		"version": {"rasch", 7, wire.CodeNotFound, `no version of model rasch that is called "7"`},
-		"none":    {"rasch", 0, wire.CodeNotFound, `no version of model rasch that is called "0"`},
+		"version": {"rasch", 7, wire.CodeNotFound, `model rasch has no version "7"`},
+		"none":    {"rasch", 0, wire.CodeNotFound, `model rasch has no version "0"`},
 		"file":    {"rasch", 1, wire.CodeInvalid, "job file of j1"},
 	} {
 		if _, err := b.api.Reproduce(t.Context(), c.model, c.version); code(err) != c.code || !strings.Contains(err.Error(), c.want) {
@@ -103,7 +103,7 @@ func TestWhatCannotBeMadeAgainIsToldWhy(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(b.dir, v.Manifest[:2], v.Manifest), []byte("{}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.api.Reproduce(t.Context(), "rasch", 2); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "rasch@2 is not what was registered: manifest") {
+	if _, err := b.api.Reproduce(t.Context(), "rasch", 2); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "rasch@2 does not match what was registered: manifest") {
 		t.Errorf("an altered manifest: %v", err)
 	}
 	// A client that reads the blob must learn that it is corrupt. A broken connection would make

@@ -172,7 +172,7 @@ func TestRolesDoWhatTheyAreFor(t *testing.T) {
 func TestBadTokensAreRefused(t *testing.T) {
 	a := newGuardedAPI(t)
 	for secret, want := range map[string]string{
-		"expired": "has expired", "revoked": "was revoked", "foreign": "not one of this cluster", "": "not one of this cluster",
+		"expired": "expired on", "revoked": "was revoked", "foreign": "does not belong to this cluster", "": "does not belong to this cluster",
 	} {
 		status, reply := call(t, a, "GET /v1/jobs", withToken(secret))
 		if status != http.StatusUnauthorized || !strings.Contains(reply.Message, want) {

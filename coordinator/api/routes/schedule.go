@@ -62,7 +62,7 @@ func scheduleView(v *state.View, on *state.Watch, s *wire.Schedule) wire.Schedul
 			continue
 		}
 		if j := placement.HeldBack(v, &b.Backfill); j != nil {
-			b.Reason = "starts nothing while job " + j.ID + ", which is more important, waits for a place"
+			b.Reason = "starts no runs while higher-priority job " + j.ID + " waits for a worker"
 		}
 	}
 	return view

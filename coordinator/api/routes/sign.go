@@ -18,7 +18,7 @@ func (a *api) signModel(ctx context.Context, q *wire.TaskResult) error {
 	}
 	view := a.State.Read()
 	if view.Level() < wire.CmdPutKey.Level() {
-		return &wire.Error{Code: wire.CodeNoLeader, Message: "the cluster keeps no models before all its coordinators are upgraded"}
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "models cannot be registered until all coordinators are upgraded"}
 	}
 	if q.Version == nil {
 		return nil
@@ -27,7 +27,7 @@ func (a *api) signModel(ctx context.Context, q *wire.TaskResult) error {
 		return err
 	}
 	if _, known := view.Key(nil, a.Key.ID); !known {
-		return &wire.Error{Code: wire.CodeNoLeader, Message: "the cluster does not know this coordinator's key yet"}
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "this coordinator's signing key is not registered with the cluster yet"}
 	}
 	q.Version.Key, q.Version.Signature = a.Key.ID, ed25519.Sign(a.Sign, wire.SignedText(q.Version.Manifest))
 	return nil

@@ -40,7 +40,7 @@ func (a *api) getStudy(w http.ResponseWriter, r *http.Request) error {
 		}
 		s, ok := v.StudyOf(on, j.ID)
 		if !ok {
-			return nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("job %s has no study: its file has no tune section with trials", j.ID)}
+			return nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("job %s is not a hyperparameter search: its job file has no tune section with trials", j.ID)}
 		}
 		return state.StudyView(v, on, s, true), nil
 	})

@@ -12,7 +12,7 @@ import (
 func FindJob(v *state.View, on *state.Watch, ref string) (*wire.Job, error) {
 	j, candidates := v.FindJob(on, ref)
 	if len(candidates) > 0 && !strings.HasPrefix(candidates[0], ref) {
-		return nil, Conflict("%s is the nickname of several jobs, give an id: %s", ref, strings.Join(candidates, ", "))
+		return nil, Conflict("several jobs have the nickname %s; specify one of these ids: %s", ref, strings.Join(candidates, ", "))
 	}
 	return FoundOne(j, "job", ref, candidates)
 }
@@ -21,7 +21,7 @@ func FindJob(v *state.View, on *state.Watch, ref string) (*wire.Job, error) {
 func FoundOne[T any](found *T, what, ref string, candidates []string) (*T, error) {
 	switch {
 	case len(candidates) > 0:
-		return nil, Conflict("%s is the beginning of several %ss' ids, give more of it: %s", ref, what, strings.Join(candidates, ", "))
+		return nil, Conflict("%s is a prefix of several %s ids; specify more characters: %s", ref, what, strings.Join(candidates, ", "))
 	case found == nil:
 		return nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no %s %q", what, ref)}
 	}

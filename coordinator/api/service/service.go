@@ -75,7 +75,7 @@ func (c *Core) CommitAs(ctx context.Context, actor string, number wire.Number, b
 	if err != nil {
 		return out, err
 	}
-	return out, out.Err()
+	return out, Refusal(out)
 }
 
 // Try commits a command that the leader has decided on, and logs an error. The caller can go on in any case: if the
@@ -86,7 +86,7 @@ func (c *Core) Try(ctx context.Context, number wire.Number, body any) {
 	case err == nil, errors.Is(err, consensus.ErrNotLeader), errors.Is(err, consensus.ErrUnknown),
 		errors.Is(err, consensus.ErrBusy), errors.Is(err, context.Canceled):
 	case out.Code != wire.OK:
-		c.Log.Debug("a command was overtaken", "command", number, "reason", out.Error)
+		c.Log.Debug("a command was superseded", "command", number, "reason", out.Error)
 	default:
 		c.Log.Error("a command was not committed", "command", number, "error", err)
 	}
@@ -125,7 +125,7 @@ func (c *Core) OnChange(ctx context.Context, f func(ctx context.Context, v *stat
 // CheckLevel returns an error while coordinators of a release that does not know a command may take part.
 func CheckLevel(v *state.View, n wire.Number) error {
 	if v.Level() < n.Level() {
-		return Conflict("the upgrade of this cluster is not finished: \"cohort operator upgrade finish\"")
+		return Conflict("the cluster upgrade is not finished: run \"cohort operator upgrade finish\"")
 	}
 	return nil
 }

@@ -26,8 +26,8 @@ func VerifyChain(certs []*x509.Certificate, roots *x509.CertPool, host string, n
 
 // ErrOtherAuthority means that a server's certificate is signed neither by the authority that a
 // token names nor by one that this machine trusts.
-var ErrOtherAuthority = errors.New("its certificate is not signed by the authority that the token names: " +
-	"either this is another cluster, or its authority was replaced; log in with a new token")
+var ErrOtherAuthority = errors.New("the server's certificate is not signed by the certificate authority (CA) in the token: " +
+	"either this is a different cluster, or its CA was rotated; log in with a new token")
 
 // Dial connects to a cluster by TLS and checks that its certificate is for the host of addr and is
 // signed by the authority with an id, or by one that this machine trusts.
@@ -56,13 +56,13 @@ func verifyServer(certs []*x509.Certificate, host, authority string) error {
 	roots.AddCert(certs[k])
 	err := VerifyChain(certs, roots, host, time.Now())
 	if other, ok := errors.AsType[x509.HostnameError](err); ok {
-		return fmt.Errorf("%w: use one of these, or add the name to tls.names in the coordinators' files", other)
+		return fmt.Errorf("%w: use one of these names, or add the name to tls.names in the coordinators' configuration files", other)
 	}
 	return err
 }
 
 // ErrPlain means that a server does not speak TLS.
-var ErrPlain = errors.New("the server does not speak TLS")
+var ErrPlain = errors.New("the server does not use TLS")
 
 // FindAuthority returns the id of the authority that a cluster's certificate is signed by, which nobody has
 // vouched for yet. It is empty if this machine trusts the certificate anyway.
@@ -93,5 +93,5 @@ func FindAuthority(ctx context.Context, dialer *net.Dialer, addr string) (id str
 			return AuthorityID(c.Raw), nil
 		}
 	}
-	return "", errors.New("it has a certificate that neither this machine nor an authority of its own vouches for")
+	return "", errors.New("the server's certificate is signed neither by a certificate authority (CA) that this machine trusts nor by the cluster's own CA")
 }

@@ -68,7 +68,7 @@ func (s *Service) maintainAdminToken(ctx context.Context) {
 		v.Tokens(on)
 		if err := s.updateAdminTokenFile(ctx, v); err != nil {
 			if reply, ok := errors.AsType[*wire.Error](err); ctx.Err() == nil && (!ok || reply.Code != wire.CodeNoLeader) {
-				s.Log.Warn("the file of the first admin's token is not current", "error", err)
+				s.Log.Warn("the initial admin token file is out of date", "error", err)
 			}
 			interval = adminTokenRetry
 		}
@@ -90,7 +90,7 @@ func (s *Service) updateAdminTokenFile(ctx context.Context, v *state.View) error
 		if err := durable.Rename(s.disk, next, path); err != nil {
 			return fmt.Errorf("write admin token: %w", err)
 		}
-		s.Log.Info("the first admin's token is in a file", "path", path)
+		s.Log.Info("the initial admin token was written to a file", "path", path)
 	}
 	if secret, err = readTokenSecret(path); err != nil || secret == "" {
 		return err
@@ -108,6 +108,6 @@ func (s *Service) updateAdminTokenFile(ctx context.Context, v *state.View) error
 	if err := os.Remove(path); err != nil {
 		return fmt.Errorf("remove admin token: %w", err)
 	}
-	s.Log.Info("the first admin's token can't be used any more: its file is removed", "path", path)
+	s.Log.Info("the initial admin token is no longer valid; its file was removed", "path", path)
 	return nil
 }

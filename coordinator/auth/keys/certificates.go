@@ -69,7 +69,7 @@ func (s *Service) publishAuthority(ctx context.Context, v *state.View) {
 	}
 	token, err := s.drawAdminToken(all[len(all)-1].ID)
 	if err != nil {
-		s.Log.Warn("no token was made for the first admin", "error", err)
+		s.Log.Warn("the initial admin token could not be created", "error", err)
 		return
 	}
 	s.Try(ctx, wire.CmdPutToken, token)

@@ -36,18 +36,18 @@ func LoadSigningKey(dir string, keys atrest.Keys) (ed25519.PrivateKey, error) {
 		return nil, fmt.Errorf("read signing key: %w", err)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o077 != 0 {
-		return nil, errors.Join(fmt.Errorf("signing key %s may be read by others: chmod 600 it", path), err)
+		return nil, errors.Join(fmt.Errorf("signing key %s is readable by other users: restrict it with chmod 600", path), err)
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return nil, fmt.Errorf("signing key %s is no PEM file", path)
+		return nil, fmt.Errorf("signing key %s is not a PEM file", path)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if private, ok := key.(ed25519.PrivateKey); ok && err == nil {
 		return private, nil
 	}
 	// The parser's error is left out, since it might contain a part of the key.
-	return nil, fmt.Errorf("signing key %s is no ed25519 key", path)
+	return nil, fmt.Errorf("signing key %s is not an ed25519 key", path)
 }
 
 func generateKey() (ed25519.PrivateKey, error) {

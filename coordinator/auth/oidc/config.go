@@ -57,28 +57,28 @@ func (c Config) Check(path string, note func(path, format string, args ...any)) 
 	}
 	c.checkIssuer(path+".issuer", note)
 	if c.ClientID == "" {
-		note(path+".client_id", "is missing: the provider gives one when this cluster is registered there")
+		note(path+".client_id", "is missing: the provider issues it when you register this cluster as a client")
 	}
 	if c.ClientSecret != "" && !secret.IsReference(c.ClientSecret) {
-		note(path+".client_secret", "is a secret: name it by reference, %s", secret.Forms)
+		note(path+".client_secret", "is a secret and must be given as a reference: %s", secret.Forms)
 	}
 	for _, s := range c.Scopes {
 		if s == "" || strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			note(path+".scopes", "has %q, which is no scope: list them, such as [email, groups]", s)
+			note(path+".scopes", "contains %q, which is not a valid scope: use a list such as [email, groups]", s)
 		}
 	}
 	if len(c.Groups) == 0 {
-		note(path+".groups", "is missing: it says what the groups of the provider may do, such as {research: operator}")
+		note(path+".groups", "is missing: it maps the provider's groups to roles, such as {research: operator}")
 	}
 	for _, group := range sortedGroups(c.Groups) {
 		if role := c.Groups[group]; !slices.Contains(personRoles(), role) {
-			note(path+".groups."+group, "%q is no role of a person; known: %s", role, joinRoles())
+			note(path+".groups."+group, "%q is not a user role; known: %s", role, joinRoles())
 		}
 	}
 	c.checkPage(path+".page", note)
 	if c.Lifetime != "" {
 		if d, err := time.ParseDuration(c.Lifetime); err != nil || d < leastLifetime {
-			note(path+".lifetime", "%q is no duration of a minute or more, such as 12h", c.Lifetime)
+			note(path+".lifetime", "%q is not a duration of at least one minute, such as 12h", c.Lifetime)
 		}
 	}
 }
@@ -89,15 +89,15 @@ func (c Config) checkIssuer(path string, note func(path, format string, args ...
 	u, err := url.Parse(c.Issuer)
 	switch {
 	case c.Issuer == "":
-		note(path, "is missing: the address of an OpenID Connect provider, such as https://login.example.org")
+		note(path, "is missing: set it to the URL of an OpenID Connect provider, such as https://login.example.org")
 	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
-		note(path, "is no address such as https://login.example.org")
+		note(path, "is not a URL such as https://login.example.org")
 	case u.User != nil || u.RawQuery != "" || u.Fragment != "":
-		note(path, "must have no user, password, query or fragment")
+		note(path, "must not contain a user, password, query or fragment")
 	case strings.HasSuffix(u.Path, "/.well-known/openid-configuration"):
-		note(path, "must end before /.well-known/openid-configuration")
+		note(path, "must not include /.well-known/openid-configuration")
 	case u.Scheme == "http" && !isThisMachine(u.Hostname()):
-		note(path, "must begin with https://: http is only for a provider on this machine")
+		note(path, "must begin with https:// (http is allowed only for a provider on this machine)")
 	}
 }
 

@@ -57,13 +57,13 @@ func TestEveryFaultIsReportedWithItsLine(t *testing.T) {
     boss: root
   lifetime: 5s
 `)
-	want := `c.yaml:1: login.client_id is missing: the provider gives one when this cluster is registered there
-c.yaml:2: login.issuer must begin with https://: http is only for a provider on this machine
-c.yaml:3: login.client_secret is a secret: name it by reference, env:NAME, file:PATH or vault:PATH#FIELD
-c.yaml:4: login.scopes has "email groups", which is no scope: list them, such as [email, groups]
-c.yaml:6: login.groups.staff "node" is no role of a person; known: admin, operator, viewer, app
-c.yaml:7: login.groups.boss "root" is no role of a person; known: admin, operator, viewer, app
-c.yaml:8: login.lifetime "5s" is no duration of a minute or more, such as 12h`
+	want := `c.yaml:1: login.client_id is missing: the provider issues it when you register this cluster as a client
+c.yaml:2: login.issuer must begin with https:// (http is allowed only for a provider on this machine)
+c.yaml:3: login.client_secret is a secret and must be given as a reference: env:NAME, file:PATH or vault:PATH#FIELD
+c.yaml:4: login.scopes contains "email groups", which is not a valid scope: use a list such as [email, groups]
+c.yaml:6: login.groups.staff "node" is not a user role; known: admin, operator, viewer, app
+c.yaml:7: login.groups.boss "root" is not a user role; known: admin, operator, viewer, app
+c.yaml:8: login.lifetime "5s" is not a duration of at least one minute, such as 12h`
 	if err == nil || err.Error() != want {
 		t.Errorf("faults:\n%v", err)
 	}
@@ -73,12 +73,12 @@ func TestIssuersThatCannotBe(t *testing.T) {
 	t.Parallel()
 	for issuer, want := range map[string]string{
 		"":                                     "login.issuer is missing",
-		"login.example.org":                    "is no address",
-		"ftp://login.example.org":              "is no address",
-		"https://":                             "is no address",
-		"https://me:hunter2@login.example.org": "no user, password, query",
-		"https://login.example.org?x=1":        "no user, password, query",
-		"https://login.example.org/.well-known/openid-configuration": "must end before",
+		"login.example.org":                    "is not a URL",
+		"ftp://login.example.org":              "is not a URL",
+		"https://":                             "is not a URL",
+		"https://me:hunter2@login.example.org": "not contain a user, password, query",
+		"https://login.example.org?x=1":        "not contain a user, password, query",
+		"https://login.example.org/.well-known/openid-configuration": "must not include",
 		"http://10.0.0.1":           "must begin with https://",
 		"http://127.0.0.1:9000":     "",
 		"http://[::1]:9000":         "",

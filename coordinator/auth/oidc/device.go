@@ -25,7 +25,7 @@ const (
 func (v *Verifier) StartDevice(ctx context.Context) (d *oauth2.DeviceAuthResponse, err error) {
 	err = v.callAsClient(ctx, func(config oauth2.Config) (err error) {
 		if config.Endpoint.DeviceAuthURL == "" {
-			return errors.New("it offers no login on another device")
+			return errors.New("the provider does not support device login")
 		}
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()

@@ -19,13 +19,13 @@ func TestTheCoordinatorLogsInOnAnotherDeviceWithItsSecret(t *testing.T) {
 		v := verifier(t, c)
 		t.Setenv("COHORT_TEST_LOGIN", "hid den")
 		_, err := v.StartDevice(t.Context())
-		refused(t, err, "it offers no login on another device")
+		refused(t, err, "the provider does not support device login")
 
 		p.OfferDevice()
 		v = verifier(t, c)
 		t.Setenv("COHORT_TEST_LOGIN", "wrong")
 		_, err = v.StartDevice(t.Context())
-		refused(t, err, "the login provider says: invalid_client")
+		refused(t, err, "the login provider reported an error: invalid_client")
 		t.Setenv("COHORT_TEST_LOGIN", "hid den")
 		d, err := v.StartDevice(t.Context())
 		if err != nil || d.UserCode == "" || d.VerificationURI == "" || d.Expiry.IsZero() {

@@ -70,7 +70,7 @@ func Exchange(ctx context.Context, client *http.Client, config oauth2.Config, c 
 func IDToken(token *oauth2.Token) (string, error) {
 	text, _ := token.Extra("id_token").(string)
 	if text == "" {
-		return "", errors.New("the login provider sent no ID token: it has to offer OpenID Connect, not OAuth alone")
+		return "", errors.New("the login provider sent no ID token: it must support OpenID Connect, not only OAuth")
 	}
 	return text, nil
 }

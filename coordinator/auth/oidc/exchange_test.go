@@ -42,7 +42,7 @@ func TestTheCoordinatorExchangesACodeWithItsSecret(t *testing.T) {
 	refused(t, err, "login.client_secret: env:COHORT_TEST_LOGIN")
 	t.Setenv("COHORT_TEST_LOGIN", "wrong")
 	_, err = exchange(authorize(t, p, oauth2.GenerateVerifier()))
-	refused(t, err, "the login provider says: invalid_client")
+	refused(t, err, "the login provider reported an error: invalid_client")
 
 	t.Setenv("COHORT_TEST_LOGIN", "hidden")
 	code := authorize(t, p, oauth2.GenerateVerifier())

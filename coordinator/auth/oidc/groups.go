@@ -19,7 +19,7 @@ func parseGroups(claim json.RawMessage) ([]string, error) {
 	}
 	var one string
 	if err := json.Unmarshal(claim, &one); err != nil {
-		return nil, fmt.Errorf("is neither a text nor a list of texts")
+		return nil, fmt.Errorf("is neither a string nor a list of strings")
 	}
 	return []string{one}, nil
 }

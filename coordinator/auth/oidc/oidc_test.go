@@ -73,14 +73,14 @@ func TestTokensThatAreNotOfThisLoginAreRefused(t *testing.T) {
 		"another audience":      {p.Token(map[string]any{"nonce": nonce, "aud": "wiki"}), mine, `expected audience "cohort" got ["wiki"]`},
 		"another party":         {p.Token(map[string]any{"nonce": nonce, "aud": []string{"cohort", "wiki"}, "azp": "wiki"}), mine, `issued to another client, "wiki"`},
 		"another issuer":        {p.Token(map[string]any{"nonce": nonce, "iss": other.URL}), mine, "issued by a different provider"},
-		"expired":               {p.Token(map[string]any{"nonce": nonce, "exp": hourAgo}), mine, "has expired at"},
+		"expired":               {p.Token(map[string]any{"nonce": nonce, "exp": hourAgo}), mine, "expired at"},
 		"another key":           {other.Token(map[string]any{"nonce": nonce, "iss": p.URL}), mine, "failed to verify id token signature"},
 		"no nonce":              {p.Token(nil), mine, "has no nonce"},
-		"another nonce":         {p.Token(map[string]any{"nonce": oidc.Nonce("x")}), mine, "has another nonce"},
-		"the nonce as a secret": {p.Token(map[string]any{"nonce": nonce}), nonce, "has another nonce"},
-		"no secret":             {p.Token(map[string]any{"nonce": nonce}), "", "has another nonce"},
-		"old, without a nonce":  {p.Token(map[string]any{"iat": hourAgo}), "", "is not new"},
-		"no date, no nonce":     {p.Token(map[string]any{"iat": nil}), "", "is not new"},
+		"another nonce":         {p.Token(map[string]any{"nonce": oidc.Nonce("x")}), mine, "has a different nonce"},
+		"the nonce as a secret": {p.Token(map[string]any{"nonce": nonce}), nonce, "has a different nonce"},
+		"no secret":             {p.Token(map[string]any{"nonce": nonce}), "", "has a different nonce"},
+		"old, without a nonce":  {p.Token(map[string]any{"iat": hourAgo}), "", "is too old"},
+		"no date, no nonce":     {p.Token(map[string]any{"iat": nil}), "", "is too old"},
 		"no token":              {"", mine, "malformed jwt"},
 	} {
 		_, err := v.Verify(t.Context(), c.token, c.secret)
@@ -155,7 +155,7 @@ func TestAnIssuerOfAnotherNameIsRefused(t *testing.T) {
 	p := oidctest.Start(t)
 	p.Announce("issuer", p.URL+"/\x1b[31m")
 	_, err := verifier(t, configOf(p)).Verify(t.Context(), p.Token(nil), "")
-	refused(t, err, `calls itself "`+p.URL+`/[31m"`)
+	refused(t, err, `reports its issuer as "`+p.URL+`/[31m"`)
 }
 
 func TestSectionsWithoutAVerifier(t *testing.T) {
@@ -163,13 +163,13 @@ func TestSectionsWithoutAVerifier(t *testing.T) {
 	_, err := oidc.NewVerifier(oidc.Config{})
 	refused(t, err, "login is missing")
 	_, err = oidc.NewVerifier(oidc.Config{Issuer: "x"})
-	refused(t, err, "login.issuer is no address", "login.client_id is missing", "login.groups is missing")
+	refused(t, err, "login.issuer is not a URL", "login.client_id is missing", "login.groups is missing")
 	c := oidc.Config{Issuer: "https://login.example.org", ClientID: "cohort", Groups: map[string]wire.Access{"a": "app"}, CA: "/no/such"}
 	_, err = oidc.NewVerifier(c)
 	refused(t, err, "login.ca: open /no/such")
 	c.CA = "oidc_test.go"
 	_, err = oidc.NewVerifier(c)
-	refused(t, err, "login.ca: oidc_test.go has no certificate in PEM")
+	refused(t, err, "login.ca: oidc_test.go contains no PEM certificate")
 }
 
 func TestOnlyTheProviderOfTheCAIsTrusted(t *testing.T) {

@@ -35,7 +35,7 @@ func (v *Verifier) findAppRole(name string, claims map[string]json.RawMessage) (
 	if role := known.roleOf(appRoles); err == nil && role != "" {
 		return role, nil
 	}
-	return "", fmt.Errorf("%w: %s is in too many groups for the ID token, and the provider has left them all out: "+
-		"have it list only the groups that are assigned to the application, or give %s one of the app roles %s there",
+	return "", fmt.Errorf("%w: the provider omitted the groups of %s from the ID token because there are too many: configure the "+
+		"provider to list only the groups assigned to the application, or assign %s one of the app roles %s",
 		ErrNoRole, name, name, joinRoles())
 }

@@ -38,7 +38,7 @@ func (v *Verifier) identify(token *gooidc.IDToken) (Person, error) {
 		}
 	}
 	if p.Name == "" {
-		return Person{}, errors.New("the ID token names nobody: email, preferred_username and sub are missing or have blanks")
+		return Person{}, errors.New("the ID token does not identify a user: email, preferred_username and sub are missing or contain spaces")
 	}
 	role, err := v.findRole(p.Name, all)
 	p.Role = role
@@ -62,7 +62,7 @@ func (v *Verifier) findRole(name string, claims map[string]json.RawMessage) (wir
 		return v.findAppRole(name, claims)
 	}
 	if !ok {
-		return "", fmt.Errorf("%w: the provider does not say which groups %s is in: have it add the claim %q to ID tokens, or name another by login.groups_claim", ErrNoRole, name, key)
+		return "", fmt.Errorf("%w: the ID token does not list the groups of %s: configure the provider to add the claim %q, or set login.groups_claim to another claim", ErrNoRole, name, key)
 	}
 	groups, err := parseGroups(claim)
 	if err != nil {
@@ -70,7 +70,7 @@ func (v *Verifier) findRole(name string, claims map[string]json.RawMessage) (wir
 	}
 	role := v.config.roleOf(groups)
 	if role == "" {
-		return "", fmt.Errorf("%w: %s is in no group that may log in: has %s; needs one of %s", ErrNoRole, name, listGroups(groups), listGroups(sortedGroups(v.config.Groups)))
+		return "", fmt.Errorf("%w: %s is not in a group that may log in: the user's groups are %s; the allowed groups are %s", ErrNoRole, name, listGroups(groups), listGroups(sortedGroups(v.config.Groups)))
 	}
 	return role, nil
 }

@@ -29,7 +29,7 @@ func TestTheNameIsOneThatThePersonCannotChoose(t *testing.T) {
 		}
 	}
 	_, err := v.Verify(t.Context(), p.Token(map[string]any{"sub": "a b", "email": nil}), "")
-	refused(t, err, "names nobody")
+	refused(t, err, "does not identify a user")
 }
 
 func TestTheStrongestGroupGivesTheRole(t *testing.T) {
@@ -66,11 +66,11 @@ func TestWithoutAGroupTheErrorNamesBothSides(t *testing.T) {
 		groups any
 		want   string
 	}{
-		{[]string{"guests", "Research"}, "ann@example.org is in no group that may log in: has guests, Research; needs one of research, staff"},
-		{[]string{}, "has none; needs"},
-		{many, "g18, g19 and 10 more; needs"},
-		{nil, `have it add the claim "groups"`},
-		{7, "is neither a text nor a list"},
+		{[]string{"guests", "Research"}, "ann@example.org is not in a group that may log in: the user's groups are guests, Research; the allowed groups are research, staff"},
+		{[]string{}, "groups are none; the allowed"},
+		{many, "g18, g19 and 10 more; the allowed"},
+		{nil, `configure the provider to add the claim "groups"`},
+		{7, "is neither a string nor a list"},
 	} {
 		who, err := v.Verify(t.Context(), p.Token(map[string]any{"groups": test.groups}), "")
 		refused(t, err, test.want)
@@ -105,8 +105,8 @@ func TestWhoseGroupsAreLeftOutHasAnAppRole(t *testing.T) {
 		maps.Copy(claims, test.claims)
 		who, err := v.Verify(t.Context(), p.Token(claims), "")
 		if test.want == "" {
-			refused(t, err, "ann@example.org is in too many groups")
-			refused(t, err, "only the groups that are assigned to the application, or give ann@example.org one of the app roles admin, operator")
+			refused(t, err, "groups of ann@example.org from the ID token because there are too many")
+			refused(t, err, "only the groups assigned to the application, or assign ann@example.org one of the app roles admin, operator")
 		} else if err != nil {
 			t.Errorf("%v: %v", test.claims, err)
 		}

@@ -29,7 +29,7 @@ func NewClient(ca []byte) (*http.Client, error) {
 	if len(ca) > 0 {
 		pool := x509.NewCertPool()
 		if !pool.AppendCertsFromPEM(ca) {
-			return nil, errors.New("has no certificate in PEM")
+			return nil, errors.New("contains no PEM certificate")
 		}
 		t.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	}
@@ -40,7 +40,7 @@ func NewClient(ca []byte) (*http.Client, error) {
 func Discover(ctx context.Context, client *http.Client, issuer string) (*gooidc.Provider, error) {
 	p, err := gooidc.NewProvider(gooidc.ClientContext(ctx, client), issuer)
 	if other, ok := errors.AsType[*gooidc.IssuerMismatchError](err); ok {
-		return nil, fmt.Errorf("%w: %s calls itself %q: name the issuer exactly so", ErrUnavailable, issuer, Plain(other.Discovered))
+		return nil, fmt.Errorf("%w: %s reports its issuer as %q: use exactly that value as the issuer", ErrUnavailable, issuer, Plain(other.Discovered))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %s", ErrUnavailable, issuer, Plain(err.Error()))
@@ -58,18 +58,18 @@ func ProviderError(err error) error {
 	text := Plain(refusal.ErrorCode)
 	switch refusal.ErrorCode {
 	case "":
-		return fmt.Errorf("the login provider refused with %s", Plain(refusal.Response.Status))
+		return fmt.Errorf("the login provider rejected the request with %s", Plain(refusal.Response.Status))
 	case "access_denied":
-		text = "the login was refused or given up"
+		text = "the login was denied or cancelled"
 	case "expired_token":
 		text = "the code was not confirmed in time"
 	case "invalid_client", "unauthorized_client":
-		text += ", the client may not log people in so: see how it is registered there"
+		text += ", the client is not allowed to use this login method: check its registration with the provider"
 	}
 	if d := Plain(refusal.ErrorDescription); d != "" {
 		text += " (" + d + ")"
 	}
-	return fmt.Errorf("the login provider says: %s", text)
+	return fmt.Errorf("the login provider reported an error: %s", text)
 }
 
 // mostPlain is the length of a text of the provider in an error, in characters.

@@ -42,26 +42,26 @@ func (v *Verifier) Verify(ctx context.Context, idToken, secret string) (Person, 
 // explain turns the library's error into one that says what to do.
 func (v *Verifier) explain(d *discovery, err error) error {
 	if old, ok := errors.AsType[*gooidc.TokenExpiredError](err); ok {
-		return fmt.Errorf("the ID token has expired at %s: log in again, and see that the clocks agree", old.Expiry.UTC().Format(time.RFC3339))
+		return fmt.Errorf("the ID token expired at %s: check that the clocks are synchronized, and log in again", old.Expiry.UTC().Format(time.RFC3339))
 	}
 	text := Plain(strings.ReplaceAll(err.Error(), "oidc: ", ""))
 	if strings.HasPrefix(text, "failed to verify signature: fetching keys") { // the library has no type for it
 		v.current.CompareAndSwap(d, nil)
 		return fmt.Errorf("%w: %s", ErrUnavailable, text)
 	}
-	return fmt.Errorf("the ID token is refused: %s", text)
+	return fmt.Errorf("the ID token was rejected: %s", text)
 }
 
 func checkNonce(token *gooidc.IDToken, secret string) error {
 	switch {
 	case secret == "" && token.Nonce == "":
 		if age := time.Since(token.IssuedAt); age > deviceAge || age < -deviceAge {
-			return fmt.Errorf("the ID token has no nonce and is not new (%s): log in again, and see that the clocks agree", age.Round(time.Second))
+			return fmt.Errorf("the ID token has no nonce and is too old (%s): check that the clocks are synchronized, and log in again", age.Round(time.Second))
 		}
 	case token.Nonce == "":
-		return errors.New("the ID token has no nonce: it is not of this login")
+		return errors.New("the ID token has no nonce, so it does not belong to this login")
 	case subtle.ConstantTimeCompare([]byte(Nonce(secret)), []byte(token.Nonce)) != 1:
-		return errors.New("the ID token has another nonce: it is not of this login")
+		return errors.New("the ID token has a different nonce, so it does not belong to this login")
 	}
 	return nil
 }

@@ -72,19 +72,19 @@ func NewAuthority(now time.Time, before *wire.Authority) (wire.Authority, error)
 func parseAuthority(a wire.Authority) (*x509.Certificate, crypto.Signer, error) {
 	cert, err := x509.ParseCertificate(a.Cert)
 	if err != nil {
-		return nil, nil, fmt.Errorf("certificate of authority %s: %w", a.ID, err)
+		return nil, nil, fmt.Errorf("certificate of CA %s: %w", a.ID, err)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(a.Key)
 	if signer, ok := key.(crypto.Signer); ok && err == nil {
 		return cert, signer, nil
 	}
-	return nil, nil, fmt.Errorf("authority %s has no private key", a.ID) // the parser's error might contain a part of the key
+	return nil, nil, fmt.Errorf("CA %s has no private key", a.ID) // the parser's error might contain a part of the key
 }
 
 // Issue signs a node's certificate.
 func Issue(a wire.Authority, q wire.CertificateRequest, now time.Time) ([]byte, error) {
 	if q.ID == "" || q.Role != wire.RoleCoordinator && q.Role != wire.RoleWorker {
-		return nil, errors.New("a certificate is for a coordinator or a worker with an id")
+		return nil, errors.New("a certificate request must name a coordinator or a worker and its id")
 	}
 	public, err := x509.ParsePKIXPublicKey(q.Key)
 	if err != nil {

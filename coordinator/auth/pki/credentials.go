@@ -86,7 +86,7 @@ func Open(dir string, disk atrest.Keys, role wire.Role, id string, hosts []strin
 		return nil, fmt.Errorf("%s: %w", c.path, err)
 	}
 	if now := time.Now(); now.After(c.current.leaf.NotAfter) {
-		return nil, fmt.Errorf("the certificate of %s %s has expired on %s: delete %s and join again with a new token (cohort operator join-token)",
+		return nil, fmt.Errorf("the certificate of %s %s expired on %s: delete %s and join again with a new token (cohort operator join-token)",
 			role, id, c.current.leaf.NotAfter.Format(time.DateOnly), c.path)
 	}
 	return c, nil
@@ -194,12 +194,12 @@ func (c *Credentials) Accept(key []byte, r wire.CertificateReply) error {
 // use decodes credentials and makes them the current ones.
 func (c *Credentials) use(s stored) error {
 	if len(s.Authorities) == 0 {
-		return errors.New("it names no authority")
+		return errors.New("it contains no certificate authority (CA)")
 	}
 	next := &identity{stored: s, until: map[string]time.Time{}}
 	key, err := x509.ParsePKCS8PrivateKey(s.Key)
 	if err != nil {
-		return errors.New("its private key can't be read") // the parser's error might contain a part of the key
+		return errors.New("its private key cannot be read") // the parser's error might contain a part of the key
 	}
 	if next.leaf, err = x509.ParseCertificate(s.Cert); err != nil {
 		return fmt.Errorf("certificate: %w", err)

@@ -16,7 +16,7 @@ import (
 var (
 	errNotReady = errors.New("this node has no certificate yet")
 	// errOtherNode is wrapped where the other side speaks TLS but is not a node that may take part.
-	errOtherNode = errors.New("the other side is no node of this cluster")
+	errOtherNode = errors.New("the peer is not a node of this cluster")
 )
 
 // Server returns the settings of a listener for nodes of the given roles only.
@@ -96,7 +96,7 @@ func (c *Credentials) verify(s tls.ConnectionState, peers []wire.Role) error {
 		return errNotReady
 	}
 	if len(s.PeerCertificates) == 0 {
-		return errors.New("the other side has no certificate")
+		return errors.New("the peer has no certificate")
 	}
 	now := time.Now()
 	if err := access.VerifyChain(s.PeerCertificates, i.trusted(now), "", now); err != nil {

@@ -119,7 +119,7 @@ func (s *Store) replicate(ctx context.Context, hash string) error {
 		select {
 		case r, more := <-responses:
 			if !more {
-				return t.checkMajority("blob " + hash + " is on")
+				return t.checkMajority("blob " + hash + " is stored on")
 			}
 			if t.count(r); t.yes >= t.majority() && graceOver == nil {
 				graceOver = time.After(max(minGrace, time.Since(began)))
@@ -213,7 +213,7 @@ func (s *Store) fetch(ctx context.Context, hash string) error {
 	if t.no >= t.majority() || corrupt > 0 && t.no+corrupt == t.voters {
 		return fmt.Errorf("%w: %s: %w", lake.ErrNotFound, hash, ErrLost)
 	}
-	err := t.unavailable("blob " + hash + " is not here, and too few others answer")
+	err := t.unavailable("blob " + hash + " is not on this coordinator, and too few other coordinators respond")
 	if t.no+corrupt >= t.majority() {
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	}

@@ -112,7 +112,7 @@ func TestABlobIsAcknowledgedByAMajorityOnly(t *testing.T) {
 	}
 	all[1].down = true
 	err := put(t, all[0], "one of three")
-	want := " is on 1 of 3 coordinators, 2 are needed: "
+	want := " is stored on 1 of 3 coordinators, but 2 are required: "
 	if !unavailable(err) || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "c2: connection refused") {
 		t.Errorf("with two down: %v", err)
 	}
@@ -244,7 +244,7 @@ func TestAnErasedBlobIsNotTakenAgain(t *testing.T) {
 		t.Errorf("after a comparison with the others: %v", err)
 	}
 	_, _, err := knows.Put(t.Context(), strings.NewReader("of a student"))
-	if e, ok := errors.AsType[*wire.Error](err); !ok || e.Code != wire.CodeConflict || !strings.Contains(e.Message, "forgotten") || all[0].holds(t, "of a student") {
+	if e, ok := errors.AsType[*wire.Error](err); !ok || e.Code != wire.CodeConflict || !strings.Contains(e.Message, "erased student") || all[0].holds(t, "of a student") {
 		t.Errorf("a client has stored it: %v", err)
 	}
 }

@@ -19,7 +19,7 @@ type refusing struct {
 // errErased is the answer to whoever stores an erased blob.
 var errErased error = &wire.Error{ //nolint:gochecknoglobals // only read
 	Code:    wire.CodeConflict,
-	Message: "this file has data of a student who was forgotten: leave the student out and send it again (segments of attempts that were written off are refused, too)",
+	Message: "this file contains data of an erased student: remove the student and upload it again (attempt log segments that were written off are also rejected)",
 }
 
 // Put implements lake.Blobs. It looks whether the blob is erased after it is stored: an erasure that comes
@@ -37,7 +37,7 @@ func (r *refusing) Put(ctx context.Context, from io.Reader) (hash string, size i
 // Get implements lake.Blobs.
 func (r *refusing) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
 	if r.isErased(hash) {
-		return nil, fmt.Errorf("%w: %s had data of a student who was forgotten", lake.ErrNotFound, hash)
+		return nil, fmt.Errorf("%w: %s contained data of an erased student", lake.ErrNotFound, hash)
 	}
 	return r.Own.Get(ctx, hash)
 }

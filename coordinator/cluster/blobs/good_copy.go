@@ -57,7 +57,7 @@ func (s *Store) FindGoodCopy(ctx context.Context, hash string) (holder string, e
 			return r.ID, nil
 		}
 		if r.err != nil {
-			err = errors.Join(err, fmt.Errorf("coordinator %s could not be asked: %w", r.ID, r.err))
+			err = errors.Join(err, fmt.Errorf("coordinator %s could not be reached: %w", r.ID, r.err))
 		}
 	}
 	return "", err

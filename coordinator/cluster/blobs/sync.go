@@ -22,7 +22,7 @@ func (s *Store) Run(ctx context.Context) {
 	for {
 		wait := syncEvery
 		if err := s.Sync(ctx); err != nil && ctx.Err() == nil {
-			s.Logger.Debug("blobs may be missing here", "error", err)
+			s.Logger.Debug("blobs may be missing on this coordinator", "error", err)
 			wait = syncRetry
 		}
 		if !sleep.For(ctx, wait) {
@@ -46,7 +46,7 @@ func (s *Store) Sync(ctx context.Context) error {
 		}
 		t.count(response{m, true, err})
 	}
-	return t.checkMajority("the blobs here are compared with")
+	return t.checkMajority("the local blobs were compared with")
 }
 
 // copyAll copies all blobs of another coordinator that this one does not have.
@@ -82,7 +82,7 @@ func (s *Store) copyOne(ctx context.Context, m Member, hash string) error {
 	switch {
 	case errors.Is(err, errErased): // while it was copied
 	case errors.Is(err, lake.ErrCorrupt):
-		s.Logger.Warn("a blob was altered", "hash", hash, "coordinator", m.ID, "error", err)
+		s.Logger.Warn("a blob is corrupt", "hash", hash, "coordinator", m.ID, "error", err)
 	case errors.Is(err, lake.ErrNotFound): // the other coordinator has removed it meanwhile
 	case err != nil:
 		return err

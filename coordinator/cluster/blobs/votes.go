@@ -55,14 +55,14 @@ func (t *votes) checkMajority(what string) error {
 	if t.yes >= t.majority() {
 		return nil
 	}
-	return t.unavailable(fmt.Sprintf("%s %d of %d coordinators, %d are needed", what, t.yes, t.voters, t.majority()))
+	return t.unavailable(fmt.Sprintf("%s %d of %d coordinators, but %d are required", what, t.yes, t.voters, t.majority()))
 }
 
 // unavailable returns an error with the code that tells clients to try again. It contains the
 // errors of the coordinators.
 func (t *votes) unavailable(what string) error {
 	if t.voters == 0 {
-		return &wire.Error{Code: wire.CodeNoLeader, Message: "this coordinator is in no cluster yet"}
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "this coordinator has not joined a cluster yet"}
 	}
 	for k, err := range t.faults {
 		what += []string{": ", "; "}[min(k, 1)] + err.Error()
@@ -78,7 +78,7 @@ type response struct {
 }
 
 // errNoAddress is the response of a member that cannot be reached.
-var errNoAddress = errors.New("its address is not known")
+var errNoAddress = errors.New("its address is unknown")
 
 // queryAll calls query for all members at the same time. The channel of responses is closed after
 // the last one. The caller must call stop, which cancels the queries that still run and waits until

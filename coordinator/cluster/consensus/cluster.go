@@ -56,7 +56,7 @@ func openCluster(stable raft.StableStore, hasLog bool, founders []Peer) (*cluste
 		c.provisional.Store(len(provisional) > 0)
 		return c, c.setName(string(name))
 	case err != nil && err.Error() != errNotFound.Error():
-		return nil, fmt.Errorf("read cluster's name: %w", err)
+		return nil, fmt.Errorf("read cluster name: %w", err)
 	case hasLog:
 		return c, c.setName(rand.Text())
 	case len(founders) == 1:
@@ -75,7 +75,7 @@ func openCluster(stable raft.StableStore, hasLog bool, founders []Peer) (*cluste
 // setName stores the name durably and lets in the connections that wait for it.
 func (c *cluster) setName(name string) error {
 	if err := c.stable.Set([]byte(keyCluster), []byte(name)); err != nil {
-		return fmt.Errorf("keep cluster's name: %w", err)
+		return fmt.Errorf("store cluster name: %w", err)
 	}
 	if c.name.Swap(&name) == nil {
 		close(c.named)
@@ -147,7 +147,7 @@ func (c *namedConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-var errOtherCluster = errors.New("it names another cluster")
+var errOtherCluster = errors.New("the peer belongs to another cluster")
 
 // noteRefusal notes and logs that a member of another cluster has tried to connect.
 func (c *namedConn) noteRefusal(own *cluster, reason error) {

@@ -27,7 +27,7 @@ var (
 	// ErrNotLeader means that another node leads, or none. Nothing was proposed.
 	ErrNotLeader = errors.New("this coordinator is not the leader")
 	// ErrBusy means that the leader's queue is full. Nothing was proposed.
-	ErrBusy = errors.New("the leader has more commands waiting than it can take")
+	ErrBusy = errors.New("the leader is overloaded: too many commands are queued")
 	// ErrUnknown means that this node lost the leadership before the command was committed:
 	// it may or may not be committed later. Repeat it with the same request id.
 	ErrUnknown = errors.New("leadership was lost before the command was known to be committed")
@@ -82,9 +82,9 @@ func (c Config) Validate() error {
 	need(c.Transport != nil, "transport is missing")
 	need(c.State != nil && c.Logger != nil, "state or logger is missing")
 	t := c.Timings
-	need(t.Heartbeat > 0 && t.Election > 0 && t.Lease > 0 && t.Commit > 0, "a timing is not above zero")
-	need(t.Election >= t.Heartbeat, "the election's timeout is shorter than the heartbeat's")
-	need(t.Lease <= t.Heartbeat, "the leader's lease is longer than the heartbeat")
+	need(t.Heartbeat > 0 && t.Election > 0 && t.Lease > 0 && t.Commit > 0, "every timeout must be positive")
+	need(t.Election >= t.Heartbeat, "the election timeout is shorter than the heartbeat timeout")
+	need(t.Lease <= t.Heartbeat, "the leader lease is longer than the heartbeat timeout")
 	return errors.Join(faults...)
 }
 
@@ -272,8 +272,8 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 			// Clients retry after this code: the level of a new cluster rises as soon as all
 			// voters have reported theirs.
 			Code: wire.CodeNoLeader,
-			Message: fmt.Sprintf("command %d needs feature level %d, the cluster is at %d: "+
-				"upgrade all coordinators, then \"cohort operator upgrade finish\"", env.Number, need, have),
+			Message: fmt.Sprintf("command %d requires feature level %d, but the cluster is at level %d: "+
+				"upgrade all coordinators, then run \"cohort operator upgrade finish\"", env.Number, need, have),
 		}
 	}
 	entry, err := state.Encode(env)
@@ -295,7 +295,7 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 	}
 	out, ok := f.Response().(wire.Outcome)
 	if !ok {
-		return wire.Outcome{}, fmt.Errorf("consensus: a command answered %T", f.Response())
+		return wire.Outcome{}, fmt.Errorf("consensus: a command returned the unexpected type %T", f.Response())
 	}
 	return out, nil
 }

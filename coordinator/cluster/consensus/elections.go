@@ -45,13 +45,13 @@ func (e *elections) read(msg string, args []any) {
 		of, _ := valueOf(args, "time").(time.Duration)
 		e.note(silentMember{member: fmt.Sprint(valueOf(args, "server-id")), of: of, checked: time.Now()})
 	case raftStepsDown:
-		e.log.Warn("steps down as leader: too few coordinators answer", append([]any{"silent", e.silences()}, e.paused()...)...)
+		e.log.Warn("stepping down as leader: too few coordinators respond", append([]any{"silent", e.silences()}, e.paused()...)...)
 	case raftElection:
 		leader, r := fmt.Sprint(valueOf(args, "last-leader-id")), e.raft.Load()
 		if leader == "" || r == nil {
 			return // there was none, or the member has just started
 		}
-		e.log.Info("starts an election: the leader is silent",
+		e.log.Info("starting an election: no heartbeat from the leader",
 			append([]any{"leader", leader, "silent", roundPause(time.Since(r.LastContact()))}, e.paused()...)...)
 	}
 }

@@ -68,7 +68,7 @@ func TestALeaderThatStepsDownSaysWhoWasSilent(t *testing.T) {
 	if err := c2.Close(); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "c1 says why", func() bool { return log.has("level=WARN", "steps down as leader", `silent="c2 for `) })
+	poll(t, "c1 says why", func() bool { return log.has("level=WARN", "stepping down as leader", `silent="c2 for `) })
 	if c1.IsLeader() {
 		t.Error("c1 still leads")
 	}
@@ -80,7 +80,9 @@ func TestAFollowerThatStartsAnElectionSaysWhy(t *testing.T) {
 	if err := c1.Close(); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "c2 says why", func() bool { return log.has("level=INFO", "starts an election", "leader=c1", "silent=", "own_pause=") })
+	poll(t, "c2 says why", func() bool {
+		return log.has("level=INFO", "starting an election", "leader=c1", "silent=", "own_pause=")
+	})
 }
 
 func TestEachMultiplierGivesValidTimings(t *testing.T) {

@@ -124,7 +124,7 @@ func (s *encryptedSnapshots) encryptOld(transport raft.Transport, log *slog.Logg
 		}
 		if !kept {
 			if err := s.copySnapshot(m.ID, transport); err != nil {
-				log.Warn("a snapshot can't be encrypted", "snapshot", m.ID, "error", err)
+				log.Warn("a snapshot cannot be encrypted", "snapshot", m.ID, "error", err)
 				continue
 			}
 			kept = true

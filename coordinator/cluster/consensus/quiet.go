@@ -13,7 +13,7 @@ import (
 const repeatTime = 2 * time.Second
 
 // errTermOver is returned in place of a message of a leader that was replaced.
-var errTermOver = errors.New("another member leads")
+var errTermOver = errors.New("another member is the leader")
 
 // quiet keeps an idle leader from telling its followers every few milliseconds what they know. Raft does so to pass on
 // what was committed, and it has heartbeats to show that the leader is there.

@@ -35,7 +35,7 @@ type Survivor struct {
 // call Close.
 func OpenSurvivor(dir string, keys *atrest.Keyring, log *slog.Logger) (s *Survivor, err error) {
 	if _, err := os.Stat(filepath.Join(dir, logFile)); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s holds no coordinator's log: %w", dir, err)
+		return nil, fmt.Errorf("%s contains no Raft log of a coordinator: %w", dir, err)
 	}
 	s = &Survivor{State: state.New(), log: log}
 	if s.stores, err = openStores(Config{Dir: dir, Keys: keys, Logger: log}); err != nil {
@@ -115,7 +115,7 @@ func (s *Survivor) config(id string) *raft.Config {
 func (s *Survivor) Recover(id string) error {
 	k := slices.IndexFunc(s.Members, func(m Member) bool { return m.ID == id })
 	if k < 0 {
-		return fmt.Errorf("recover: %s is no member of the cluster", id)
+		return fmt.Errorf("recover: %s is not a member of the cluster", id)
 	}
 	_, transport := raft.NewInmemTransport(raft.ServerAddress(s.Members[k].Addr))
 	err := raft.RecoverCluster(s.config(id), &fsm{state: state.New()},

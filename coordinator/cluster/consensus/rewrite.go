@@ -71,7 +71,7 @@ func (s *store) rewrite() error {
 	s.db = next.db
 	if err := durable.SyncFolder(filepath.Dir(s.path)); err != nil {
 		// A power cut might bring the old file back, without what would be written from now on.
-		return fmt.Errorf("rewrite %s: nothing more is written: %w", s.path, errors.Join(err, next.db.Close(), old.Close()))
+		return fmt.Errorf("rewrite %s failed, so the log accepts no more writes: %w", s.path, errors.Join(err, next.db.Close(), old.Close()))
 	}
 	return old.Close()
 }

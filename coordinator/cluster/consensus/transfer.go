@@ -17,7 +17,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	}
 	k := slices.IndexFunc(all, func(m Member) bool { return m.ID == to && m.Voter })
 	if k < 0 {
-		return fmt.Errorf("transfer leadership: %q does not vote", to)
+		return fmt.Errorf("transfer leadership: %q is not a voter", to)
 	}
 	return n.await(ctx, func() raft.Future {
 		return n.raft.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(all[k].Addr))

@@ -70,7 +70,7 @@ type addresses struct {
 	find atomic.Pointer[func(id string) string] // see FindMembers; nil: it was not called
 }
 
-var errNoAddress = errors.New("no newer address is known than the configuration's")
+var errNoAddress = errors.New("the only known address is the one in the Raft configuration")
 
 // ServerAddr returns a member's current address. Raft calls it before each message to a member,
 // and uses the configuration's address after an error.
@@ -111,7 +111,7 @@ const refusalInterval = time.Minute
 func (s *streamLayer) logRefusal(from net.Addr, reason error) {
 	last, now := s.logged.Load(), time.Now().UnixNano()
 	if now-last > int64(refusalInterval) && s.logged.CompareAndSwap(last, now) {
-		s.log.Warn("a coordinator of another cluster is refused", "address", from, "reason", reason)
+		s.log.Warn("rejected a coordinator of another cluster", "address", from, "reason", reason)
 	}
 }
 

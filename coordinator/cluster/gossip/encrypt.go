@@ -19,14 +19,14 @@ func (g *Gossip) adaptEncryption(ctx context.Context, missing func() []string) {
 	defer g.change.Unlock()
 	if !g.current.Keys && len(g.conf.Keys.All()) > 0 {
 		if err := g.update(g.current); err != nil {
-			g.log.Debug("the others do not know yet that this member has keys", "error", err)
+			g.log.Debug("other members have not yet learned that this member has gossip keys", "error", err)
 		}
 	}
 	if !g.conf.Plain || !g.current.Keys || g.closed || ctx.Err() != nil || g.shouldEncrypt(missing) == g.encrypts {
 		return
 	}
 	if err := g.reopen(); err != nil {
-		g.log.Warn("gossip could not be started again yet", "error", err)
+		g.log.Warn("gossip could not be restarted yet", "error", err)
 	}
 }
 

@@ -260,7 +260,7 @@ func (s *metaDelegate) set(meta Meta) error {
 		return fmt.Errorf("gossip: encode meta: %w", err)
 	}
 	if len(text) > memberlist.MetaMaxSize {
-		return fmt.Errorf("gossip: meta is %d bytes, at most %d fit", len(text), memberlist.MetaMaxSize)
+		return fmt.Errorf("gossip: metadata is %d bytes, but the maximum is %d", len(text), memberlist.MetaMaxSize)
 	}
 	s.meta.Store(&text)
 	return nil

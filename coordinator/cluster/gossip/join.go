@@ -30,7 +30,7 @@ func (g *Gossip) KeepJoining(ctx context.Context, missing func() []string) {
 func (g *Gossip) Join(addrs ...string) {
 	for _, addr := range addrs {
 		if _, err := g.list.Load().Join([]string{addr}); err != nil {
-			g.log.Debug("does not gossip yet", "address", addr, "error", err)
+			g.log.Debug("gossip has not started yet", "address", addr, "error", err)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (n *Node) follow(ctx context.Context) {
 			lastLogged = ""
 		case err.Error() != lastLogged && ctx.Err() == nil:
 			lastLogged = err.Error()
-			n.Log.Info("the stream waits: logs are kept back, shards come from the lake", "reason", err)
+			n.Log.Info("the event stream is unavailable: logs are buffered, and shards are read from the lake", "reason", err)
 		}
 		select {
 		case <-ctx.Done():

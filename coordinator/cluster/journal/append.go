@@ -26,7 +26,7 @@ type submission struct {
 }
 
 // errInvalid makes clients try again.
-var errInvalid = &wire.Error{Code: wire.CodeNoLeader, Message: "this coordinator no longer leads, or reads its journal anew"}
+var errInvalid = &wire.Error{Code: wire.CodeNoLeader, Message: "this coordinator is no longer the leader, or is reloading its journal"}
 
 func (x *index) submit(ctx context.Context, e wire.JournalEntry, what string) (any, error) {
 	s := &submission{entry: e, what: what, caller: access.Of(ctx), done: make(chan result, 1)}
@@ -101,7 +101,7 @@ func (x *index) commit(ctx context.Context, all []*submission) {
 // propose returns the number that the last entry has got.
 func (x *index) propose(ctx context.Context, all []*submission) (last uint64, err error) {
 	if size := x.State.Read().Journal(x.name).TailBytes; size >= mostTailBytes {
-		return 0, &wire.Error{Code: wire.CodeTooMany, Message: fmt.Sprintf("%d MB wait to be written to files: try again, and see the leader's log", size>>20)}
+		return 0, &wire.Error{Code: wire.CodeTooMany, Message: fmt.Sprintf("%d MB of journal entries are waiting to be written to files: try again, and check the leader's log", size>>20)}
 	}
 	c := wire.AppendJournal{Journal: x.name, What: all[0].what}
 	for _, s := range all {

@@ -68,7 +68,7 @@ func (j *Journal[M]) Lead(ctx context.Context) {
 		}
 		if err.Error() != lastLogged {
 			lastLogged = err.Error()
-			j.core.Log.Warn("a journal can't be read; this is tried again", "journal", j.name, "error", err)
+			j.core.Log.Warn("a journal cannot be read; retrying", "journal", j.name, "error", err)
 		}
 		j.publish(nil, &wire.Error{Code: wire.CodeInternal, Message: fmt.Sprintf("read journal %s: %v", j.name, err)})
 		sleep.For(ctx, reloadPause)

@@ -27,7 +27,7 @@ func (x *index) sealRegularly(ctx context.Context) {
 	for ctx.Err() == nil {
 		switch worked, err := x.sealOrMerge(ctx); {
 		case err != nil && ctx.Err() == nil:
-			x.Log.Warn("a journal was not sealed or merged; this is tried again", "journal", x.name, "error", err)
+			x.Log.Warn("a journal could not be sealed or merged; retrying", "journal", x.name, "error", err)
 			sleep.For(ctx, retryPause)
 		case !worked:
 			select {

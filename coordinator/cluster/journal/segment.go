@@ -25,7 +25,7 @@ var (
 	decompressor = sync.OnceValue(func() *zstd.Decoder { d, _ := zstd.NewReader(nil); return d })                                           //nolint:gochecknoglobals // likewise
 )
 
-var errCutOff = errors.New("it is cut off")
+var errCutOff = errors.New("it is truncated")
 
 // rowKind says what a segment has of a key.
 type rowKind byte
@@ -144,7 +144,7 @@ func decodeRows(data []byte) (rows []row, err error) {
 	for len(rest) > 0 && ok {
 		r := row{kind: rowKind(rest[0])}
 		if rest = rest[1:]; r.kind != hasRecord && r.kind != hasSeries && r.kind != isDeletion {
-			return nil, fmt.Errorf("row %d is of the unknown kind %q", len(rows)+1, r.kind)
+			return nil, fmt.Errorf("row %d has the unknown kind %q", len(rows)+1, r.kind)
 		}
 		r.length, r.key, r.record, r.blobs = takeLength(), string(takeField()), takeField(), strings.Fields(string(takeField()))
 		rows = append(rows, r)

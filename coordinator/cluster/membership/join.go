@@ -56,7 +56,7 @@ func (n *Node) maintain(ctx context.Context) {
 		}
 		if err != nil && err.Error() != lastLogged && ctx.Err() == nil {
 			lastLogged = err.Error()
-			n.Log.Log(ctx, logLevelOf(err), "not taken in yet", "error", err)
+			n.Log.Log(ctx, logLevelOf(err), "not admitted to the cluster yet", "error", err)
 		}
 		if err != nil || n.Consensus.Provisional() {
 			wait = joinInterval
@@ -161,7 +161,7 @@ func (n *Node) joinAt(ctx context.Context, addr string) error {
 	}
 	q.Cluster, q.Vote = r.Cluster, true
 	if _, err = n.requestJoin(ctx, addr, q); err == nil {
-		n.Log.Info("votes in the cluster", "index", r.Index)
+		n.Log.Info("became a voter in the cluster", "index", r.Index)
 	}
 	return err
 }

@@ -92,13 +92,13 @@ func (n *Node) Join(ctx context.Context, q wire.JoinRequest) (r wire.JoinReply, 
 	next := consensus.Member{Peer: consensus.Peer{ID: q.ID, Addr: q.Raft}}
 	k := slices.IndexFunc(all, func(c consensus.Member) bool { return c.ID == q.ID })
 	if k < 0 && q.Cluster != "" {
-		return r, n.refusal("coordinator %s was removed from the cluster: "+
-			"to come back, it needs another data_dir; keep the one that it has", q.ID)
+		return r, n.refusal("coordinator %s was removed from the cluster: to rejoin, start "+
+			"it with a new data_dir, and keep the old directory", q.ID)
 	}
 	if k >= 0 {
 		old := all[k]
 		if addr := n.findDuplicate(ctx, q); old.Addr != q.Raft && addr != "" {
-			return r, n.refusal("coordinator %s answers at %s already: choose another id", q.ID, addr)
+			return r, n.refusal("coordinator %s is already running at %s: choose another id", q.ID, addr)
 		}
 		// A voter without a log has also lost its record of votes and could vote twice in a term.
 		// It must catch up before it may vote again.
@@ -114,7 +114,7 @@ func (n *Node) Join(ctx context.Context, q wire.JoinRequest) (r wire.JoinReply, 
 		if err := n.Consensus.Admit(ctx, next); err != nil {
 			return r, err
 		}
-		n.Log.Info("coordinators change", "id", q.ID, "raft", q.Raft, "votes", next.Voter)
+		n.Log.Info("coordinator membership is changing", "id", q.ID, "raft", q.Raft, "votes", next.Voter)
 	}
 	if k < 0 { // there are at least two members now, so the cluster is not provisional
 		if _, err := n.Consensus.Confirm(); err != nil {
@@ -134,20 +134,20 @@ func (n *Node) checkJoinRequest(q wire.JoinRequest) error {
 		return &wire.Error{Code: wire.CodeInvalid, Message: "a coordinator needs an id and addresses"}
 	}
 	if q.Level < v.Level() {
-		return n.refusal("coordinator %s knows feature level %d, the cluster is at %d: use a newer binary",
+		return n.refusal("coordinator %s supports feature level %d, but the cluster is at level %d: use a newer binary",
 			q.ID, q.Level, v.Level())
 	}
 	if q.Cluster != "" && q.Cluster != n.Consensus.Cluster() {
-		return n.refusal("the data folder of coordinator %s is another cluster's: "+
-			"to join this one, it needs another data_dir; keep the one that it has", q.ID)
+		return n.refusal("the data directory of coordinator %s belongs to another cluster: to join "+
+			"this cluster, start it with a new data_dir, and keep the old directory", q.ID)
 	}
 	for _, addr := range []string{q.HTTP, q.Raft, n.HTTPAddr, n.RaftAddr} {
 		if host, _, err := net.SplitHostPort(addr); err == nil && net.ParseIP(host).IsUnspecified() {
-			return n.refusal("others can't reach a coordinator at %s: say in its file where they do (advertise: HOST)", addr)
+			return n.refusal("other nodes cannot reach a coordinator at %s: set advertise: HOST in its configuration file", addr)
 		}
 	}
 	if n.gossip == nil {
-		return n.refusal("coordinator %s keeps to itself (cohort dev): start it with cohort coordinator to have others join",
+		return n.refusal("coordinator %s is a single-node development cluster (cohort dev): start it with \"cohort coordinator\" to let other coordinators join",
 			n.ID)
 	}
 	return nil
@@ -189,10 +189,10 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 	case !found:
 		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no coordinator %q", id)}
 	case id == n.ID:
-		return service.Conflict("coordinator %s leads: end it first, then remove it", id)
+		return service.Conflict("coordinator %s is the leader: stop it first, then remove it", id)
 	case alive <= voters/2:
-		return service.Conflict("without coordinator %s only %d of %d that vote would be alive, "+
-			"too few to agree on anything: bring one back, or add one, first", id, alive, voters)
+		return service.Conflict("removing coordinator %s would leave only %d of %d voters alive, "+
+			"which is not a quorum: first restart or add a coordinator", id, alive, voters)
 	}
 	if err := n.Consensus.Remove(ctx, id); err != nil {
 		return err

@@ -30,7 +30,7 @@ func (n *Node) obtainOlderCertificate(ctx context.Context) {
 	for lastLogged := ""; n.older.Load() == nil && n.Consensus.Provisional(); {
 		if err := n.requestOlderCertificate(ctx); err != nil && err.Error() != lastLogged && ctx.Err() == nil {
 			lastLogged = err.Error()
-			n.Log.Warn("this coordinator has founded a cluster, and gets no certificate of the one that it is to join", "error", err)
+			n.Log.Warn("this coordinator bootstrapped its own cluster and cannot get a certificate from the cluster that it should join", "error", err)
 		}
 		if !sleep.For(ctx, olderInterval) {
 			return

@@ -46,7 +46,7 @@ func openPeers(dir string, keys *atrest.Keyring, log *slog.Logger) *peers {
 		err = json.Unmarshal(text, &p.known)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Warn("where the other coordinators were is lost", "error", err)
+		log.Warn("the saved addresses of the other coordinators are lost", "error", err)
 		p.known = map[string]address{}
 	}
 	return p

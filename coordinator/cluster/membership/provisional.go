@@ -39,14 +39,14 @@ func (n *Node) findOlderCluster(ctx context.Context) bool {
 		}
 		r, err := n.requestJoin(ctx, addr, n.joinRequest(""))
 		if err != nil {
-			n.Log.Warn("an older cluster has this coordinator as a member and can't take it back yet",
+			n.Log.Warn("this coordinator is a member of an older cluster that cannot readmit it yet",
 				"address", addr, "error", err)
 			continue
 		}
 		n.rejoinPlan = &rejoin.Plan{
 			Cluster: r.Cluster, Join: apiAddresses(r.Coordinators, n.ID), From: n.Consensus.Cluster(), Keys: n.Keys,
 		}
-		n.Log.Warn("an older cluster has this coordinator as a member: the one that it founded is set aside",
+		n.Log.Warn("this coordinator is a member of an older cluster; the cluster that it bootstrapped is set aside",
 			"cluster", r.Cluster, "address", addr, "folder", rejoin.Folder)
 		close(n.superseded)
 		return true
@@ -82,7 +82,7 @@ func apiAddresses(all []wire.Coordinator, except string) (addrs []string) {
 // everything that it has acknowledged is in them.
 func (n *Node) SetAside() error {
 	if n.rejoinPlan == nil {
-		return fmt.Errorf("coordinator %s: no older cluster has taken it back", n.ID)
+		return fmt.Errorf("coordinator %s: no older cluster has readmitted it", n.ID)
 	}
 	return n.rejoinPlan.Start(n.DataDir, n.State.Read())
 }
@@ -107,7 +107,7 @@ func (n *Node) Init(context.Context) (wire.InitReply, error) {
 func (n *Node) rejoiningError() error {
 	return &wire.Error{
 		Code:    wire.CodeNoLeader,
-		Message: fmt.Sprintf("coordinator %s goes back to the cluster that has it as a member", n.ID),
+		Message: fmt.Sprintf("coordinator %s is rejoining the cluster of which it is a member", n.ID),
 	}
 }
 
@@ -128,14 +128,14 @@ func (n *Node) checkProvisional(q wire.JoinRequest) error {
 		n.peers.update(map[string]address{q.ID: {HTTP: q.HTTP}}, nil)
 		return &wire.Error{
 			Code:    wire.CodeNoLeader,
-			Message: fmt.Sprintf("coordinator %s has founded another cluster, which is provisional", n.ID),
+			Message: fmt.Sprintf("coordinator %s has bootstrapped a separate, provisional cluster", n.ID),
 		}
 	}
 	if q.Cluster == "" && n.Consensus.Claimed() {
 		return &wire.Error{
 			Code: wire.CodeNoLeader,
-			Message: fmt.Sprintf("coordinator %s is a member of an older cluster: bring enough of its coordinators back, "+
-				"or go on without it with \"cohort operator init\"", n.ID),
+			Message: fmt.Sprintf("coordinator %s is a member of an older cluster: restart a quorum of that cluster's "+
+				"coordinators, or continue without that cluster with \"cohort operator init\"", n.ID),
 		}
 	}
 	return nil
@@ -163,7 +163,7 @@ func (n *Node) updateMeta() {
 		return
 	}
 	if err := n.gossip.Update(meta); err != nil {
-		n.Log.Info("the others do not know yet how this coordinator is", "error", err)
+		n.Log.Info("this coordinator's status has not reached the other coordinators yet", "error", err)
 		return
 	}
 	n.meta = meta

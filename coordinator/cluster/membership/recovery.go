@@ -79,8 +79,8 @@ func PlanRecovery(ctx context.Context, dir, id string, keys *atrest.Keyring, log
 	slices.Sort(r.Lost)
 	slices.Sort(alive)
 	if len(alive) > 0 && 2*(len(alive)+1) > voters {
-		return nil, service.Conflict("%s answers: with %s that is a majority of %d coordinators. "+
-			"Start %s as it is; what they acknowledged is safe", strings.Join(alive, " and "), id, voters, id)
+		return nil, service.Conflict("recovery is not needed: %s and %s form a quorum of the %d coordinators. "+
+			"Start %s normally; all acknowledged writes are safe", strings.Join(alive, " and "), id, voters, id)
 	}
 	blobs, err := lake.OpenFolder(filepath.Join(dir, "blobs"))
 	if err != nil {
@@ -104,12 +104,12 @@ func ownerOf(members []consensus.Member, others map[string]address, id string) (
 	case id != "" && !slices.Contains(ids, id):
 		return "", &wire.Error{
 			Code:    wire.CodeNotFound,
-			Message: fmt.Sprintf("no coordinator %q in this folder's cluster: it has %s", id, strings.Join(ids, ", ")),
+			Message: fmt.Sprintf("this directory's cluster has no coordinator %q; its coordinators are %s", id, strings.Join(ids, ", ")),
 		}
 	case id == "" && len(unknown) != 1:
 		return "", &wire.Error{
 			Code: wire.CodeInvalid,
-			Message: fmt.Sprintf("the folder does not tell which of %s it belongs to: name it with --id",
+			Message: fmt.Sprintf("cannot tell which of %s the directory belongs to: specify the coordinator with --id",
 				strings.Join(ids, ", ")),
 		}
 	}

@@ -22,14 +22,14 @@ const (
 func (n *Node) finishRejoining(ctx context.Context, p *rejoin.Plan) {
 	writes, path, err := p.Writes()
 	if err != nil {
-		n.Log.Warn("the writes to the provisional cluster can't be listed", "error", err)
+		n.Log.Warn("the writes to the provisional cluster cannot be listed", "error", err)
 	}
 	for _, w := range writes {
-		n.Log.Warn("a write to the provisional cluster is not in this one: do it again if it is wanted",
+		n.Log.Warn("a write to the provisional cluster is missing from this cluster; repeat it if it is still needed",
 			"kind", w.Kind, "name", w.Name, "list", path)
 	}
 	count := 0
-	sent := n.retry(ctx, "attempts of the provisional cluster wait to be sent again", func() (err error) {
+	sent := n.retry(ctx, "attempts from the provisional cluster are waiting to be resent", func() (err error) {
 		count, err = p.SendAttempts(ctx, n.Cluster(), func(student string, all []wire.Attempt) error {
 			return n.resendAttempts(ctx, student, all)
 		})
@@ -38,8 +38,8 @@ func (n *Node) finishRejoining(ctx context.Context, p *rejoin.Plan) {
 	if !sent {
 		return
 	}
-	n.Log.Info("attempts of the provisional cluster are in this one", "attempts", count)
-	n.retry(ctx, "the plan to rejoin is not over", func() error {
+	n.Log.Info("attempts from the provisional cluster were resent", "attempts", count)
+	n.retry(ctx, "rejoining is not finished", func() error {
 		if !n.ownMember().Voter {
 			return errNoVote
 		}
@@ -47,7 +47,7 @@ func (n *Node) finishRejoining(ctx context.Context, p *rejoin.Plan) {
 	})
 }
 
-var errNoVote = errors.New("this coordinator does not vote yet")
+var errNoVote = errors.New("this coordinator is not a voter yet")
 
 // retry calls do until it succeeds, and logs message with the error whenever the error changes. It
 // returns false if ctx ends before that.
@@ -75,7 +75,7 @@ func (n *Node) retry(ctx context.Context, message string, do func() error) bool 
 // id meanwhile, remains only in the folder of the provisional cluster.
 func (n *Node) resendAttempts(ctx context.Context, student string, all []wire.Attempt) error {
 	var refused *wire.Error
-	n.retry(ctx, "an attempt of the provisional cluster waits to be sent again", func() error {
+	n.retry(ctx, "an attempt from the provisional cluster is waiting to be resent", func() error {
 		err := n.sendAttempts(ctx, student, all)
 		if e, ok := errors.AsType[*wire.Error](err); ok && (e.Code == wire.CodeConflict || e.Code == wire.CodeInvalid) {
 			refused = e
@@ -87,7 +87,7 @@ func (n *Node) resendAttempts(ctx context.Context, student string, all []wire.At
 		return ctx.Err()
 	}
 	if len(all) == 1 {
-		n.Log.Warn("an attempt of the provisional cluster is refused, and stays set aside",
+		n.Log.Warn("an attempt from the provisional cluster was rejected and remains set aside",
 			"id", all[0].ID, "reason", refused)
 		return nil
 	}

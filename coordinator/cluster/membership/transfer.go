@@ -33,17 +33,17 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) (leader string
 	case to == n.ID:
 		return to, nil
 	case to != "" && !slices.Contains(voters, to):
-		return "", &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no coordinator %q votes", to)}
+		return "", &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("coordinator %q is not a voter", to)}
 	case to != "":
 		voters = []string{to}
 	}
 	voters = slices.DeleteFunc(voters, func(id string) bool { return id == n.ID })
 	if len(voters) == 0 {
-		return "", service.Conflict("coordinator %s is the only one that votes", n.ID)
+		return "", service.Conflict("coordinator %s is the only voter", n.ID)
 	}
 	next := n.awaitSuccessor(ctx, voters)
 	if next == "" {
-		return "", service.Conflict("no other coordinator has caught up within %v: %s leads on", transferTimeout, n.ID)
+		return "", service.Conflict("no other coordinator caught up within %v: %s remains the leader", transferTimeout, n.ID)
 	}
 	if err := n.Consensus.TransferLeadership(ctx, next); err != nil {
 		return "", err
@@ -76,7 +76,7 @@ func (n *Node) awaitSuccessor(ctx context.Context, voters []string) string {
 func (n *Node) PrepareStop(ctx context.Context) {
 	if voters, err := n.Consensus.Voters(); err == nil && len(voters) > 1 && n.Consensus.IsLeader() {
 		if _, err := n.TransferLeadership(ctx, ""); err != nil {
-			n.Log.Warn("the leadership was not transferred: the others elect a leader when this one has ended", "error", err)
+			n.Log.Warn("leadership was not transferred; the other coordinators will elect a leader after this one stops", "error", err)
 		}
 	}
 	if err := n.Consensus.SaveIfDue(); err != nil {

@@ -27,7 +27,7 @@ func EraseAttempts(dir string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("remove what was set aside: %w", err)
+		return fmt.Errorf("remove the data that was set aside: %w", err)
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func Resume(dir string) (*Plan, error) {
 		return nil, nil //nolint:nilnil // a missing plan is no error
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read plan to rejoin: %w", err)
+		return nil, fmt.Errorf("read rejoin plan: %w", err)
 	}
 	p := &Plan{dir: dir}
 	if err := json.Unmarshal(text, p); err != nil {
@@ -104,7 +104,7 @@ func Resume(dir string) (*Plan, error) {
 // attempts and the coordinator is a voter there.
 func (p *Plan) Finish() error {
 	if err := os.Rename(filepath.Join(p.dir, planFile), filepath.Join(p.asideFolder(), planFile)); err != nil {
-		return fmt.Errorf("end plan to rejoin: %w", err)
+		return fmt.Errorf("finish rejoin plan: %w", err)
 	}
 	return durable.SyncFolder(p.dir)
 }

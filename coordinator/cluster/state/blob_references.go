@@ -45,12 +45,12 @@ func (v *View) References() (all []Reference) {
 		add(m.Manifest, "manifest of model %s@%d", m.Model, m.Version)
 	}
 	for q := range eachRecord[wire.QuestionSums](v, tableQuestions, "id") {
-		add(q.Blob, "what model %s@%d has learnt of questions", q.Model, q.Version)
+		add(q.Blob, "online item statistics of model %s@%d", q.Model, q.Version)
 		add(q.Counts, "live answers of model %s@%d", q.Model, q.Version)
 	}
 	all = append(all, v.Checkpoints()...)
 	for _, d := range v.Datasets(nil) {
-		add(d.ID, "data set %s (%s)", d.ID, d.Name)
+		add(d.ID, "dataset %s (%s)", d.ID, d.Name)
 	}
 	for s := range eachRecord[wire.Stage](v, tableStages, "id") {
 		for _, name := range slices.Sorted(maps.Keys(s.Outputs)) {

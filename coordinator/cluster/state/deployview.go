@@ -83,7 +83,7 @@ func unreadyReason(v *View, w *Watch, job string, tasks []*wire.Task) string {
 		case k.Reason != "":
 			return k.Reason
 		case k.Status == wire.Running:
-			return "replica " + k.ID + " loads the model on " + k.Node
+			return "replica " + k.ID + " is loading the model on " + k.Node
 		default:
 			if s, ok := v.Stage(w, job, ServeStage); ok {
 				return s.Reason

@@ -64,7 +64,7 @@ func TestAStageSaysThatNoWorkerRunsItsVersion(t *testing.T) {
 		j, _ := v.Job(nil, "j")
 		return state.JobView(v, nil, j, 10)
 	}
-	const free, upgrade = "waits for a worker with free cores", "waits for a worker that runs version 2 of extract stages: upgrade the workers"
+	const free, upgrade = "waits for a worker with free cores", "waits for a worker that supports version 2 of extract stages: upgrade the workers"
 	check := func(when, want string) {
 		t.Helper()
 		if j, waiting := view(), l.s.Read().Waiting("j"); j.Stages[0].Reason != want || j.Reason != "stage s "+want || waiting[0].Reason != want {

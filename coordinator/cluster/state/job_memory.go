@@ -96,7 +96,7 @@ func (v *View) tooLarge(w *Watch, s *wire.Stage) string {
 	if largest == nil {
 		return ""
 	}
-	return fmt.Sprintf("needs about %s of memory, the largest worker %s has %s: start a larger one, and the job goes on",
+	return fmt.Sprintf("needs about %s of memory, but the largest worker, %s, has %s: start a larger worker and the job will continue",
 		formatMemory(need), largest.ID, formatMemory(largest.Resources.MemoryMB))
 }
 

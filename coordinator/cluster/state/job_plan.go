@@ -56,14 +56,14 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 	_, keyed := r.resolve(s)
 	switch {
 	case s.Fresh:
-		return wire.ActionRun, "everything is to be run"
+		return wire.ActionRun, "a fresh run was requested"
 	case s.Version == 0:
 		return wire.ActionRun, whyNotKept(s.Kind)
 	case readsSource(s):
 		if h := r.latestResult(s.Line); h != nil && s.Line != "" {
-			return wire.ActionAsk, "asks the source for what is new since " + h.Job + "/" + h.Stage
+			return wire.ActionAsk, "reads what the source has added since " + h.Job + "/" + h.Stage
 		}
-		return wire.ActionRun, "reads all that the source has"
+		return wire.ActionRun, "reads the whole source"
 	}
 	if s.Fan {
 		return p.planFan(s)
@@ -79,11 +79,11 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 func whyNotKept(kind stagekind.Kind) string {
 	switch {
 	case kind == stagekind.Exec:
-		return "a command without inputs or outputs runs each time"
+		return "a command without inputs or outputs always runs"
 	case stagekind.Of(kind).Reusable:
-		return "results of a stage of kind " + string(kind) + " are kept by pipelines alone"
+		return "results of a stage of kind " + string(kind) + " are cached only by pipelines"
 	}
-	return "results of a stage of kind " + string(kind) + " are not kept"
+	return "results of a stage of kind " + string(kind) + " are not cached"
 }
 
 // whyRun returns what has changed since the last stage of that name in a job of the same name.
@@ -95,7 +95,7 @@ func (p *planner) whyRun(s *wire.Stage, inputs map[string]string) string {
 	case old.Status != wire.Done:
 		return fmt.Sprintf("is %s in %s", old.Status, old.Job)
 	case old.Version != s.Version:
-		return fmt.Sprintf("stages of kind %s have become version %d, in %s it was %d", s.Kind, s.Version, old.Job, old.Version)
+		return fmt.Sprintf("stages of kind %s are now at version %d; %s used version %d", s.Kind, s.Version, old.Job, old.Version)
 	}
 	var changed []string
 	for _, name := range slices.Sorted(maps.Keys(inputs)) {
@@ -130,7 +130,7 @@ func (p *planner) planFan(s *wire.Stage) (wire.Action, string) {
 			continue
 		}
 		if part, found := p.findUnusablePart(j.ID, s.Name); found {
-			return wire.ActionRun, fmt.Sprintf("%s left no result in %s that can be taken, and runs again", part, j.ID)
+			return wire.ActionRun, fmt.Sprintf("%s left no reusable result in %s and will run again", part, j.ID)
 		}
 		p.outputs[s.Name] = old.Outputs
 		return wire.ActionReuse, "unchanged since " + j.ID + "/" + s.Name

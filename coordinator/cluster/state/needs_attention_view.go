@@ -84,7 +84,7 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 		a.Kind = wire.NotPromoted
 		_, a.Reason = wire.FailedGates(e.Gates)
 	case e.Baseline != m.Production:
-		a.Kind, a.Reason = wire.NotPromoted, "it was compared with "+orNone(e.Baseline)+", but in production is "+orNone(m.Production)
+		a.Kind, a.Reason = wire.NotPromoted, "it was compared with "+orNone(e.Baseline)+", but production now has "+orNone(m.Production)
 	}
 	return a, true
 }

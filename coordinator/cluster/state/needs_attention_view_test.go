@@ -65,7 +65,7 @@ func TestTheNewestVersionWantsAPersonUntilItIsInProduction(t *testing.T) {
 	l.version("j3", "w3", asIs)
 	l.version("j4", "w4", asIs)
 	l.must(wire.CmdPromote, to(3, wire.Production))
-	l.wants("not_promoted j4: it was compared with version 1, but in production is version 3")
+	l.wants("not_promoted j4: it was compared with version 1, but production now has version 3")
 }
 
 func TestTrafficThatTheLeaderTookBackWantsAPerson(t *testing.T) {

@@ -119,7 +119,7 @@ func TestAPlanSaysWhyAStageRuns(t *testing.T) {
 		why = append(why, p.Why)
 	}
 	want := []string{
-		"stages of kind extract have become version 2, in j it was 1", "stage extract runs before it", "stage validate runs before it",
+		"stages of kind extract are now at version 2; j used version 1", "stage extract runs before it", "stage validate runs before it",
 	}
 	if d := cmp.Diff(want, why); d != "" {
 		t.Error(d)

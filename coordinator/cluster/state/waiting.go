@@ -27,7 +27,7 @@ func (v *View) withWaitReason(w *Watch, s *wire.Stage) *wire.Stage {
 	explained := *s
 	if v.noWorkerRuns(s) {
 		v.Nodes(w) // watched, since a worker that joins may change the reason
-		explained.Reason = fmt.Sprintf("waits for a worker that runs version %d of %s stages: upgrade the workers", s.CodeVersion(), s.Kind)
+		explained.Reason = fmt.Sprintf("waits for a worker that supports version %d of %s stages: upgrade the workers", s.CodeVersion(), s.Kind)
 		return &explained
 	}
 	if explained.Reason = v.lacksCapableGPU(w, s); explained.Reason != "" {

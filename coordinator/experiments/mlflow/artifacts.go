@@ -93,12 +93,12 @@ func (s *server) downloadArtifact(w http.ResponseWriter, r *http.Request) error 
 		return err
 	}
 	if f == nil {
-		return notFound("no artifact is at %.200q", at)
+		return notFound("artifact %.200q does not exist", at)
 	}
 	content := &checkedContent{SectionReader: io.NewSectionReader(artifact.NewReader(r.Context(), s.Blobs, f.Parts), 0, artifact.Size(f.Parts))}
 	if serveFile(w, r, at, content); content.failure != nil {
 		if r.Context().Err() == nil {
-			s.Log.Warn("an artifact was not read to its end", "error", content.failure)
+			s.Log.Warn("an artifact was not read completely", "error", content.failure)
 		}
 		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
 	}
@@ -149,7 +149,7 @@ func (s *server) checkWritable(at string) (string, error) {
 	case at == "":
 		return "", missingField("path")
 	case version != nil || isModelFolder(v, parts):
-		return "", service.Invalid("%q is among the files of a version from a pipeline, which cohort makes itself", at)
+		return "", service.Invalid("%q belongs to a version that a pipeline registered; cohort generates those files, so they are read-only", at)
 	case len(parts) > 1 && parts[0] == tracking.DefaultExperiment && findTraining(v, parts[1]) != nil:
 		return "", refuseTraining(parts[1])
 	}
@@ -190,7 +190,7 @@ func (s *server) uploadArtifact(w http.ResponseWriter, r *http.Request) error {
 func (s *server) checkParts(ctx context.Context, parts []artifact.Part) error {
 	for k, p := range parts {
 		if has, err := s.Blobs.Has(ctx, p.Hash); err != nil || !has {
-			return cmp.Or(err, service.Invalid("part %d of the file is not stored, or no longer: upload it again", k+1))
+			return cmp.Or(err, service.Invalid("part %d of the file was not uploaded or has expired: upload it again", k+1))
 		}
 	}
 	return nil

@@ -22,7 +22,7 @@ func TestArtifactsAreFilesInFolders(t *testing.T) {
 		{"PUT" + files + "/DIR/x/y/z", "gone", "200 {}"},
 		{"DELETE" + files + "/DIR/x/y", "", "200 {}"},
 		{"DELETE" + files + "/", "", "400 'path'"},
-		{"PUT" + files + "/DIR/a", "x", "400 is a folder"},
+		{"PUT" + files + "/DIR/a", "x", "400 is a directory"},
 		{"PUT" + files + "/DIR/a/b/c.html/d", "x", "400 is a file"},
 		{"PUT" + files + "/DIR/%2E%2E/a", "x", "400 Invalid path"},
 		{"PUT" + files + "/DIR/%FF", "x", "400 Invalid path"},
@@ -33,7 +33,7 @@ func TestArtifactsAreFilesInFolders(t *testing.T) {
 		{"GET artifacts/list?run_id=RUN&path=a", "", `200 [{"path":"a/b","is_dir":true},{"path":"a/empty %?.txt","is_dir":false,"file_size":0}],"root_uri":"mlflow-artifacts:/DIR"`},
 		{"GET" + files + "/DIR/a/b/c.html", "", "200 <script>"},
 		{"GET" + files + "/DIR/a/empty%20%25%3F.txt", "", "200"},
-		{"GET" + files + "/DIR/x/y/z", "", "404 no artifact"},
+		{"GET" + files + "/DIR/x/y/z", "", "404 does not exist"},
 		{"GET /get-artifact?run_id=RUN&path=a/empty%20%25%3F.txt", "", "302 /DIR/a/empty%20%25%3F.txt"},
 		{"GET /get-artifact?run_id=RUN&path=../x", "", "400 Invalid path"},
 	}, names...)
@@ -60,7 +60,7 @@ func TestAnUploadInPartsOutlivesItsLeader(t *testing.T) {
 		{mpu + "create/dir", `{"path": "big", "num_parts": 0}`, "400 'num_parts'"},
 		{mpu + "complete/dir", complete(second), "400 part 1 is missing"},
 		{mpu + "complete/dir", complete(`{"part_number": 1, "etag": "x"}`), "400 its etag"},
-		{mpu + "complete/dir", complete(`{"part_number": 1, "etag": "` + strings.Repeat("0", 64) + `-1"}`), "400 is not stored"},
+		{mpu + "complete/dir", complete(`{"part_number": 1, "etag": "` + strings.Repeat("0", 64) + `-1"}`), "400 was not uploaded"},
 		{mpu + "complete/dir", complete(second, first), "200 {}"},
 		{mpu + "abort/dir", `{"path": "big"}`, "200 {}"},
 	})

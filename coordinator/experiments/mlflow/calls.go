@@ -123,7 +123,7 @@ func forOperators(h handler) handler {
 
 func checkOperator(ctx context.Context) error {
 	if id := access.Of(ctx); id.Role != wire.AccessOperator && id.Role != wire.AccessAdmin {
-		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " may not do this: it takes the role admin or operator"}
+		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " is not allowed to do this: it requires the role admin or operator"}
 	}
 	return nil
 }
@@ -175,7 +175,7 @@ func commitChange[T any](ctx context.Context, s *server, c tracking.Change, what
 	}
 	record, ok := result.(T)
 	if !ok {
-		return record, fmt.Errorf("a change has the result %T", result)
+		return record, fmt.Errorf("a change returned the unexpected type %T", result)
 	}
 	return record, nil
 }
@@ -199,6 +199,6 @@ func getServerInfo(*request) (any, error) {
 func refuseCall(http.ResponseWriter, *http.Request) error {
 	return &wire.Error{
 		Code:    wire.CodeMethod,
-		Message: `cohort keeps MLflow's experiments, runs, artifacts and models, but no traces, prompts, scorers, gateways or the like: see "cohort docs mlflow"`,
+		Message: `cohort supports MLflow's experiments, runs, artifacts and models, but not traces, prompts, scorers, gateways or similar features: see "cohort docs mlflow"`,
 	}
 }

@@ -55,7 +55,7 @@ func isPlainPath(name string) bool {
 // checkKey checks the key of a metric, a parameter or a tag.
 func checkKey(field, key string) error {
 	if key != "" && (!keyForm.MatchString(key) || !isPlainPath(key)) {
-		return service.Invalid("Invalid value %.300q for parameter '%s' supplied: want letters, digits, spaces and _-.:/, as in a plain relative path", key, field)
+		return service.Invalid("Invalid value %.300q for parameter '%s' supplied: it must be a plain relative path of letters, digits, spaces and _-.:/", key, field)
 	}
 	return checkID(field, key)
 }
@@ -67,7 +67,7 @@ func checkPair(prefix string, p tracking.Pair, longestValue int) error {
 
 func checkPairs(field string, all tracking.Pairs, longestValue int) error {
 	if len(all) > mostPairs {
-		return service.Invalid("%s has %d entries, more than %d: split them among several requests", field, len(all), mostPairs)
+		return service.Invalid("%s has %d entries, but the maximum is %d: split them among several requests", field, len(all), mostPairs)
 	}
 	for k, p := range all {
 		if err := checkPair(fmt.Sprintf("%s[%d].", field, k), p, longestValue); err != nil {

@@ -35,7 +35,7 @@ func (s *server) handleLink(field string, locate func(*request) (string, error))
 func pathOnServer(location string) (string, error) {
 	root, ours := tracking.PathOf(location)
 	if !ours {
-		return "", service.Invalid("these artifacts are at %s, and not on this server", location)
+		return "", service.Invalid("these artifacts are stored at %s, not on this server", location)
 	}
 	return root, nil
 }

@@ -36,7 +36,7 @@ func (q *modelChange) check() error {
 
 func (s *server) createLoggedModel(ctx context.Context, q *modelChange) (any, error) {
 	if strings.ContainsAny(q.Name, `/:.%"'`) {
-		return nil, service.Invalid(`Invalid model name %.300q: it has none of / : . %% " '`, q.Name)
+		return nil, service.Invalid(`Invalid model name %.300q: it must not contain any of / : . %% " '`, q.Name)
 	}
 	err := cmp.Or(checkID("experiment_id", q.Experiment), checkCharacters("name", q.Name, longestName), checkCharacters("model_type", q.Type, longestName),
 		checkCharacters("source_run_id", q.Run, longestKey), q.check())
@@ -60,7 +60,7 @@ func (s *server) editLoggedModel(ctx context.Context, q *modelChange, c tracking
 
 func (s *server) finalizeLoggedModel(ctx context.Context, q *modelChange) (any, error) {
 	if loggedModelStatuses[q.Status] == "" {
-		return nil, service.Invalid("Invalid value %.40q for parameter 'status' supplied: want LOGGED_MODEL_READY or LOGGED_MODEL_UPLOAD_FAILED", q.Status)
+		return nil, service.Invalid("Invalid value %.40q for parameter 'status' supplied: it must be LOGGED_MODEL_READY or LOGGED_MODEL_UPLOAD_FAILED", q.Status)
 	}
 	return s.editLoggedModel(ctx, q, tracking.EditModel{Status: loggedModelStatuses[q.Status]}, "")
 }

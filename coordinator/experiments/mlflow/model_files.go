@@ -110,7 +110,7 @@ func (s *server) downloadModelFile(w http.ResponseWriter, r *http.Request, versi
 // export writes a version as ONNX.
 func (s *server) export(ctx context.Context, w io.Writer, v *wire.ModelVersion) error {
 	if !v.HasWeights() {
-		return service.Conflict("version %d of model %s has no weights any more: it had learned from students who are forgotten", v.Version, v.Model)
+		return service.Conflict("the weights of version %d of model %s were deleted because it was trained on erased students", v.Version, v.Model)
 	}
 	select {
 	case s.exporting <- struct{}{}:
@@ -128,7 +128,7 @@ func (s *server) export(ctx context.Context, w io.Writer, v *wire.ModelVersion) 
 	}
 	about := map[string]string{"model": v.Model, "version": strconv.Itoa(v.Version), "weights_sha256": v.WeightsHash, "window": strconv.Itoa(manifest.Window)}
 	if err := onnx.WriteModel(w, p, m, manifest.Window, about); err != nil {
-		return service.Invalid("version %d of model %s can't be exported: %v", v.Version, v.Model, err)
+		return service.Invalid("version %d of model %s cannot be exported: %v", v.Version, v.Model, err)
 	}
 	return nil
 }

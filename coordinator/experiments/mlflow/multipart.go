@@ -57,7 +57,7 @@ func (s *server) createUpload(_ context.Context, q *multipart) (any, error) {
 		return nil, cmp.Or(checkGiven("path", q.Name), err)
 	}
 	if q.Count < 1 || q.Count > mostParts {
-		return nil, service.Invalid("Invalid value %d for parameter 'num_parts' supplied: want 1 to %d", q.Count, mostParts)
+		return nil, service.Invalid("Invalid value %d for parameter 'num_parts' supplied: it must be between 1 and %d", q.Count, mostParts)
 	}
 	headers, credentials := map[string]string{}, make([]map[string]any, q.Count)
 	if q.authorization != "" {
@@ -105,7 +105,7 @@ func (s *server) completeUpload(ctx context.Context, q *multipart) (any, error) 
 	for k, uploaded := range q.Parts {
 		parts, ok := parseETag(uploaded.ETag)
 		if !ok || uploaded.Number != integer(k+1) {
-			return nil, service.Invalid("part %d is missing, or its etag is not the one that its upload was answered with", k+1)
+			return nil, service.Invalid("part %d is missing, or its etag differs from the one that its upload returned", k+1)
 		}
 		file.Parts = append(file.Parts, parts...)
 	}

@@ -33,7 +33,7 @@ func parseViewType(name string) (isAsked func(deleted int64) bool, err error) {
 // searchPage returns the page that a search asks for, and the token of the next one. all is in the order of equal records.
 func searchPage[R search.Record](q *request, schema search.Schema, all []R) (page []R, next string, err error) {
 	if len(q.OrderBy) > mostOrders || len(q.Filter) > longestFilter {
-		return nil, "", service.Invalid("a search has at most %d clauses in order_by, and %d bytes in filter", mostOrders, longestFilter)
+		return nil, "", service.Invalid("a search may have at most %d clauses in order_by and %d bytes in filter", mostOrders, longestFilter)
 	}
 	filter, badFilter := schema.ParseFilter(q.Filter)
 	order, badOrder := schema.ParseOrder(q.OrderBy...)
@@ -49,11 +49,11 @@ func searchPage[R search.Record](q *request, schema search.Schema, all []R) (pag
 func parsePage(q *request, usual int) (first, size int, err error) {
 	if size = usual; q.MaxResults != "" {
 		if size, err = strconv.Atoi(string(q.MaxResults)); err != nil || size < 1 || size > largestPage {
-			return 0, 0, service.Invalid("Invalid value %.40s for parameter 'max_results' supplied: want 1 to %d", q.MaxResults, largestPage)
+			return 0, 0, service.Invalid("Invalid value %.40s for parameter 'max_results' supplied: it must be between 1 and %d", q.MaxResults, largestPage)
 		}
 	}
 	if first, err = strconv.Atoi(cmp.Or(q.PageToken, "0")); err != nil || first < 0 {
-		return 0, 0, service.Invalid("page_token %.40q is not the next_page_token of an answer", q.PageToken)
+		return 0, 0, service.Invalid("page_token %.40q is invalid: pass the next_page_token of the previous response", q.PageToken)
 	}
 	return first, size, nil
 }

@@ -28,7 +28,7 @@ const (
 func (s *Service) purgeRegularly(ctx context.Context) {
 	for sleep.For(ctx, purgeEvery) {
 		if err := s.PurgeDeleted(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("deleted runs were not removed; this is tried again", "error", err)
+			s.Log.Warn("deleted runs could not be removed; retrying", "error", err)
 		}
 	}
 }
@@ -54,7 +54,7 @@ func (s *server) checkErased() error {
 		return nil
 	}
 	return cmp.Or(journal.CheckNotWaiting(v),
-		service.Conflict("the journal was restored, and the runs of students who were erased meanwhile are being removed: try again shortly"))
+		service.Conflict("the journal was restored, and the runs of students who were erased in the meantime are being removed: try again shortly"))
 }
 
 // purge commits a purge if it finds anything, and has the journal forget what is gone.

@@ -117,11 +117,11 @@ func TestRunsGoWithTheDataSetsThatTheyHaveLogged(t *testing.T) {
 			t.Errorf("%s is kept: %t", text, !stays)
 		}
 	}
-	c.expectForEver([][3]string{{"POST runs/log-inputs", `{"run_id": "RUN", "datasets": [{"dataset": ` + digest + `}]}`, "400 who is forgotten since"}}, other...)
+	c.expectForEver([][3]string{{"POST runs/log-inputs", `{"run_id": "RUN", "datasets": [{"dataset": ` + digest + `}]}`, "400 has since been erased"}}, other...)
 
 	c.expectForEver([][3]string{
-		{"PUT" + files + "/0/RUN/artifacts/late", "x", "404 who is forgotten"},
-		{"POST logged-models", `{"experiment_id": "0", "source_run_id": "RUN"}`, "404 who is forgotten"},
+		{"PUT" + files + "/0/RUN/artifacts/late", "x", "404 an erased student"},
+		{"POST logged-models", `{"experiment_id": "0", "source_run_id": "RUN"}`, "404 an erased student"},
 	}, registered...)
 
 	learned := "{mlflow-artifacts:/0/models/" + registered[3] + "/artifacts 1 14 true}"

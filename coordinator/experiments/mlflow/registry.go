@@ -129,7 +129,7 @@ func versionTags(v *state.View, record *wire.ModelVersion) tracking.Pairs {
 	}
 	tags["cohort.weights_sha256"] = record.WeightsHash
 	if !record.HasWeights() {
-		tags["cohort.erased"] = "its weights had learned from students who are forgotten"
+		tags["cohort.erased"] = "it was trained on erased students, so its weights were deleted"
 	}
 	if e, ok := v.Evaluation(nil, record.Evaluation); ok {
 		_, failed := wire.FailedGates(e.Gates)

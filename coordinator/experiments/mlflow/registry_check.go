@@ -32,7 +32,7 @@ func checkModelName(field, name string) error {
 	case strings.TrimSpace(name) == "":
 		return missingField(field)
 	case strings.ContainsAny(name, "/:") || strings.ContainsFunc(name, unicode.IsControl) || !isPlainPath(name):
-		return service.Invalid("Invalid model name %.300q: it has no '/', ':' or control character, is not '.', and does not begin with '..'", name)
+		return service.Invalid("Invalid model name %.300q: it must not contain '/', ':' or control characters, equal '.', or begin with '..'", name)
 	}
 	return checkCharacters(field, name, longestModelName)
 }
@@ -42,7 +42,7 @@ func checkAliasForm(alias string) error {
 	case alias == "":
 		return missingField("alias")
 	case !aliasForm.MatchString(alias):
-		return service.Invalid("Invalid alias name %.300q: want letters, digits, '_' and '-'", alias)
+		return service.Invalid("Invalid alias name %.300q: use only letters, digits, '_' and '-'", alias)
 	}
 	return checkCharacters("alias", alias, longestAlias)
 }
@@ -56,14 +56,14 @@ func checkNewAlias(alias string) error {
 
 func checkRegistryKey(key string) error {
 	if strings.HasPrefix(key, ownTags) {
-		return service.Invalid("tag %.300q is read-only: cohort sets those that begin with %q", key, ownTags)
+		return service.Invalid("tag %.300q is read-only: tags that begin with %q are set by cohort", key, ownTags)
 	}
 	return checkKey("key", key)
 }
 
 func checkRegistryTag(key, value string) error {
 	if key == search.PromptTag && strings.EqualFold(value, "true") {
-		return &wire.Error{Code: wire.CodeMethod, Message: "cohort's registry keeps models, not prompts"}
+		return &wire.Error{Code: wire.CodeMethod, Message: "cohort's registry stores models, not prompts"}
 	}
 	if err := checkRegistryKey(key); err != nil {
 		return err

@@ -115,7 +115,7 @@ func (s *server) transitionStage(q *request, v *modelVersion) (any, error) {
 		return nil, err
 	}
 	if q.ArchiveExisting && stage != wire.Staging && stage != wire.Production {
-		return nil, service.Invalid("archive_existing_versions is for Staging and Production: '%s' is not an Active stage", q.Stage)
+		return nil, service.Invalid("archive_existing_versions applies only to Staging and Production: '%s' is not an Active stage", q.Stage)
 	}
 	if stage == wire.Production {
 		if err := service.CheckServable(q.http.Context(), s.Blobs, v.record, "promoted to production"); err != nil {
@@ -137,7 +137,7 @@ func (s *server) setAlias(q *request, v *modelVersion) (any, error) {
 		return nil, err
 	}
 	if m, ok := q.view.Model(nil, q.Name); ok && isGatedAlias(m, q.Alias) {
-		return nil, service.Invalid("in model %s the alias %s follows the pipeline's version in that stage: move one there, through its gates", q.Name, q.Alias)
+		return nil, service.Invalid("in model %s, the alias %s always points to the pipeline version in that stage: promote a version to the stage instead, which checks its gates", q.Name, q.Alias)
 	}
 	c := wire.SetModel{Model: q.Name, Version: v.Version, Alias: q.Alias, AnyAlias: wire.CheckAlias(q.Alias) != nil}
 	return struct{}{}, s.commit(q, wire.CmdSetModel, c)

@@ -116,7 +116,7 @@ func searchModels(q *request) (any, error) {
 	}
 	q.MaxResults = cmp.Or(q.MaxResults, usualModelsPage)
 	if size, err := q.MaxResults.Int64(); err != nil || size < 1 || size > largestModelsPage {
-		return nil, service.Invalid("Invalid value %s for parameter 'max_results' supplied: want 1 to %d", q.MaxResults, largestModelsPage)
+		return nil, service.Invalid("Invalid value %s for parameter 'max_results' supplied: it must be between 1 and %d", q.MaxResults, largestModelsPage)
 	}
 	var all []*registeredModel
 	for _, m := range q.view.Models(nil) {

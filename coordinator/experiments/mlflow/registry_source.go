@@ -79,7 +79,7 @@ func (s *server) resolveSource(q *request) (e wire.External, err error) {
 		}
 	}
 	if source.isLocal() && !source.isWithin(parseAddress(folder)) && !s.isInRun(q, source) {
-		return e, invalidSource(e.Source, "To use a local path as a model version source, name the run or the logged model among whose files it is")
+		return e, invalidSource(e.Source, "To use a local path as a model version source, specify the run or the logged model that contains it")
 	}
 	if e.Original, err = findOriginal(q.view, cmp.Or(e.Location, e.Source)); err != nil {
 		return e, err
@@ -130,14 +130,14 @@ func resolveModelsSource(v *state.View, e *wire.External) error {
 	ref, ok := strings.CutPrefix(strings.TrimRight(ref, "/"), "/")
 	name, which, hasSlash := strings.Cut(ref, "/")
 	if !ok || name == "" || strings.Contains(which, "/") {
-		return invalidSource(e.Source, "Want models:/ID, models:/NAME/VERSION, models:/NAME/STAGE or models:/NAME@ALIAS")
+		return invalidSource(e.Source, "Use models:/ID, models:/NAME/VERSION, models:/NAME/STAGE or models:/NAME@ALIAS")
 	}
 	var of *modelVersion
 	var err error
 	switch at := strings.LastIndex(name, "@"); {
 	case !hasSlash && at < 0:
 		if e.LoggedModel = cmp.Or(e.LoggedModel, name); e.LoggedModel != name {
-			return invalidSource(e.Source, "model_id names another logged model")
+			return invalidSource(e.Source, "model_id refers to a different logged model")
 		}
 		return nil
 	case !hasSlash:
@@ -153,7 +153,7 @@ func resolveModelsSource(v *state.View, e *wire.External) error {
 		return err
 	}
 	if cmp.Or(e.Run, of.RunID) != of.RunID || cmp.Or(e.LoggedModel, of.ModelID) != of.ModelID {
-		return invalidSource(e.Source, "run_id and model_id must match those of the version that it names")
+		return invalidSource(e.Source, "run_id and model_id must match those of the source version")
 	}
 	e.Source, e.Location, e.Run, e.LoggedModel = fmt.Sprintf("models:/%s/%d", of.Name, of.Version), of.location, of.RunID, of.ModelID
 	return nil
@@ -180,7 +180,7 @@ func findOriginal(v *state.View, location string) (wire.VersionRef, error) {
 		return wire.VersionRef{Model: version.Model, Version: version.Version}, nil
 	}
 	if isModelFolder(v, strings.Split(file, "/")) {
-		return wire.VersionRef{}, invalidSource(location, "No version from a pipeline has its files there")
+		return wire.VersionRef{}, invalidSource(location, "No version registered by a pipeline has files at that location")
 	}
 	return wire.VersionRef{}, nil
 }

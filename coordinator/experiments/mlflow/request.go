@@ -96,7 +96,7 @@ func decodeBody(r *http.Request, into any) error {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && json.Unmarshal(text, &fields) == nil {
 		for name := range strings.SplitSeq(wrong.Field, ".") { // it may begin with embedded types
 			if value, ok := fields[name]; ok {
-				return service.Invalid("Invalid value %.200s for parameter '%s' supplied: want %s in %s", value, name, describeType(wrong.Type), wrong.Field[strings.Index(wrong.Field, name):])
+				return service.Invalid("Invalid value %.200s for parameter '%s' supplied: expected %s in %s", value, name, describeType(wrong.Type), wrong.Field[strings.Index(wrong.Field, name):])
 			}
 		}
 	}
@@ -105,7 +105,7 @@ func decodeBody(r *http.Request, into any) error {
 
 func describeType(t reflect.Type) string {
 	return cmp.Or(map[reflect.Kind]string{
-		reflect.String: "a text", reflect.Int64: "a whole number", reflect.Float64: "a number", reflect.Bool: "true or false", reflect.Slice: "a list",
+		reflect.String: "a string", reflect.Int64: "a whole number", reflect.Float64: "a number", reflect.Bool: "true or false", reflect.Slice: "a list",
 	}[t.Kind()], "an object")
 }
 

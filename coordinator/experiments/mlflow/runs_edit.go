@@ -93,7 +93,7 @@ func (s *server) updateRun(ctx context.Context, q *runChange) (any, error) {
 	}
 	var fault error
 	if known := []string{"RUNNING", "SCHEDULED", "FINISHED", "FAILED", "KILLED"}; q.Status != "" && !slices.Contains(known, q.Status) {
-		fault = service.Invalid("Invalid value %.40q for parameter 'status' supplied: want one of %v", q.Status, known)
+		fault = service.Invalid("Invalid value %.40q for parameter 'status' supplied: it must be one of %v", q.Status, known)
 	}
 	r, err := s.editRun(ctx, c, nil, fault)
 	if err != nil {
@@ -173,7 +173,7 @@ type logBatch struct {
 
 func (q *logBatch) parsePoints() (points []tracking.Point, err error) {
 	if len(q.Metrics) > mostPairs {
-		return nil, service.Invalid("metrics has %d entries, more than %d: split them among several requests", len(q.Metrics), mostPairs)
+		return nil, service.Invalid("metrics has %d entries, but the maximum is %d: split them among several requests", len(q.Metrics), mostPairs)
 	}
 	points = make([]tracking.Point, len(q.Metrics))
 	for k := range q.Metrics {
@@ -203,7 +203,7 @@ type logUses struct {
 
 func (q *logUses) parseModels() (uses []tracking.ModelUse, fault error) {
 	if len(q.Models)+len(q.Datasets) > mostPairs {
-		return nil, service.Invalid("more than %d models and data sets: split them among several requests", mostPairs)
+		return nil, service.Invalid("the request has more than %d models and datasets: split them among several requests", mostPairs)
 	}
 	for k, m := range q.Models {
 		uses, fault = append(uses, tracking.ModelUse{Model: m.ID, Step: int64(m.Step)}), cmp.Or(fault, checkID(fmt.Sprintf("models[%d].model_id", k), m.ID))
@@ -240,7 +240,7 @@ func (s *server) logModel(ctx context.Context, q *logUses) (any, error) {
 		return nil, service.Invalid("Malformed model info in 'model_json': %v", err)
 	}
 	if model.Run == nil || model.Path == nil || model.Created == nil || model.Flavors == nil {
-		return nil, service.Invalid("Model json is missing mandatory fields: it has run_id, artifact_path, utc_time_created and flavors")
+		return nil, service.Invalid("Model json is missing mandatory fields: it must have run_id, artifact_path, utc_time_created and flavors")
 	}
 	for _, flavor := range model.Flavors {
 		delete(flavor, "config") // which may be large, and is in the model's own file

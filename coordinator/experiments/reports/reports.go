@@ -80,11 +80,11 @@ func (s *reports) readChecks(ctx context.Context, hash string) (checks []wire.Da
 	}
 	text, err := lake.Read(ctx, s.Blobs, hash)
 	if err != nil {
-		return nil, fmt.Errorf("read the checks of the data: %w", err)
+		return nil, fmt.Errorf("read the data checks: %w", err)
 	}
 	found, err := quality.DecodeReport(text)
 	if err != nil {
-		return nil, fmt.Errorf("checks of the data %s: %w", hash, err)
+		return nil, fmt.Errorf("data checks %s: %w", hash, err)
 	}
 	for _, g := range found.Gates {
 		checks = append(checks, wire.DataCheck{Name: g.Name, Status: string(g.Status), Text: g.Text, Lines: g.Lines})
@@ -93,7 +93,7 @@ func (s *reports) readChecks(ctx context.Context, hash string) (checks []wire.Da
 }
 
 var (
-	errNoPredictions  = errors.New("no predictions of a test are kept")
+	errNoPredictions  = errors.New("no test predictions are stored")
 	errBeyondTheFirst = errors.New("not among the first 50 runs")
 )
 
@@ -135,7 +135,7 @@ func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*s
 func (s *reports) serveDifferences(w http.ResponseWriter, r *http.Request) error {
 	refs, v := r.URL.Query()["job"], s.State.Read()
 	if len(refs) == 0 || len(refs) > mostCompared {
-		return service.Invalid("job is given %d times: name 1 to %d jobs, each with job=JOB", len(refs), mostCompared)
+		return service.Invalid("job is given %d times: specify 1 to %d jobs, each with job=JOB", len(refs), mostCompared)
 	}
 	var first *summary
 	all := []wire.TestDifference{}
@@ -169,9 +169,9 @@ func intervalOf(test, first *summary) (*wire.AUCInterval, error) {
 	case test.fault != nil:
 		return nil, test.fault
 	case first.fault != nil:
-		return nil, fmt.Errorf("of the first run %w", first.fault)
+		return nil, fmt.Errorf("for the first run, %w", first.fault)
 	case test.answers != first.answers:
-		return nil, errors.New("tested on other answers")
+		return nil, errors.New("tested on different answers")
 	}
 	difference, low, high, err := test.influence.Difference(first.influence)
 	if err != nil {

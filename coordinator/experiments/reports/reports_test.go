@@ -145,7 +145,7 @@ func TestDifferencesTellWorseRunsFromChance(t *testing.T) {
 	if d := got[2].Interval; math.Abs(d.Low)+math.Abs(d.High) > 1e-9 {
 		t.Errorf("the same predictions in another order: %+v", d)
 	}
-	want := []wire.TestDifference{{Job: "others", Reason: "tested on other answers"}, {Job: "untested", Reason: "no predictions of a test are kept"}}
+	want := []wire.TestDifference{{Job: "others", Reason: "tested on different answers"}, {Job: "untested", Reason: "no test predictions are stored"}}
 	if diff := cmp.Diff(want, got[3:]); diff != "" {
 		t.Error(diff)
 	}

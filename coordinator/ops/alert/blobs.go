@@ -12,7 +12,7 @@ func findLostBlobs(in Input, add func(string, problem)) {
 	if lost := in.View.LostBlobs(); lost.Count > 0 {
 		add(jobfile.WhenBlobLost, problem{
 			key: "blobs", text: "no coordinator has a good copy of " + lost.Describe(),
-			todo: "Repair from a backup with \"cohort operator verify --from WHERE\". If no backup has a blob, see \"cohort operator write-off --help\"",
+			todo: "Repair from a backup with \"cohort operator verify --from WHERE\". If no backup has the blob, see \"cohort operator write-off --help\"",
 		})
 	}
 }

@@ -41,8 +41,8 @@ func findProblems(in Input) map[string][]problem {
 	findPanics(in, add)
 	if in.Facts.LeaderChanges >= maxLeaderChanges {
 		add(jobfile.WhenLeaderFlaps, problem{
-			key: "leader", text: fmt.Sprintf("the coordinators' leader changed %d times or more in %v", maxLeaderChanges, FlapWindow),
-			todo: "Look at the coordinators' logs, at their disks and at the network between them",
+			key: "leader", text: fmt.Sprintf("the leader changed %d or more times in %v", maxLeaderChanges, FlapWindow),
+			todo: "Check the coordinators' logs, their disks and the network between them",
 		})
 	}
 	return problems
@@ -71,14 +71,14 @@ func addFailedJob(in Input, j *wire.Job, add func(string, problem)) {
 	switch {
 	case gate == nil:
 		f.text = fmt.Sprintf("job %s failed: %s", j.ID, shortenLine(privacy.HideError(j.Reason)))
-		f.todo = fmt.Sprintf("\"cohort job logs %s\" shows why; once it is mended, \"cohort job retry %s\" goes on with what is not done", j.ID, j.ID)
+		f.todo = fmt.Sprintf("Find the cause with \"cohort job logs %s\". After fixing it, run \"cohort job retry %s\" to resume the unfinished stages", j.ID, j.ID)
 		add(jobfile.WhenJobFailed, f)
 	case gate.Kind == stagekind.Validate:
 		addBadData(j, gate, f, add)
 	case lacksImprovement(in.View, j.ID):
 	default:
-		f.text = fmt.Sprintf("job %s ended at a gate of stage %s: %s", j.ID, gate.Name, shortenLine(gate.Reason))
-		f.todo = fmt.Sprintf("\"cohort job status %s\" shows the numbers; look at the data or change the settings, and run it again", j.ID)
+		f.text = fmt.Sprintf("job %s failed a gate in stage %s: %s", j.ID, gate.Name, shortenLine(gate.Reason))
+		f.todo = fmt.Sprintf("See the metrics with \"cohort job status %s\". Check the data or change the settings, then run the job again", j.ID)
 		add(jobfile.WhenJobFailed, f)
 	}
 }
@@ -86,7 +86,7 @@ func addFailedJob(in Input, j *wire.Job, add func(string, problem)) {
 // addBadData adds failed checks of the data. Drift is a condition of its own; the stage's reason
 // lists all failed checks, joined by "; and ".
 func addBadData(j *wire.Job, gate *wire.Stage, f problem, add func(string, problem)) {
-	f.todo = fmt.Sprintf("\"cohort job report %s\" shows each check; mend the source, or change the bounds in the job file, and run it again", j.ID)
+	f.todo = fmt.Sprintf("See each check with \"cohort job report %s\". Fix the source data or change the thresholds in the job file, then run the job again", j.ID)
 	var drift, other []string
 	for part := range strings.SplitSeq(gate.Reason, "; and ") {
 		if strings.Contains(part, "drift.") {
@@ -97,11 +97,11 @@ func addBadData(j *wire.Job, gate *wire.Stage, f problem, add func(string, probl
 	}
 	if len(drift) > 0 {
 		g := f
-		g.text = fmt.Sprintf("the learners of %s have changed (job %s): %s", j.Name, j.ID, shortenLine(strings.Join(drift, "; ")))
+		g.text = fmt.Sprintf("data drift in %s (job %s): %s", j.Name, j.ID, shortenLine(strings.Join(drift, "; ")))
 		add(jobfile.WhenDrift, g)
 	}
 	if len(other) > 0 {
-		f.text = fmt.Sprintf("data of %s did not pass (job %s): %s", j.Name, j.ID, shortenLine(strings.Join(other, "; ")))
+		f.text = fmt.Sprintf("the data of %s failed its quality checks (job %s): %s", j.Name, j.ID, shortenLine(strings.Join(other, "; ")))
 		add(jobfile.WhenDataGate, f)
 	}
 }
@@ -129,7 +129,7 @@ func checkOpenJob(in Input, j *wire.Job, add func(string, problem)) {
 	if j.Warning != "" {
 		add(jobfile.WhenLate, problem{
 			key: j.ID, labels: jobLabels(j), text: fmt.Sprintf("job %s is late: %s", j.ID, shortenLine(j.Warning)),
-			todo: fmt.Sprintf("\"cohort job status %s\" shows what it waits for; \"cohort job stop %s\" ends it", j.ID, j.ID),
+			todo: fmt.Sprintf("See what it is waiting for with \"cohort job status %s\", or stop it with \"cohort job stop %s\"", j.ID, j.ID),
 		})
 	}
 	for _, s := range in.View.Waiting(j.ID) {
@@ -137,7 +137,7 @@ func checkOpenJob(in Input, j *wire.Job, add func(string, problem)) {
 		labels["stage"] = s.Name
 		add(jobfile.WhenWaiting, problem{
 			key: j.ID + "/" + s.Name, labels: labels, text: privacy.HideError(fmt.Sprintf("stage %s of job %s %s", s.Name, j.ID, shortenLine(s.Reason))),
-			todo: "\"cohort node list\" shows what is free; start another worker, or ask for less in the job file",
+			todo: "See the free resources with \"cohort node list\". Start another worker, or request fewer resources in the job file",
 		})
 	}
 }
@@ -155,13 +155,13 @@ func findLostWorkers(in Input, add func(string, problem)) {
 		}
 		add(jobfile.WhenWorkerLost, problem{
 			key: n.ID, labels: map[string]string{"worker": n.ID}, text: fmt.Sprintf("worker %s is lost: %s", n.ID, shortenLine(n.Reason)),
-			todo: fmt.Sprintf("Its tasks run elsewhere. Start it again, or say with \"cohort node drain %s\" that it is gone for good", n.ID),
+			todo: fmt.Sprintf("Its tasks run on other workers. Restart it, or run \"cohort node drain %s\" if it is permanently gone", n.ID),
 		})
 	}
 	if ready == 0 {
 		add(jobfile.WhenNoWorkers, problem{
-			key: "workers", text: "no worker takes tasks",
-			todo: "Nothing runs. Start a worker, or take one back into service with \"cohort node undrain NODE\"",
+			key: "workers", text: "no worker is accepting tasks",
+			todo: "No job can run. Start a worker, or return one to service with \"cohort node undrain NODE\"",
 		})
 	}
 }
@@ -172,8 +172,8 @@ func findLateBackup(in Input, add func(string, problem)) {
 		return
 	}
 	f := problem{
-		key: "backup", text: "no backup of the cluster was ever saved",
-		todo: "The leader's log says why (\"a backup failed\"); \"cohort operator snapshot save WHERE\" saves one now",
+		key: "backup", text: "the cluster has never been backed up",
+		todo: "Search the leader's log for \"a backup failed\" to find the cause. To save a backup now, run \"cohort operator snapshot save WHERE\"",
 	}
 	if b := in.View.Backup(); b != nil {
 		if f.since = b.Taken + in.Facts.BackupEvery; f.since > in.Now {

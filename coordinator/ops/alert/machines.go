@@ -26,7 +26,7 @@ func findLostCoordinators(in Input, add func(string, problem)) {
 		add(jobfile.WhenCoordinatorLost, problem{
 			key: c.ID, labels: map[string]string{"coordinator": c.ID},
 			text: fmt.Sprintf("coordinator %s is lost: %d of %d are up, %d needed", c.ID, up, voters, voters/2+1),
-			todo: fmt.Sprintf("Start it again. If it will not come back, \"cohort node remove %s\", and start another one", c.ID),
+			todo: fmt.Sprintf("Restart it. If it is permanently gone, run \"cohort node remove %s\" and start a replacement", c.ID),
 		})
 	}
 }
@@ -39,7 +39,7 @@ func findFullDisks(in Input, add func(string, problem)) {
 			add(jobfile.WhenDiskFull, problem{
 				key: "coordinator " + id, labels: map[string]string{"coordinator": id},
 				text: fmt.Sprintf("the disk of coordinator %s is nearly full", id),
-				todo: "Make room on the disk of its data_dir, or give it a larger one: once it is full, the coordinator takes no writes",
+				todo: "Free space on the disk that holds its data_dir, or use a larger disk. When the disk is full, the coordinator stops accepting writes",
 			})
 		}
 	}
@@ -48,7 +48,7 @@ func findFullDisks(in Input, add func(string, problem)) {
 			add(jobfile.WhenDiskFull, problem{
 				key: "worker " + id, labels: map[string]string{"worker": id},
 				text: fmt.Sprintf("the disk of worker %s is nearly full", id),
-				todo: "Make room on the disk of its data_dir: once it is full, its tasks fail, and run elsewhere",
+				todo: "Free space on the disk that holds its data_dir. When the disk is full, its tasks fail and run on other workers",
 			})
 		}
 	}
@@ -62,8 +62,8 @@ func findEndingCertificates(in Input, add func(string, problem)) {
 		}
 		add(jobfile.WhenCertificateEnds, problem{
 			key: id, labels: map[string]string{"coordinator": id},
-			text: fmt.Sprintf("the certificate of coordinator %s ends on %s", id, time.UnixMilli(c.CertificateEnds).UTC().Format(time.DateOnly)),
-			todo: "Replace the file that tls.cert names. Without one the coordinator renews its certificate itself, and its log says why it could not",
+			text: fmt.Sprintf("the certificate of coordinator %s expires on %s", id, time.UnixMilli(c.CertificateEnds).UTC().Format(time.DateOnly)),
+			todo: "Replace the certificate file in tls.cert. If tls.cert is not set, the coordinator should renew its certificate automatically: check its log for the reason why renewal failed",
 		})
 	}
 }

@@ -19,14 +19,14 @@ func findDeploymentFaults(in Input, add func(string, problem)) {
 		if d.Undone {
 			add(jobfile.WhenRolledBack, problem{
 				key: d.Model, labels: labels, since: d.Moved,
-				text: fmt.Sprintf("model %s was rolled back by itself: %s", d.Model, shortenLine(d.Reason)),
-				todo: fmt.Sprintf("The version before answers. \"cohort deploy status %s\" shows what was out of bounds", d.Model),
+				text: fmt.Sprintf("model %s was rolled back automatically: %s", d.Model, shortenLine(d.Reason)),
+				todo: fmt.Sprintf("The previous version is serving. See which threshold was exceeded with \"cohort deploy status %s\"", d.Model),
 			})
 		}
 		if text := degradedVersion(d, v.Replicas(d.Model)); text != "" {
 			add(jobfile.WhenDegraded, problem{
 				key: d.Model, labels: labels, text: text,
-				todo: fmt.Sprintf("\"cohort deploy status %s\" shows why; \"cohort node list\" shows whether workers are missing", d.Model),
+				todo: fmt.Sprintf("Find the cause with \"cohort deploy status %s\", and check for missing workers with \"cohort node list\"", d.Model),
 			})
 		}
 	}

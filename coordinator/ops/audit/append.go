@@ -75,7 +75,7 @@ func (l *Log) cutTorn() error {
 		return nil
 	}
 	if err := l.file.Truncate(l.size); err != nil {
-		return fmt.Errorf("remove a part of a line: %w", err)
+		return fmt.Errorf("remove a partial line: %w", err)
 	}
 	l.torn = false
 	return nil
@@ -102,7 +102,7 @@ func (l *Log) prepareFile() error {
 	}
 	if l.file != nil {
 		if err := errors.Join(l.file.Sync(), l.file.Close()); err != nil {
-			l.Logger.Warn("a file of the audit trail was not closed in order", "error", err)
+			l.Logger.Warn("an audit trail file was not closed cleanly", "error", err)
 		}
 	}
 	l.file, l.size, l.begun = next, 0, time.Now()

@@ -155,7 +155,7 @@ func (l *Log) reportFailure(err error) {
 	}
 	l.mu.Unlock()
 	if due {
-		l.Logger.Error("the audit trail can't be written: writes are recorded later, reads of students' data are refused",
+		l.Logger.Error("the audit trail cannot be written: writes will be recorded later, and reads of student data are rejected",
 			"folder", l.Dir, "error", err)
 	}
 }

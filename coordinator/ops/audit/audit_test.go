@@ -138,10 +138,10 @@ func TestVerifyNamesTheFirstBrokenLine(t *testing.T) {
 		want   string
 	}{
 		"nothing":   {func(s string) string { return s }, ""},
-		"a letter":  {func(s string) string { return strings.Replace(s, "ann", "bob", 1) }, "line 7 does not follow the one before"},
-		"a line":    {func(s string) string { return s[strings.Index(s, "\n")+1:] }, "line 6 is missing: line 7 follows"},
-		"no JSON":   {func(s string) string { return "x" + s }, "line 6 can't be read"},
-		"all of it": {func(string) string { return "" }, "line 6 is missing: line 11 follows"},
+		"a letter":  {func(s string) string { return strings.Replace(s, "ann", "bob", 1) }, "line 7 does not match the hash of the previous line"},
+		"a line":    {func(s string) string { return s[strings.Index(s, "\n")+1:] }, "line 6 is missing: the next line is 7"},
+		"no JSON":   {func(s string) string { return "x" + s }, "line 6 cannot be read"},
+		"all of it": {func(string) string { return "" }, "line 6 is missing: the next line is 11"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -197,7 +197,7 @@ func TestATrailThatWasCutIsNoticedByItsHead(t *testing.T) {
 	if f := fault(t, l, nil); f != "" {
 		t.Errorf("without the head: %s", f)
 	}
-	const want = "line 10 is not the one that the cluster knows"
+	const want = "line 10 differs from the line that the cluster recorded"
 	if f := fault(t, l, known); !strings.HasPrefix(f, want) {
 		t.Errorf("got %q", f)
 	}
@@ -223,7 +223,7 @@ func TestATornLineIsSetRightAndSaid(t *testing.T) {
 		l = open(t, dir, 0)
 		appendLines(t, l, 1)
 		lines := readAll(t, l, audit.Query{})
-		if len(lines) != 7 || lines[5].Kind != wire.AuditRepair || !strings.HasPrefix(lines[5].Text, fmt.Sprint(len(rest), " bytes")) {
+		if len(lines) != 7 || lines[5].Kind != wire.AuditRepair || !strings.HasPrefix(lines[5].Text, fmt.Sprint("a partial line of ", len(rest), " bytes")) {
 			t.Errorf("%q: %+v", rest, lines[min(5, len(lines)):])
 		}
 		if f := fault(t, l, nil); f != "" {

@@ -163,7 +163,7 @@ func (f *follower) lineOf(e consensus.Entry, after uint64) (wire.AuditLine, bool
 	switch {
 	case e.Missing:
 		return wire.AuditLine{Kind: wire.AuditGap, Time: time.Now().UnixMilli(), Text: fmt.Sprintf(
-			"entries %d to %d of Raft's log are not recorded here: this coordinator got their result as a snapshot", after+1, e.Index)}, true
+			"Raft log entries %d to %d are not recorded here: this coordinator received their result as a snapshot", after+1, e.Index)}, true
 	case e.Command != nil:
 		return f.lineOfCommand(e.Index, e.Command)
 	case len(e.Members) > 0:

@@ -142,7 +142,7 @@ func TestMissingEntriesAreNamed(t *testing.T) {
 	l := open(t, t.TempDir(), 0)
 	follow(t, l, log)
 	lines := awaitLines(t, l, 2)
-	if lines[0].Kind != wire.AuditGap || !strings.HasPrefix(lines[0].Text, "entries 1 to 99 ") || lines[1].On != "j" {
+	if lines[0].Kind != wire.AuditGap || !strings.HasPrefix(lines[0].Text, "Raft log entries 1 to 99 ") || lines[1].On != "j" {
 		t.Errorf("got %+v", lines)
 	}
 }
@@ -212,7 +212,7 @@ func TestAFullDiskRefusesReadsAndDelaysWrites(t *testing.T) {
 	}
 	ctx := access.With(t.Context(), access.Identity{Name: "ann", Role: wire.AccessOperator, From: "10.0.0.1"})
 	err := l.Request(ctx, "GET", "/v1/x", []string{"bob"}, 200)
-	if reply, ok := errors.AsType[*wire.Error](err); !ok || reply.Code != wire.CodeNoLeader || !strings.Contains(reply.Message, "can't write its audit trail") {
+	if reply, ok := errors.AsType[*wire.Error](err); !ok || reply.Code != wire.CodeNoLeader || !strings.Contains(reply.Message, "cannot write its audit trail") {
 		t.Errorf("a read: %v", err)
 	}
 	log.add(t, wire.CmdStopJob, wire.StopJob{Job: "j"})

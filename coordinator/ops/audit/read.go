@@ -125,7 +125,7 @@ const pageBytes = 256 << 20
 
 // errNoKey means that there is no key of the hashes yet.
 func errNoKey() error {
-	return &wire.Error{Code: wire.CodeConflict, Message: "students are not in the audit trail before the cluster has feature level 7: \"cohort operator upgrade finish\""}
+	return &wire.Error{Code: wire.CodeConflict, Message: "the audit trail does not record students until the cluster has feature level 7: run \"cohort operator upgrade finish\""}
 }
 
 // Read returns a page of the trail. Lines that are no JSON are left out: Verify names them.

@@ -66,11 +66,11 @@ func (l *Log) repair() error {
 	if removed == 0 {
 		return nil
 	}
-	l.Logger.Warn("the audit trail ended in a part of a line, which was moved to a file "+tornSuffix, "folder", l.Dir, "bytes", removed)
+	l.Logger.Warn("the audit trail ended in a partial line, which was moved to a file ending in "+tornSuffix, "folder", l.Dir, "bytes", removed)
 	// A failure is reported by Append. The coordinator starts all the same: its writes go on.
 	_ = l.Append(wire.AuditLine{
 		Kind: wire.AuditRepair, Time: time.Now().UnixMilli(),
-		Text: fmt.Sprintf("%d bytes after the line before were no whole line and were moved to a file %s: the process was killed, or the power went", removed, tornSuffix),
+		Text: fmt.Sprintf("a partial line of %d bytes followed the previous line and was moved to a file ending in %s: the process was killed, or the power failed", removed, tornSuffix),
 	})
 	return nil
 }

@@ -30,7 +30,7 @@ func (l *Log) Request(ctx context.Context, method, pattern string, students []st
 	}
 	// Clients go on to another coordinator after this code.
 	return &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf(
-		"coordinator %s can't write its audit trail, so it answers nothing about students: its log says why", l.Node)}
+		"coordinator %s cannot write its audit trail, so it rejects requests for student data: check its log for the cause", l.Node)}
 }
 
 // Record returns a handler that records the requests of next, which answers students' data, just

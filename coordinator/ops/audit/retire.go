@@ -104,7 +104,7 @@ func (s *Service) retire(ctx context.Context) error {
 			return err
 		}
 	}
-	s.c.Log.Info("old files of the audit trail are removed", "files", old, "through", last.Seq)
+	s.c.Log.Info("old audit trail files were removed", "files", old, "through", last.Seq)
 	return durable.SyncFolder(s.c.Trail.Dir)
 }
 

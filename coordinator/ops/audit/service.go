@@ -82,11 +82,11 @@ func NewService(c ServiceConfig) service.Service {
 func (s *Service) commitHeads(ctx context.Context) {
 	for sleep.For(ctx, headInterval) {
 		if err := s.commitHead(ctx); err != nil && ctx.Err() == nil {
-			s.c.Log.Warn("the head of the audit trail was not committed; this is tried again", "error", err)
+			s.c.Log.Warn("the head of the audit trail was not committed; retrying", "error", err)
 			continue
 		}
 		if err := s.retire(ctx); err != nil && ctx.Err() == nil {
-			s.c.Log.Warn("old files of the audit trail were not copied or removed; this is tried again", "to", s.c.Rules.To, "error", err)
+			s.c.Log.Warn("old audit trail files were not copied or removed; retrying", "to", s.c.Rules.To, "error", err)
 		}
 	}
 }
@@ -112,7 +112,7 @@ func (s *Service) commitHead(ctx context.Context) error {
 			return err
 		}
 		if c.After, c.Lost = known.Head.Seq, !has; c.Lost {
-			s.c.Log.Error("the audit trail was cut or rewritten, or its disk was lost: \"cohort audit verify\" says where", "line", known.Head.Seq)
+			s.c.Log.Error("the audit trail was truncated or rewritten, or its disk was lost: run \"cohort audit verify\" to find out where", "line", known.Head.Seq)
 		}
 	}
 	return s.c.PutHead(ctx, c)
@@ -157,7 +157,7 @@ func (s *Service) serveTrail(w http.ResponseWriter, r *http.Request) error {
 		}
 		var err error
 		if numbers[k], err = strconv.ParseUint(text, 10, 63); err != nil {
-			return invalidParameter(query, name, "no whole number of 0 or more")
+			return invalidParameter(query, name, "not a non-negative integer")
 		}
 	}
 	q := Query{From: numbers[0], Since: int64(numbers[2]), Student: query.Get("student"), Limit: pageLength}
@@ -167,7 +167,7 @@ func (s *Service) serveTrail(w http.ResponseWriter, r *http.Request) error {
 	if text := query.Get("wait"); text != "" {
 		var err error
 		if q.Wait, err = time.ParseDuration(text); err != nil || q.Wait < 0 {
-			return invalidParameter(query, "wait", "no duration such as 30s")
+			return invalidParameter(query, "wait", "not a duration such as 30s")
 		}
 		q.Wait = min(q.Wait, maxWait)
 	}

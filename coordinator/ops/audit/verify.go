@@ -34,7 +34,7 @@ func (l *Log) Verify(known *wire.AuditTrail) (wire.AuditCheck, error) {
 		more, err := f.eachLine(0, func(text []byte) bool { return v.check(f, text) })
 		if err != nil {
 			v.broken = true
-			v.fail(f.path, v.last.Seq+1, "line %d can't be read: %v", v.last.Seq+1, err)
+			v.fail(f.path, v.last.Seq+1, "line %d cannot be read: %v", v.last.Seq+1, err)
 		}
 		if v.broken || !more {
 			break
@@ -44,7 +44,7 @@ func (l *Log) Verify(known *wire.AuditTrail) (wire.AuditCheck, error) {
 	v.checkEnd()
 	for _, h := range heads {
 		if !v.found[h] && h.Seq >= v.first && (!v.broken || h.Seq <= v.last.Seq) {
-			v.fail("", h.Seq, "line %d is not the one that the cluster knows: the trail was cut or rewritten, or its disk was lost", h.Seq)
+			v.fail("", h.Seq, "line %d differs from the line that the cluster recorded: the trail was truncated or rewritten, or its disk was lost", h.Seq)
 			v.faults[len(v.faults)-1].Time = h.Time
 		}
 	}
@@ -105,16 +105,16 @@ func (v *verifier) check(f file, text []byte) (more bool) {
 	switch missing := v.first == 0 && line.Seq > v.removed.Seq+1; {
 	case err != nil || line.Seq == 0:
 		v.broken = true
-		v.fail(f.path, want, "line %d can't be read", want)
+		v.fail(f.path, want, "line %d cannot be read", want)
 	case missing:
-		v.fail(f.path, v.removed.Seq+1, "lines %d to %d are missing: they were moved away or deleted", v.removed.Seq+1, line.Seq-1)
+		v.fail(f.path, v.removed.Seq+1, "lines %d to %d are missing: they were moved or deleted", v.removed.Seq+1, line.Seq-1)
 		v.faults[0].Time = line.Time
 	case line.Seq != want:
 		v.broken = true
-		v.fail(f.path, want, "line %d is missing: line %d follows the one before", want, line.Seq)
+		v.fail(f.path, want, "line %d is missing: the next line is %d", want, line.Seq)
 	case line.Before != v.last.Hash:
 		v.broken = true
-		v.fail(f.path, line.Seq, "line %d does not follow the one before: one of the two was changed", line.Seq)
+		v.fail(f.path, line.Seq, "line %d does not match the hash of the previous line: one of the two was changed", line.Seq)
 	}
 	if v.broken {
 		return false
@@ -134,7 +134,7 @@ func (v *verifier) checkEnd() {
 	switch {
 	case v.broken:
 	case v.last.Seq != v.end.Seq:
-		v.fail("", v.last.Seq+1, "line %d is missing, though %d were written", v.last.Seq+1, v.end.Seq)
+		v.fail("", v.last.Seq+1, "line %d is missing, although %d lines were written", v.last.Seq+1, v.end.Seq)
 	case v.last != v.end:
 		v.fail("", v.last.Seq, "line %d was changed", v.last.Seq)
 	}

@@ -55,7 +55,7 @@ import (
 const Format = 1
 
 // ErrDamaged means that a part of a snapshot is missing or differs from what was saved.
-var ErrDamaged = errors.New("snapshot is damaged")
+var ErrDamaged = errors.New("snapshot is corrupt")
 
 // Manifest describes a snapshot.
 type Manifest struct {
@@ -153,7 +153,7 @@ func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
 		if len(names) == 0 {
 			return nil, &wire.Error{
 				Code:    wire.CodeNotFound,
-				Message: "there is no snapshot: one that was not saved to its end does not count",
+				Message: "there is no snapshot (partially saved snapshots are ignored)",
 			}
 		}
 		name = names[len(names)-1]
@@ -177,12 +177,12 @@ func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
 	if m.Format > Format {
 		return nil, &wire.Error{
 			Code:    wire.CodeConflict,
-			Message: fmt.Sprintf("snapshot %s has format %d, this binary reads %d: use a newer one", name, m.Format, Format),
+			Message: fmt.Sprintf("snapshot %s has format %d, but this binary supports format %d: use a newer release", name, m.Format, Format),
 		}
 	}
 	for _, hash := range slices.Concat(m.State.Parts, m.BlobList.Parts) {
 		if !lake.ValidHash(hash) {
-			return nil, fmt.Errorf("%w: the manifest of %s names %q, which is no hash", ErrDamaged, name, hash)
+			return nil, fmt.Errorf("%w: the manifest of %s contains %q, which is not a hash", ErrDamaged, name, hash)
 		}
 	}
 	return m, nil

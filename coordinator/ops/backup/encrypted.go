@@ -124,6 +124,6 @@ func checkKeys(ctx context.Context, from Reader) error {
 	}
 	return &wire.Error{
 		Code:    wire.CodeNotFound,
-		Message: "there is no snapshot that can be read with this key, or without one: others are encrypted",
+		Message: "there is no snapshot that can be read: the location has encrypted snapshots, but their key is missing or wrong",
 	}
 }

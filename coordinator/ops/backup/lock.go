@@ -32,7 +32,7 @@ const (
 )
 
 // ErrLocked means that a save or a prune has to wait for another process.
-var ErrLocked = errors.New("another process saves or removes snapshots there")
+var ErrLocked = errors.New("another process is saving or removing snapshots in this location")
 
 // placeLock is a lock on a place for snapshots.
 type placeLock struct {
@@ -64,7 +64,7 @@ func (l *placeLock) take(ctx context.Context, kind string) error {
 	}
 	for _, o := range others {
 		if !l.expired(o) && (kind == pruneLock || strings.HasPrefix(o.Name, pruneLock)) {
-			return fmt.Errorf("%w: %s is of %s", ErrLocked, o.Name, o.Modified.UTC().Format("2006-01-02 15:04Z"))
+			return fmt.Errorf("%w: the lock %s dates from %s", ErrLocked, o.Name, o.Modified.UTC().Format("2006-01-02 15:04Z"))
 		}
 	}
 	return nil
@@ -89,7 +89,7 @@ func (l *placeLock) listOthers(ctx context.Context) (others []archive.File, err 
 		}
 	})
 	if err == nil && l.taken.IsZero() {
-		err = fmt.Errorf("the lock %s has expired and was removed, or the place does not tell its time", l.names[0])
+		err = fmt.Errorf("the lock %s expired and was removed, or the storage does not report its modification time", l.names[0])
 	}
 	return others, err
 }

@@ -39,7 +39,7 @@ type Pruned struct {
 func Prune(ctx context.Context, location string, keys atrest.Keys, keep time.Duration, dryRun bool) (Pruned, error) {
 	if !archive.IsStore(location) {
 		return Pruned{}, &wire.Error{
-			Code: wire.CodeInvalid, Message: location + " is not a folder or a bucket: a file has only one snapshot",
+			Code: wire.CodeInvalid, Message: location + " is not a directory or a bucket: a file holds only one snapshot",
 		}
 	}
 	store, err := archive.OpenStore(ctx, location)
@@ -89,7 +89,7 @@ func pruneStore(ctx context.Context, store archive.Store, keys atrest.Keys, keep
 		case dryRun:
 			return nil
 		case time.Now().Round(0).After(end):
-			return fmt.Errorf("stopped after %s, since saves wait: the next prune continues", pruneTime)
+			return fmt.Errorf("stopped after %s because saves are waiting: the next prune will continue", pruneTime)
 		}
 		return store.Remove(ctx, names...)
 	}

@@ -453,7 +453,7 @@ func (w *world) run(r *rapid.T) {
 
 // end forgets a process that has ended.
 func (w *world) end(r *rapid.T, k int) {
-	if err := w.running[k].err; err != nil && !errors.Is(err, backup.ErrLocked) && !errors.Is(err, errKilled) && !strings.Contains(err.Error(), "has expired") {
+	if err := w.running[k].err; err != nil && !errors.Is(err, backup.ErrLocked) && !errors.Is(err, errKilled) && !strings.Contains(err.Error(), "expired and was removed") {
 		r.Fatalf("a process has failed: %v", err)
 	}
 	w.running = slices.Delete(w.running, k, k+1)

@@ -42,7 +42,7 @@ func readBlobList(ctx context.Context, from Reader, m *Manifest) (all []blob, er
 // parseBlob parses a line of a list of blobs.
 func parseBlob(line []byte) (b blob, err error) {
 	if _, err := fmt.Sscanf(string(line), "%64s %d\n", &b.hash, &b.size); err != nil || !lake.ValidHash(b.hash) {
-		return b, fmt.Errorf("%w: the list of blobs can't be read", ErrDamaged)
+		return b, fmt.Errorf("%w: the list of blobs cannot be read", ErrDamaged)
 	}
 	return b, nil
 }

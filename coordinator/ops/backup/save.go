@@ -81,7 +81,7 @@ func Save(ctx context.Context, from Cluster, to Writer, report Report) (Saved, e
 		case len(m.Missing) == 0 || lost:
 			return s.storeManifest(ctx, m)
 		case try == maxTries:
-			return Saved{}, fmt.Errorf("%w: %s is gone", errChanged, m.Missing[0].What)
+			return Saved{}, fmt.Errorf("%w: %s no longer exists", errChanged, m.Missing[0].What)
 		}
 		before = m.Missing
 	}
@@ -215,7 +215,7 @@ func (s *saver) saveState(ctx context.Context, r io.Reader) (Text, int64, error)
 	case err != nil:
 		return text, 0, fmt.Errorf("%w: %w", errChanged, err)
 	case !complete:
-		return text, 0, fmt.Errorf("%w: the state ends too early", errChanged)
+		return text, 0, fmt.Errorf("%w: the state is truncated", errChanged)
 	}
 	return text, w.packed, nil
 }

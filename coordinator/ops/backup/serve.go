@@ -24,7 +24,7 @@ import (
 // of its own, then the state.
 func (s *Service) serveSnapshot(w http.ResponseWriter, r *http.Request) error {
 	if s.Files == nil {
-		return service.Conflict("coordinator %s has no blobs of its own to list", s.ID)
+		return service.Conflict("coordinator %s has no local blobs to list", s.ID)
 	}
 	if err := s.Barrier(r.Context()); err != nil {
 		return err
@@ -48,7 +48,7 @@ func (s *Service) serveSnapshot(w http.ResponseWriter, r *http.Request) error {
 	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	if err := writeSnapshot(w, point, hashes, v); err != nil {
-		s.Log.Warn("a snapshot broke off", "error", err)
+		s.Log.Warn("sending a snapshot was interrupted", "error", err)
 		panic(http.ErrAbortHandler) // cuts the connection, so that the client sees an incomplete response
 	}
 	return nil
@@ -114,8 +114,8 @@ func (s *Service) checkEmpty() error {
 		return nil
 	}
 	c := v.Contents()
-	return service.Conflict("a snapshot is restored into an empty cluster; this one has %d jobs, %d schedules, "+
-		"%d versions of models and %d attempts: start coordinators on new data folders",
+	return service.Conflict("a snapshot can only be restored into an empty cluster, but this cluster has %d jobs, %d schedules, "+
+		"%d model versions and %d attempts: start the coordinators with new data directories",
 		c.Jobs, c.Schedules, c.Versions, c.Attempts)
 }
 
@@ -130,7 +130,7 @@ func (s *Service) serveRestore(w http.ResponseWriter, r *http.Request) error {
 	}
 	index, err := strconv.ParseUint(r.URL.Query().Get("index"), 10, 64)
 	if err != nil {
-		return service.Invalid("index is not that of a snapshot")
+		return service.Invalid("index is not a valid snapshot index")
 	}
 	reply, err := s.restore(r.Context(), r.Body, index, r.URL.Query().Get("sha256"))
 	if err != nil {
@@ -153,7 +153,7 @@ func (s *Service) restore(
 	defer func() { err = errors.Join(err, f.Close()) }()
 	if got := hex.EncodeToString(sum.Sum(nil)); got != hash {
 		return reply, &wire.Error{
-			Code: wire.CodeInvalid, Message: fmt.Sprintf("the state that was sent hashes to %s, not %s", got, hash),
+			Code: wire.CodeInvalid, Message: fmt.Sprintf("the uploaded state has the hash %s, not %s", got, hash),
 		}
 	}
 	if err := next.Restore(f.Reader()); err != nil {
@@ -165,7 +165,7 @@ func (s *Service) restore(
 	v := next.Read()
 	for _, c := range s.Coordinators() {
 		if c.Voter && c.Level < v.Level() {
-			return reply, service.Conflict("the snapshot has feature level %d, coordinator %s knows %d: upgrade it",
+			return reply, service.Conflict("the snapshot has feature level %d, but coordinator %s supports level %d: upgrade the coordinator",
 				v.Level(), c.ID, c.Level)
 		}
 	}

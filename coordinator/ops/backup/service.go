@@ -104,7 +104,7 @@ func (s *Service) save(ctx context.Context, b Schedule) {
 			}
 		case ctx.Err() == nil:
 			wait = min(b.Every, retryInterval)
-			s.Log.Warn("a backup failed; the one before is as it was", "to", PlaceName(b.To), "error", err, "again_in", wait)
+			s.Log.Warn("a backup failed; the previous backup is unchanged", "to", PlaceName(b.To), "error", err, "again_in", wait)
 		}
 		wait = min(wait, time.Minute) // the clock may be set
 	}

@@ -107,7 +107,7 @@ func (r *textReader) Read(p []byte) (int, error) {
 	for len(r.part) == 0 {
 		if r.next == len(r.text.Parts) {
 			if got := hex.EncodeToString(r.sum.Sum(nil)); got != r.text.SHA256 {
-				return 0, fmt.Errorf("%w: its text hashes to %s, not %s", ErrDamaged, got, r.text.SHA256)
+				return 0, fmt.Errorf("%w: its content has the hash %s, not %s", ErrDamaged, got, r.text.SHA256)
 			}
 			return 0, io.EOF
 		}
@@ -162,7 +162,7 @@ func copyFile(ctx context.Context, from Reader, name, hash string, to io.Writer)
 		return n, damagedError(name, err)
 	}
 	if got := hex.EncodeToString(sum.Sum(nil)); got != hash {
-		return n, fmt.Errorf("%w: %s was altered: it hashes to %s", ErrDamaged, name, got)
+		return n, fmt.Errorf("%w: %s was altered: its hash is %s", ErrDamaged, name, got)
 	}
 	return n, nil
 }

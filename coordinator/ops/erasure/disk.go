@@ -51,7 +51,7 @@ func (s *Service) cleanDisk(ctx context.Context) {
 		}
 		if err.Error() != lastLogged && ctx.Err() == nil {
 			lastLogged = err.Error()
-			s.Log.Info("data of forgotten students may be on this disk; this is tried again", "reason", err)
+			s.Log.Info("data of erased students may remain on this disk; retrying", "reason", err)
 		}
 		sleep.For(ctx, max(cleanRetry, restAfterCleaning*time.Since(began)))
 	}
@@ -80,7 +80,7 @@ func (s *Service) cleanRest(ctx context.Context, v *state.View) error {
 			return err
 		}
 	}
-	s.Log.Info("nothing of the erased students is on this disk any more", "through", through)
+	s.Log.Info("this disk no longer holds data of erased students", "through", through)
 	return s.Disk.Report(ctx, wire.CleanedDisk{Coordinator: s.ID, Through: through})
 }
 

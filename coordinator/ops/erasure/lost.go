@@ -20,7 +20,7 @@ import (
 type lostError struct{ blobrefs.Blob }
 
 func (e *lostError) Error() string {
-	return fmt.Sprintf("blob %s (%s) is lost: restore it with \"cohort operator verify --from BACKUP\", or give it up with \"cohort operator write-off\"", e.Hash, e.What)
+	return fmt.Sprintf("blob %s (%s) is lost: restore it with \"cohort operator verify --from BACKUP\", or write it off with \"cohort operator write-off\"", e.Hash, e.What)
 }
 
 // searchedBlobs is a store whose Get tells apart why a blob is missing: lake.ErrWrittenOff, a *lostError, or

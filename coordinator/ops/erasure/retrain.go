@@ -33,7 +33,7 @@ func (s *Service) retrain(ctx context.Context) {
 		}
 		if err := s.retrainDue(ctx, v); err != nil && ctx.Err() == nil {
 			wait = min(2*wait, longestRetrainWait)
-			s.Log.Warn("models that learned from forgotten students wait; this is tried again", "error", err, "again_in", wait)
+			s.Log.Warn("models trained on erased students could not be retrained yet; retrying", "error", err, "again_in", wait)
 		} else {
 			seen, wait = v.Index(), time.Second
 		}
@@ -54,7 +54,7 @@ func (s *Service) retrainDue(ctx context.Context, v *state.View) error {
 		if err != nil {
 			return err
 		}
-		s.Log.Info("a model is trained again without forgotten students", "model", old.Model, "version", old.Version, "job", c.Job.ID)
+		s.Log.Info("retraining a model without the erased students", "model", old.Model, "version", old.Version, "job", c.Job.ID)
 		s.Try(ctx, wire.CmdRetrainModel, c)
 	}
 	return s.certifyDue(ctx, v)
@@ -134,7 +134,7 @@ func (s *Service) describeVersion(ctx context.Context, v *state.View, version *w
 	}
 	made, ok := v.Job(nil, version.Job)
 	if !ok {
-		return nil, fmt.Errorf("job %s, which made %s@%d, is gone", version.Job, version.Model, version.Version)
+		return nil, fmt.Errorf("job %s, which created %s@%d, no longer exists", version.Job, version.Model, version.Version)
 	}
 	text, err := placement.CheckingJob(made, m)
 	if err != nil {

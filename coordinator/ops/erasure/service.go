@@ -84,7 +84,7 @@ func (s *Service) eraseFiles(ctx context.Context) {
 		again, err := s.eraseFound(ctx)
 		s.blocked.Store(&err)
 		if err != nil && ctx.Err() == nil {
-			s.Log.Warn("data of forgotten students were not erased; this is tried again", "error", err)
+			s.Log.Warn("student data could not be erased; retrying", "error", err)
 		}
 		if !again {
 			sleep.For(ctx, min(restFactor*time.Since(began), time.Minute))
@@ -114,7 +114,7 @@ func (s *Service) eraseFound(ctx context.Context) (again bool, err error) {
 	if _, err := s.Commit(ctx, wire.CmdErase, found.Erase); err != nil {
 		return false, err
 	}
-	s.Log.Info("data of forgotten students were erased", "files", len(found.Removed), "segments", len(found.Segments),
+	s.Log.Info("student data was erased", "files", len(found.Removed), "segments", len(found.Segments),
 		"model_versions", len(found.Learned), "students_done", len(found.Students), "waiting_for_jobs", len(found.Waiting))
 	return true, nil
 }
@@ -173,7 +173,7 @@ func (s *Service) commandOf(v *state.View, q wire.ForgetStudentsRequest) (c wire
 	}
 	c.Students = q.Records
 	if len(q.Students)+len(q.Records) == 0 {
-		return c, service.Invalid("students is empty: name at least one")
+		return c, service.Invalid("students is empty: specify at least one student")
 	}
 	for k, student := range q.Students {
 		if strings.TrimSpace(student.Student) == "" {
@@ -181,8 +181,8 @@ func (s *Service) commandOf(v *state.View, q wire.ForgetStudentsRequest) (c wire
 		}
 		for _, d := range v.Datasets(nil) {
 			if !known[d.Mask] && student.Masked[d.Mask] == "" {
-				return c, service.Conflict("data set %s (%s) is masked with a key that the coordinators do not know, so nobody is found in it: "+
-					"name the key with --mask-key, or as mask.key in the coordinators' files", d.ID, d.Name)
+				return c, service.Conflict("dataset %s (%s) cannot be searched for students because the coordinators do not have its mask "+
+					"key: pass the key with --mask-key, or set mask.key in the coordinators' configuration files", d.ID, d.Name)
 			}
 		}
 		for _, id := range idsOf(student.Student) {

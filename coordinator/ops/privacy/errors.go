@@ -13,7 +13,7 @@ import (
 )
 
 // HiddenError replaces an error that may name a student.
-const HiddenError = "the details may name students, so only operators see them, in the job's status"
+const HiddenError = "the details may identify students, so only operators can see them, in the job's status"
 
 // ReadsRawData reports whether the errors of a kind of stage may quote file names, keys or header cells of a source.
 func ReadsRawData(k stagekind.Kind) bool {

@@ -30,7 +30,7 @@ func Expired(v *state.View, rules wire.Retention, now time.Time) []wire.DeletedJ
 		case rules.Jobs > 0 && age >= rules.Jobs:
 			why = "it ended more than " + periodText(rules.Jobs) + " ago"
 		case rules.Newest > 0 && ended[j.Name] > rules.Newest:
-			why = fmt.Sprintf("%d newer ones of its name have ended", ended[j.Name]-1)
+			why = fmt.Sprintf("%d newer jobs with the same name have ended", ended[j.Name]-1)
 		default:
 			continue
 		}

@@ -29,7 +29,7 @@ const (
 )
 
 // errOldState is returned where this coordinator can't tell what the cluster needs now.
-var errOldState = errors.New("this coordinator has not heard of the leader for a while")
+var errOldState = errors.New("this coordinator has not heard from the leader recently")
 
 // Config is what the service uses of its coordinator.
 type Config struct {
@@ -114,7 +114,7 @@ func (s *Service) sweep(ctx context.Context) {
 		rest := sweepRest * time.Since(began)
 		if err != nil && !errors.Is(err, errOldState) && ctx.Err() == nil {
 			rest = max(rest, time.Minute)
-			s.Log.Warn("files that nothing needs were not removed; this is tried again", "error", err, "again_in", rest)
+			s.Log.Warn("unreferenced files could not be removed; retrying", "error", err, "again_in", rest)
 		}
 		sleep.For(ctx, rest)
 	}
@@ -129,7 +129,7 @@ func (s *Service) applyRules(ctx context.Context) {
 		}
 		expired := Expired(s.State.Read(), s.Rules, time.Now())
 		if err := s.deleteJobs(ctx, "leader", expired); err != nil && ctx.Err() == nil {
-			s.Log.Warn("old jobs were not forgotten; this is tried again", "error", err)
+			s.Log.Warn("old jobs could not be deleted; retrying", "error", err)
 		}
 		s.deleteLogs(ctx)
 	}
@@ -141,7 +141,7 @@ func (s *Service) deleteJobs(ctx context.Context, actor string, jobs []wire.Dele
 		if _, err := s.CommitAs(ctx, actor, wire.CmdDeleteJobs, commandOf(page)); err != nil {
 			return err
 		}
-		s.Log.Info("old jobs were forgotten", "jobs", len(page))
+		s.Log.Info("old jobs were deleted", "jobs", len(page))
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (s *Service) deleteLogs(ctx context.Context) {
 		return jobs
 	})
 	if err != nil && ctx.Err() == nil {
-		s.Log.Debug("logs of jobs that are gone were not deleted; they end by their age", "error", err)
+		s.Log.Debug("logs of deleted jobs could not be removed; they will expire by age", "error", err)
 	}
 }
 
@@ -198,11 +198,11 @@ func (s *Service) reasonToKeepAll() string {
 	v := s.State.Read()
 	switch {
 	case v.Level() < wire.CmdDeleteJobs.Level():
-		return "the upgrade of this cluster is not finished"
+		return "the cluster upgrade is not finished"
 	case v.Empty():
 		return "the cluster is empty"
 	case !s.IsSettled():
-		return "this coordinator has gone back to an older cluster, and has yet to send what it had written"
+		return "this coordinator has rejoined an older cluster and has not yet resent its writes"
 	case s.isHeld():
 		return "a backup is being saved"
 	}
@@ -223,7 +223,7 @@ func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found 
 		}
 	}
 	if found.Gone.Files > 0 {
-		s.Log.Info("files that nothing needs were removed", "files", found.Gone.Files, "bytes", found.Gone.Bytes)
+		s.Log.Info("unreferenced files were removed", "files", found.Gone.Files, "bytes", found.Gone.Bytes)
 	}
 	return found, nil
 }
@@ -237,7 +237,7 @@ func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
 		return nil
 	}
 	if why := s.reasonToKeepAll(); why != "" {
-		return fmt.Errorf("files that nothing names must stay: %s", why)
+		return fmt.Errorf("unreferenced files cannot be removed now: %s", why)
 	}
 	found, err := s.removeUnused(ctx, min(s.Rules.Grace, wire.LeastGrace))
 	if err != nil {
@@ -248,7 +248,7 @@ func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
 		erased = max(erased, f.Erased)
 	}
 	if !found.FirstUse.IsZero() && found.FirstUse.UnixMilli() <= erased {
-		return errors.New("files that nothing names yet may be part of a job that is about to begin")
+		return errors.New("unreferenced files may belong to a job that is about to start")
 	}
 	return nil
 }
@@ -260,7 +260,7 @@ func (s *Service) serveClean(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if s.Files == nil {
-		return service.Conflict("coordinator %s has no files of its own", s.ID)
+		return service.Conflict("coordinator %s has no local files", s.ID)
 	}
 	reply, err := s.clean(r.Context(), q.DryRun)
 	if err != nil {
@@ -290,7 +290,7 @@ func (s *Service) clean(ctx context.Context, dryRun bool) (reply wire.CleanReply
 			return reply, err
 		}
 		if s.isHeld() {
-			return reply, service.Conflict("a backup is being saved, which needs all files: try again when it is done")
+			return reply, service.Conflict("files cannot be removed while a backup is being saved: try again when it has finished")
 		}
 		if err := s.deleteJobs(ctx, access.Of(ctx).Name, expired); err != nil {
 			return reply, err

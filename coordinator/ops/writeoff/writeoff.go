@@ -111,7 +111,7 @@ func (s *Service) writeOff(ctx context.Context, hash string, q wire.WriteOffRequ
 // checkLost returns nil only if every coordinator has responded, and none has a good copy of a blob.
 func (s *Service) checkLost(ctx context.Context, hash string) error {
 	if s.Files == nil {
-		return service.Conflict("coordinator %s has no blobs of its own to check", s.ID)
+		return service.Conflict("coordinator %s has no local blobs to check", s.ID)
 	}
 	holder, err := s.Files.FindGoodCopy(ctx, hash)
 	switch {

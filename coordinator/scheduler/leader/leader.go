@@ -159,7 +159,7 @@ func (l *loop) expireLeases(ctx context.Context) {
 	l.leader.extendAfterPause()
 	for node, reason := range l.leader.findExpired(l.State.Read()) {
 		if strings.HasPrefix(reason, wire.ReasonLeft) {
-			l.Log.Info("a worker leaves", "worker", node.ID, "reason", reason)
+			l.Log.Info("a worker is leaving", "worker", node.ID, "reason", reason)
 		} else {
 			l.Log.Warn("worker lost", "worker", node.ID, "reason", reason)
 		}

@@ -190,9 +190,9 @@ func (l *Leases) findExpired(v *state.View) map[*wire.Node]string {
 		silent := time.Since(l.lastRenewal(n.ID))
 		switch {
 		case silent > l.length:
-			reasons[n] = "no renewal for " + silent.Round(100*time.Millisecond).String()
+			reasons[n] = "no lease renewal for " + silent.Round(100*time.Millisecond).String()
 		case l.gossipDead[n.ID] && silent > l.length/3+gossipMargin && trainsWithOthers(v, n.ID):
-			reasons[n] = "gossip says that it is gone, and it does not renew"
+			reasons[n] = "gossip reports it as down, and it is not renewing its lease"
 		default:
 			continue
 		}

@@ -17,9 +17,9 @@ func (l *loop) rollOutDeployments(ctx context.Context) time.Duration {
 	for _, d := range decisions {
 		switch c := d.Body.(type) {
 		case wire.MoveTraffic:
-			l.Log.Info("traffic moves", "model", c.Model, "rollback", c.Rollback, "reason", c.Reason)
+			l.Log.Info("shifting traffic", "model", c.Model, "rollback", c.Rollback, "reason", c.Reason)
 		case wire.StopDeployment:
-			l.Log.Info("replicas end", "model", c.Model, "version", c.Version, "reason", c.Reason)
+			l.Log.Info("stopping replicas", "model", c.Model, "version", c.Version, "reason", c.Reason)
 		}
 		l.Try(ctx, d.Number, d.Body)
 	}
@@ -37,7 +37,7 @@ func (l *loop) moveReplicas(ctx context.Context) time.Duration {
 	l.moves = moves
 	for _, d := range decisions {
 		if c, ok := d.Body.(wire.MoveReplica); ok {
-			l.Log.Info("a replica moves", "replica", c.Replica.Task, "to", c.Node)
+			l.Log.Info("moving a replica", "replica", c.Replica.Task, "to", c.Node)
 		}
 		l.Try(ctx, d.Number, d.Body)
 	}

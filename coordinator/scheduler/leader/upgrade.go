@@ -26,7 +26,7 @@ func (l *loop) raiseFeatureLevel(ctx context.Context) {
 		return
 	}
 	if level == initialLevel || u.Due > 0 && l.Now().UnixMilli() >= u.Due {
-		l.Log.Info("feature level rises", "from", level, "to", u.Next)
+		l.Log.Info("raising the feature level", "from", level, "to", u.Next)
 		l.Try(ctx, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: u.Next})
 	}
 }

@@ -38,7 +38,7 @@ func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedMod
 		}
 		learned.Current, _ = v.Version(nil, m.Name, m.Production)
 		if c := learned.Current; c != nil && c.Remaining != nil && !c.HasLearned(f) {
-			missing = append(missing, fmt.Sprintf("%s@%d is in production, and is trained again without other students", c.Model, c.Version))
+			missing = append(missing, fmt.Sprintf("%s@%d is in production and is being retrained to erase other students", c.Model, c.Version))
 		}
 		models = append(models, learned)
 	}
@@ -56,11 +56,11 @@ func whyLearned(v *state.View, version *wire.ModelVersion) string {
 	case use == "":
 		return fmt.Sprintf("the weights of %s are about to be deleted", ref)
 	case version.Remaining.Dataset == wire.ErasedFile || v.IsWrittenOff(version.Manifest):
-		return fmt.Sprintf("%s %s, and cannot be retrained because its data or its manifest are gone: replace it with a new version", ref, use)
+		return fmt.Sprintf("%s %s and cannot be retrained because its data or its manifest no longer exists: replace it with a new version", ref, use)
 	case tried && !j.Status.Final():
 		return fmt.Sprintf("%s %s until job %s has trained the next version", ref, use, j.ID)
 	case tried && version.Stage == wire.Production:
-		return fmt.Sprintf("%s %s, and the version that job %s trained has not taken its place: \"cohort job status %s\" says why", ref, use, j.ID, j.ID)
+		return fmt.Sprintf("%s %s, and the version that job %s trained has not replaced it: find the cause with \"cohort job status %s\"", ref, use, j.ID, j.ID)
 	}
 	return fmt.Sprintf("%s %s", ref, use)
 }

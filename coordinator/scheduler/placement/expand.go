@@ -46,19 +46,19 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 		spec.Train = spec.Train.WithoutFalling()
 	}
 	if (spec.Model.Kind != "" || spec.Gates.Logistic) && run.Level < stagekind.ModelKinds {
-		return nil, errors.New("model.kind and gates.logistic need the cluster's upgrade to be finished: cohort operator upgrade")
+		return nil, errors.New("model.kind and gates.logistic require a finished cluster upgrade; run cohort operator upgrade")
 	}
 	if (spec.Data.HasForms() || spec.Source.HasForms()) && run.Level < stagekind.DataForms || spec.Data.HasNames() && run.Level < stagekind.LocalTimes {
-		return nil, errors.New("data or source has keys that the release before does not know: finish the cluster's upgrade first, with cohort operator upgrade")
+		return nil, errors.New("data or source has keys that require a finished cluster upgrade; run cohort operator upgrade")
 	}
 	if spec.Mastered.Right > 0 && run.Level < stagekind.Clocks {
-		return nil, errors.New("mastered needs the cluster's upgrade to be finished: cohort operator upgrade")
+		return nil, errors.New("mastered requires a finished cluster upgrade; run cohort operator upgrade")
 	}
 	if percent, _ := spec.GPUNeed(); percent > 0 && spec.Model.Kind == jobfile.ReKT && run.Level < stagekind.ReKTOnGPUs {
-		return nil, errors.New("train.gpu for a model of kind rekt needs the cluster's upgrade to be finished: cohort operator upgrade")
+		return nil, errors.New("train.gpu for a model of kind rekt requires a finished cluster upgrade; run cohort operator upgrade")
 	}
 	if spec.Train.BF16OnCPU() && run.Level < stagekind.BF16OnCPUs {
-		return nil, errors.New("train.precision bf16 with train.gpu none needs the cluster's upgrade to be finished: cohort operator upgrade")
+		return nil, errors.New("train.precision bf16 with train.gpu none requires a finished cluster upgrade; run cohort operator upgrade")
 	}
 	if rules := spec.NamedRules(); len(rules) > 0 && run.Level < stagekind.ReliablePredictions {
 		return nil, fmt.Errorf("%s requires a finished cluster upgrade; run cohort operator upgrade", rules[0])
@@ -82,7 +82,7 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	case "graph":
 		return expandGraph(graphNodes(spec), run)
 	}
-	return nil, fmt.Errorf("kind %q is unknown, want train, import, graph or pipeline", spec.Kind)
+	return nil, fmt.Errorf("kind %q is unknown: use train, import, graph or pipeline", spec.Kind)
 }
 
 // Names of inputs and outputs of stages.
@@ -103,7 +103,7 @@ func expandTrain(spec jobfile.Spec) ([]wire.Stage, error) {
 	data := map[string]string{}
 	if id, ok := strings.CutPrefix(spec.Data.Events, "dataset:"); ok {
 		if spec.Split.File != "" {
-			return nil, errors.New("split.file needs data.events to be a file: fold tables are masked when events are imported")
+			return nil, errors.New("split.file requires data.events to be a file, because the fold table is masked when the events are imported")
 		}
 		data[dataset] = id
 	} else {
@@ -219,7 +219,7 @@ func (b *builder) add(s wire.Stage) {
 // expandGraph returns the stages of a job of kind graph, sorted.
 func expandGraph(nodes []jobfile.GraphNode, run Run) ([]wire.Stage, error) {
 	if len(nodes) == 0 {
-		return nil, errors.New("stages is empty: a job of kind graph needs at least one")
+		return nil, errors.New("stages is empty: a job of kind graph needs at least one stage")
 	}
 	stages := make([]wire.Stage, len(nodes))
 	for k, n := range nodes {
@@ -238,7 +238,7 @@ func sortStages(stages []wire.Stage) ([]wire.Stage, error) {
 	at := make(map[string]int, len(stages))
 	for k, s := range stages {
 		if _, exists := at[s.Name]; exists {
-			return nil, fmt.Errorf("stage %s exists twice", s.Name)
+			return nil, fmt.Errorf("stage %s is defined twice", s.Name)
 		}
 		at[s.Name] = k
 	}
@@ -247,14 +247,14 @@ func sortStages(stages []wire.Stage) ([]wire.Stage, error) {
 		for _, a := range s.After {
 			before, ok := at[a]
 			if !ok {
-				return nil, fmt.Errorf("stage %s waits for %q, which is no stage", s.Name, a)
+				return nil, fmt.Errorf("stage %s depends on %q, which is not a stage of this job", s.Name, a)
 			}
 			waits[k] = append(waits[k], before)
 		}
 	}
 	order, inCycle := jobfile.Order(waits)
 	if inCycle >= 0 {
-		return nil, fmt.Errorf("stage %s waits for itself in a circle", stages[inCycle].Name)
+		return nil, fmt.Errorf("stage %s is part of a dependency cycle", stages[inCycle].Name)
 	}
 	sorted := make([]wire.Stage, len(order))
 	for k, n := range order {

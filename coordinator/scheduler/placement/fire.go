@@ -69,7 +69,7 @@ func warnOfLateRun(s *wire.Schedule, run *wire.Job, now int64, wake func(int64))
 	if by == 0 || now < by {
 		return Decision{}, false
 	}
-	text := fmt.Sprintf("goes on %s after the time that it is for (finish_by: %s)", s.When.FinishBy, s.When.FinishBy)
+	text := fmt.Sprintf("has not finished %s after its scheduled time (finish_by: %s)", s.When.FinishBy, s.When.FinishBy)
 	return Decision{wire.CmdWarnJob, wire.WarnJob{Job: run.ID, Warning: text}}, true
 }
 
@@ -121,9 +121,9 @@ func catchUp(s *wire.Schedule, run *wire.Job, due []int64, complete bool, now in
 	}
 	var all []wire.Firing
 	for k, at := range missed[max(0, len(missed)-wire.KeepFirings):] {
-		f := wire.Firing{At: at, By: wire.ByCron, State: wire.FiringMissed, Reason: "nobody led at that time (catchup: " + s.When.Catchup + ")"}
+		f := wire.Firing{At: at, By: wire.ByCron, State: wire.FiringMissed, Reason: "the cluster had no leader at that time (catchup: " + s.When.Catchup + ")"}
 		if more := len(missed) - wire.KeepFirings; k == 0 && more > 0 {
-			f.Reason += fmt.Sprintf("; so were %d before it", more)
+			f.Reason += fmt.Sprintf("; %d earlier runs were also missed", more)
 		}
 		all = append(all, f)
 	}
@@ -146,7 +146,7 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 		return []wire.Firing{f}
 	}
 	if countKeptFirings(s) >= wire.KeepFirings { // they were caught up under another policy
-		f.State, f.Reason = wire.FiringSkipped, fmt.Sprintf("%d firings wait already", wire.KeepFirings)
+		f.State, f.Reason = wire.FiringSkipped, fmt.Sprintf("%d scheduled runs are already waiting", wire.KeepFirings)
 		return []wire.Firing{f}
 	}
 	switch s.When.Overlap {
@@ -154,7 +154,7 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 		var all []wire.Firing
 		for _, w := range s.Waiting {
 			if w.By == wire.ByCron {
-				w.State, w.Reason = wire.FiringSkipped, "a newer firing took its place in the queue (overlap: queue)"
+				w.State, w.Reason = wire.FiringSkipped, "a newer scheduled run replaced it in the queue (overlap: queue)"
 				all = append(all, w)
 			}
 		}
@@ -162,9 +162,9 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 	case jobfile.OverlapStop:
 		return []wire.Firing{f}
 	}
-	f.State, f.Reason = wire.FiringSkipped, "runs before it wait (overlap: skip)"
+	f.State, f.Reason = wire.FiringSkipped, "earlier runs are still waiting (overlap: skip)"
 	if run != nil {
-		f.Reason = run.ID + " goes on (overlap: skip)"
+		f.Reason = run.ID + " is still running (overlap: skip)"
 	}
 	return []wire.Firing{f}
 }

@@ -69,7 +69,7 @@ func findBreaches(spec jobfile.DeploySpec, s wire.LiveStats) []breach {
 		}
 	}
 	check("error_rate", "its error rate", s.ErrorRate(), spec.ErrorRate, s.Requests >= leastRequests)
-	check("p99_ms", "its p99 in ms", s.P99MS, spec.P99MS, s.Requests >= leastRequests)
+	check("p99_ms", "its p99 latency in ms", s.P99MS, spec.P99MS, s.Requests >= leastRequests)
 	check("calibration", "its calibration error", s.Calibration(), spec.Calibration, s.Answers >= leastAnswers)
 	return broken
 }

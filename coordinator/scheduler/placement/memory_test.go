@@ -96,7 +96,7 @@ func TestAJobThatFitsNowhereSaysSoAndStartsWhenItDoes(t *testing.T) {
 	c.sized("w2", 2)
 	c.train("big", "large")
 	c.runs("small machines")
-	const want = "stage shard needs about 3.8 GB of memory, the largest worker w2 has 2.0 GB: start a larger one, and the job goes on"
+	const want = "stage shard needs about 3.8 GB of memory, but the largest worker, w2, has 2.0 GB: start a larger worker and the job will continue"
 	if got := c.reason("big"); got != want {
 		t.Errorf("the job waits because:\n%s, want\n%s", got, want)
 	}

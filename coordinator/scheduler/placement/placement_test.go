@@ -365,8 +365,8 @@ func TestBadGraphsAreNamed(t *testing.T) {
 	}
 	for want, nodes := range map[string][]jobfile.GraphNode{
 		"twice":   {node("a"), node("a")},
-		"no stag": {node("a", "b")},
-		"circle":  {node("x"), node("a", "b"), node("b", "a")},
+		"not a stage": {node("a", "b")},
+		"cycle": {node("x"), node("a", "b"), node("b", "a")},
 		"empty":   {},
 	} {
 		if _, err := placement.Expand(jobfile.Spec{Kind: "graph", Stages: nodes}, placement.Run{}); err == nil || !strings.Contains(err.Error(), want) {

@@ -25,7 +25,7 @@ func (p *planner) drainNode(n *wire.Node) {
 		}
 	}
 	if len(tasks) > 0 {
-		p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{Tasks: tasks, Reason: "left worker " + n.ID + ", which drains"}})
+		p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{Tasks: tasks, Reason: "left worker " + n.ID + ", which is draining"}})
 	}
 }
 
@@ -60,7 +60,7 @@ func (p *planner) recallLower(priority int) {
 		if len(victims) > 0 {
 			lower = slices.DeleteFunc(lower, func(k *wire.Task) bool { return slices.Contains(victims, tokenOf(k)) })
 			p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{
-				Tasks: victims, Reason: "gives its place to job " + w.s.Job + ", which is more important",
+				Tasks: victims, Reason: "preempted by job " + w.s.Job + ", which has a higher priority",
 			}})
 		}
 	}

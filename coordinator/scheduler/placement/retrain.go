@@ -76,7 +76,7 @@ func retrainingID(old *wire.ModelVersion) string {
 func Retrain(v *state.View, old *wire.ModelVersion, m wire.ModelManifest) (c wire.RetrainModel, err error) {
 	made, ok := v.Job(nil, old.Job)
 	if !ok {
-		return c, fmt.Errorf("job %s, which made %s@%d, is gone", old.Job, old.Model, old.Version)
+		return c, fmt.Errorf("job %s, which created %s@%d, no longer exists", old.Job, old.Model, old.Version)
 	}
 	spec, _, err := ParseStored(made)
 	if err != nil {

@@ -159,7 +159,7 @@ func TestWhatACertificateWaitsFor(t *testing.T) {
 	job := h.retrain()
 	expect("ada", "until job "+job)
 	h.must(wire.CmdStopJob, wire.StopJob{Job: job})
-	expect("ada", "has not taken its place")
+	expect("ada", "has not replaced it")
 	h.version(2)
 	h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 2, Stage: wire.Production})
 	expect("ada", "about to be deleted")

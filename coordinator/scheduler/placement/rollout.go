@@ -130,7 +130,7 @@ func (r *rollout) advanceTraffic() {
 	if refused == nil || r.lacksReplica(c.Routes) { // replicas may become ready again
 		return
 	}
-	reason := fmt.Sprintf("version %d does not take the traffic: %s", d.Next, refused.Message)
+	reason := fmt.Sprintf("version %d cannot receive traffic: %s", d.Next, refused.Message)
 	if share == 0 {
 		r.endReplicas(d.Next, reason)
 		return
@@ -204,9 +204,9 @@ func (r *rollout) endUnused() {
 		if version == r.d.Next || r.d.Share(version) > 0 {
 			continue
 		}
-		keep, reason := int64(keepOthers), "has no traffic any more"
+		keep, reason := int64(keepOthers), "no longer receives traffic"
 		if version == r.d.Previous {
-			keep, reason = keepPrevious, "the next version has answered for an hour"
+			keep, reason = keepPrevious, "the next version has been serving for an hour"
 		}
 		if r.isDue(r.d.Moved + keep) {
 			r.endReplicas(version, reason)

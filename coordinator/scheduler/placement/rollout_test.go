@@ -234,7 +234,7 @@ func TestABrokenBoundRollsBack(t *testing.T) {
 		say   string
 	}{
 		"errors":      {broken(2), "its error rate 0.1 is above 0.02"},
-		"latency":     {wire.LiveStats{Requests: 10, P99MS: 300}, "its p99 in ms 300 is above 250"},
+		"latency":     {wire.LiveStats{Requests: 10, P99MS: 300}, "its p99 latency in ms 300 is above 250"},
 		"calibration": {wire.LiveStats{Answers: 100, Right: 40, Predicted: 60}, "its calibration error 0.2 is above 0.15"},
 	} {
 		for _, strategy := range []string{"canary", "blue-green"} {
@@ -354,8 +354,8 @@ func TestACanaryWhoseBaselineHasMovedEnds(t *testing.T) {
 	h.pass(15 * time.Minute)
 	h.expect(`
 6m1s | shifting | 50% v1 50% v2 | 2 jobs | canary: 50 % for version 2
-11m1s | rolled back | 100% v1 | 2 jobs | version 2 does not take the traffic: version 2 of model rasch was compared with version 1, but in production is version 3: evaluate it again
-12m1s | rolled back | 100% v1 | 1 jobs | version 2 does not take the traffic: version 2 of model rasch was compared with version 1, but in production is version 3: evaluate it again`)
+11m1s | rolled back | 100% v1 | 2 jobs | version 2 cannot receive traffic: version 2 of model rasch was compared with version 1, but in production is version 3: evaluate it again
+12m1s | rolled back | 100% v1 | 1 jobs | version 2 cannot receive traffic: version 2 of model rasch was compared with version 1, but in production is version 3: evaluate it again`)
 }
 
 func TestReplicasKeepApartAndNeedNoCore(t *testing.T) {

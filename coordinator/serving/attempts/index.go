@@ -54,7 +54,7 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 		return newMemoryIndex(), nil
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, fmt.Errorf("make folder of the index: %w", err)
+		return nil, fmt.Errorf("create the index directory: %w", err)
 	}
 	old, name := []string{"attempts.db", "attempts-2.db", "attempts-3.db", "attempts-encrypted-1.db", "attempts-encrypted-2.db"}, indexFile
 	if keys != nil {
@@ -74,7 +74,7 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	}
 	// Nothing is lost: updateIndex fills the new file from the segments.
 	if err := os.Remove(path); err != nil {
-		return nil, fmt.Errorf("remove a damaged index: %w", err)
+		return nil, fmt.Errorf("remove a corrupt index: %w", err)
 	}
 	return openFileIndex(path, keys)
 }
@@ -98,10 +98,10 @@ func removeOldIndexes(dir string, names []string) error {
 
 // missingAttempts returns the error for attempts that should be in the index and are not.
 func missingAttempts(from, to uint64) error {
-	return fmt.Errorf("the index of attempts lacks some from %d to %d of a student", from, to)
+	return fmt.Errorf("the attempt index is missing some of a student's attempts from %d to %d", from, to)
 }
 
 // gapError returns the error for an attempt that does not follow the last one in the index.
 func gapError(through, seq uint64) error {
-	return fmt.Errorf("the index of attempts goes up to %d: %d does not follow", through, seq)
+	return fmt.Errorf("the attempt index ends at %d, so attempt %d cannot be appended", through, seq)
 }

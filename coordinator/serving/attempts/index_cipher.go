@@ -101,7 +101,7 @@ func (c *indexCipher) open(key, value []byte) ([]byte, error) {
 	}
 	plain, err := c.values.Open(nil, nil, value, key)
 	if err != nil {
-		return nil, errors.New("the index of attempts is damaged: remove its file, and a restart makes it anew")
+		return nil, errors.New("the attempt index is corrupt: delete its file and restart the coordinator to rebuild it")
 	}
 	return plain, nil
 }

@@ -225,7 +225,7 @@ func (f *fileIndex) readEntry(key, sealed []byte) (entry, error) {
 	}
 	e, ok := decodeEntry(v)
 	if !ok {
-		return e, errors.New("the index of attempts has a damaged entry")
+		return e, errors.New("the attempt index has a corrupt entry")
 	}
 	return e, nil
 }

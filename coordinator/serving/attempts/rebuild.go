@@ -87,7 +87,7 @@ func (f *fileIndex) begin() (index, error) {
 func (f *fileIndex) swap(next index) error {
 	with, ok := next.(*fileIndex)
 	if !ok {
-		return fmt.Errorf("an index in a file can't be swapped with %T", next)
+		return fmt.Errorf("an on-disk index cannot be swapped with %T", next)
 	}
 	f.replacing.Lock()
 	defer f.replacing.Unlock()
@@ -107,7 +107,7 @@ func (m *memoryIndex) begin() (index, error) { return newMemoryIndex(), nil }
 func (m *memoryIndex) swap(next index) error {
 	with, ok := next.(*memoryIndex)
 	if !ok {
-		return fmt.Errorf("an index in memory can't be swapped with %T", next)
+		return fmt.Errorf("an in-memory index cannot be swapped with %T", next)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

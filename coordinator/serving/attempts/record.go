@@ -19,7 +19,7 @@ func apiError(code wire.Code, format string, args ...any) error {
 
 // forgottenError returns the error for attempts of a student who is forgotten.
 func forgottenError() error {
-	return apiError(wire.CodeConflict, "this student was forgotten: the cluster takes no attempts of theirs any more")
+	return apiError(wire.CodeConflict, "this student was erased: the cluster no longer records their attempts")
 }
 
 // Record commits a student's attempts to the log, except those that are in it already, and returns her history up to
@@ -34,7 +34,7 @@ func (l *Log) Record(ctx context.Context, scope *Scope, student string, all []wi
 // of the first one. It returns an error with wire.CodeConflict if that one was about another question.
 func (l *Log) Correct(ctx context.Context, scope *Scope, student string, a wire.Attempt) (*Recorded, error) {
 	if l.State.Read().Level() < wire.LevelCorrections {
-		return nil, apiError(wire.CodeConflict, "attempts can be corrected once the upgrade is finished: see \"cohort operator upgrade status\"")
+		return nil, apiError(wire.CodeConflict, "attempts cannot be corrected until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
 	return l.record(ctx, scope, student, []wire.Attempt{a}, (*history).selectCorrections)
 }
@@ -82,7 +82,7 @@ func (l *Log) record(
 			return r, err
 		}
 	}
-	return nil, apiError(wire.CodeConflict, "other requests change the same attempts: send them again")
+	return nil, apiError(wire.CodeConflict, "other requests are changing the same attempts: send this request again")
 }
 
 // readHistory returns a student's history as of now.
@@ -110,7 +110,7 @@ func (h *history) selectNew(all []wire.Attempt) (chosen []wire.Attempt, err erro
 			chosen = append(chosen, a)
 		case slices.ContainsFunc(versions, func(e entry) bool { return e.isSame(&a) }): // it was sent again, maybe after a correction
 		case versions[0].isSameQuestion(&a):
-			return nil, apiError(wire.CodeConflict, "attempts[%d].id was given to another attempt before, of skill %q and correct %t: a PUT to /v1/students/{student}/attempts/{id} corrects it", k, versions[0].Skill, versions[0].Correct)
+			return nil, apiError(wire.CodeConflict, "attempts[%d].id is already used by another attempt, with skill %q and correct %t: to correct that attempt, send a PUT request to /v1/students/{student}/attempts/{id}", k, versions[0].Skill, versions[0].Correct)
 		default:
 			return nil, conflictError(k, &versions[0])
 		}
@@ -148,7 +148,7 @@ func conflictError(k int, e *entry) error {
 	if e.Item != "" {
 		question = fmt.Sprintf("item %q, %s", e.Item, question)
 	}
-	return apiError(wire.CodeConflict, "attempts[%d].id was given to another attempt before, of %s", k, question)
+	return apiError(wire.CodeConflict, "attempts[%d].id is already used by another attempt, for %s", k, question)
 }
 
 // locate returns the history up to the last of the given attempts. It returns nil if the log does not have all of them

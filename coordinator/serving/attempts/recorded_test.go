@@ -116,7 +116,7 @@ func TestAnAttemptStaysUntilItIsCorrected(t *testing.T) {
 	if _, err := c.send(false, one); err != nil {
 		t.Fatal(err)
 	}
-	c.wantConflict("the upgrade is finished", true, right)
+	c.wantConflict("upgrade is finished", true, right)
 	c.raise()
 	for _, sealed := range []bool{false, true} {
 		if sealed {
@@ -124,9 +124,9 @@ func TestAnAttemptStaysUntilItIsCorrected(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c.wantConflict("a PUT to", false, next, right)
-		c.wantConflict(`attempts[1].id was given to another attempt before, of item "q"`, false, next, other)
-		c.wantConflict(`of item "q"`, true, other)
+		c.wantConflict("a PUT request to", false, next, right)
+		c.wantConflict(`attempts[1].id is already used by another attempt, for item "q"`, false, next, other)
+		c.wantConflict(`for item "q"`, true, other)
 		c.wantConflict("attempts[1]", false, next, wire.Attempt{Student: "ann", ID: "2", Skill: "s2"})
 	}
 	for k, a := range []struct {

@@ -38,12 +38,12 @@ func (l *Log) MaskedID(student string) string {
 func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.StudentsReply, err error) {
 	from, err := hex.DecodeString(after)
 	if err != nil || len(from) != 0 && len(from) != access.MaskBytes {
-		return r, apiError(wire.CodeInvalid, "after is no masked id, as the page before has it in next")
+		return r, apiError(wire.CodeInvalid, "after is not a masked student id: pass the next value of the previous response")
 	}
 	v := l.State.Read()
 	key := v.AuditKey()
 	if key == nil {
-		return r, apiError(wire.CodeConflict, "students can be listed once all coordinators run this release: \"cohort node coordinators\" says which do")
+		return r, apiError(wire.CodeConflict, "students cannot be listed until all coordinators run this release: check their releases with \"cohort node coordinators\"")
 	}
 	if err := l.updateIndex(ctx, v); err != nil {
 		return r, err

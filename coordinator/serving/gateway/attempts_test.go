@@ -196,7 +196,7 @@ func TestAnIDOfAnotherAttemptIsRefused(t *testing.T) {
 		}
 		for _, other := range []string{attemptText("1", "s1", false), attemptText("1", "s2", true)} {
 			status, text, _ := o.send(path, `{"attempts":[`+right+`,`+other+`]}`)
-			if status < http.StatusBadRequest || !strings.Contains(text, `attempts[1].id was given to another attempt before, of skill "s1"`) {
+			if status < http.StatusBadRequest || !strings.Contains(text, `attempts[1].id is already used by another attempt, for skill "s1"`) {
 				t.Errorf("sealed %t: %d %s", sealed, status, text)
 			}
 		}
@@ -239,29 +239,29 @@ func TestWrongAttemptsAreRefusedByTheirField(t *testing.T) {
 	o := newFakeCluster(t, "")
 	many := `{"attempts":[` + strings.Repeat(attemptText("1", "s", true)+",", maxAttempts) + attemptText("1", "s", true) + `]}`
 	for body, want := range map[string]string{
-		``:                                      "no JSON object",
-		`[1]`:                                   "no JSON object",
-		`null`:                                  "no JSON object",
-		`{"attempts":[]}`:                       "attempts: want a list of one",
-		`{"attempts":7}`:                        "attempts: want a list of one",
-		`{"attempts":[],"id":"1"}`:              `id is unknown beside attempts`,
-		`{"attempts":[7]}`:                      "attempts[0]: want an attempt",
-		many:                                    "at most 1000",
+		``:                                      "not a JSON object",
+		`[1]`:                                   "not a JSON object",
+		`null`:                                  "not a JSON object",
+		`{"attempts":[]}`:                       "attempts must be a list of at least one",
+		`{"attempts":7}`:                        "attempts must be a list of at least one",
+		`{"attempts":[],"id":"1"}`:              `id is not allowed next to attempts`,
+		`{"attempts":[7]}`:                      "attempts[0] must be an attempt",
+		many:                                    "maximum per request is 1000",
 		`{"skill":"s","correct":true}`:          "id is missing",
 		`{"id":"1","correct":true}`:             "skill is missing",
 		`{"id":"1","skills":[],"correct":true}`: "skill is missing",
 		`{"id":"1","skills":[""],"correct":true}`:                                                   "skills[0] is empty",
 		`{"id":"1","skills":[true],"correct":true}`:                                                 "skills",
-		`{"id":"1","skill":"s","skills":["s"],"correct":true}`:                                      "skill and skills are both given",
+		`{"id":"1","skill":"s","skills":["s"],"correct":true}`:                                      "skill and skills are both set",
 		`{"id":"1","skill":"s"}`:                                                                    "correct is missing",
-		`{"id":"1","skill":"s","correct":1}`:                                                        "correct is a number, want true or false",
-		`{"id":1,"skill":"s","correct":true}`:                                                       "id is a number, want a text",
+		`{"id":"1","skill":"s","correct":1}`:                                                        "correct is a number, but must be true or false",
+		`{"id":1,"skill":"s","correct":true}`:                                                       "id is a number, but must be a string",
 		`{"id":" ","skill":"s","correct":true}`:                                                     "id is empty",
 		`{"id":"1","skill":"","correct":true}`:                                                      "skill is empty",
-		`{"id":"1","skill":"s\u0000","correct":true}`:                                               "skill is no text",
-		`{"id":"1","skill":"s","correct":true,"time_us":1.5}`:                                       "time_us is a number 1.5, want a whole number",
+		`{"id":"1","skill":"s\u0000","correct":true}`:                                               "skill is not valid text",
+		`{"id":"1","skill":"s","correct":true,"time_us":1.5}`:                                       "time_us is a number 1.5, but must be a whole number",
 		`{"id":"1","skill":"s","correct":true,"elapsed_ms":-1}`:                                     "elapsed_ms is -1",
-		`{"id":"1","skill":"s","correct":true,"student":"bob"}`:                                     "student is another than the path's",
+		`{"id":"1","skill":"s","correct":true,"student":"bob"}`:                                     "student differs from the student in the path",
 		`{"id":"1","skill":"s","correct":true,"seq":3}`:                                             "seq is unknown",
 		`{"attempts":[` + attemptText("1", "s", true) + `,{"id":"2","skill":"s","correct":"yes"}]}`: "attempts[1].correct is a string",
 		`{"id":"` + strings.Repeat("x", maxID+1) + `","skill":"s","correct":true}`:                  "id is longer than 128 bytes",

@@ -14,7 +14,7 @@ const (
 )
 
 // errBatchTimeout means that a batch took longer than batchTimeout.
-var errBatchTimeout = fmt.Errorf("the batch was not answered within %.0f s: send fewer sequences at once", batchTimeout.Seconds())
+var errBatchTimeout = fmt.Errorf("the batch timed out after %.0f s: send fewer sequences per request", batchTimeout.Seconds())
 
 // withTimeouts returns the context for a request with a body of the given size, and how long one
 // replica has to answer it. A batch ends by its context: its replica has more time than that.

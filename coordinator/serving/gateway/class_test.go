@@ -41,8 +41,8 @@ func TestAClassStandsWhereItsStudentsStand(t *testing.T) {
 		}
 	}
 	for body, want := range map[string]string{
-		`{}`:                     "want 1 to 100",
-		`{"students":["a","a"]}`: "students[1] stands twice",
+		`{}`:                     "must have 1 to 100",
+		`{"students":["a","a"]}`: "students[1] appears twice",
 		`{"students":["a",""]}`:  "students[1] is empty",
 		`{"students":"a"}`:       "students is a string",
 		`{"students":["a"` + strings.Repeat(`,"b"`, maxClass) + `]}`: "101 ids",

@@ -16,9 +16,9 @@ func TestDatesAreReadInTheirTimeZone(t *testing.T) {
 		{"2027-06-14", "Europe/Berlin", "2027-06-14T00:00:00+02:00"},
 		{"2027-03-02", "Asia/Tokyo", "2027-03-02T00:00:00+09:00"},
 		{"2027-06-14T08:00:00+02:00", "", "2027-06-14T08:00:00+02:00"},
-		{"2027-02-28", "", "which is over"},
-		{"14.6.2027", "", "want a date such as"},
-		{"2027-06-14", "Berlin", "no time zone"},
+		{"2027-02-28", "", "in the past"},
+		{"14.6.2027", "", "must be a date such as"},
+		{"2027-06-14", "Berlin", "not a time zone"},
 	} {
 		at, err := parseDate(k.at, k.zone, now)
 		got := at.Format(time.RFC3339)

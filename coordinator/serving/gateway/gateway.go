@@ -176,7 +176,7 @@ func (g *Gateway) updateTable() {
 	now.stateChanged = changed
 	g.table.Store(now)
 	if old != nil && old.defaultModel != "" && now.defaultModel != "" && old.defaultModel != now.defaultModel {
-		g.Logger.Info("requests that name no model go to another model", "model", now.defaultModel, "before", old.defaultModel)
+		g.Logger.Info("the default model has changed", "model", now.defaultModel, "before", old.defaultModel)
 	}
 }
 
@@ -215,9 +215,9 @@ var (
 	// errNoReplica means that a model has no replica that is ready.
 	errNoReplica = errors.New("no replica is ready")
 	// errBroken means that the connection to a replica could not be made, or broke.
-	errBroken = errors.New("a replica broke off or could not be reached")
+	errBroken = errors.New("a replica closed the connection or could not be reached")
 	// errStarting means that this node can't tell yet whether a model is deployed.
-	errStarting = errors.New("this coordinator has just started, and does not know yet what is deployed")
+	errStarting = errors.New("this coordinator has just started and has not loaded the deployments yet")
 )
 
 // find returns a deployed model by name. An empty name stands for the default one.

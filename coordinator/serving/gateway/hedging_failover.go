@@ -169,7 +169,7 @@ func (s *replicaSearch) tryReplica(ctx context.Context, r *replica) *sendResult 
 			return o
 		}
 		if !s.batch && ctx.Err() == nil && r.answered.Load() < start.UnixNano() {
-			s.passOver(r, fmt.Errorf("a replica does not answer: %w", context.DeadlineExceeded))
+			s.passOver(r, fmt.Errorf("a replica does not respond: %w", context.DeadlineExceeded))
 			return nil
 		}
 	}
@@ -223,9 +223,9 @@ func (s *replicaSearch) evaluate(ctx context.Context, o sendResult) bool {
 	case ctx.Err() != nil:
 		return false // the client has gone
 	case errors.Is(err, context.DeadlineExceeded):
-		err = fmt.Errorf("a replica does not answer: %w", context.DeadlineExceeded)
+		err = fmt.Errorf("a replica does not respond: %w", context.DeadlineExceeded)
 	default:
-		s.g.Logger.Debug("a replica does not answer", "replica", r.addr, "error", err)
+		s.g.Logger.Debug("a replica does not respond", "replica", r.addr, "error", err)
 		if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
 			r.markDown()
 		}
@@ -249,7 +249,7 @@ func (s *replicaSearch) passOver(r *replica, err error) {
 // giveUp ends the search with an error. If the client has gone, that is nothing to be logged.
 func (s *replicaSearch) giveUp(ctx context.Context, err *finalError) {
 	if s.final = err; ctx.Err() == nil {
-		s.g.Logger.Warn("a request was given up", "error", err)
+		s.g.Logger.Warn("a request was abandoned", "error", err)
 	}
 }
 

@@ -21,12 +21,12 @@ func TestAPromiseDecidesWhatIsMastered(t *testing.T) {
 		promises           bool
 	}{
 		{"low", "", "", true},
-		{"low", `,"mastered":0.8`, "0.70, and 0.80 is wanted", true},
-		{"low", "", "0.70, and 0.80 is wanted", false},
-		{"high", "", "waits until high is mastered: not yet.", true},
+		{"low", `,"mastered":0.8`, "0.70, and 0.80 is required", true},
+		{"low", "", "0.70, and 0.80 is required", false},
+		{"high", "", "is blocked until high is mastered: not yet.", true},
 		{"high", `,"mastered":0.8`, "", true},
 		{"early", "", "", true},
-		{"weak", "", "0.30, and 0.80 is wanted", true},
+		{"weak", "", "0.30, and 0.80 is required", true},
 		{"never met", "", "", true},
 	} {
 		body := `{"skills":["new"],"after":{"new":["` + c.need + `"]}` + c.more + `}`

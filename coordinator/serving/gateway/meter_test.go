@@ -169,7 +169,7 @@ func TestAFaultOfTheIndexIsNoReplicas(t *testing.T) {
 	before := o.Live("m")[1].Requests
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t), newFake(t)})) // who know nobody
 	status, r := o.attempt("ann", "z", "s1", true)
-	if s := o.Live("m")[1]; status != http.StatusAccepted || !strings.Contains(r.Why, "the index of attempts lacks some") || s.Errors != 0 || s.Requests != before {
+	if s := o.Live("m")[1]; status != http.StatusAccepted || !strings.Contains(r.Why, "the attempt index is missing some") || s.Errors != 0 || s.Requests != before {
 		t.Errorf("%d %q, %+v", status, r.Why, s)
 	}
 	for _, one := range o.table.Load().models["m"].pools[1] {

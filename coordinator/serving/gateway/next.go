@@ -72,7 +72,7 @@ func modelFault(err error) error {
 	if _, own := errors.AsType[*finalError](err); own {
 		return err
 	}
-	return apiError(wire.CodeNoLeader, "no model answered: %v", err)
+	return apiError(wire.CodeNoLeader, "no model responded: %v", err)
 }
 
 // choice is the choice among the questions of a request. It depends on the request, the student's answers and what the

@@ -40,15 +40,15 @@ func TestTheNearestQuestionIsNext(t *testing.T) {
 		want       string // skill and item of the question
 		reason     string // a part of it
 	}{
-		{"nearest to 0.75", `{"skills":["1","2","3"]}`, []float64{0.9, 0.7, 0.5}, "2 ", "P = 0.70, the nearest to the wanted 0.75 of 3 questions"},
-		{"nearest to the target", `{"skills":["1","2","3"],"target":0.5}`, []float64{0.9, 0.7, 0.5}, "3 ", "wanted 0.50"},
-		{"one of equals", `{"items":[{"item":"b","skill":"1"},{"item":"a","skill":"1"}]}`, []float64{0.5, 0.5}, "1 b", "About as near: 1 other question."},
-		{"above and below are equals", `{"skills":["1","2"],"target":0.5}`, []float64{0.75, 0.25}, "2 ", "About as near"},
-		{"a skill that is mastered frees others", `{"skills":["3"],"after":{"3":["1"]}}`, []float64{0.2, 0.1}, "3 ", "of 1 question that"},
-		{"one that is not blocks them", `{"skills":["3","4"],"after":{"3":["1","2"]}}`, []float64{0.75, 0.1, 0.99, 0.99}, "4 ", "Skill 3 waits until 2 is mastered: 0.50, and 0.80 is wanted."},
-		{"one that was never met counts by its P", `{"skills":["3"],"after":{"3":["5"]}}`, []float64{0.75, 0.81}, "3 ", "nearest"},
-		{"less may be enough", `{"skills":["3"],"after":{"3":["2"]},"mastered":0.5}`, []float64{0.75, 0.1}, "3 ", "nearest"},
-		{"nothing is left", `{"skills":["3","4"],"after":{"3":["2"],"4":["x"]}}`, []float64{0.75, 0.75, 0.1, -1}, "", "In all 2 skills wait: see blocked."},
+		{"nearest to 0.75", `{"skills":["1","2","3"]}`, []float64{0.9, 0.7, 0.5}, "2 ", "is 0.70, the closest to the target of 0.75 among 3 eligible questions"},
+		{"nearest to the target", `{"skills":["1","2","3"],"target":0.5}`, []float64{0.9, 0.7, 0.5}, "3 ", "target of 0.50"},
+		{"one of equals", `{"items":[{"item":"b","skill":"1"},{"item":"a","skill":"1"}]}`, []float64{0.5, 0.5}, "1 b", "nearly tied with 1 other question;"},
+		{"above and below are equals", `{"skills":["1","2"],"target":0.5}`, []float64{0.75, 0.25}, "2 ", "nearly tied"},
+		{"a skill that is mastered frees others", `{"skills":["3"],"after":{"3":["1"]}}`, []float64{0.2, 0.1}, "3 ", "among 1 eligible question."},
+		{"one that is not blocks them", `{"skills":["3","4"],"after":{"3":["1","2"]}}`, []float64{0.75, 0.1, 0.99, 0.99}, "4 ", "Skill 3 is blocked until 2 is mastered: mastery is 0.50, and 0.80 is required."},
+		{"one that was never met counts by its P", `{"skills":["3"],"after":{"3":["5"]}}`, []float64{0.75, 0.81}, "3 ", "closest"},
+		{"less may be enough", `{"skills":["3"],"after":{"3":["2"]},"mastered":0.5}`, []float64{0.75, 0.1}, "3 ", "closest"},
+		{"nothing is left", `{"skills":["3","4"],"after":{"3":["2"],"4":["x"]}}`, []float64{0.75, 0.75, 0.1, -1}, "", "In total, 2 skills are blocked"},
 		{"unknown skills are left out", `{"skills":["x","1","x"]}`, []float64{-1, 0.1, -1}, "1 ", "The model does not know 1 skill, such as x."},
 	} {
 		r, got := chooseFrom(t, c.body, mastery, c.p...), ""
@@ -89,20 +89,20 @@ func TestWrongRequestsForTheNextQuestionNameTheField(t *testing.T) {
 	o := newFakeCluster(t, "")
 	for body, want := range map[string]string{
 		``:              "the body",
-		`[]`:            "the body: want a request",
-		`{}`:            "which questions may be asked",
-		`{"skills":[]}`: "which questions may be asked",
-		`{"skills":["1"],"items":[{"item":"a","skill":"1"}]}`: "which questions may be asked",
-		`{"skills":"1"}`:                                               "skills is a string, want a list",
+		`[]`:            "the body must be a request",
+		`{}`:            "specify the candidate questions",
+		`{"skills":[]}`: "specify the candidate questions",
+		`{"skills":["1"],"items":[{"item":"a","skill":"1"}]}`: "specify the candidate questions",
+		`{"skills":"1"}`:                                               "skills is a string, but must be a list",
 		`{"skills":["1",""]}`:                                          "skills[1] is empty",
 		`{"items":[{"item":"a"}]}`:                                     "items[0].skill is empty",
 		`{"skills":["1"],"target":1.5}`:                                "target is 1.5",
-		`{"skills":["1"],"target":"high"}`:                             "target is a string, want a number",
+		`{"skills":["1"],"target":"high"}`:                             "target is a string, but must be a number",
 		`{"skills":["1"],"mastered":-1}`:                               "mastered is -1",
 		`{"skills":["1"],"goal":1}`:                                    "goal is unknown; known: skills",
-		`{"skills":["1"]} {}`:                                          "goes on",
-		`{"skills":["1"],"after":{"1":[""]}}`:                          "a skill of after",
-		`{"skills":["1"` + strings.Repeat(`,"1"`, maxQuestions) + `]}`: "1001 questions",
+		`{"skills":["1"]} {}`:                                          "extra data",
+		`{"skills":["1"],"after":{"1":[""]}}`:                          "a skill in after",
+		`{"skills":["1"` + strings.Repeat(`,"1"`, maxQuestions) + `]}`: "1001 candidate questions",
 	} {
 		status, text, _ := o.send("/v1/students/ann/next", body)
 		if status != http.StatusBadRequest || !strings.Contains(text, want) || strings.Contains(text, "ann") {

@@ -63,7 +63,7 @@ func parseAttempts(w http.ResponseWriter, r *http.Request) (student string, all 
 	}
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil || fields == nil {
-		return "", nil, invalidRequest(`the body is no JSON object: want an attempt, or {"attempts": [attempts]}`)
+		return "", nil, invalidRequest(`the body is not a JSON object: send one attempt, or {"attempts": [...]}`)
 	}
 	one := func(at string, text []byte) error {
 		a, err := parseAttempt(at, text, student, "")
@@ -77,15 +77,15 @@ func parseAttempts(w http.ResponseWriter, r *http.Request) (student string, all 
 	}
 	for field := range fields {
 		if field != "attempts" {
-			return "", nil, invalidRequest("%.40s is unknown beside attempts", field)
+			return "", nil, invalidRequest("field %.40s is not allowed next to attempts", field)
 		}
 	}
 	var list []json.RawMessage
 	if json.Unmarshal(many, &list) != nil || len(list) == 0 {
-		return "", nil, invalidRequest("attempts: want a list of one attempt or more")
+		return "", nil, invalidRequest("attempts must be a list of at least one attempt")
 	}
 	if len(list) > maxAttempts {
-		return "", nil, invalidRequest("attempts: %d of them; at most %d are taken at once", len(list), maxAttempts)
+		return "", nil, invalidRequest("attempts has %d entries, but the maximum per request is %d", len(list), maxAttempts)
 	}
 	for k, text := range list {
 		if err := one(fmt.Sprintf("attempts[%d].", k), text); err != nil {
@@ -99,7 +99,7 @@ func parseAttempts(w http.ResponseWriter, r *http.Request) (student string, all 
 func readAttemptsBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxAttemptsBody))
 	if err != nil {
-		return nil, invalidRequest("the body can't be read, or is longer than %d bytes", maxAttemptsBody)
+		return nil, invalidRequest("the body cannot be read, or is longer than %d bytes", maxAttemptsBody)
 	}
 	return text, checkValueCount(text)
 }
@@ -140,24 +140,24 @@ func parseAttempt(at string, text []byte, student, known string) (a wire.Attempt
 		return a, fieldFault(at, "an attempt", "id, item, skill, correct, skills, time_us, elapsed_ms, together", err)
 	}
 	if s := strings.TrimSpace(f.Student); s != "" && s != student {
-		return a, invalidRequest("%sstudent is another than the path's", at)
+		return a, invalidRequest("%sstudent differs from the student in the path", at)
 	}
 	if f.ID == nil && known != "" {
 		f.ID = &known
 	}
 	switch {
 	case known != "" && strings.TrimSpace(*f.ID) != known:
-		return a, invalidRequest("id is another than the path's")
+		return a, invalidRequest("id differs from the id in the path")
 	case f.ID == nil:
-		return a, invalidRequest("%sid is missing: an attempt sent again under its id counts once", at)
+		return a, invalidRequest("%sid is missing: each attempt needs an id, so that it counts only once if it is sent again", at)
 	case f.Skill == nil && len(f.Skills) == 0:
 		return a, invalidRequest("%sskill is missing", at)
 	case f.Skill != nil && f.Skills != nil:
-		return a, invalidRequest("%sskill and skills are both given: want one of them", at)
+		return a, invalidRequest("%sskill and skills are both set: use only one of them", at)
 	case f.Correct == nil:
-		return a, invalidRequest("%scorrect is missing: true or false", at)
+		return a, invalidRequest("%scorrect is missing: set it to true or false", at)
 	case f.Elapsed < 0 || f.Elapsed > dataplane.MaxElapsed:
-		return a, invalidRequest("%selapsed_ms is %d, want 0 to %d", at, f.Elapsed, int64(dataplane.MaxElapsed))
+		return a, invalidRequest("%selapsed_ms is %d, but must be between 0 and %d", at, f.Elapsed, int64(dataplane.MaxElapsed))
 	}
 	a = wire.Attempt{Student: student, Correct: *f.Correct, Time: f.Time, Elapsed: f.Elapsed}
 	if a.ID, err = checkName(at+"id", *f.ID, maxID); err != nil {
@@ -187,17 +187,17 @@ func parseAttempt(at string, text []byte, student, known string) (a wire.Attempt
 func fieldFault(at, what, known string, err error) error {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		if wrong.Field == "" {
-			return invalidRequest("%s: want %s, a JSON object", cmp.Or(strings.TrimSuffix(at, "."), "the body"), what)
+			return invalidRequest("%s must be %s, as a JSON object", cmp.Or(strings.TrimSuffix(at, "."), "the body"), what)
 		}
 		want := map[string]string{
-			"bool": "true or false", "int64": "a whole number", "float64": "a number", "string": "a text", "slice": "a list", "struct": "an object", "map": "an object",
+			"bool": "true or false", "int64": "a whole number", "float64": "a number", "string": "a string", "slice": "a list", "struct": "an object", "map": "an object",
 		}
-		return invalidRequest("%s%s is a %s, want %s", at, wrong.Field, wrong.Value, cmp.Or(want[wrong.Type.Name()], want[wrong.Type.Kind().String()]))
+		return invalidRequest("%s%s is a %s, but must be %s", at, wrong.Field, wrong.Value, cmp.Or(want[wrong.Type.Name()], want[wrong.Type.Kind().String()]))
 	}
 	if field, ok := strings.CutPrefix(err.Error(), "json: unknown field "); ok {
 		return invalidRequest("%s%s is unknown; known: %s", at, strings.Trim(field, `"`), known)
 	}
-	return invalidRequest("%s: no JSON object", cmp.Or(strings.TrimSuffix(at, "."), "the body"))
+	return invalidRequest("%s is not a JSON object", cmp.Or(strings.TrimSuffix(at, "."), "the body"))
 }
 
 // checkName returns a name without the space around it, as the readers of tables do, too. It
@@ -211,7 +211,7 @@ func checkName(field, s string, most int) (string, error) {
 	case len(s) > most:
 		return "", invalidRequest("%s is longer than %d bytes", field, most)
 	case !utf8.ValidString(s) || slices.Contains([]byte(s), 0):
-		return "", invalidRequest("%s is no text", field)
+		return "", invalidRequest("%s is not valid text", field)
 	}
 	return s, nil
 }

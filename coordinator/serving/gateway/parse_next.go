@@ -90,7 +90,7 @@ func decodeNextInto(body []byte, to any) error {
 		return fieldFault("", "a request", "skills, items, target, after, mastered, max_consecutive, at, zone", err)
 	}
 	if _, err := d.Token(); err != io.EOF { //nolint:errorlint // as documented
-		return invalidRequest("the body goes on after the JSON object")
+		return invalidRequest("the body has extra data after the JSON object")
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func decodeNextInto(body []byte, to any) error {
 func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 	body, err := io.ReadAll(r.Body) // package routes limits its size
 	if err != nil {
-		return q, invalidRequest("the body can't be read: %v", err)
+		return q, invalidRequest("the body cannot be read: %v", err)
 	}
 	if err := checkValueCount(body); err != nil {
 		return q, err
@@ -110,15 +110,15 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 	n := len(q.Skills) + len(q.Items)
 	switch {
 	case len(q.Skills) > 0 == (len(q.Items) > 0):
-		return q, invalidRequest(`which questions may be asked? Want skills, or items: {"skills": ["1", "2"]} or {"items": [{"item": "p17", "skill": "1"}]}`)
+		return q, invalidRequest(`specify the candidate questions with either skills or items: {"skills": ["1", "2"]} or {"items": [{"item": "p17", "skill": "1"}]}`)
 	case n > maxQuestions:
-		return q, invalidRequest("%d questions may be asked; at most %d are compared", n, maxQuestions)
+		return q, invalidRequest("the request has %d candidate questions, but the maximum is %d", n, maxQuestions)
 	case q.Target < 0 || q.Target >= 1:
-		return q, invalidRequest("target is %g, want a probability between 0 and 1", q.Target)
+		return q, invalidRequest("target is %g, but must be a probability between 0 and 1", q.Target)
 	case q.Mastered < 0 || q.Mastered > 1:
-		return q, invalidRequest("mastered is %g, want a probability from 0 to 1", q.Mastered)
+		return q, invalidRequest("mastered is %g, but must be a probability from 0 to 1", q.Mastered)
 	case q.MaxConsecutive < 0:
-		return q, invalidRequest("max_consecutive is %d, want a number of answers of 1 or more", q.MaxConsecutive)
+		return q, invalidRequest("max_consecutive is %d, but must be at least 1", q.MaxConsecutive)
 	}
 	if q.At == "" {
 		q.Target = cmp.Or(q.Target, defaultTarget)
@@ -153,12 +153,12 @@ func checkListed(field string, k int, name string) (string, error) {
 func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 	after, n := map[string][]string{}, 0
 	for name, needs := range q.After {
-		skill, err := checkName("a skill of after", skillOfKey(q, value.Name(name)), maxName)
+		skill, err := checkName("a skill in after", skillOfKey(q, value.Name(name)), maxName)
 		if err != nil {
 			return nil, err
 		}
 		for _, name := range needs {
-			need, err := checkName(fmt.Sprintf("a skill of after[%q]", skill), value.Name(name), maxName)
+			need, err := checkName(fmt.Sprintf("a skill in after[%q]", skill), value.Name(name), maxName)
 			if err != nil {
 				return nil, err
 			}
@@ -167,7 +167,7 @@ func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 		slices.Sort(after[skill])
 		after[skill] = slices.Compact(after[skill])
 		if n += len(needs); n > maxNeeded {
-			return nil, invalidRequest("after has more than %d skills that others need", maxNeeded)
+			return nil, invalidRequest("after has more than %d prerequisite skills", maxNeeded)
 		}
 	}
 	return after, nil

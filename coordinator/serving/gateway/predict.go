@@ -36,7 +36,7 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 		return nil, err
 	}
 	if a.Unknown > 0 && len(reply.Unknown) > 0 {
-		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is kept, and changes no prediction", reply.Unknown[0])
+		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is stored but does not affect predictions", reply.Unknown[0])
 	}
 	reply.Model, reply.Next, reply.BeyondSkills = &a.model, a.advice(), a.BeyondSkills
 	g.countOutcomes(a)
@@ -84,7 +84,7 @@ func (q questions) request() (r wire.StepRequest) {
 }
 
 // errOvertaken means that a student has answered again since the history was read.
-var errOvertaken = errors.New("a replica has later answers of the student")
+var errOvertaken = errors.New("a replica has newer answers from the student")
 
 // askAbout is askModel for a request that only reads, with a history that has all answers of its moment. A replica can't go back
 // to before an answer that has come in since, except by computing everything again. So the history is then read once more.
@@ -134,7 +134,7 @@ func (g *Gateway) askModel(
 	case a.status == http.StatusConflict:
 		return nil, errOvertaken
 	case a.status != http.StatusOK:
-		return nil, fmt.Errorf("the model could not answer: %s", errorMessage(a))
+		return nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(a))
 	}
 	a.answer.model = wire.ServedModel{Name: m.name, Version: by.version, Learned: a.answer.Learned}
 	return a.answer, nil

@@ -38,7 +38,7 @@ func (g *Gateway) score(w http.ResponseWriter, r *http.Request) error {
 func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 	body, err := scoring.ReadBody(w, r)
 	if err != nil {
-		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", "the body can't be read, or is longer than "+strconv.Itoa(scoring.MaxBody)+" bytes")
+		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", "the body cannot be read, or is longer than "+strconv.Itoa(scoring.MaxBody)+" bytes")
 		return nil //nolint:nilerr // the error is answered
 	}
 	students, err := scoring.Inspect(r.Header.Get("Content-Type"), body)
@@ -129,7 +129,7 @@ func (g *Gateway) writeFault(w http.ResponseWriter, err error) {
 	case errors.Is(err, errBatchTimeout):
 		writeError(w, http.StatusGatewayTimeout, "DEADLINE_EXCEEDED", err.Error())
 	case errors.Is(err, context.DeadlineExceeded):
-		writeError(w, http.StatusGatewayTimeout, "DEADLINE_EXCEEDED", "no replica answered in time")
+		writeError(w, http.StatusGatewayTimeout, "DEADLINE_EXCEEDED", "no replica responded in time")
 	default:
 		w.Header().Set("Retry-After", "1")
 		writeError(w, http.StatusServiceUnavailable, "TEMPORARILY_UNAVAILABLE", err.Error())

@@ -63,7 +63,7 @@ func readResponse(reply *http.Response, most int64) (*replicaResponse, error) {
 	}
 	if int64(text.Len()) > most {
 		return nil, &finalError{apiError(wire.CodeInvalid,
-			"the answer is longer than %d bytes: name the skills in params, or send fewer sequences at once", most)}
+			"the response is longer than %d bytes: list the skills in params, or send fewer sequences per request", most)}
 	}
 	return &replicaResponse{status: reply.StatusCode, header: reply.Header, body: text.Bytes()}, nil
 }

@@ -127,7 +127,7 @@ func bySkill[V any](written json.RawMessage) (all map[string]V, err error) {
 		return nil, nil
 	}
 	if err := json.Unmarshal(written, &all); err != nil {
-		return nil, fmt.Errorf("decode what a replica says of each skill: %w", err)
+		return nil, fmt.Errorf("decode a replica's per-skill predictions: %w", err)
 	}
 	return all, nil
 }

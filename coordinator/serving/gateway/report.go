@@ -91,7 +91,7 @@ func (g *Gateway) sendReport(ctx context.Context, silent ...string) {
 	}
 	reply, err := g.transport.RoundTrip(req)
 	if err != nil {
-		g.Logger.Debug("the leader takes no live statistics", "error", err)
+		g.Logger.Debug("the leader did not accept live statistics", "error", err)
 		return
 	}
 	_, _ = io.Copy(io.Discard, reply.Body) // so that the connection can be used again
@@ -102,11 +102,11 @@ func (g *Gateway) sendReport(ctx context.Context, silent ...string) {
 func (g *Gateway) takeReport(w http.ResponseWriter, r *http.Request) error {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxReport))
 	if err != nil {
-		return invalidRequest("the body can't be read, or is longer than %d bytes", maxReport)
+		return invalidRequest("the body cannot be read, or is longer than %d bytes", maxReport)
 	}
 	var one wire.GatewayReport
 	if err := json.Unmarshal(text, &one); err != nil || one.Gateway == "" {
-		return invalidRequest("the body is no report of a gateway")
+		return invalidRequest("the body is not a gateway report")
 	}
 	g.reports.store(one)
 	for _, addr := range one.Silent {

@@ -36,9 +36,9 @@ func (g *Gateway) requestStep(
 		case err != nil:
 			return nil, err
 		case ok && len(reply.Asked) != len(ask.list):
-			return nil, errors.New("a replica runs a release that can't be asked for given questions: finish the upgrade")
+			return nil, errors.New("a replica runs an older release that cannot predict specific questions: finish the upgrade")
 		case ok && reply.Position != seen.end():
-			return nil, fmt.Errorf("a replica answers for position %d, not %d", reply.Position, seen.end())
+			return nil, fmt.Errorf("a replica responded for position %d instead of %d", reply.Position, seen.end())
 		case ok && reply.Recalled == recall:
 			a.answer = &modelAnswer{stepReply: reply, seen: seen, from: from - recall}
 			return a, nil
@@ -58,7 +58,7 @@ func (g *Gateway) requestStep(
 }
 
 // errNeedsMore means that a replica refuses a step although it got what it asked for.
-var errNeedsMore = errors.New("a replica asks for more than its window")
+var errNeedsMore = errors.New("a replica requested more answers than fit in its window")
 
 // sendStep sends a replica the student's answers from a place on, and asks it to recall some before them.
 func (g *Gateway) sendStep(

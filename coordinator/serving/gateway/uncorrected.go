@@ -57,15 +57,15 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 	case err != nil:
 		return nil, err
 	case a.status != http.StatusOK:
-		return nil, fmt.Errorf("the model could not answer: %s", errorMessage(a))
+		return nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(a))
 	case !a.answer.Uncorrected:
-		return nil, errors.New("a replica runs a release that can't leave corrections out: finish the upgrade")
+		return nil, errors.New("a replica runs an older release that cannot predict without corrections: finish the upgrade")
 	}
 	before, last := make([]attempts.Prediction, len(places)), uint64(0)
 	for k, place := range places {
 		at := place - a.answer.from
 		if at >= uint64(len(a.answer.Before)) {
-			return nil, fmt.Errorf("a replica says nothing of answer %d", place)
+			return nil, fmt.Errorf("a replica returned no prediction for answer %d", place)
 		}
 		before[k].P = float32(a.answer.Before.value(at))
 		before[k].Mastered = at < uint64(len(a.answer.MasteredBefore)) && a.answer.MasteredBefore[at]

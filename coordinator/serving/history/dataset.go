@@ -74,7 +74,7 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 		return nil, err
 	}
 	if parts.Mask != s.fingerprint {
-		s.Logger.Warn("students begin with their first attempt: the data of the model are masked with another key than mask.key names",
+		s.Logger.Warn("student histories start at the first live attempt: the model's training data is masked with a key other than mask.key",
 			"model", v.Model, "version", v.Version, "masked_with", parts.Mask, "fingerprint", s.fingerprint)
 		return d, nil
 	}
@@ -95,7 +95,7 @@ func isGone(err error) bool { return errors.Is(err, lake.ErrNotFound) }
 
 // missing returns the data set of a version whose data are gone.
 func (s *Store) missing(v *wire.ModelVersion, err error) *dataset {
-	s.Logger.Warn("students begin with their first attempt: the data of the model are gone", "model", v.Model, "version", v.Version, "error", err)
+	s.Logger.Warn("student histories start at the first live attempt: the model's training data no longer exists", "model", v.Model, "version", v.Version, "error", err)
 	return &dataset{lookAgain: time.Now().Add(retryMissing)}
 }
 

@@ -54,7 +54,7 @@ func wholeNumber(r *http.Request, name string, absent, most int) (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > most {
-		return 0, service.Invalid("%s is no whole number of 1 to %d", name, most)
+		return 0, service.Invalid("%s must be an integer between 1 and %d", name, most)
 	}
 	return n, nil
 }

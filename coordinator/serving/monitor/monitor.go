@@ -100,7 +100,7 @@ func (s *Service) learn(ctx context.Context) {
 				}
 				began := time.Now()
 				if err := s.catchUp(ctx, v, d.Model, r.Version); err != nil && ctx.Err() == nil {
-					s.Log.Warn("live answers were not added to what a model knows of questions; this is tried again",
+					s.Log.Warn("live answers could not be added to a model's item statistics; retrying",
 						"model", d.Model, "version", r.Version, "error", err)
 					sleep.For(ctx, min(max(pauseFactor*time.Since(began), learnEvery), time.Minute))
 				}

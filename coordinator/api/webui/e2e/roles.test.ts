@@ -114,7 +114,7 @@ test('the role app is for programs', async () => {
 
 test('a wrong token is refused with the reason, and logging out forgets a good one', async () => {
   const page = await logIn('wrong')
-  await page.getByRole('alert').filter({ hasText: 'not one of this cluster' }).waitFor()
+  await page.getByRole('alert').filter({ hasText: 'does not belong to this cluster' }).waitFor()
   await page.getByLabel('Token').fill(cluster.run('token', 'create', 'eve', '--role', 'viewer', '-q'))
   await page.getByRole('button', { name: 'Log in with a token' }).click()
   await page.getByRole('button', { name: 'Log out' }).click()

@@ -26,7 +26,7 @@ func (s Schema) ParseFilter(text string) (f Filter, err error) {
 	t, err := splitTokens(text)
 	for err == nil && len(t) > 0 {
 		if len(f) > 0 && !t.skip("AND") {
-			err = fmt.Errorf("want AND, got %s", describeToken(t.next()))
+			err = fmt.Errorf("expected AND, got %s", describeToken(t.next()))
 			break
 		}
 		var c condition
@@ -69,9 +69,9 @@ func parseNumberTest(t *tokens) (func(Value) bool, error) {
 	}[operator]
 	switch {
 	case test == nil:
-		return nil, fmt.Errorf("numbers are compared by =, !=, <, <=, > or >=, not by %s", describeToken(operator))
+		return nil, fmt.Errorf("numbers must be compared with =, !=, <, <=, > or >=, not with %s", describeToken(operator))
 	case err != nil:
-		return nil, fmt.Errorf("want a number, got %s", describeToken(token))
+		return nil, fmt.Errorf("expected a number, got %s", describeToken(token))
 	}
 	return test, nil
 }
@@ -83,7 +83,7 @@ func parseTextTest(t *tokens) (func(Value) bool, error) {
 	}
 	operator := strings.ToUpper(t.next())
 	if !slices.Contains([]string{"=", "!=", "LIKE", "ILIKE"}, operator) {
-		return nil, fmt.Errorf("texts are compared by =, !=, LIKE, ILIKE, IN or NOT IN, not by %s", describeToken(operator))
+		return nil, fmt.Errorf("strings must be compared with =, !=, LIKE, ILIKE, IN or NOT IN, not with %s", describeToken(operator))
 	}
 	text, err := t.text()
 	if err != nil {

@@ -29,7 +29,7 @@ func (s Schema) ParseOrder(clauses ...string) (o Order, err error) {
 			t.skip("ASC")
 		}
 		if err == nil && len(t) > 0 {
-			err = fmt.Errorf("want ASC or DESC, got %s", describeToken(t.next()))
+			err = fmt.Errorf("expected ASC or DESC, got %s", describeToken(t.next()))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("order_by %.200q: %w", clause, err)

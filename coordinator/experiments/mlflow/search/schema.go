@@ -63,7 +63,7 @@ func (s Schema) field(name string) (f Field, numeric bool, err error) {
 	if prefix, key, ok := strings.Cut(name, "."); ok {
 		f = Field{Kind: kindNames[trimQuotes(prefix)], Key: key}
 		if f.Kind != Attribute && !slices.Contains(s.Kinds, f.Kind) {
-			return f, false, fmt.Errorf("%s is no kind of field; known: %v", prefix, append([]Kind{Attribute}, s.Kinds...))
+			return f, false, fmt.Errorf("%s is not a field type; known: %v", prefix, append([]Kind{Attribute}, s.Kinds...))
 		}
 	}
 	f.Key = trimQuotes(f.Key)
@@ -74,11 +74,11 @@ func (s Schema) field(name string) (f Field, numeric bool, err error) {
 		}
 		if numeric = slices.Contains(s.Numbers, f.Key); !numeric && !slices.Contains(s.Texts, f.Key) {
 			known := slices.Concat(s.Texts, s.Numbers, slices.Sorted(maps.Keys(s.Aliases)))
-			return f, false, fmt.Errorf("%q is no attribute; known: %s", f.Key, strings.Join(known, ", "))
+			return f, false, fmt.Errorf("%q is not an attribute; known: %s", f.Key, strings.Join(known, ", "))
 		}
 	case Dataset:
 		if !slices.Contains([]string{"name", "digest", "context"}, f.Key) {
-			return f, false, fmt.Errorf("%q is no field of data sets; known: name, digest, context", f.Key)
+			return f, false, fmt.Errorf("%q is not a dataset field; known: name, digest, context", f.Key)
 		}
 	case Metric, Param, Tag:
 	}

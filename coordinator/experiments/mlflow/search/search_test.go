@@ -90,25 +90,25 @@ func TestRecordsWithoutAValueComeLastInBothDirections(t *testing.T) {
 
 func TestFaultsAreNamed(t *testing.T) {
 	for filter, want := range map[string]string{
-		"metrics.auc > 1 OR metrics.auc < 0": "want AND, got OR",
-		"metrics.auc > 1 AND":                `"" is no attribute`,
-		"metrics.auc > 'high'":               "want a number, got 'high'",
-		"metrics.auc LIKE 1":                 "not by LIKE",
-		"params.lr = 0.1":                    "want a text in quotes, got 0.1",
-		"params.lr > '0.1'":                  "not by >",
+		"metrics.auc > 1 OR metrics.auc < 0": "expected AND, got OR",
+		"metrics.auc > 1 AND":                `"" is not an attribute`,
+		"metrics.auc > 'high'":               "expected a number, got 'high'",
+		"metrics.auc LIKE 1":                 "not with LIKE",
+		"params.lr = 0.1":                    "expected a quoted string, got 0.1",
+		"params.lr > '0.1'":                  "not with >",
 		"params.lr = '0.1":                   "is a quote missing",
-		"metrix.auc > 1":                     "metrix is no kind of field",
-		"auc > 1":                            `"auc" is no attribute; known: run_name, start_time`,
-		"datasets.size = '1'":                `"size" is no field of data sets`,
-		"run_name IN 'a'":                    "want a list",
-		"run_name IN ('a' 'b')":              "want a comma",
-		"run_name IN ()":                     "want a text in quotes, got )",
+		"metrix.auc > 1":                     "metrix is not a field type",
+		"auc > 1":                            `"auc" is not an attribute; known: run_name, start_time`,
+		"datasets.size = '1'":                `"size" is not a dataset field`,
+		"run_name IN 'a'":                    "expected a list",
+		"run_name IN ('a' 'b')":              "expected a comma",
+		"run_name IN ()":                     "expected a quoted string, got )",
 	} {
 		if _, err := find(filter); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", filter, err, want)
 		}
 	}
-	if _, err := find("", "metrics.auc down"); err == nil || !strings.Contains(err.Error(), `order_by "metrics.auc down": want ASC or DESC`) {
+	if _, err := find("", "metrics.auc down"); err == nil || !strings.Contains(err.Error(), `order_by "metrics.auc down": expected ASC or DESC`) {
 		t.Error(err)
 	}
 }

@@ -17,7 +17,7 @@ func splitTokens(text string) (all tokens, err error) {
 	for text = strings.TrimSpace(text); text != ""; {
 		m := tokenPattern.FindStringSubmatch(text)
 		if m == nil {
-			return nil, fmt.Errorf("%.40s can't be read: is a quote missing?", strings.TrimSpace(text))
+			return nil, fmt.Errorf("cannot parse %.40s: is a quote missing?", strings.TrimSpace(text))
 		}
 		all, text = append(all, m[1]), text[len(m[0]):]
 	}
@@ -50,7 +50,7 @@ func (t *tokens) skip(phrase string) bool {
 func (t *tokens) text() (string, error) {
 	token := t.next()
 	if token == "" || token[0] == '`' || trimQuotes(token) == token {
-		return "", fmt.Errorf("want a text in quotes, got %s", describeToken(token))
+		return "", fmt.Errorf("expected a quoted string, got %s", describeToken(token))
 	}
 	return trimQuotes(token), nil
 }
@@ -58,7 +58,7 @@ func (t *tokens) text() (string, error) {
 // list takes texts in brackets, such as ('a', 'b'). A comma may follow the last, as Python writes a tuple of one.
 func (t *tokens) list() (all []string, err error) {
 	if !t.skip("(") {
-		return nil, fmt.Errorf("want a list such as ('a', 'b'), got %s", describeToken(t.next()))
+		return nil, fmt.Errorf("expected a list such as ('a', 'b'), got %s", describeToken(t.next()))
 	}
 	for {
 		text, err := t.text()
@@ -71,7 +71,7 @@ func (t *tokens) list() (all []string, err error) {
 			return all, nil
 		}
 		if !more {
-			return nil, fmt.Errorf("want a comma or the end of the list, got %s", describeToken(t.next()))
+			return nil, fmt.Errorf("expected a comma or the end of the list, got %s", describeToken(t.next()))
 		}
 	}
 }

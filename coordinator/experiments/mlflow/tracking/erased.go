@@ -59,7 +59,7 @@ func (o *erasedOwner) Encode() ([]byte, []string, error) { return encodeRecord(o
 // checkNotGone refuses what belongs to an erased run or model, such as a file that has its id in its path.
 func (s *Store) checkNotGone(ids ...string) error {
 	if k := slices.IndexFunc(ids, func(id string) bool { return s.gone[id] }); k >= 0 {
-		return refuseWith(wire.CodeNotFound, "%s is gone: it had data of a student who is forgotten", ids[k])
+		return refuseWith(wire.CodeNotFound, "%s was deleted because it contained data of an erased student", ids[k])
 	}
 	return nil
 }

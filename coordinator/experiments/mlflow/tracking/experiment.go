@@ -91,7 +91,7 @@ func (t *tx) checkNameIsFree(name string) error {
 	case other == nil:
 		return nil
 	case other.Deleted != 0:
-		return refuseWith(CodeExists, "Experiment(name=%s) already exists, and is deleted: restore it, or take another name", name)
+		return refuseWith(CodeExists, "Experiment(name=%s) already exists, and is deleted: restore it, or choose another name", name)
 	}
 	return refuseWith(CodeExists, "Experiment(name=%s) already exists", name)
 }
@@ -147,7 +147,7 @@ func (t *tx) setExperimentDeleted(id string, deleted bool) (*Experiment, error) 
 	case deleted == (old.Deleted != 0):
 		return nil, refuseWith(wire.CodeNotFound, "No Experiment with id=%s exists that is %s", old.ID, Lifecycle(t.timeOfDeletion(!deleted)))
 	case old.ID == DefaultExperiment:
-		return nil, refuseInvalid("experiment %s has cohort's trainings, and can't be deleted: delete its runs", old.ID)
+		return nil, refuseInvalid("experiment %s contains cohort training runs and cannot be deleted: delete its runs instead", old.ID)
 	}
 	e := *old
 	e.Deleted, e.Updated = t.timeOfDeletion(deleted), t.now

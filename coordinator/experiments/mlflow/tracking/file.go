@@ -94,11 +94,11 @@ func (t *tx) putFile(f *File) error {
 		return err
 	}
 	if f.Path == "" || len(t.folders[f.Path]) > 0 {
-		return refuseInvalid("%q is a folder, and can't be a file", f.Path)
+		return refuseInvalid("%q is a directory and cannot be used as a file", f.Path)
 	}
 	for folder, _ := splitPath(f.Path); folder != ""; folder, _ = splitPath(folder) {
 		if t.File(folder) != nil {
-			return refuseInvalid("%q is a file, and can't be a folder", folder)
+			return refuseInvalid("%q is a file and cannot be used as a directory", folder)
 		}
 	}
 	t.put(f)

@@ -66,7 +66,7 @@ func (p Pairs) withParams(more Pairs, owner string) (Pairs, error) {
 	all := p.With(more...)
 	for _, param := range slices.Concat(p, more) {
 		if last := all.Get(param.Key); last != param.Value {
-			return nil, refuseInvalid("Changing param values is not allowed: parameter %q of %s is %.100q, and can't become %.100q",
+			return nil, refuseInvalid("Changing param values is not allowed: parameter %q of %s is %.100q and cannot be changed to %.100q",
 				param.Key, owner, param.Value, last)
 		}
 	}

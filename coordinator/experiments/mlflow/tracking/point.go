@@ -108,7 +108,7 @@ func DecodePoints(series []byte, key string) (points []Point, err error) {
 			p.Of = &Of{Model: r.text(), Run: r.text(), Dataset: r.text(), Digest: r.text()}
 		}
 		if r.broken {
-			return nil, errors.New("a point is cut off")
+			return nil, errors.New("a metric point is truncated")
 		}
 		if key != "" && key != string(name) {
 			continue

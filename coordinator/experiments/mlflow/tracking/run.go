@@ -209,7 +209,7 @@ func (t *tx) editRun(c *EditRun, points []Point) (*Run, error) {
 		return nil, refuseInvalid("The run %s must be in the 'active' state, but is deleted: restore it first", r.ID)
 	}
 	if k := slices.IndexFunc(c.Datasets, func(in DatasetInput) bool { return t.erased.hasAny(findIDs(in)) }); k >= 0 {
-		return nil, refuseWith(wire.CodeConflict, "data set %.100q has had a student who is forgotten since: delete this run, and take the data set as it is now",
+		return nil, refuseWith(wire.CodeConflict, "dataset %.100q contained a student who has since been erased: delete this run and use the current version of the dataset",
 			c.Datasets[k].Dataset.Name)
 	}
 	if err := r.edit(c); err != nil {

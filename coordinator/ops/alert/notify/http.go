@@ -71,14 +71,14 @@ func postNotice(ctx context.Context, c *http.Client, ref string, body any) error
 			return err
 		}
 	}
-	return fmt.Errorf("it redirects more than %d times", maxRedirects)
+	return fmt.Errorf("the receiver redirected more than %d times", maxRedirects)
 }
 
 // postOnce posts once and returns the answer with its body closed.
 func postOnce(ctx context.Context, c *http.Client, address string, text []byte) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(text))
 	if err != nil {
-		return nil, errors.New("the URL cannot be used")
+		return nil, errors.New("the URL is invalid")
 	}
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("User-Agent", "cohort")
@@ -100,7 +100,7 @@ func redirectTarget(reply *http.Response) (string, error) {
 	from := reply.Request.URL
 	to, err := reply.Location()
 	if err != nil || reply.StatusCode/100 != 3 {
-		return "", fmt.Errorf("it answered %d", reply.StatusCode)
+		return "", fmt.Errorf("the receiver responded with status %d", reply.StatusCode)
 	}
 	downgraded := from.Scheme == "https" && to.Scheme != "https"
 	switch reply.StatusCode {
@@ -113,5 +113,5 @@ func redirectTarget(reply *http.Response) (string, error) {
 		}
 	}
 	// The error leaves out the path, which may contain the same secret as the receiver's URL.
-	return "", fmt.Errorf("it answered %d and redirects to %s://%s, where the notice was not sent: change the receiver's address", reply.StatusCode, to.Scheme, to.Host)
+	return "", fmt.Errorf("the receiver responded with status %d and a redirect to %s://%s, which was not followed: update the receiver's address", reply.StatusCode, to.Scheme, to.Host)
 }

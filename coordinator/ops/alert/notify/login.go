@@ -34,5 +34,5 @@ func (l *encryptedLogin) Start(server *smtp.ServerInfo) (mechanism string, first
 			return l.Auth.Start(server)
 		}
 	}
-	return "", nil, errors.New("the mail server offers no login that is known: PLAIN, LOGIN, CRAM-MD5 or SCRAM")
+	return "", nil, errors.New("the mail server offers none of the supported authentication methods: PLAIN, LOGIN, CRAM-MD5 or SCRAM")
 }

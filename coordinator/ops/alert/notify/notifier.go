@@ -179,13 +179,13 @@ func (b *queue) deliver(ctx context.Context, n alert.Notice, waited time.Duratio
 	defer cancel()
 	if err := b.to.Send(call, n); err != nil {
 		if ctx.Err() == nil {
-			b.log.Warn("a notice was not delivered, it is tried again", "alert", n.Alert.ID, "error", err)
+			b.log.Warn("a notification was not delivered; retrying", "alert", n.Alert.ID, "error", err)
 		}
 		return min(max(2*waited, firstPause), lastPause)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.delivered[n.Alert.ID] = max(b.delivered[n.Alert.ID], n.At)
-	b.log.Info("notice delivered", "alert", n.Alert.ID, "kind", string(n.Kind))
+	b.log.Info("notification delivered", "alert", n.Alert.ID, "kind", string(n.Kind))
 	return 0
 }

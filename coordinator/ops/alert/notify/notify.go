@@ -92,9 +92,9 @@ func noticeLines(n alert.Notice) []string {
 	a := n.Alert
 	lines := []string{a.Text, "", "since " + formatTime(a.Since)}
 	if n.Kind == alert.Over {
-		lines = append(lines, "over since "+formatTime(a.Ended))
+		lines = append(lines, "resolved at "+formatTime(a.Ended))
 	} else {
-		lines = append(lines, fmt.Sprintf("\"cohort alert ack %s\" says that you take care of it", a.ID))
+		lines = append(lines, fmt.Sprintf("Acknowledge this alert with \"cohort alert ack %s\"", a.ID))
 	}
 	return lines
 }

@@ -97,7 +97,7 @@ func TestSlackGetsAText(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := map[string]string{"text": "*[resolved] worker-lost (3)*\nworker w&lt;1&gt; is lost &amp; gone. Start it again\n\n" +
-		"since 2023-11-14 22:13:20 UTC\nover since 2023-11-14 22:14:20 UTC"}
+		"since 2023-11-14 22:13:20 UTC\nresolved at 2023-11-14 22:14:20 UTC"}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
@@ -132,7 +132,7 @@ func TestAWebhookThatLeadsToAPageIsNotDelivered(t *testing.T) {
 	url, bodies := posts(t, http.StatusOK)
 	for _, status := range []int{http.StatusFound, http.StatusSeeOther} {
 		err := send(t, jobfile.AlertReceiver{Name: "ops", Kind: "webhook", URL: moved(t, status, url+"/login/hunter2")}, notice(alert.Fired))
-		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("answered %d and redirects to %s,", status, url)) || len(bodies) > 0 {
+		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("status %d and a redirect to %s,", status, url)) || len(bodies) > 0 {
 			t.Errorf("%d: %v, and %d posts", status, err, len(bodies))
 		}
 	}
@@ -140,7 +140,7 @@ func TestAWebhookThatLeadsToAPageIsNotDelivered(t *testing.T) {
 
 func TestRedirectsEnd(t *testing.T) {
 	err := send(t, jobfile.AlertReceiver{Name: "ops", Kind: "webhook", URL: moved(t, http.StatusMovedPermanently, "/again")}, notice(alert.Fired))
-	if err == nil || !strings.Contains(err.Error(), "redirects more than 5 times") {
+	if err == nil || !strings.Contains(err.Error(), "redirected more than 5 times") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -151,8 +151,8 @@ func TestErrorsTellNoSecret(t *testing.T) {
 	closed := httptest.NewServer(nil)
 	closed.Close()
 	for name, url := range map[string]string{
-		"it answered 403": refusing + "/hunter2", "connection refused": closed.URL + "/hunter2",
-		"cannot be used": "http://hunter2 \x7f", "unsupported protocol": "hunter2://x",
+		"responded with status 403": refusing + "/hunter2", "connection refused": closed.URL + "/hunter2",
+		"the URL is invalid": "http://hunter2 \x7f", "unsupported protocol": "hunter2://x",
 	} {
 		if err := os.WriteFile(file, []byte(url+"\n"), 0o600); err != nil {
 			t.Fatal(err)

@@ -29,7 +29,7 @@ func (c *Config) effective(file Settings, stored wire.AlertSettings) Settings {
 	}
 	rules, receivers, err := parseSettings(stored.Text)
 	if err != nil {
-		c.Log.Warn("this coordinator can't notify everybody whom the settings of alerts name", "error", err)
+		c.Log.Warn("this coordinator cannot notify every receiver in the alert settings", "error", err)
 	}
 	file.Rules, file.Receivers = rules, receivers
 	return file
@@ -45,7 +45,7 @@ func (c *Config) putSettings(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if c.State.Read().Level() < wire.CmdPutAlertSettings.Level() {
-		return service.Conflict("alerts can be set once the upgrade is finished: see \"cohort operator upgrade status\"")
+		return service.Conflict("alert settings cannot be changed until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
 	if q.Text != "" {
 		if _, _, err := parseSettings(q.Text); err != nil {
