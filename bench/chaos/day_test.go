@@ -263,13 +263,13 @@ func (d *day) forget() {
 	if _, err := d.app.SendAttempts(d.ctx, "", "ada", []wire.Attempt{{ID: "of-ada", Skill: "1", Correct: true}}); err != nil {
 		d.t.Fatal(err)
 	}
-	d.enter("forgetting", "cohort student forget ada")
+	d.enter("erasure", "cohort student forget ada")
 	d.poll("the certificate", func() bool {
 		_, err := d.API.Erasure(d.ctx, "ada")
 		return err == nil
 	})
-	d.enter("forgetting", "cohort student certificate ID --to FILE", "ID", "ada", "FILE", "ada.json")
-	d.enter("forgetting", "cohort student certificate verify FILE --id ID", "ID", "ada", "FILE", "ada.json")
+	d.enter("erasure", "cohort student certificate ID --to FILE", "ID", "ada", "FILE", "ada.json")
+	d.enter("erasure", "cohort student certificate verify FILE --id ID", "ID", "ada", "FILE", "ada.json")
 }
 
 // holdsEach checks that the log of attempts has each of those with these ids once.

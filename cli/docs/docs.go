@@ -39,8 +39,8 @@ func Pages() []Page {
 // position returns a page's place in the reading order. Pages that are not named here come last.
 func position(name string) int {
 	order := []string{
-		"start", "page", "jobs", "data", "datasets", "models", "rekt", "serving", "python", "onnx", "mlflow", "schedules", "gitops",
-		"cluster", "alerts", "gpu", "security", "forgetting", "benchmarks", "commands", "how",
+		"start", "web-ui", "jobs", "data", "datasets", "deployment", "rekt", "serving", "students", "python", "onnx", "mlflow", "schedules", "gitops",
+		"cluster", "alerts", "gpu", "security", "erasure", "benchmarks", "commands", "how",
 	}
 	if k := slices.Index(order, name); k >= 0 {
 		return k
