@@ -98,9 +98,9 @@ class ClusterTest(unittest.TestCase):
 
     def test_wrong_arguments_are_named(self) -> None:
         client = self.model.client
-        with self.assertRaisesRegex(ValueError, "student='uid': data has no such column; it has order_id, Pupil"):
+        with self.assertRaisesRegex(ValueError, "student='uid': data has no such column; .* order_id, Pupil"):
             client.train(self.answers, student="uid")
-        with self.assertRaisesRegex(ValueError, "named like the correct: say correct=COLUMN"):
+        with self.assertRaisesRegex(ValueError, "the correct column: pass correct=COLUMN"):
             client.train(self.answers.drop(columns="correct"), student="Pupil")
         with self.assertRaisesRegex(ValueError, "name='a b'"):
             client.train(self.answers, "a b")
@@ -147,7 +147,7 @@ class ClusterTest(unittest.TestCase):
         with redirect_stderr(StringIO()) as said:
             with self.assertRaises(asyncio.TimeoutError):
                 asyncio.run(follow_in_vain())
-            wait_until("it says so", lambda: f"{job} goes on without you" in said.getvalue())
+            wait_until("it says so", lambda: f"{job} continues to run" in said.getvalue())
         self.assertIn(client.job(job)["status"], ("pending", "running"))
         client.stop(job)
         with self.assertRaisesRegex(cohort.JobFailed, "stopped"):
@@ -201,7 +201,7 @@ except KeyboardInterrupt:
         self.assertIn("idle-", process.stderr.readline())  # it is followed
         process.send_signal(signal.SIGINT)
         self.assertEqual(process.stdout.readline(), "running\n")
-        self.assertIn("goes on without you", process.stderr.readline())
+        self.assertIn("continues to run", process.stderr.readline())
         process.communicate("")
         self.assert_ends(client)
 
@@ -214,7 +214,7 @@ except KeyboardInterrupt:
         process, client = start_cluster(keep=False, data_dir="")
         process.kill()
         process.wait()
-        with self.assertRaisesRegex(cohort.Unavailable, "the cluster of this process has ended"):
+        with self.assertRaisesRegex(cohort.Unavailable, "the local cluster has stopped"):
             client.follow("any")
 
     def test_a_cluster_that_is_kept_has_its_data_in_a_folder(self) -> None:
@@ -225,7 +225,7 @@ except KeyboardInterrupt:
         self.addCleanup(process.terminate)
         self.assertEqual(client.jobs(), [])
         client.close()
-        self.assertRegex(said.getvalue(), f"stays, with its data in {folder}/data: kill {process.pid} ends it")
+        self.assertRegex(said.getvalue(), f"keeps running, with its data in {folder}/data.* kill {process.pid}")
         self.assertTrue((folder / "data").is_dir())
 
     def test_a_program_that_is_not_there_is_named(self) -> None:

@@ -103,7 +103,7 @@ class TransportTest(unittest.TestCase):
 
     @mock.patch("cohort.transport.PATIENCE", 0.2)
     def test_whoever_is_silent_is_named(self) -> None:
-        with self.assertRaisesRegex(cohort.Unavailable, r"no answer from http://127.0.0.1:1 \(Connection refused\)"):
+        with self.assertRaisesRegex(cohort.Unavailable, r"no response from http://127.0.0.1:1 \(Connection refused\)"):
             self.transport("127.0.0.1:1").request("GET", "/")
 
     def test_an_address_that_is_none_is_named(self) -> None:

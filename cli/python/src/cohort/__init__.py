@@ -1,4 +1,4 @@
-"""Train, evaluate and ask knowledge-tracing models, which know what a student will answer right next."""
+"""Train, evaluate and serve knowledge-tracing models, which predict whether a student will answer correctly."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The client for asyncio."""
+"""The asyncio client."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _THREADS = 32  # requests at a time
 def _awaitable(
     method: Callable[Concatenate[Client, _P], _R],
 ) -> Callable[Concatenate[AsyncClient, _P], Coroutine[Any, Any, _R]]:
-    """Return a method of the client that runs in a thread. It ends soon after its task is cancelled."""
+    """Wrap a client method so that it runs in a thread. The call stops soon after its task is cancelled."""
 
     @functools.wraps(method)
     async def call(self: AsyncClient, /, *args: _P.args, **kwargs: _P.kwargs) -> _R:
@@ -40,10 +40,10 @@ def _awaitable(
 
 
 class AsyncClient:
-    """A client whose methods are awaited. They are those of ``Client``."""
+    """An asyncio client with the same methods as ``Client``."""
 
     def __init__(self, addr: str | Client | None = None, *, token: str | None = None, ca: str | None = None) -> None:
-        """Connect as ``Client`` does, or use a client that is there."""
+        """Take the same arguments as ``Client``, or wrap an existing client."""
         self.client = addr if isinstance(addr, Client) else Client(addr, token=token, ca=ca)
         self._threads = ThreadPoolExecutor(_THREADS, "cohort")
 
@@ -52,11 +52,11 @@ class AsyncClient:
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        """Close it."""
+        """Close the client."""
         self.close()
 
     def close(self) -> None:
-        """End its threads, and close idle connections."""
+        """Shut down the thread pool and close idle connections."""
         self._threads.shutdown(wait=False)
         self.client.close()
 

@@ -1,4 +1,4 @@
-"""A client of a cluster."""
+"""The cluster client."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _STARTS_WITHIN = 120.0  # seconds for a trained model to answer
 
 
 class Client(Jobs, Students, Models):
-    """Asks the coordinators of a cluster. Several threads may use it."""
+    """A client for the coordinators of a cluster. It is thread-safe."""
 
     def __init__(
         self,
@@ -33,11 +33,11 @@ class Client(Jobs, Students, Models):
         ca: str | None = None,
         transport: Transport | None = None,
     ) -> None:
-        """Connect to addr: HOST:PORT or a URL, several separated by commas.
+        """Connect to addr, a comma-separated list of HOST:PORT addresses or URLs.
 
-        Without addr, COHORT_ADDR says it, or else it is a cluster on this machine. Without token, that of
-        COHORT_TOKEN_FILE, COHORT_TOKEN or ``cohort login`` is sent. ca is a file with the certificate of the cluster's
-        authority, which is needed only if the token does not name it.
+        addr defaults to COHORT_ADDR, or else to a cluster on this machine. token defaults to COHORT_TOKEN_FILE,
+        COHORT_TOKEN or the token saved by ``cohort login``. ca is the path of the cluster's CA certificate. It is
+        needed only if the token does not identify the CA.
         """
         addr = addr or find_address() or DEFAULT_ADDRESS
         self._transport = transport or Transport(addr, find_token(addr) if token is None else token, ca)
@@ -59,14 +59,19 @@ class Client(Jobs, Students, Models):
         settings: Mapping[str, object] | None = None,
         progress: bool = True,
     ) -> Model:
-        """Train a model on a data frame with a row for each answer, and return it once it answers.
+        """Train and deploy a model on a DataFrame with one row per answer. Return the model once it is serving.
 
-        student, skill, correct, item and time name columns; the others are recognised by their names. settings are
-        keys of a job file, such as ``{"train": {"epochs": 3}}``. The model takes the place of the one that answers
-        under this name, however good it is: a model that others rely on is trained by a job file with gates.
+        student, skill, correct, item and time are column names. Columns that you do not specify are detected by name.
+        settings overrides job file keys, such as ``{"train": {"epochs": 3}}``.
+
+        The new model replaces any model that is serving under the same name, even if the new model is worse. To train a
+        model that others rely on, use a job file with gates.
         """
         if not re.fullmatch(r"[A-Za-z0-9][\w-]{0,50}", name, re.ASCII):
-            raise ValueError(f"name={name!r}: want letters, digits and dashes")
+            raise ValueError(
+                f"name={name!r} is invalid: use up to 51 letters, digits, dashes and underscores, "
+                "starting with a letter or digit"
+            )
         named = {"student": student, "skill": skill, "correct": correct, "item": item, "time": time}
         form = self._recognize_columns(data, {field: column for field, column in named.items() if column})
         columns = {"item": "", **form["columns"]}  # an omitted item means the default column
@@ -83,19 +88,19 @@ class Client(Jobs, Students, Models):
         done = self.run(job, settings, progress)
         version = int(done["result"]["version"])
         if not done["result"].get("promoted", True):
-            raise JobFailed(f"{name}@{version} is trained but not deployed: {done['result'].get('why')}")
+            raise JobFailed(f"{name}@{version} was trained but not deployed: {done['result'].get('why')}")
         self._await_version(name, version)
         overrides = cast("Mapping[str, Any]", settings or {}).get("data", {}).get("columns", {})
         columns = {key: value for key, value in overrides.items() if isinstance(value, str)}
         return Model(self, name, version, done["id"], form["columns"] | columns)
 
     def _await_version(self, model: str, version: int) -> None:
-        """Wait until a version answers all requests for its model."""
+        """Wait until a version serves all requests for its model."""
         deadline = time.monotonic() + _STARTS_WITHIN
         while True:
             now: dict[str, Any] = self._transport.request("GET", f"/v1/deployments/{escape(model)}").json()
             if now["status"] == "live" and {"version": version, "percent": 100} in now["routes"]:
                 return
             if time.monotonic() > deadline:
-                raise Unavailable(f"{model}@{version} is trained and does not answer yet: {now.get('reason')}")
+                raise Unavailable(f"{model}@{version} was trained but is not serving yet: {now.get('reason')}")
             pause(0.05)

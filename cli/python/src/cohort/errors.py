@@ -1,30 +1,30 @@
-"""What may go wrong. The text of an error is the cluster's own, where it gave one."""
+"""Exceptions. If the cluster returned an error message, the exception contains that message."""
 
 from __future__ import annotations
 
 
 class Error(Exception):
-    """An error of the cluster, or of the way to it."""
+    """The base class for cluster and connection errors."""
 
 
 class InvalidRequest(Error):
-    """The cluster does not understand a request, or a job file has faults."""
+    """The request or the job file is invalid."""
 
 
 class NotFound(Error):
-    """There is no such job, model or student."""
+    """The job, model or student does not exist."""
 
 
 class Denied(Error):
-    """The token does not allow it, or there is none."""
+    """The token is missing or does not permit the request."""
 
 
 class Conflict(Error):
-    """It does not fit what is there: a job that has not been tested yet has no predictions."""
+    """The request conflicts with the current state, such as asking for predictions before a job's test stage."""
 
 
 class Unavailable(Error):
-    """No coordinator answers, or too few are up."""
+    """No coordinator responds, or too few coordinators are up for a quorum."""
 
 
 class JobFailed(Error):

@@ -1,4 +1,4 @@
-"""How far a job is, for whoever waits for it: in a terminal, in a notebook, or line by line."""
+"""Job progress display for terminals, notebooks and log files."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _EVERY = 5.0  # seconds between lines, where nothing can be drawn over
 
 
 def describe(job: Job) -> tuple[float, str]:
-    """Return which share of a job is done, and in words what it does."""
+    """Return the completed fraction of a job and a description of its current activity."""
     stages = job.get("stages", [])
     done = sum(s["status"] == "done" for s in stages)
     running = [s["name"] for s in stages if s["status"] == "running"]
@@ -37,7 +37,7 @@ def describe(job: Job) -> tuple[float, str]:
 
 
 class Progress:
-    """Shows the state of a job on standard error, or in the notebook that asks."""
+    """Shows a job's progress on standard error or in the current notebook."""
 
     def __init__(self) -> None:
         self._display: Any = _notebook_display()
@@ -45,7 +45,7 @@ class Progress:
         self._warning = ""
 
     def show(self, job: Job) -> None:
-        """Show how far a job is."""
+        """Update the display with the job's progress."""
         if (warning := job.get("warning", "")) and warning != self._warning:
             self._warning = warning
             self.say(f"warning: {warning}")
@@ -61,7 +61,7 @@ class Progress:
             self._last, self._at = words, time.monotonic()
 
     def say(self, text: str) -> None:
-        """Say something below what is shown."""
+        """Print a message below the progress display."""
         lead = "\n" if not self._display and sys.stderr.isatty() else ""
         print(lead + text, file=sys.stderr, flush=True)
 
@@ -71,7 +71,7 @@ def _fit(line: str) -> str:
 
 
 def _notebook_display() -> Any:
-    """Return what a notebook shows and lets change; None: this is no notebook."""
+    """Return an updatable notebook display, or None outside a notebook."""
     shell = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
     if shell is None or not hasattr(shell, "kernel"):
         return None

@@ -1,4 +1,4 @@
-"""Data frames for the cluster, and of its answers."""
+"""Conversions between DataFrames and API requests and responses."""
 
 from __future__ import annotations
 
@@ -21,26 +21,26 @@ _ESCAPED_FORMULA = r"^'([' ]*[=+@\t\r\n-])"
 
 
 def new_frame(rows: Iterable[Mapping[str, object]], columns: list[str] | None = None) -> DataFrame:
-    """Return a data frame with a row for each mapping."""
+    """Return a DataFrame with one row per mapping."""
     return _pandas().DataFrame(list(rows), columns=columns)  # type: ignore[no-any-return]
 
 
 def check_frame(data: DataFrame) -> list[str]:
-    """Return the names of the columns of an argument, which must be a data frame with rows."""
+    """Check that data is a non-empty DataFrame, and return its column names."""
     if not isinstance(data, _pandas().DataFrame):
-        raise TypeError(f"data is a {type(data).__name__}: want a pandas.DataFrame with a row for each answer")
+        raise TypeError(f"data is a {type(data).__name__}: pass a pandas.DataFrame with one row per answer")
     if data.empty:
         raise ValueError("data has no rows")
     return [str(name) for name in data.columns]
 
 
 def pack_frame(data: DataFrame) -> io.BytesIO:
-    """Return a data frame as a compressed CSV. Equal ones give equal bytes."""
+    """Return a DataFrame as gzip-compressed CSV. Equal frames produce identical bytes."""
     return io.BytesIO(gzip.compress(data.to_csv(index=False).encode(), compresslevel=1, mtime=0))
 
 
 def read_predictions(text: bytes) -> DataFrame:
-    """Return the predictions of held-out answers. Names stay texts, whatever they look like."""
+    """Parse the CSV of held-out predictions. IDs remain strings even if they look like numbers."""
     names = {"student": str, "item": str, "skill": str}
     frame: DataFrame = _pandas().read_csv(
         io.BytesIO(text), dtype={**names, "fold": "Int64"}, keep_default_na=False, na_values=[""], parse_dates=["time"]
@@ -51,7 +51,7 @@ def read_predictions(text: bytes) -> DataFrame:
 
 
 def split_by_student(data: DataFrame, columns: Mapping[str, str]) -> Iterator[tuple[list[Any], dict[str, Any]]]:
-    """Yield the students of a data frame and their answers as requests take them, some thousand students each."""
+    """Yield the students and their answers in request format, in batches of a few thousand students."""
     data = data.reset_index(drop=True)
     sent = {field: _column(data, columns[field]) for field in (*FIELDS, *TIME_FIELDS) if columns.get(field)}
     data = _pandas().DataFrame(sent).dropna(subset=["student", "skill", "correct"])
@@ -71,7 +71,7 @@ def split_by_student(data: DataFrame, columns: Mapping[str, str]) -> Iterator[tu
 
 
 def seconds_as_milliseconds(data: DataFrame, column: str) -> DataFrame:
-    """Return a data frame in which the numbers of a column are multiplied by 1000. Durations stay as they are."""
+    """Return a DataFrame with a numeric column multiplied by 1000. A timedelta column is unchanged."""
     if not _pandas().api.types.is_numeric_dtype(data[column]):
         return data
     return data.assign(**{column: (data[column].astype(float) * 1000).round(3)})
@@ -96,5 +96,5 @@ def _pandas() -> Any:
     try:
         import pandas
     except ImportError as e:
-        raise ImportError("data frames need pandas: pip install pandas") from e
+        raise ImportError("this method requires pandas: run 'pip install pandas'") from e
     return pandas

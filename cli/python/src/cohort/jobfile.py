@@ -1,4 +1,4 @@
-"""Job files as the cluster takes them: the files that they name are uploaded, and named by their hashes."""
+"""Prepares job files for submission: uploads the files that they refer to and replaces the paths with hashes."""
 
 from __future__ import annotations
 
@@ -24,15 +24,15 @@ def read_text(job: JobFile) -> str:
 
 
 def resolve_files(job: JobFile, settings: Mapping[str, object], upload: Callable[[BinaryIO], str]) -> str:
-    """Return the text of a job with settings laid over it, and with its files uploaded.
+    """Apply settings to a job, upload its files, and return the resulting text.
 
-    The YAML is not read as values: what a word such as "on" or 012 means is for the cluster to say.
+    YAML scalars are not converted to Python values, so that the cluster decides what "on" or 012 means.
     """
     if not isinstance(settings, Mapping):
-        raise TypeError(f'settings is {settings!r}: want a dict, such as {{"train": {{"epochs": 3}}}}')
+        raise TypeError(f'settings is {settings!r}: pass a dict, such as {{"train": {{"epochs": 3}}}}')
     root = yaml.compose(read_text(job), Loader=yaml.BaseLoader)
     if not isinstance(root, yaml.MappingNode):
-        raise ValueError("job is empty: want the keys of a job file, such as name and data")
+        raise ValueError("job is empty or is not a mapping: it needs job file keys, such as name and data")
     _overlay(root, cast(yaml.MappingNode, _node_of(settings)))
     folder = Path() if isinstance(job, Mapping) else Path(job).parent
     for key, holder, name in list(_named_files(root)):
@@ -43,7 +43,7 @@ def resolve_files(job: JobFile, settings: Mapping[str, object], upload: Callable
         if path is None and key == "from":  # an output of another stage
             continue
         if path is None:
-            raise FileNotFoundError(f"{key}: there is no file {node.value}, neither beside the job file nor here")
+            raise FileNotFoundError(f"{key}: cannot find {node.value} next to the job file or in the current directory")
         with _open(path) as file:
             node.value, node.style = "sha256:" + upload(file), '"'
         if key in _FILES:
@@ -52,7 +52,7 @@ def resolve_files(job: JobFile, settings: Mapping[str, object], upload: Callable
 
 
 def has_schedule(text: str) -> bool:
-    """Report whether a job is one that runs by itself."""
+    """Report whether a job file has a schedule."""
     root = yaml.compose(text, Loader=yaml.BaseLoader)
     return isinstance(root, yaml.MappingNode) and _get(root, "schedule") is not None
 
@@ -80,7 +80,7 @@ def _get(node: yaml.Node | None, key: str) -> yaml.Node | None:
 
 
 def _overlay(base: yaml.MappingNode, top: yaml.MappingNode) -> None:
-    """Put the values of top in place of those in base, key by key."""
+    """Merge top into base recursively. Values in top take precedence."""
     for key, value in top.value:
         old = _get(base, key.value)
         if isinstance(old, yaml.MappingNode) and isinstance(value, yaml.MappingNode):
@@ -94,7 +94,7 @@ def _node_of(value: Mapping[str, object]) -> yaml.Node | None:
 
 
 def _open(path: Path) -> BinaryIO:
-    """Open a file, or an archive of the files in a folder, of which equal ones give equal bytes."""
+    """Open a file, or a zip archive of a directory. Equal directories produce identical bytes."""
     if not path.is_dir():
         return path.open("rb")
     packed = cast(BinaryIO, TemporaryFile())  # noqa: SIM115 - the caller closes it

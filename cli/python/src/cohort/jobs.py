@@ -1,4 +1,4 @@
-"""Jobs: submitted, followed, and what they found."""
+"""Submitting jobs, following them and reading their results."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ _ABSENT = 300.0  # seconds for which a job is followed though no coordinator ans
 
 
 class Jobs:
-    """The part of a client that is about jobs. A job is named by its id, or by its name for the newest run."""
+    """The client's job methods. A job argument is a job ID, or a job name, which selects the newest run."""
 
     _transport: Transport
 
     def submit(self, job: JobFile, settings: Mapping[str, object] | None = None) -> str:
-        """Run a job file, or a dict with the same keys, and return the id of the job.
+        """Submit a job file, or a dict with the same keys, and return the job ID.
 
-        settings are keys of a job file that are laid over it, such as ``{"train": {"epochs": 3}}``. The schedule of a
-        job is stored, too, unless there are settings: those are for one run.
+        settings overrides job file keys for a single run, such as ``{"train": {"epochs": 3}}``. If the job has a
+        schedule and no settings are given, the schedule is also saved.
         """
         text = resolve_files(job, settings or {}, self._upload)
         try:
@@ -45,21 +45,21 @@ class Jobs:
             raise self._locate_faults(job, e) from None
 
     def run(self, job: JobFile, settings: Mapping[str, object] | None = None, progress: bool = True) -> Job:
-        """Submit a job and follow it to its end."""
+        """Submit a job and wait for it to finish."""
         return self.follow(self.submit(job, settings), progress)
 
     def follow(self, job: str, progress: bool = True) -> Job:
-        """Wait for the end of a job, and show how far it is. Ctrl-C leaves it running.
+        """Wait for a job to finish and show its progress. Ctrl-C stops waiting but leaves the job running.
 
-        A job that deploys its model ends when the new version serves traffic, and fails if it cannot.
+        A job that deploys its model finishes when the new version serves traffic, and fails if the rollout fails.
         """
         shown = Progress() if progress else None
         try:
             state = self._wait(job, shown)
         except (KeyboardInterrupt, AbandonedError):
             told = shown or Progress()
-            life = " as long as this Python runs" if self._transport.is_temporary else ""
-            told.say(f'job {job} goes on without you{life}: follow("{job}") comes back to it, stop("{job}") ends it')
+            life = " until this Python process exits" if self._transport.is_temporary else ""
+            told.say(f'job {job} continues to run{life}: call follow("{job}") to watch it or stop("{job}") to stop it')
             raise
         if state["status"] != "done":
             raise JobFailed(f"job {state['id']} {state['status']}: {state.get('reason') or 'no reason was given'}")
@@ -77,17 +77,19 @@ class Jobs:
             query = {"name": name, "limit": size, "before": jobs[-1]["create_index"] if jobs else None}
             page = self._transport.request("GET", "/v1/jobs", query=query).json()
             if jobs and page and page[0]["create_index"] >= jobs[-1]["create_index"]:
-                raise InvalidRequest(f"the coordinator has no pagination: use a limit of at most {_PAGE_SIZE}")
+                raise InvalidRequest(
+                    f"the coordinator does not support pagination: use a limit of at most {_PAGE_SIZE}"
+                )
             jobs += page
             if len(page) != size or len(jobs) == limit:
                 return jobs
 
     def stop(self, job: str, reason: str = "") -> None:
-        """End a job."""
+        """Stop a job."""
         self._transport.request("POST", f"/v1/jobs/{escape(job)}/stop", {"reason": reason})
 
     def metrics(self, job: str) -> DataFrame:
-        """Return the metrics of a job's trainings, a row for each epoch; also while it trains."""
+        """Return a job's training metrics, one row per epoch. This also works while the job is running."""
         answer = self._transport.request("GET", f"/v1/jobs/{escape(job)}/metrics").json()
         stages: list[dict[str, Any]] = answer["stages"] or []
         return new_frame(
@@ -103,22 +105,22 @@ class Jobs:
         )
 
     def results(self, job: str) -> DataFrame:
-        """Return how the job's model predicts held-out students, beside the simple models that it is held to."""
+        """Return the test metrics of the job's model and its baselines on held-out students."""
         state = self.job(job)
         result = state.get("result") or {}
         if "test" not in result:
-            raise JobFailed(f"job {state['id']} is {state['status']} and has tested no model")
+            raise JobFailed(f"job {state['id']} is {state['status']} and has no test results")
         rows = {result.get("kind") or "dkt": result["test"], "by skill alone": result.get("test_by_skill")}
         rows |= {name.replace("_", " "): measures for name, measures in result.get("baselines", {}).items()}
         return new_frame({"model": name, **measures} for name, measures in rows.items() if measures).set_index("model")
 
     def predictions(self, job: str) -> DataFrame:
-        """Return what a job's model has said of each held-out answer."""
+        """Return the model's prediction for each held-out answer."""
         path = f"/v1/jobs/{escape(job)}/predictions"
         return read_predictions(self._transport.request("GET", path, query={"format": "csv"}).body)
 
     def _upload(self, file: BinaryIO) -> str:
-        """Store a file, unless the cluster has it, and return its hash."""
+        """Upload a file unless the cluster already has it, and return its hash."""
         digest = hashlib.sha256()
         while block := file.read(1 << 20):
             digest.update(block)
@@ -130,7 +132,7 @@ class Jobs:
         return digest.hexdigest()
 
     def _locate_faults(self, job: JobFile, found: InvalidRequest) -> InvalidRequest:
-        """Return the error with the lines of the file as the user wrote it, or with "settings" if those are wrong."""
+        """Return the error with line numbers from the user's original file, or with "settings" if those caused it."""
         faults = re.compile(r"(?m)^job file:(\d+)")
         try:
             self._transport.request("POST", "/v1/jobs/plan", {"spec": read_text(job)})
@@ -150,7 +152,7 @@ class Jobs:
                 if self._transport.has_ended() or time.monotonic() - seen > _ABSENT:
                     raise
                 if shown and not absent:
-                    shown.say(f"{e}; what trains goes on, waiting")
+                    shown.say(f"{e}; waiting for a coordinator (running training is not interrupted)")
                 absent = True
                 continue
             state, index, seen, absent = cast(Job, answer.json()), answer.index, time.monotonic(), False

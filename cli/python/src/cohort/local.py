@@ -1,4 +1,4 @@
-"""A cluster on this machine that belongs to this process."""
+"""A local cluster that is owned by this process."""
 
 from __future__ import annotations
 
@@ -27,22 +27,22 @@ _running: tuple[subprocess.Popen[bytes], Client] | None = None  # the cluster of
 
 
 def find_binary() -> str:
-    """Return the path of the program cohort: that of COHORT_BINARY, or the one on PATH."""
+    """Return the path of the cohort binary, from COHORT_BINARY or else from PATH."""
     named = os.environ.get("COHORT_BINARY")
     if found := shutil.which(named or "cohort"):
         return found
-    missing = f"COHORT_BINARY is {named}, which is no program" if named else "there is no program cohort on PATH"
+    missing = f"COHORT_BINARY is {named}, which is not an executable" if named else "cannot find cohort on PATH"
     raise FileNotFoundError(
-        f'{missing}: "make install PREFIX=~/.local" in a clone of the repository of cohort makes it, and COHORT_BINARY '
-        "may name it. To use a cluster that runs elsewhere, set COHORT_ADDR to its HOST:PORT"
+        f'{missing}: run "make install PREFIX=~/.local" in the cohort repository, or set COHORT_BINARY to the path '
+        "of the binary. To use a remote cluster, set COHORT_ADDR to its HOST:PORT"
     )
 
 
 def start(*, keep: bool = False, data_dir: str = "cohort-data") -> Client:
-    """Return a client of a cluster on this machine, which is started unless this process has one.
+    """Start a local cluster, unless this process already has one, and return its client.
 
-    It ends with this process, however that ends, and nothing of it stays. With keep it goes on, with its data in
-    data_dir.
+    By default the cluster stops and its data is deleted when this process exits for any reason. With keep=True the
+    cluster keeps running and stores its data in data_dir.
     """
     global _running
     with _lock:
@@ -52,7 +52,7 @@ def start(*, keep: bool = False, data_dir: str = "cohort-data") -> Client:
 
 
 def use_default(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _R]:
-    """Return a method of the client as a function that uses the cluster of COHORT_ADDR, or one of this process."""
+    """Wrap a client method as a function that uses the cluster at COHORT_ADDR, or else a local cluster."""
 
     @functools.wraps(method)
     def call(*args: _P.args, **kwargs: _P.kwargs) -> _R:
@@ -62,7 +62,7 @@ def use_default(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _
 
 
 def start_cluster(keep: bool, data_dir: str) -> tuple[subprocess.Popen[bytes], Client]:
-    """Start a cluster, and return it with a client."""
+    """Start a cluster and return its process and a client."""
     life = ["--data-dir", data_dir] if keep else ["--temporary", "--until-eof"]
     with TemporaryFile() as said:
         process = subprocess.Popen(
@@ -77,11 +77,14 @@ def start_cluster(keep: bool, data_dir: str) -> tuple[subprocess.Popen[bytes], C
         if not line:
             process.wait()
             said.seek(0)
-            raise Unavailable("the cluster does not start: " + said.read().decode(errors="replace").strip())
+            raise Unavailable("the local cluster failed to start: " + said.read().decode(errors="replace").strip())
     started = json.loads(line)
     addr = started["addr"]
     if keep:
-        print(f"the cluster at {addr} stays, with its data in {data_dir}: kill {process.pid} ends it", file=sys.stderr)
+        print(
+            f"the cluster at {addr} keeps running, with its data in {data_dir}. To stop it, run: kill {process.pid}",
+            file=sys.stderr,
+        )
         return process, Client(addr, token="")
     assert process.stdin  # the cluster ends when nobody holds the other end any more
     os.register_at_fork(after_in_child=process.stdin.close)
@@ -91,7 +94,7 @@ def start_cluster(keep: bool, data_dir: str) -> tuple[subprocess.Popen[bytes], C
 
 
 def _end(process: subprocess.Popen[bytes], client: Client, folder: str) -> None:
-    """End a cluster, and wait until nothing of it is left."""
+    """Stop a cluster and delete its data."""
     client.close()
     process.communicate()
     shutil.rmtree(folder, ignore_errors=True)  # if it was killed

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Model:
-    """A model that answers, with the job that trained it."""
+    """A deployed model and the job that trained it."""
 
     def __init__(self, client: Client, name: str, version: int, job: str, columns: Mapping[str, str]) -> None:
         self.client, self.name, self.version, self.job = client, name, version, job
@@ -34,11 +34,11 @@ class Model:
         at: date | str | None = None,
         zone: str | None = None,
     ) -> DataFrame:
-        """Return the probability that each student answers the next question on each skill right.
+        """Return the probability that each student answers the next question on each skill correctly.
 
-        data has a row for each answer so far, and the same columns as what the model was trained on. at is the
-        date of the next question; the default is right after each student's last answer. zone is the time zone of at
-        and of times without an offset; the default is the time_zone of the training data, or else UTC.
+        data has one row per past answer, with the same columns as the training data. at is the date of the next
+        question; the default is immediately after each student's last answer. zone is the time zone of at and of times
+        without an offset; the default is the time_zone of the training data, or else UTC.
         """
         needed = {field: self._columns[field] for field in ("student", "skill", "correct")}
         # Names such as $question are those of no column.
@@ -55,9 +55,9 @@ class Model:
         return self.client.metrics(self.job)
 
     def results(self) -> DataFrame:
-        """Return how it predicts held-out students, beside simple models."""
+        """Return the test metrics of the model and its baselines on held-out students."""
         return self.client.results(self.job)
 
     def predictions(self) -> DataFrame:
-        """Return what it has said of each held-out answer."""
+        """Return the model's prediction for each held-out answer."""
         return self.client.predictions(self.job)

@@ -1,4 +1,4 @@
-"""Models: what they predict, and how they fare."""
+"""Model predictions and live performance."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _USUAL_NAMES = {"time_us": "time", "elapsed_ms": "elapsed", "elapsed": "elapsed"
 
 
 class Models:
-    """The part of a client that is about models."""
+    """The client's model methods."""
 
     _transport: Transport
 
@@ -32,12 +32,12 @@ class Models:
         return cast(list[RegisteredModel], self._transport.request("GET", "/v1/models").json())
 
     def live(self, model: str, *, version: int | None = None, days: int | None = None) -> LiveReport:
-        """Return how a model has predicted the answers that came in, in all and by day."""
+        """Return a model's performance on live answers, overall and by day."""
         query = {"version": version, "days": days}
         return cast(LiveReport, self._transport.request("GET", f"/v1/models/{escape(model)}/live", query=query).json())
 
     def items(self, model: str | None = None, *, limit: int | None = None) -> list[LiveItem]:
-        """List the questions whose answers are farthest from what a model expects."""
+        """List the questions whose live answers deviate most from the model's predictions."""
         answer = self._transport.request("GET", "/v1/items", query={"model": model, "limit": limit}).json()
         return cast(list[LiveItem], answer["items"])
 
@@ -51,17 +51,17 @@ class Models:
         columns: Mapping[str, str] | None = None,
         model: str | None = None,
     ) -> DataFrame:
-        """Return the probability that each student answers the next question on each skill right.
+        """Return the probability that each student answers the next question on each skill correctly.
 
-        data has a row for each answer so far. columns says which columns are the student, skill, correct, item, time,
-        elapsed and order; those that it leaves out are recognised by their names. The result has a row per student.
+        data has one row per past answer. columns maps the fields student, skill, correct, item, time, elapsed and order
+        to column names. Omitted fields are detected by name. The result has one row per student.
 
-        at is the date of the next question; the default is right after each student's last answer. zone is the time
-        zone of at and of times without an offset; the default is UTC. Unreadable times are ignored with a warning.
+        at is the date of the next question; the default is immediately after each student's last answer. zone is the
+        time zone of at and of times without an offset; the default is UTC. Invalid times are ignored with a warning.
         """
         found = self._recognize_columns(data, columns or {}, needed=("student", "skill", "correct"))
         if found.get("layout"):
-            raise ValueError("data has a row for each student: want one for each answer, as DataFrame.melt makes it")
+            raise ValueError("data has one row per student: use DataFrame.melt to convert it to one row per answer")
         names = {field: column for column, field in _USUAL_NAMES.items() if column in data.columns}
         names |= {field: found["columns"][field] for field in (*FIELDS, *TIME_FIELDS) if found["columns"].get(field)}
         given = {"output": "named", "at": date_as_sent(at), "zone": zone}
@@ -80,13 +80,13 @@ class Models:
     def _recognize_columns(
         self, data: DataFrame, named: Mapping[str, str], needed: Sequence[str] = ("student", "skill", "correct", "time")
     ) -> dict[str, Any]:
-        """Return the keys ``columns`` and ``layout`` of a job file for a data frame. Names that are given count."""
+        """Return the job file keys ``columns`` and ``layout`` for a DataFrame. Explicit names take precedence."""
         header = check_frame(data)
         for field, name in named.items():
             if field not in (*FIELDS, *TIME_FIELDS):
-                raise ValueError(f"columns has the key {field!r}: want {', '.join((*FIELDS, *TIME_FIELDS))}")
+                raise ValueError(f"columns has the unknown key {field!r}: use {', '.join((*FIELDS, *TIME_FIELDS))}")
             if name not in header:
-                raise ValueError(f"{field}={name!r}: data has no such column; it has {', '.join(header)}")
+                raise ValueError(f"{field}={name!r}: data has no such column; its columns are {', '.join(header)}")
         found: dict[str, Any] = {"columns": {}}
         if any(field not in named for field in FIELDS):
             with suppress(NotFound):  # by a cluster of an earlier release
@@ -97,6 +97,6 @@ class Models:
         for field in needed:
             if not known.get(field):
                 raise ValueError(
-                    f"no column of data is named like the {field}: say {field}=COLUMN; it has {', '.join(header)}"
+                    f"cannot detect the {field} column: pass {field}=COLUMN; the columns are {', '.join(header)}"
                 )
         return found

@@ -11,12 +11,12 @@ DEFAULT_ADDRESS = "127.0.0.1:7070"
 
 
 def find_address() -> str:
-    """Return the address that COHORT_ADDR names; empty: none."""
+    """Return the value of COHORT_ADDR, or an empty string if it is not set."""
     return os.environ.get("COHORT_ADDR", "")
 
 
 def find_token(addr: str) -> str:
-    """Return the token of COHORT_TOKEN_FILE, of COHORT_TOKEN, or of "cohort login" to one of the addresses."""
+    """Return the token from COHORT_TOKEN_FILE or COHORT_TOKEN, or the token that "cohort login" saved for addr."""
     if path := os.environ.get("COHORT_TOKEN_FILE"):
         return Path(path).read_text().strip()
     if token := os.environ.get("COHORT_TOKEN"):
@@ -29,5 +29,5 @@ def find_token(addr: str) -> str:
 
 
 def _hosts(addr: str) -> set[str]:
-    """Return HOST:PORT of each of several addresses."""
+    """Return the HOST:PORT of each comma-separated address."""
     return {a.strip().rstrip("/").rpartition("://")[2] for a in addr.split(",")}

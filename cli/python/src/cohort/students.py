@@ -1,4 +1,4 @@
-"""Students: their answers, where they stand, and what to ask them next."""
+"""Recording answers, reading knowledge states and choosing the next question."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _CLASS = 100  # students that a request may name
 
 
 class Students:
-    """The part of a client that is about students. Without model=NAME the cluster's default model answers."""
+    """The client's student methods. They use the cluster's default model unless model=NAME is given."""
 
     _transport: Transport
 
@@ -29,7 +29,7 @@ class Students:
         id: str | None = None,
         model: str | None = None,
     ) -> Standing:
-        """Record an answer that a student gave to a question, and return where the student stands then."""
+        """Record a student's answer and return the updated knowledge state."""
         given = {"skill": skill, "correct": correct, "item": item, "time": time, "id": id}
         attempt = cast(Attempt, {key: value for key, value in given.items() if value is not None})
         return self.answers(student, [attempt], model=model)
@@ -37,9 +37,10 @@ class Students:
     def answers(
         self, student: str, attempts: Iterable[Attempt | Mapping[Hashable, Any]], *, model: str | None = None
     ) -> Standing:
-        """Record several answers of a student: all of them or, with an error, none.
+        """Record several answers of one student atomically: if there is an error, no answer is recorded.
 
-        Each is a dict with the keys of ``cohort.types.Attempt``, as ``DataFrame.to_dict("records")`` makes them.
+        Each answer is a dict with the keys of ``cohort.types.Attempt``, such as a row of
+        ``DataFrame.to_dict("records")``.
         """
         path = f"/v1/students/{escape(student)}/attempts"
         sent = {"attempts": [_attempt_as_sent(a) for a in attempts]}
@@ -55,9 +56,9 @@ class Students:
         before: int | None = None,
         model: str | None = None,
     ) -> Standing:
-        """Return where a student stands, now or at a date, with the last answers.
+        """Return a student's knowledge state, now or at a date, and the most recent answers.
 
-        limit says how many answers; before is the field ``older`` of the page of answers that came before.
+        limit is the maximum number of answers. For the next page, pass the response's ``older`` value as before.
         """
         query = {"at": date_as_sent(at), "zone": zone, "limit": limit, "before": before, "model": model}
         return cast(Standing, self._transport.request("GET", f"/v1/students/{escape(student)}", query=query).json())
@@ -72,7 +73,7 @@ class Students:
     ) -> list[Standing]:
         """Return the knowledge state of each student of a class, now or at a date."""
         if isinstance(students, str):
-            raise TypeError("students is a text: want a list of ids")
+            raise TypeError("students is a string: pass a list of student IDs")
         found: list[Standing] = []
         query = {"at": date_as_sent(at), "zone": zone, "model": model}
         for k in range(0, len(students), _CLASS):
@@ -94,13 +95,14 @@ class Students:
         zone: str | None = None,
         model: str | None = None,
     ) -> NextQuestion:
-        """Choose the question that a student should get next, among skills or items, each with its skill.
+        """Choose a student's next question from a list of skills, or from a list of items with their skills.
 
-        target is the wanted probability of a right answer, and after names the skills that must be mastered before one.
-        max_consecutive limits the consecutive answers on one skill while other skills may be asked; the default is 5.
+        target is the desired probability of a correct answer. after maps each skill to its prerequisites, which must be
+        mastered first. max_consecutive limits the consecutive answers on one skill while other skills are available;
+        the default is 5.
         """
         if (skills is None) == (items is None):
-            raise ValueError("want either skills or items: those that may be asked")
+            raise ValueError("pass either skills or items (but not both) to choose the next question from")
         wanted = {
             "skills": skills, "items": items, "target": target, "after": after, "mastered": mastered,
             "max_consecutive": max_consecutive, "at": date_as_sent(at), "zone": zone,
@@ -111,16 +113,16 @@ class Students:
 
 
 def _attempt_as_sent(attempt: Attempt | Mapping[Hashable, Any]) -> dict[str, object]:
-    """Return an answer with an id, so that it counts once however often it is sent. What is None or NaN is left out."""
+    """Return an answer with an ID, so that retries are idempotent. None and NaN values are omitted."""
     given = {str(key): value for key, value in attempt.items() if value is not None and value == value}
     sent: dict[str, object] = {"id": secrets.token_hex(12), **given}
     if isinstance(time := sent.pop("time", None), datetime):
         sent["time_us"] = round((time if time.tzinfo else time.replace(tzinfo=timezone.utc)).timestamp() * 1e6)
     elif time is not None:
-        raise TypeError(f"time is {time!r}: want a datetime")
+        raise TypeError(f"time is {time!r}: pass a datetime")
     return sent
 
 
 def date_as_sent(at: date | str | None) -> str | None:
-    """Return the parameter at of a request."""
+    """Format a date for the ``at`` request parameter."""
     return at.isoformat() if isinstance(at, date) else at

@@ -1,4 +1,4 @@
-"""Whom connections trust."""
+"""TLS certificate verification."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from cohort.errors import Unavailable
 
 
 def authority_of(token: str) -> str:
-    """Return the id of the certificate authority that a token names; empty: its cluster has none."""
+    """Return the ID of the certificate authority (CA) in a token, or an empty string if the token has none."""
     parts = token.split(".")
     return parts[2] if len(parts) == 3 and parts[0] == "cohort" else ""
 
 
 def trust(host: str, port: int, authority: str, ca: str | None, timeout: float) -> ssl.SSLContext:
-    """Return a context that trusts the authorities in the file ca, or else this machine's and the one with an id."""
+    """Return a context that trusts the CAs in the file ca, or else the system's CAs and the CA with the given ID."""
     context = ssl.create_default_context(cafile=ca)
     if authority and not ca:
         for certificate in _sent_certificates(host, port, timeout):
@@ -44,5 +44,5 @@ def _sent_certificates(host: str, port: int, timeout: float) -> list[bytes]:
             return [bytes(c) for c in s.get_unverified_chain()]
         inner: Any = getattr(s, "_sslobj", None)
         if not hasattr(inner, "get_unverified_chain"):
-            raise Unavailable("this Python can't find the cluster's authority: name the file of its certificate as ca")
+            raise Unavailable("this Python version cannot fetch the cluster's CA certificate: pass its path as ca")
         return [ssl.PEM_cert_to_DER_cert(c.public_bytes()) for c in inner.get_unverified_chain()]

@@ -31,19 +31,19 @@ abandoned: ContextVar[threading.Event | None] = ContextVar("abandoned", default=
 
 
 class AbandonedError(Error):
-    """Nobody waits for a call any more."""
+    """The caller cancelled the call."""
 
 
 def pause(seconds: float) -> None:
-    """Wait, unless nobody waits for the call any more: then it ends here."""
+    """Sleep, or raise AbandonedError if the call is cancelled."""
     event = abandoned.get() or threading.Event()
     if event.wait(seconds):
-        raise AbandonedError("nobody waits for this call any more")
+        raise AbandonedError("the call was cancelled")
 
 
 @dataclass
 class Answer:
-    """What a coordinator answered."""
+    """A coordinator's response."""
 
     body: bytes
     index: int  # of the cluster's state that it is about
@@ -54,12 +54,12 @@ class Answer:
 
 
 class Transport:
-    """Sends requests. It may be used by several threads."""
+    """Sends HTTP requests. It is thread-safe."""
 
     def __init__(
         self, addr: str, token: str = "", ca: str | None = None, has_ended: Callable[[], bool] | None = None
     ) -> None:
-        """Send requests to addr. has_ended is of a cluster that ends with this process: whether it has."""
+        """Send requests to addr. For a temporary local cluster, has_ended reports whether the cluster has exited."""
         self.is_temporary = has_ended is not None
         self.has_ended = has_ended or (lambda: False)
         scheme = "https" if ca or authority_of(token) else "http"
@@ -67,10 +67,10 @@ class Transport:
         for a in filter(None, (a.strip() for a in addr.split(","))):
             url = urlsplit(a if "://" in a else f"{scheme}://{a}")
             if url.scheme not in ("http", "https") or not url.hostname:
-                raise ValueError(f"addr={addr!r}: want HOST:PORT or http://HOST:PORT, several separated by commas")
+                raise ValueError(f"addr={addr!r} is invalid: use HOST:PORT or http://HOST:PORT, separated by commas")
             self.addresses.append(f"{url.scheme}://{url.netloc}")
         if not self.addresses:
-            raise ValueError("addr is empty: want HOST:PORT or http://HOST:PORT")
+            raise ValueError("addr is empty: use HOST:PORT or http://HOST:PORT")
         self._token, self._ca = token, ca
         self._idle: dict[str, list[http.client.HTTPConnection]] = {}
         self._trusted: dict[str, ssl.SSLContext] = {}
@@ -78,13 +78,13 @@ class Transport:
         self._next = 0  # the address that answered last
 
     def close(self) -> None:
-        """Close the connections that no request uses."""
+        """Close idle connections."""
         for connections in self._idle.values():
             while connections:
                 connections.pop().close()
 
     def request(self, method: str, path: str, body: Any = None, *, query: Mapping[str, object] | None = None) -> Answer:
-        """Send an open file, or a value as JSON, and return the answer. Parameters without a value are left out."""
+        """Send an open file or a JSON value, and return the response. Query parameters that are None are omitted."""
         given = {key: value for key, value in (query or {}).items() if value is not None}
         if given:
             path += "?" + urlencode(given)
@@ -108,11 +108,11 @@ class Transport:
                     failed[address] = str(e)
                 except (OSError, http.client.HTTPException) as e:
                     why = getattr(e, "strerror", None) or str(e) or type(e).__name__
-                    failed[address] = f"no answer from {address} ({why})"
+                    failed[address] = f"no response from {address} ({why})"
                     self._trusted.pop(address, None)  # the cluster may have a new authority
                 self._next += 1
             if self.has_ended():
-                raise Unavailable("the cluster of this process has ended: cohort.start() starts another")
+                raise Unavailable("the local cluster has stopped: call cohort.start() to start a new cluster")
             waited = time.monotonic() - began
             if waited > PATIENCE:
                 raise Unavailable("; ".join(dict.fromkeys(failed.values())))
@@ -162,7 +162,7 @@ class Transport:
 
 
 def _error_in(reply: http.client.HTTPResponse, text: bytes) -> Error:
-    """Return the error that an answer says; replicas say theirs as MLflow does."""
+    """Return the exception for an error response. Replicas use MLflow's error format."""
     try:
         said = json.loads(text)
         message = said.get("error") or said["message"]
@@ -172,18 +172,18 @@ def _error_in(reply: http.client.HTTPResponse, text: bytes) -> Error:
 
 
 def encode(value: object) -> bytes:
-    """Return a value as JSON. Numbers of NumPy and pandas are written as Python's own."""
+    """Return a value as JSON. NumPy and pandas scalars are converted to Python values."""
 
     def plain(v: Any) -> Any:
         if hasattr(v, "item"):
             return v.item()
-        raise TypeError(f"{v!r} can't be sent: it is a {type(v).__name__}")
+        raise TypeError(f"cannot send {v!r}: type {type(v).__name__} is not JSON serializable")
 
     return json.dumps(value, default=plain, allow_nan=False).encode()
 
 
 def escape(part: str) -> str:
-    """Return a part of a path as it stands in a URL."""
+    """Percent-encode a URL path segment."""
     return quote(str(part), safe="")
 
 

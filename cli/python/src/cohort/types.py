@@ -1,4 +1,4 @@
-"""The answers of the API that the client returns as they come. The API's own description has all fields."""
+"""Types of the API responses, which the client returns unchanged. The API reference lists all fields."""
 
 from __future__ import annotations
 
@@ -8,34 +8,34 @@ from typing import Any, TypedDict
 
 
 class Attempt(TypedDict, total=False):
-    """An answer that a student gave. Skill, or skills, and correct are needed."""
+    """A student's answer. correct is required, and so is either skill or skills."""
 
-    id: str  # an answer that is sent again under its id counts once; without one it gets one
+    id: str  # answers with the same ID count once; generated if omitted
     skill: str
     skills: Sequence[str]
     correct: bool
     item: str  # the question
-    time: datetime  # without one: now; a time without a zone is in UTC
+    time: datetime  # defaults to now; a naive datetime is in UTC
     elapsed_ms: int
-    together: str  # the page or quiz that it was sent with
+    together: str  # the page or quiz that the answer was submitted with
 
 
 class ServedModel(TypedDict):
-    """The model that answered."""
+    """The model version that served the request."""
 
     name: str
     version: int
 
 
 class Advice(TypedDict):
-    """The skill to practise next, and the probability of a right answer."""
+    """The skill to practise next, and the probability of a correct answer."""
 
     skill: str
     p: float
 
 
 class Mastery(TypedDict, total=False):
-    """What a student has shown of a skill."""
+    """A student's mastery of a skill."""
 
     p: float
     mastered: str
@@ -44,11 +44,11 @@ class Mastery(TypedDict, total=False):
 
 
 class Standing(TypedDict, total=False):
-    """Where a student stands. Without a model that answers, why says why."""
+    """A student's knowledge state. If no model is serving, ``why`` gives the reason."""
 
     student: str
     answers: int
-    accepted: int  # of the answers that were sent
+    accepted: int  # how many of the sent answers were accepted
     wrong_clock: list[str]
     unknown: list[str]  # skills of the sent answers that the model does not know
     model: ServedModel | None
@@ -72,7 +72,7 @@ class Question(TypedDict, total=False):
 
 
 class NextQuestion(TypedDict, total=False):
-    """The question that a student should get next, or None, and why."""
+    """A student's next question, or None, and the reason for the choice."""
 
     student: str
     model: ServedModel
@@ -116,7 +116,7 @@ class Job(TypedDict, total=False):
 
 
 class RegisteredModel(TypedDict):
-    """A model of the registry. Its production version is 0 where there is none."""
+    """A registered model. production is 0 if no version is in production."""
 
     name: str
     versions: int
@@ -125,7 +125,7 @@ class RegisteredModel(TypedDict):
 
 
 class LiveReport(TypedDict, total=False):
-    """How a version of a model has predicted the answers that came in."""
+    """The performance of a model version on live answers."""
 
     model: ServedModel
     answers: int
@@ -139,7 +139,7 @@ class LiveReport(TypedDict, total=False):
 
 
 class LiveItem(TypedDict, total=False):
-    """How a question was answered since its model was deployed."""
+    """Statistics of the answers to a question since the model was deployed."""
 
     item: str
     answers: int
