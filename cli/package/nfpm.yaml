@@ -1,4 +1,4 @@
-# What `make packages` puts around the files of bin/package. Variables come from ./build.
+# Package metadata that `make packages` uses for the files in bin/package. ./build sets the variables.
 name: cohort
 arch: ${ARCH}
 version: ${VERSION}
@@ -7,7 +7,7 @@ section: science
 maintainer: The developers of cohort <cohort@localhost>
 description: |-
   Trains and serves knowledge-tracing models on a cluster.
-  One program is coordinator, worker and command line.
+  A single binary provides the coordinator, the worker and the CLI.
 contents:
   - {src: bin/package/usr, dst: /usr, type: tree}
   - {src: bin/package/etc/cohort/*, dst: /etc/cohort/, type: config|noreplace}

@@ -1,6 +1,6 @@
-# Three coordinators and two workers, for one machine. In the top folder of the repository:
+# Three coordinators and two workers on one machine. In the repository root, run:
 #   make build && docker compose -f cli/package/container/compose.yaml up --build
-# http://localhost:7070 shows them. Their files are in the folder "nodes".
+# The web UI is at http://localhost:7070. The configuration files are in the "nodes" directory.
 name: cohort
 x-node: &node
   image: cohort

@@ -1,4 +1,4 @@
-# An application of Argo CD: the cluster is what the repository says.
+# An Argo CD Application that keeps the cluster in sync with the Git repository.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:

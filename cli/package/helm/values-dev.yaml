@@ -1,4 +1,4 @@
-# One of each, on a laptop's cluster.
+# One coordinator and one worker, for a local Kubernetes cluster.
 coordinators:
   replicas: 1
   storage: 2Gi

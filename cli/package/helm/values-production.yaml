@@ -1,4 +1,4 @@
-secrets: [cohort]            # with MASK_KEY, BACKUP_KEY and SLACK_URL, and the login for the bucket
+secrets: [cohort]            # must contain MASK_KEY, BACKUP_KEY, SLACK_URL and the credentials for the bucket
 coordinators:
   storage: 100Gi
   resources:

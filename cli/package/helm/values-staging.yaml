@@ -1,4 +1,4 @@
-# Three coordinators, as in production, and little to train with.
+# Three coordinators, as in production, but only one worker.
 workers: {replicas: 1}
 coordinators:
   config:

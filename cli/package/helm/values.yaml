@@ -1,31 +1,31 @@
-# Every value of the chart, with its default.
+# Default values for the cohort chart.
 
 image:
-  repository: cohort         # from cli/package/container/Dockerfile
+  repository: cohort         # built from cli/package/container/Dockerfile
   tag: latest
   pullPolicy: IfNotPresent
-  pullSecrets: []            # names of secrets for the registry
+  pullSecrets: []            # names of image pull secrets
 
 coordinators:
-  replicas: 3                # 1 or 3: of three, one may be lost
+  replicas: 3                # 1 or 3; three coordinators tolerate the loss of one
   storage: 20Gi
-  storageClass: ""           # empty: the cluster's default
+  storageClass: ""           # empty uses the default StorageClass
   resources:
     requests: {cpu: 500m, memory: 512Mi}
     limits: {memory: 2Gi}
-  config: {}                 # more keys of a coordinator's file, such as backup, alerts or login: cohort job init coordinator
+  config: {}                 # extra configuration, such as backup, alerts or login; see "cohort job init coordinator"
 
 workers:
   replicas: 2
-  cores: 2                   # that a worker offers, and asks of its machine
+  cores: 2                   # CPU cores that each worker offers to jobs; also the pod's CPU request
   memory: 4Gi
   storage: 20Gi
   storageClass: ""
   nodeSelector: {}
   tolerations: []
-  config: {}                 # more keys of a worker's file: cohort job init worker
+  config: {}                 # extra configuration; see "cohort job init worker"
 
-gpuWorkers:                  # the same, each with GPUs of its own; their image has code for GPUs: make build-gpu
+gpuWorkers:                  # workers with dedicated GPUs; their image needs the binary from "make build-gpu"
   replicas: 0
   gpus: 1
   cores: 4
@@ -35,13 +35,13 @@ gpuWorkers:                  # the same, each with GPUs of its own; their image 
   nodeSelector: {}
   tolerations: []
   config: {}
-  image: ""                  # such as cohort-gpu:latest; empty: that of the others
+  image: ""                  # such as cohort-gpu:latest; empty uses image.repository and image.tag
 
-# Secrets whose entries are variables of all nodes. Files name them by reference, such as env:MASK_KEY.
+# Secrets to expose as environment variables on all nodes. Refer to a variable in the configuration as, for example, env:MASK_KEY.
 secrets: []
 
 service:
-  type: ClusterIP            # how people and applications reach the API at port 7070
+  type: ClusterIP            # type of the Service for the API and the web UI (port 7070)
   annotations: {}
 
 ingress:
@@ -49,10 +49,10 @@ ingress:
   className: ""
   host: cohort.example.org
   annotations: {}
-  tlsSecret: ""              # with the certificate for the host
+  tlsSecret: ""              # name of the Secret with the TLS certificate for the host
 
-# Who may reach the nodes: they speak without TLS among each other, so only they may reach most of their ports. It needs a
-# network plugin that keeps to policies.
+# Traffic between nodes does not use TLS, so this NetworkPolicy allows only cohort pods to reach the internal ports.
+# It requires a network plugin that enforces NetworkPolicies.
 networkPolicy:
   enabled: true
-  from: []                   # who may use the API, as in a NetworkPolicy; empty: every pod, and the ingress
+  from: []                   # NetworkPolicy peers that can reach the API; empty allows all pods and the ingress

@@ -1,5 +1,5 @@
-# Alerts for Prometheus. cohort finds most incidents itself and says them in cohort_alerts, so that only what it can't say when it
-# is down has a rule of its own. The jobs of Prometheus that scrape coordinators are named cohort.
+# Prometheus alerting rules. cohort detects most incidents itself and exports them as cohort_alerts. The other rules cover
+# failures that cohort cannot report itself. The scrape job for the coordinators must be named "cohort".
 groups:
   - name: cohort
     rules:
@@ -8,24 +8,24 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Coordinator {{ $labels.instance }} does not answer"
-          description: "Of three, one may be lost. Start it again, or see \"cohort docs high-availability\"."
+          summary: "Coordinator {{ $labels.instance }} is not responding"
+          description: "A cluster of three coordinators tolerates the loss of one. Restart the coordinator, or see \"cohort docs high-availability\"."
       - alert: CohortHasNoLeader
         expr: (sum(cohort_raft_leader) or vector(0)) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "cohort takes no writes"
-          description: "Fewer than half of the coordinators are up and reach each other. \"cohort doctor\" says what is missing."
+          summary: "cohort has no leader and cannot accept writes"
+          description: "A majority of the coordinators must be up and able to reach each other. Run \"cohort doctor\" to find the cause."
       - alert: CohortIncident
         expr: sum by (rule) (cohort_alerts{status="firing"}) > 0
         labels: {severity: warning}
         annotations:
           summary: "cohort: {{ $labels.rule }}"
-          description: "\"cohort alert list\" says what it is, and \"cohort alert show\" what to do. Who acknowledges it there ends this alert."
+          description: "Run \"cohort alert list\" to see the incident and \"cohort alert show\" to see what to do. Acknowledging it in cohort resolves this alert."
       - alert: CohortAuditFails
         expr: increase(cohort_audit_failures_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "The audit trail of {{ $labels.instance }} can't be written"
-          description: "Look at its disk and its log."
+          summary: "The audit trail of {{ $labels.instance }} cannot be written"
+          description: "Check the coordinator's disk and log."

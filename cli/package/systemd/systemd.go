@@ -47,7 +47,7 @@ func Report(ctx context.Context, env map[string]string, node Node, log *slog.Log
 	}
 	conn, err := new(net.Dialer).DialContext(ctx, "unixgram", address)
 	if err != nil {
-		log.Warn("the service manager can't be reached", "error", err)
+		log.Warn("cannot connect to the service manager", "error", err)
 		return s
 	}
 	s.conn, s.watchdog = conn, watchdogOf(env)
@@ -72,7 +72,7 @@ func (s *Service) run(ctx context.Context, node Node) {
 	wait, cancel := context.WithTimeout(ctx, readyWait)
 	defer cancel()
 	if err := node.Ready(wait); err != nil && ctx.Err() == nil {
-		s.log.Warn("the node has started, and is not ready yet", "error", err)
+		s.log.Warn("the node has started but is not ready yet", "error", err)
 	}
 	if ctx.Err() != nil {
 		return
@@ -100,7 +100,7 @@ func (s *Service) reportLife(ctx context.Context, node Node) {
 	if err := node.Live(ctx); err == nil {
 		s.send("WATCHDOG=1")
 	} else if ctx.Err() != context.Canceled { //nolint:errorlint // a context returns it as it is
-		s.log.Error("the node does not work: the service manager will restart it", "error", err)
+		s.log.Error("the node is unhealthy: the service manager will restart it", "error", err)
 	}
 }
 
@@ -130,6 +130,6 @@ func (s *Service) send(assignments ...string) {
 		return
 	}
 	if _, err := s.conn.Write([]byte(strings.Join(assignments, "\n"))); err != nil {
-		s.log.Warn("the service manager can't be told how the node is", "error", err)
+		s.log.Warn("cannot send the node's status to the service manager", "error", err)
 	}
 }

@@ -6,4 +6,4 @@ gossip: 0.0.0.0:7072
 stream: 0.0.0.0:7073
 advertise: c3
 join: [c1:7070]
-insecure: true   # only these containers are on the network
+insecure: true   # disables TLS; only these containers are on this network

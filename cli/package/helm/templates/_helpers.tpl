@@ -1,4 +1,4 @@
-{{/* The names of everything begin with that of the release. */}}
+{{/* All resource names start with the release name. */}}
 {{- define "cohort.name" -}}
 {{ .Release.Name | trunc 40 | trimSuffix "-" }}
 {{- end }}
@@ -8,12 +8,12 @@ app.kubernetes.io/name: cohort
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{/* Where coordinator $i is reached: dict "root" $ "i" $i. */}}
+{{/* The DNS name of coordinator $i. Argument: dict "root" $ "i" $i. */}}
 {{- define "cohort.host" -}}
 {{ include "cohort.name" .root }}-coordinator-{{ .i }}.{{ include "cohort.name" .root }}-coordinator.{{ .root.Release.Namespace }}.svc
 {{- end }}
 
-{{/* A node's pod: dict "root" $ "image" … "kind" … "file" … "ports" … "resources" … "probes" …. */}}
+{{/* A node's pod spec. Argument: dict "root" $ "image" … "kind" … "file" … "ports" … "resources" … "probes" …. */}}
 {{- define "cohort.pod" -}}
 terminationGracePeriodSeconds: 60
 automountServiceAccountToken: false
@@ -63,7 +63,7 @@ volumes:
     emptyDir: {}
 {{- end }}
 
-{{/* The claim for a node's data folder: dict "size" … "class" …. */}}
+{{/* The volume claim for a node's data directory. Argument: dict "size" … "class" …. */}}
 {{- define "cohort.claim" -}}
 - metadata: {name: data}
   spec:

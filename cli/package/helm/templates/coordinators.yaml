@@ -7,7 +7,7 @@ metadata:
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.coordinators.replicas }}
-  podManagementPolicy: Parallel   # none is ready before it has found the others
+  podManagementPolicy: Parallel   # a coordinator is not ready until it has found the others
   selector:
     matchLabels: {{- include "cohort.labels" . | nindent 6 }}
       app.kubernetes.io/component: coordinator

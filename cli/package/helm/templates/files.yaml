@@ -1,4 +1,4 @@
-{{- /* The first coordinator founds the cluster, and the others join it. If it loses its data later, they take it back. */ -}}
+{{- /* The first coordinator bootstraps the cluster, and the others join it. If it later loses its data, the others add it back. */ -}}
 {{- $root := . }}
 {{- $all := list }}
 {{- range $i := until (int .Values.coordinators.replicas) }}

@@ -9,7 +9,7 @@ spec:
     matchLabels: {{- include "cohort.labels" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - from:   # the nodes reach each other at every port
+    - from:   # nodes can reach each other on all ports
         - podSelector:
             matchLabels: {{- include "cohort.labels" . | nindent 14 }}
     - ports:  # the API, and the workers' metrics

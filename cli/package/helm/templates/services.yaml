@@ -1,5 +1,5 @@
 {{- $name := include "cohort.name" . }}
-{{- /* Coordinators find each other by this one before they are ready. */}}
+{{- /* Coordinators use this headless Service to find each other before they are ready. */}}
 apiVersion: v1
 kind: Service
 metadata:
