@@ -59,17 +59,17 @@ const table = (name: string) => page.getByRole('table', { name }).innerText()
 test('a data set shows what the command line says, and the jobs that use it', async () => {
   const id = await open('school')
   const [, answers, right] = imported.match(/([\d,]+) answers, (\d+ %) right/) ?? []
-  expect([await figure('Answers'), await figure('Right'), await figure('Students')]).toEqual([
+  expect([await figure('Answers'), await figure('Correct'), await figure('Students')]).toEqual([
     answers,
     right,
     imported.match(/of (\d+) students/)?.[1],
   ])
-  expect(await table('Columns as they were read')).toMatch(/learner\s+student/)
-  expect(await table('What was left out')).toMatch(/skill is empty\s+\d+ rows\s+school\.csv, row \d+/)
+  expect(await table('Column mapping')).toMatch(/learner\s+student/)
+  expect(await table('Excluded data')).toMatch(/skill is empty\s+\d+ rows\s+school\.csv, row \d+/)
   const months = [...cluster.run('data', 'show', id).matchAll(/^(\d{4}-\d\d) +([\d,]+) +(\d+ %|-)$/gm)]
   expect(months).toHaveLength(14)
   for (const [, month, n, share] of months) {
-    const name = `${month}: ${n} answers${n === '0' ? '' : `, ${share} right`}`
+    const name = `${month}: ${n} answers${n === '0' ? '' : `, ${share} correct`}`
     expect(await page.getByRole('img', { name, exact: true }).count(), name).toBe(1)
   }
   expect(await page.content()).not.toContain('pupil-')
@@ -92,5 +92,5 @@ test('a log without dates says so, and a data set that is deleted goes', async (
   expect(await figure('Time')).toBe('No dates')
   expect(await page.getByRole('region', { name: 'Months' }).count()).toBe(0)
   cluster.run('data', 'delete', id)
-  await awaitScreen(page, 'No such data set')
+  await awaitScreen(page, 'Dataset not found')
 })

@@ -31,7 +31,7 @@ afterAll(async () => {
 
 test('an empty cluster says what to do next', async () => {
   await page.goto(cluster.url)
-  await page.getByText('No job has run here yet').waitFor()
+  await page.getByText('No jobs yet').waitFor()
   await page.getByText('cohort job run train.yaml').waitFor()
 })
 
@@ -44,7 +44,7 @@ test('a job appears, and its curve grows, without a reload', async () => {
   await expect
     .poll(async () => Number(await epochs.textContent()), { timeout: 20_000 })
     .toBeGreaterThan(first)
-  await page.getByRole('img', { name: /AUC on validation students/ }).waitFor()
+  await page.getByRole('img', { name: /^Validation AUC/ }).waitFor()
 
   await page.getByRole('button', { name: `Stop ${id}` }).click()
   await page.getByRole('dialog').getByLabel('Reason').fill('seen enough')
@@ -89,7 +89,7 @@ test('a failed job is an alert that a person takes care of, and silences', async
   await alert.getByRole('button', { name: 'Acknowledge' }).click()
   await alert.getByLabel('Note').fill('a wrong column')
   await alert.getByRole('dialog').getByRole('button', { name: 'Acknowledge' }).click()
-  await page.getByText('browser takes care of it: a wrong column').waitFor()
+  await page.getByText('acknowledged by browser: a wrong column').waitFor()
 
   await page.getByRole('button', { name: 'Silence broken' }).click()
   await page.getByRole('dialog').getByLabel('Reason').fill('being mended')

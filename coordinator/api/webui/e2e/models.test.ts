@@ -83,7 +83,9 @@ test.each([
   await page.getByRole('heading', { name: 'History' }).waitFor()
   await expectAccessible(page)
   await page.getByRole('link', { name: 'dkt @2' }).click()
-  await page.getByRole('img', { name: /^ROC\. Version 2: \d+ % true at 10 % false positives/ }).waitFor()
+  await page
+    .getByRole('img', { name: /^ROC\. Version 2: \d+ % true positives at 10 % false positives/ })
+    .waitFor()
   await page.getByRole('img', { name: /^Calibration/ }).waitFor()
   const groups = page.getByRole('table', { name: 'Test answers by earlier answers' })
   await groups.getByRole('row', { name: /^more [\d,]+ 0\.\d{3} 0\.\d{3}$/ }).waitFor()
@@ -91,7 +93,7 @@ test.each([
   expect(await rows.count()).toBe(12)
   await page.getByLabel('Skill').fill('30')
   await expect.poll(() => rows.count()).toBe(1)
-  await page.getByText(/events of 60 students/).waitFor()
+  await page.getByText(/events from 60 students/).waitFor()
   await expectAccessible(page)
 })
 
@@ -110,7 +112,7 @@ test("a client's model shows its external versions, and is not offered for servi
     await page.getByText(text).waitFor()
   }
   await page.getByRole('link', { name: `${name} @1` }).click()
-  await page.getByText('its files are at s3://bucket/churn').waitFor()
+  await page.getByText('Its files are at s3://bucket/churn').waitFor()
   await expectAccessible(page)
   await page.goto(`${cluster.url}/#/serving`)
   await page.getByRole('link', { name: 'dkt' }).waitFor()

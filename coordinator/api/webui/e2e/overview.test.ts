@@ -38,12 +38,12 @@ afterAll(async () => {
   await cluster?.close()
 })
 
-const needs = () => page.getByRole('region', { name: 'Needs a person' })
+const needs = () => page.getByRole('region', { name: 'Needs attention' })
 const production = () => page.getByRole('region', { name: `In production: ${model}` })
 
 test('the first screen has what is in production, and how it does', async () => {
   await page.goto(cluster.url)
-  await production().getByText('Version 1 answers all students').waitFor()
+  await production().getByText('Version 1 serves all students').waitFor()
   await production()
     .getByRole('img', { name: /^AUC by day\. @1: [34] values/ })
     .waitFor()
@@ -60,7 +60,7 @@ test('a failure is there once with its alert, until a person dismisses it', asyn
   const id = failJob(cluster)
   await expect.poll(() => cluster.run('alert', 'list'), { timeout: 30_000 }).toContain('firing')
   await page.reload()
-  await page.getByText('open alerts').waitFor({ state: 'attached' })
+  await page.getByText('firing alerts').waitFor({ state: 'attached' })
   await needs()
     .getByRole('button', { name: `Retry ${id}` })
     .waitFor()
@@ -75,8 +75,8 @@ test('a failure is there once with its alert, until a person dismisses it', asyn
 
 test('a person sees why the weekly model was not promoted, and promotes it', async () => {
   await needs().getByText(`${model}@2 was not promoted`).waitFor()
-  await needs().getByRole('link', { name: 'See why' }).click()
-  const why = page.getByRole('region', { name: 'Why it is not in production' })
+  await needs().getByRole('link', { name: 'Details' }).click()
+  const why = page.getByRole('region', { name: 'Why this version is not in production' })
   await why.getByText(/^AUC is -[\d.]+ % against version 1/).waitFor()
   await awaitScreen(page)
   await expectAccessible(page)
@@ -97,7 +97,7 @@ test('a person sees why the weekly model was not promoted, and promotes it', asy
     .waitFor()
 
   await page.getByRole('link', { name: 'Overview' }).click()
-  await production().getByText('Version 2 answers all students').waitFor()
-  await needs().getByText('Nothing needs you now.').waitFor()
+  await production().getByText('Version 2 serves all students').waitFor()
+  await needs().getByText('Nothing needs attention.').waitFor()
   expect(cluster.run('model', 'history', model)).toContain('it knows the new chapter')
 })

@@ -56,7 +56,7 @@ test('only an operator is offered to mark a silent run as killed', async () => {
     await page.getByRole('link', { name: 'Runs', exact: true }).click()
     await page.getByRole('link', { name: 'lost' }).click()
     await awaitScreen(page, 'lost')
-    await page.getByText('silent since').waitFor()
+    await page.getByText('nothing logged since').waitFor()
     expect(await page.getByRole('button', { name: 'Mark as killed' }).count()).toBe(page === viewer ? 0 : 1)
     await page.context().close()
   }
@@ -94,7 +94,7 @@ async function countChangeable(role: string): Promise<number> {
   for (const screen of screens) {
     await page.goto(`${cluster.url}/#/${screen.replace('waits', job)}`)
     const forbidden = role === 'viewer' && screen === 'students'
-    await awaitScreen(page, forbidden ? 'There is nothing here' : (headings[screen] ?? job))
+    await awaitScreen(page, forbidden ? 'Page not found' : (headings[screen] ?? job))
     expect(await page.getByRole('alert').count(), `${screen} as ${role}`).toBe(0)
     if ((await page.locator('main :is([aria-haspopup], button.star)').count()) > 0) changeable++
   }

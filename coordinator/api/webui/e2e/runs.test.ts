@@ -46,7 +46,7 @@ test("the newest experiment's runs are listed, and filtered", async () => {
   await expectNames('deeper')
   await filter.fill('metrics.loss > 0.4')
   await filter.press('Enter')
-  await page.getByText('No run matches').waitFor()
+  await page.getByText('No matching runs').waitFor()
 })
 
 test('an empty experiment says how to log, and new runs come by themselves, in pages', async () => {
@@ -81,7 +81,7 @@ test('an external version links to its run, which shows what it has logged', asy
     run_id: churn.run,
   })
   await page.goto(`${cluster.url}/#/models/churn`)
-  expect(await page.getByRole('link', { name: 'its run' }).getAttribute('href')).toBe(`#/runs/${churn.run}`)
+  expect(await page.getByRole('link', { name: 'view run' }).getAttribute('href')).toBe(`#/runs/${churn.run}`)
   await page.getByRole('link', { name: 'churn @1' }).click()
   await page.getByRole('link', { name: churn.run }).click()
   await awaitScreen(page, 'deeper')
@@ -101,7 +101,7 @@ test('an external version links to its run, which shows what it has logged', asy
   await page.getByRole('img', { name: 'valid_auc: 3 values' }).waitFor()
   await page.getByRole('link', { name: 'model/' }).click()
   await page.getByText('1.5 KiB').waitFor()
-  await page.getByRole('link', { name: 'One folder up' }).click()
+  await page.getByRole('link', { name: 'Parent directory' }).click()
   await page.getByText('notes.txt').waitFor()
 })
 
@@ -115,7 +115,7 @@ test.each([
   await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
   await page.goto(`${cluster.url}/#/runs?experiment=${churn.experiment}`)
   const time = new Date(logged).toISOString().slice(11, 16)
-  const silence = page.getByText(new RegExp(`silent since (\\d+ \\w+, )?${time}, 3 h ago`))
+  const silence = page.getByText(new RegExp(`nothing logged since (\\d+ \\w+, )?${time}, 3 h ago`))
   await silence.waitFor()
   await expectAccessible(page)
   await page.getByRole('link', { name: 'deeper' }).click()
@@ -129,6 +129,6 @@ test('a silent run that is marked as killed ends when it last logged', async () 
   await page.getByRole('button', { name: 'Mark as killed' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Mark as killed' }).click()
   await page.getByText('■ killed').waitFor()
-  expect(await page.getByText('silent since').count()).toBe(0)
+  expect(await page.getByText('nothing logged since').count()).toBe(0)
   expect((await readTimes()).end_time).toBe(logged)
 })

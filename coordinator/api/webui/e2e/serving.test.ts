@@ -37,12 +37,12 @@ async function confirm(name: string, label: string, fields: Record<string, strin
 
 test('a canary gets its next step, and is rolled back', async () => {
   await show('serving', 'Serving')
-  await page.getByText('Version 1 answers 90 % of the students').waitFor()
+  await page.getByText('Version 1 serves 90 % of students').waitFor()
   await expectAccessible(page)
-  await confirm('Give @2 50 %', 'Give @2 50 %')
-  await page.getByText('version 2 answers 50 %').waitFor()
+  await confirm('Route 50 % to @2', 'Route 50 % to @2')
+  await page.getByText('version 2 serves 50 %').waitFor()
   await confirm(`Roll back ${model}`, 'Roll back', { Reason: 'seen enough' })
-  await page.getByText('Version 1 answers all students').waitFor()
+  await page.getByText('Version 1 serves all students').waitFor()
 })
 
 test('production and traffic are rolled back together', async () => {
@@ -61,7 +61,7 @@ test('a version shows how it has predicted live answers', async () => {
   await sendAnswers(cluster, ['bob', 'eve', 'joe'], 20)
   await countAnswers(cluster)
   await show(`models/${model}/1`, `${model}@1`)
-  await page.getByText('AUC in 57 answers').waitFor() // each student's first one is not predicted
+  await page.getByText('AUC on 57 answers').waitFor() // each student's first one is not predicted
   await page.getByRole('table', { name: 'Live answers by earlier answers' }).waitFor()
   await expectAccessible(page)
 })
@@ -88,8 +88,8 @@ test('a backfill says what it runs, and then runs it', async () => {
   const dialog = page.getByRole('dialog')
   await dialog.getByLabel('First day').fill('2026-03-01')
   await dialog.getByLabel('Last day').fill('2026-03-03')
-  await dialog.getByRole('button', { name: 'Show what it does' }).click()
-  await dialog.getByText('It starts 3 runs, from Sun 1 Mar, 03:00 to Tue 3 Mar, 03:00').waitFor()
+  await dialog.getByRole('button', { name: 'Preview' }).click()
+  await dialog.getByText('The backfill starts 3 runs, from Sun 1 Mar, 03:00 to Tue 3 Mar, 03:00').waitFor()
   await dialog.getByRole('button', { name: 'Backfill' }).click()
   await page.getByText('3 of 3 runs done').waitFor()
   await expectAccessible(page)

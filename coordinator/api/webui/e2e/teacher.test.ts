@@ -40,17 +40,17 @@ async function readStudent(id: string, query = '') {
   return await (await fetch(`${cluster.url}/v1/students/${id}${query}`)).json()
 }
 
-const heatmap = () => page.getByRole('table', { name: 'Students by skills' })
+const heatmap = () => page.getByRole('table', { name: 'Students by skill' })
 
 test('a teacher finds the weakest skill of a class, and who is weakest in it', async () => {
   const skill = topics[hardest] ?? ''
   await show('class', 'Class')
   const pasted = `\uFEFF${ids.slice(0, 20).join('\r\n')}\n${ids.slice(18).join(';\t')}, Amara\n`
-  await page.getByLabel("Students' ids").fill(pasted)
-  await page.getByRole('button', { name: 'Show the class' }).click()
+  await page.getByLabel('Student IDs').fill(pasted)
+  await page.getByRole('button', { name: 'Show class' }).click()
   await page.getByRole('heading', { name: `The weakest skill is ${skill}` }).waitFor()
   await page.getByText('24 students · 8 skills').waitFor()
-  await page.getByText('No answers from 1 id: Amara.').waitFor()
+  await page.getByText('No answers from 1 ID: Amara.').waitFor()
   await expectAccessible(page)
 
   const masteries = await Promise.all(ids.map(async (id) => (await readStudent(id)).mastery[skill]?.p ?? 1))
@@ -60,15 +60,15 @@ test('a teacher finds the weakest skill of a class, and who is weakest in it', a
   await expect.poll(() => first.getByRole('cell').nth(1).innerText()).toBe((100 * least).toFixed())
   await first.getByRole('link').click()
   await awaitScreen(page, `Student ${ids[masteries.indexOf(least)]}`)
-  await page.getByRole('heading', { name: new RegExp(`Repeat now.*${skill}`) }).waitFor()
+  await page.getByRole('heading', { name: new RegExp(`to review now.*${skill}`) }).waitFor()
 })
 
 test('a class has a forecast for the day of a test', async () => {
   const at = new Date(Date.now() + 300 * 86_400_000).toISOString().slice(0, 10)
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
   await show(classHash(['amara']), 'Class')
-  await page.getByLabel('Plan for a test on').fill(at)
-  await page.getByText('Only a guess for amara').waitFor()
+  await page.getByLabel('Forecast date').fill(at)
+  await page.getByText('Uncertain estimates for amara').waitFor()
   const { p, mastery } = await readStudent('amara', `?${new URLSearchParams({ at, zone })}`)
   const least = Math.min(...Object.keys(mastery).map((skill) => p[skill]))
   await page.getByText(`Its average chance is ${(100 * least).toFixed()} %`).waitFor()
@@ -79,7 +79,7 @@ test("a class has today's chances, and its links keep the date", async () => {
   const today = new Date().toLocaleDateString('sv')
   await show(`${classHash(['amara'])}&at=${today}`, 'Class')
   await page.getByRole('heading', { name: 'The weakest skill today is' }).waitFor()
-  await page.getByRole('heading', { name: 'Chance of each student' }).waitFor()
+  await page.getByRole('heading', { name: 'Chance of a correct answer by student' }).waitFor()
   expect(await heatmap().getByRole('link').getAttribute('href')).toContain(`at=${today}`)
 })
 
@@ -94,7 +94,7 @@ test('a link shows a class that is larger than one request, on a phone', async (
   await sendClass(cluster, { skills: topics, ids: more, answers: 5 })
   await page.setViewportSize({ width: 390, height: 800 })
   await show(classHash([...ids, 'x'.repeat(300), ...more]), 'Class')
-  await page.getByText('No answers from 1 id: xxx').waitFor()
+  await page.getByText('No answers from 1 ID: xxx').waitFor()
   await expectAccessible(page)
   await page.getByRole('button', { name: 'Show all 114 students' }).click()
   await expect.poll(() => heatmap().getByRole('link').count()).toBe(114)
@@ -104,7 +104,7 @@ test('a link shows a class that is larger than one request, on a phone', async (
 test('a student has the whole history, and skills to repeat before a date', async () => {
   await sendClass(cluster, { skills: topics, ids: ['zoe'], answers: 2_500 })
   await show('students/zoe', 'Student zoe')
-  await page.getByText('The whole history: 2,500 answers').waitFor()
+  await page.getByText('Full history: 2,500 answers').waitFor()
   await page.getByRole('img', { name: /Mastery after each answer.*: 2[45]\d\d values/ }).waitFor()
 
   const date = new Date(Date.now() + 300 * 86_400_000).toISOString().slice(0, 10)
@@ -112,13 +112,11 @@ test('a student has the whole history, and skills to repeat before a date', asyn
   const { p } = await readStudent('zoe', `?${new URLSearchParams({ at: date, zone })}`)
   const skill = topics.toSorted((a, b) => p[a] - p[b])[0] ?? ''
   const keys = date.replace(/(\d+)-(\d+)-(\d+)/, '$2$3$1') // on its way to the year it passes dates that are over
-  await page.getByLabel('Plan for a test on').pressSequentially(keys, { delay: 20 })
-  const first = page.getByRole('table', { name: 'Skills to repeat' }).getByRole('row').nth(1)
+  await page.getByLabel('Forecast date').pressSequentially(keys, { delay: 20 })
+  const first = page.getByRole('table', { name: 'Skills to review' }).getByRole('row').nth(1)
   expect(await first.getByRole('rowheader').innerText()).toBe(skill)
-  expect(await first.getByRole('cell').last().innerText()).toBe(
-    `${(100 * p[skill]).toFixed()} %\nonly a guess`,
-  )
-  await page.getByText('This is only a guess').waitFor()
+  expect(await first.getByRole('cell').last().innerText()).toBe(`${(100 * p[skill]).toFixed()} %\nuncertain`)
+  await page.getByText('This estimate is uncertain').waitFor()
   await expectAccessible(page)
 })
 
@@ -157,7 +155,7 @@ test('where several models answer, a teacher chooses one', async () => {
   expect(await page.getByLabel('Model').count()).toBe(0)
   train('dkt', 6, 'register: {model: classic, promote: true}\ndeploy: {replicas: 1}')
   await page.getByLabel('Model').selectOption('classic')
-  await page.getByRole('heading', { name: 'Chance of each student' }).waitFor()
+  await page.getByRole('heading', { name: 'Chance of a correct answer by student' }).waitFor()
   await heatmap().getByRole('link', { name: 'amara' }).click()
   await page.getByRole('link', { name: 'classic@1' }).waitFor()
   await page.getByRole('img', { name: /Chance before each answer/ }).waitFor()

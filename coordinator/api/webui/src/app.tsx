@@ -82,7 +82,7 @@ function Silent() {
     <main class="login">
       <h1>cohort</h1>
       <p class="lost" role="status">
-        The coordinator does not answer. This page goes on by itself as soon as it does.
+        The coordinator is not responding. This page will reconnect automatically.
       </p>
     </main>
   )
@@ -95,7 +95,7 @@ function Page({ who }: { who: WhoAmI }) {
   const screen = seen.find((s) => s.name === (route.parts[0] ?? 'overview'))
   const at = route.parts.slice(0, 2).join('/')
   useEffect(() => {
-    document.title = `${route.parts[1] ?? screen?.title ?? 'No such page'} · cohort`
+    document.title = `${route.parts[1] ?? screen?.title ?? 'Page not found'} · cohort`
   }, [route.parts[1], screen])
   useFocusOnChange(main, at)
   return (
@@ -134,13 +134,13 @@ function Head({ who, screens, current, skip }: HeadProps) {
   return (
     <header>
       <button type="button" class="skip" onClick={skip}>
-        Skip to the content
+        Skip to content
       </button>
       <Brand />
       <button type="button" class="menu" aria-expanded={open} onClick={() => setOpen(!open)}>
         Menu
       </button>
-      <nav aria-label="Screens" class={open ? 'open' : ''}>
+      <nav aria-label="Main" class={open ? 'open' : ''}>
         {screens.map((s) => (
           <a
             key={s.name}
@@ -152,13 +152,13 @@ function Head({ who, screens, current, skip }: HeadProps) {
             {s.name === 'cluster' && firing > 0 && (
               <span class="badge">
                 {firing}
-                <span class="unseen"> open alerts</span>
+                <span class="unseen"> firing alerts</span>
               </span>
             )}
           </a>
         ))}
         <span class="who">
-          {hasToken() ? `${who.name || 'admin'} · ${who.role}` : 'open cluster'}
+          {hasToken() ? `${who.name || 'admin'} · ${who.role}` : 'No login required'}
           {hasToken() && (
             <button type="button" class="quiet" onClick={() => forgetToken()}>
               Log out
@@ -178,7 +178,8 @@ function Lost({ lost, reader }: { lost: boolean; reader: boolean }) {
   const up = (others ?? []).filter((c) => c.http && c.http !== location.host)
   return (
     <p class="lost" role="status">
-      The cluster does not answer now: it has no leader, or this coordinator is down. What you see may be old.
+      The cluster is not responding: it has no leader, or this coordinator is down. The data shown may be out
+      of date.
       {up.length > 0 && ' Other coordinators: '}
       {up.map((c) => (
         <a key={c.id} href={`${location.protocol}//${c.http}/${location.hash}`}>
@@ -192,11 +193,11 @@ function Lost({ lost, reader }: { lost: boolean; reader: boolean }) {
 function Nowhere({ who }: { who: WhoAmI }) {
   return (
     <div class="hint">
-      <h1>There is nothing here</h1>
+      <h1>Page not found</h1>
       <p>
         {may(who.role, 'viewer')
-          ? 'The address names no screen that you may see. Choose one above.'
-          : `The role ${who.role} is for programs. To see the cluster, log in as a viewer or more.`}
+          ? 'This page does not exist, or your role cannot view it. Choose a page from the menu.'
+          : `The role ${who.role} is for programs. To use the web UI, log in as a viewer, operator or admin.`}
       </p>
     </div>
   )

@@ -29,7 +29,7 @@ async function send(path: string, init: RequestInit): Promise<Response> {
     reply = await fetch(path, { ...init, headers: { ...bearer(), ...init.headers }, cache: 'no-store' })
   } catch (err) {
     if (init.signal?.aborted) throw err
-    throw new ApiError('unavailable', 'This coordinator does not answer.')
+    throw new ApiError('unavailable', 'This coordinator is not responding.')
   }
   if (!reply.ok) throw errorOf(reply.status, await reply.text())
   return reply
@@ -49,7 +49,7 @@ function errorOf(status: number, text: string): ApiError {
   }
   if (reply.error_code === 'UNAUTHENTICATED') reply.code = 'unauthenticated' // MLflow's calls have other fields
   const code = reply.code || (status >= 502 ? 'unavailable' : 'internal')
-  const message = reply.error || reply.message || `The answer has status ${status}.`
+  const message = reply.error || reply.message || `The request failed with HTTP status ${status}.`
   if (code === 'unauthenticated') forgetToken(message)
   return new ApiError(code, message)
 }

@@ -40,8 +40,8 @@ export function isFinished(run: ComparedRun | undefined): boolean {
 }
 
 // verdictOf says what the interval of a run's difference to the best one shows.
-export function verdictOf(d: Interval): 'worse' | 'better' | 'may be chance' {
-  return d.high < 0 ? 'worse' : d.low > 0 ? 'better' : 'may be chance'
+export function verdictOf(d: Interval): 'worse' | 'better' | 'not significant' {
+  return d.high < 0 ? 'worse' : d.low > 0 ? 'better' : 'not significant'
 }
 
 // Effect has, for each value of a setting, the validation AUC of the best finished run with it, the highest first.

@@ -6,8 +6,8 @@ import type { Job } from './types'
 export const times: [value: string, label: string, hours?: number][] = [
   ['', 'Any time'],
   ['hour', 'Last hour', 1],
-  ['day', 'Last day', 24],
-  ['week', 'Last week', 168],
+  ['day', 'Last 24 hours', 24],
+  ['week', 'Last 7 days', 168],
 ]
 
 // The parameters of the page's address that choose jobs, with their names in the API.
@@ -54,7 +54,7 @@ export function epochOf(j: Job): string {
 // progressOf returns what a job does now, and which share of that is done if that is known.
 export function progressOf(j: Job): { text: string; share?: number } {
   const stage = j.stages?.find((s) => s.status === 'running')
-  if (!stage) return { text: j.reason || 'waits' }
+  if (!stage) return { text: j.reason || 'waiting' }
   const report = j.progress?.find((p) => p.task.startsWith(`${j.id}/${stage.name}/`))
   if (stage.kind === 'train' && j.epochs) {
     const auc = j.valid_auc ? `, validation AUC ${decimal(j.valid_auc)}` : ''

@@ -62,9 +62,10 @@ export async function finishLogin(): Promise<string> {
   const started: Started = JSON.parse(kept)
   sessionStorage.removeItem(key)
   history.replaceState(null, '', `/${started.hash}`)
-  if (query.get('state') !== started.state) return 'This login was not begun in this tab: log in again.'
+  if (query.get('state') !== started.state) return 'This login was not started in this tab. Log in again.'
   const code = query.get('code')
-  if (!code) return `The login provider says: ${query.get('error_description') ?? query.get('error') ?? 'no'}`
+  if (!code)
+    return `The identity provider rejected the login: ${query.get('error_description') ?? query.get('error') ?? 'no reason given'}`
   try {
     const exchange = { code, verifier: started.verifier, redirect_uri: `${location.origin}/` }
     const { id_token } = await write<{ id_token: string }>('/v1/login/code', exchange)

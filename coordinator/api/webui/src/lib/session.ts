@@ -44,7 +44,9 @@ export function useSession(): Session {
         } catch (err) {
           if (mine !== round) return
           if (!(err instanceof ApiError && err.passing)) {
-            setSession({ kind: 'stranger', why: err instanceof Error ? err.message : String(err) })
+            const needsLogin = err instanceof ApiError && err.code === 'unauthenticated'
+            const message = err instanceof Error ? err.message : String(err)
+            setSession({ kind: 'stranger', why: needsLogin ? 'Log in to use this cluster.' : message })
             return
           }
           setSession({ kind: 'asking', lost: true })

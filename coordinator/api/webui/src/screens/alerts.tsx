@@ -27,12 +27,12 @@ export function Alerts() {
         {(all) => (
           <>
             {all.length === 0 && (
-              <Hint title="There was no alert yet" command="cohort docs alerts">
-                Failed jobs, lost workers and drifting data appear here if the coordinators' files have a
-                section <code>alerts</code>.
+              <Hint title="No alerts yet" command="cohort docs alerts">
+                Alerts for failed jobs, lost workers and data drift appear here if the coordinator
+                configuration has an <code>alerts</code> section.
               </Hint>
             )}
-            {all.length > 0 && all.every((a) => a.status === 'resolved') && <p>Nothing needs you now.</p>}
+            {all.length > 0 && all.every((a) => a.status === 'resolved') && <p>No active alerts.</p>}
             <ul class="alerts">
               {all.map((a) => (
                 <li key={a.id} class={a.status}>
@@ -45,9 +45,9 @@ export function Alerts() {
                           <a href={link(['jobs', a.labels.run])}>Job {a.labels.run}</a>,{' '}
                         </>
                       )}
-                      {a.rule}, since {fromNow(a.since_ms, now)}
-                      {a.ended_ms ? `, over ${fromNow(a.ended_ms, now)}` : ''}
-                      {a.by && `, ${a.by} takes care of it${a.note ? `: ${a.note}` : ''}`}
+                      {a.rule}, started {fromNow(a.since_ms, now)}
+                      {a.ended_ms ? `, resolved ${fromNow(a.ended_ms, now)}` : ''}
+                      {a.by && `, acknowledged by ${a.by}${a.note ? `: ${a.note}` : ''}`}
                       {a.silence && ', silenced'}
                     </small>
                   </div>
@@ -74,9 +74,9 @@ function Actions({ alert: a }: { alert: Alert }) {
           label="Silence"
           of={a.rule}
           title={`Silence ${a.rule}?`}
-          text="The alert stays here. Its notices are held back."
+          text="The alert remains in this list, but no notifications are sent."
           fields={[
-            { name: 'for_ms', label: 'For', choices: lengths },
+            { name: 'for_ms', label: 'Duration', choices: lengths },
             { name: 'reason', label: 'Reason' },
           ]}
           run={({ for_ms, reason }) =>
@@ -93,8 +93,8 @@ export function Acknowledge({ alert: a }: { alert: Alert }) {
     <Ask
       label="Acknowledge"
       of={a.rule}
-      title="Do you take care of it?"
-      text="Others see that, and nobody is told again unless it grows."
+      title="Acknowledge this alert?"
+      text="Other users will see that you are handling the alert. Notifications stop unless the alert grows."
       fields={[{ name: 'note', label: 'Note', optional: true }]}
       run={({ note }) => write(path('alerts', a.id, 'ack'), { note })}
     />
@@ -114,9 +114,9 @@ function Silences() {
         {open.map((s) => (
           <li key={s.id}>
             <div>
-              {s.rule || 'everything'} {Object.values(s.labels ?? {}).join(', ')}
+              {s.rule || 'All alerts'} {Object.values(s.labels ?? {}).join(', ')}
               <small>
-                until {moment(s.until_ms)}, by {s.by || 'nobody named'}: {s.reason}
+                until {moment(s.until_ms)}, by {s.by || 'an unknown user'}: {s.reason}
               </small>
             </div>
             {operator && (

@@ -4,11 +4,11 @@ import { Table } from '../ui/table'
 
 // What the names of groups that do not speak for themselves mean.
 const meanings: Record<string, string> = {
-  'same day': 'below 36 hours',
-  week: 'below 8 days',
-  month: 'below 31 days',
-  new: 'not in the training',
-  rare: 'below 10 answers in it',
+  'same day': 'under 36 hours',
+  week: 'under 8 days',
+  month: 'under 31 days',
+  new: 'not in the training data',
+  rare: 'under 10 training answers',
   'seen before': 'by this student',
 }
 
@@ -25,12 +25,12 @@ export function AnswerGroupTables({ groups, title, of }: Props) {
       <h2>{title}</h2>
       <div class="thirds">
         <GroupTable of={of} head="Earlier answers" groups={groups.earlier_answers} />
-        <GroupTable of={of} head="Pause on the skill" groups={groups.pause} />
+        <GroupTable of={of} head="Time since last practice" groups={groups.pause} />
         <GroupTable of={of} head="Question" groups={groups.question} />
       </div>
       <p class="dim">
-        Error is the calibration error, from 20 answers on. A group has an AUC once ten answers are right and
-        ten are wrong.
+        Error is the calibration error, which requires at least 20 answers. AUC requires at least 10 correct
+        and 10 incorrect answers.
       </p>
     </section>
   )

@@ -14,12 +14,12 @@ const titles: Record<Attention['kind'], string> = {
   job_failed: 'failed',
   job_refused: 'was stopped by a gate',
   not_promoted: 'was not promoted',
-  promotable: 'is ready to be promoted',
-  traffic_taken_back: 'was rolled back by itself',
+  promotable: 'is ready for promotion',
+  traffic_taken_back: 'was rolled back automatically',
 }
 
-// NeedsAPerson lists failures, versions that wait and alerts that fire, each with what a person can do about it.
-export function NeedsAPerson({ overview: o }: { overview: Overview }) {
+// NeedsAttention lists failures, versions that wait and alerts that fire, each with what a person can do about it.
+export function NeedsAttention({ overview: o }: { overview: Overview }) {
   const now = useNow()
   const operator = useMay('operator')
   const alerts = useLive<Alert[]>('/v1/alerts?ended=5').value ?? []
@@ -27,8 +27,8 @@ export function NeedsAPerson({ overview: o }: { overview: Overview }) {
   const others = firing.filter((a) => !o.attention.some((item) => item.job === a.labels?.run))
   return (
     <section aria-labelledby="attention">
-      <h2 id="attention">Needs a person</h2>
-      {o.attention.length + others.length === 0 && <p class="dim">Nothing needs you now.</p>}
+      <h2 id="attention">Needs attention</h2>
+      {o.attention.length + others.length === 0 && <p class="dim">Nothing needs attention.</p>}
       <ul class="items">
         {o.attention.map((a) => (
           <li key={`${a.kind} ${a.job}`} class={a.kind === 'promotable' ? 'good' : a.model ? 'wait' : 'bad'}>
@@ -76,7 +76,7 @@ function Actions({ item: a, alerts }: { item: Attention; alerts: Alert[] }) {
         <Promote version={{ model: a.model ?? '', version: a.version ?? 0 }} />
       ) : (
         <a class="button" href={placeOf(a)}>
-          See why<span class="unseen"> {nameOf(a)}</span>
+          Details<span class="unseen"> {nameOf(a)}</span>
         </a>
       )}
       <Act class="quiet" run={dismiss}>

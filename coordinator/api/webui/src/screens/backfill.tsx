@@ -31,15 +31,15 @@ export function StartBackfill({ schedule: s }: { schedule: Schedule }) {
       p.total === 1
         ? `for ${calendarTime(p.first_ms, zone)}`
         : `from ${calendarTime(p.first_ms, zone)} to ${calendarTime(p.last_ms, zone)}`
-    const pace = p.total > 1 ? ` ${p.parallel === 1 ? 'One goes' : `${p.parallel} go`} on at a time.` : ''
-    return `It starts ${plural(p.total, 'run')}, ${times}.${pace} Jobs of higher priority than ${p.priority} go first, and what has not changed is not run again.`
+    const pace = p.total > 1 ? ` They run ${p.parallel} at a time.` : ''
+    return `The backfill starts ${plural(p.total, 'run')}, ${times}.${pace} Jobs with a priority above ${p.priority} run first. Unchanged stages are reused.`
   }
   return (
     <Ask
       label="Backfill"
       of={s.name}
-      title={`Run ${s.name} for days of the past?`}
-      text={`One run for each time at which it fires, as if it were then. Days are those of ${zone}.`}
+      title={`Backfill ${s.name}?`}
+      text={`A backfill starts one run for each scheduled time in a past date range. Dates are in the time zone ${zone}.`}
       fields={[
         {
           name: 'first',
@@ -51,7 +51,7 @@ export function StartBackfill({ schedule: s }: { schedule: Schedule }) {
         { name: 'last', label: 'Last day', type: 'date', limits: { max: today }, value: today },
         {
           name: 'parallel',
-          label: 'Runs at a time',
+          label: 'Parallel runs',
           type: 'number',
           limits: { min: 1, max: 100 },
           value: '1',
@@ -60,8 +60,8 @@ export function StartBackfill({ schedule: s }: { schedule: Schedule }) {
           name: 'failure',
           label: 'When a run fails',
           choices: [
-            ['', 'Go on with the others'],
-            ['stop', 'Start no more'],
+            ['', 'Continue with the remaining runs'],
+            ['stop', 'Do not start more runs'],
           ],
         },
       ]}
@@ -99,7 +99,7 @@ function Line({ schedule: s, backfill: b }: { schedule: Schedule; backfill: Back
     `${b.done} of ${plural(b.total, 'run')} done`,
     b.failed > 0 && `${b.failed} failed`,
     b.running > 0 && `${b.running} running`,
-    b.left > 0 && b.status === 'running' && `${b.left} to come`,
+    b.left > 0 && b.status === 'running' && `${b.left} remaining`,
   ]
   return (
     <li>
@@ -121,7 +121,7 @@ function Line({ schedule: s, backfill: b }: { schedule: Schedule; backfill: Back
           of={b.id}
           bad
           title={`Stop backfill ${b.id}?`}
-          text="Its runs that go on are stopped, too. What is done stays."
+          text="Runs in progress are also stopped. Completed work is kept."
           fields={[{ name: 'reason', label: 'Reason', optional: true }]}
           run={({ reason }) => write(path('schedules', s.name, 'backfill', b.id, 'stop'), { reason })}
         />

@@ -15,20 +15,20 @@ export function Calibration({ candidate, baseline, names }: Props) {
   const known = (bins: CalibrationBin[]) => bins.filter((b) => b.answers >= least)
   const points = (bins: CalibrationBin[]) => known(bins).map((b): Point => [b.predicted, b.observed])
   const marks = known(candidate).map(
-    (b) => `predicted ${decimal(b.predicted, 2)}, right ${decimal(b.observed, 2)}, ${b.answers} answers`,
+    (b) => `predicted ${decimal(b.predicted, 2)}, observed ${decimal(b.observed, 2)}, ${b.answers} answers`,
   )
   return (
     <UnitPlot
       title="Calibration"
       text={`${names[0]}: ${marks.join('; ')}`}
       x="predicted probability"
-      y="share of right answers"
+      y="fraction of correct answers"
       first={points(candidate)}
       second={points(baseline)}
       names={names}
       marks={marks}
     >
-      A model whose predictions come true lies on the diagonal. Points are of at least {least} answers.
+      A perfectly calibrated model lies on the diagonal. Each point represents at least {least} answers.
     </UnitPlot>
   )
 }

@@ -41,24 +41,25 @@ export function Heatmap({ grid, model, at }: { grid: ClassGrid; model: string; a
   )
   return (
     <section>
-      <h2>{grid.ofMastery ? 'Mastery' : 'Chance'} of each student in each skill, in %</h2>
+      <h2>{grid.ofMastery ? 'Mastery' : 'Chance of a correct answer'} by student and skill (%)</h2>
       <p class="dim">
-        {grid.ofMastery ? masteryMeans : chanceMeans} The weakest are at the top left
-        {grid.ofPractised && '; skills that few have practised come last'}. Press a skill to sort by it.
+        {grid.ofMastery ? masteryMeans : chanceMeans} The weakest students and skills are at the top left
+        {grid.ofPractised && '; skills that few students have practised come last'}. Select a skill to sort by
+        it.
       </p>
       <p class="levels">
         <span class="weak">below {percent(weakBelow)}</span>
-        <span class="fair">on the way</span>
+        <span class="fair">developing</span>
         <span class="strong">{percent(strongFrom)} or more</span>
         {grid.ofPractised && <span>empty: not practised</span>}
-        {grid.guesses.size > 0 && <span>?: only a guess, after a long break</span>}
+        {grid.guesses.size > 0 && <span>?: uncertain after a long break</span>}
         {by && <strong>Sorted by {by}</strong>}
       </p>
       <FirstRows rows={students} first={40} noun="students">
         {(shown) => (
-          <Scroll label="Students by skills" tall={!few || shown.length > fewStudents}>
+          <Scroll label="Students by skill" tall={!few || shown.length > fewStudents}>
             <table class={`heatmap${turned ? ' turned' : ''}${few ? ' few' : ''}`}>
-              <caption class="unseen">Students by skills</caption>
+              <caption class="unseen">Students by skill</caption>
               <thead>
                 <tr>
                   <th scope="col">Student</th>

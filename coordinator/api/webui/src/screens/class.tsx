@@ -56,7 +56,7 @@ export function ClassScreen({ route }: { route: Route }) {
             <ModelChoice model={model} />
             <DateChoice date={date} />
             <button type="button" aria-expanded={editing} onClick={() => setEditing(!editing)}>
-              Change the list
+              Edit student list
             </button>
             <button type="button" onClick={() => setLooks(looks + 1)}>
               Refresh
@@ -67,20 +67,20 @@ export function ClassScreen({ route }: { route: Route }) {
       {(editing || ids.length === 0) && (
         <form class="roster" key={list} onSubmit={submit}>
           <label>
-            Students' ids, one a line or with commas between
+            Student IDs, one per line or separated by commas
             <textarea name="ids" required rows={8} spellcheck={false} defaultValue={list} />
           </label>
           <button type="submit" class="main">
-            Show the class
+            Show class
           </button>
         </form>
       )}
       {ids.length > 0 ? (
         <Standings key={`${looks} ${model} ${at} ${list}`} ids={ids} model={model} at={at} />
       ) : (
-        <Hint title="Paste a column from your spreadsheet">
-          You see which skills to teach again, and who needs help. A bookmark keeps the class. Each look is
-          recorded in the audit trail.
+        <Hint title="Paste a column of student IDs from your spreadsheet">
+          This page shows which skills to teach again and which students need help. Bookmark it to save the
+          class. Each lookup is recorded in the audit trail.
         </Hint>
       )}
     </>
@@ -123,9 +123,9 @@ function Faded({ all, mastery }: { all: Standing[]; mastery: number }) {
   if (mastery - chance < fadedBy) return null
   return (
     <p class="note wait">
-      <strong>Mastery does not include forgetting.</strong> The average mastery is {percent(mastery)}, but the
-      average chance of a right answer today is {percent(chance)}
-      {all.some((s) => s.beyond_data) && ' (only a guess)'}.{' '}
+      <strong>Mastery does not account for forgetting.</strong> The average mastery is {percent(mastery)}, but
+      the average chance of a correct answer today is {percent(chance)}
+      {all.some((s) => s.beyond_data) && ' (uncertain)'}.{' '}
       <button type="button" onClick={() => setQuery('at', today())}>
         Show today's chances
       </button>
@@ -147,7 +147,7 @@ function Overview({ all, model, at }: { all: Standing[]; model: string; at: stri
     <section>
       <h2>{title}</h2>
       {rows.length === 0 ? (
-        <p class="dim">Nobody so far.</p>
+        <p class="dim">None so far.</p>
       ) : (
         <Table
           caption={title}
@@ -171,7 +171,7 @@ function Overview({ all, model, at }: { all: Standing[]; model: string; at: stri
           <p>
             Its average {measure} is {percent(weakest.mean)}, with {weakOf(weakest, 'student')}
             {weakest.weak.length > 0 && `: ${listOf(weakest.weak)}`}.
-            {day && ' This assumes that nothing is practised until then.'}
+            {day && ' This forecast assumes no practice before that date.'}
           </p>
           <p class="dim">
             {plural(grid.students.length, 'student')} · {plural(grid.skills.length, 'skill')}
@@ -182,7 +182,7 @@ function Overview({ all, model, at }: { all: Standing[]; model: string; at: stri
       {weakest && grid.ofMastery && <Faded all={all} mastery={meanOf(grid)} />}
       {unknown.length > 0 && (
         <p class="note wait">
-          <strong>No answers from {plural(unknown.length, 'id')}:</strong> {unknown.join(', ')}.{' '}
+          <strong>No answers from {plural(unknown.length, 'ID')}:</strong> {unknown.join(', ')}.{' '}
           {noAnswersMeans}
         </p>
       )}
@@ -194,8 +194,8 @@ function Overview({ all, model, at }: { all: Standing[]; model: string; at: stri
       )}
       {guessed.length > 0 && (
         <p class="note wait">
-          <strong>Only a guess for {listOf(guessed)}:</strong> the model has seen too few breaks as long as
-          theirs.
+          <strong>Uncertain estimates for {listOf(guessed)}:</strong> the training data has too few breaks as
+          long as theirs.
         </p>
       )}
       {failed.length > 0 && (
@@ -212,7 +212,7 @@ function Overview({ all, model, at }: { all: Standing[]; model: string; at: stri
                 <small>{weakOf(s, 'student')}</small>
               </>
             ))}
-            {shortList('Who needs help most', needingHelp(grid, all), 'Student', (s) => (
+            {shortList('Students who need the most help', needingHelp(grid, all), 'Student', (s) => (
               <>
                 <StudentLink id={s.name} model={model} at={at} />
                 <small>{weakOf(s, 'skill')}</small>

@@ -34,19 +34,19 @@ function Workers() {
         {(all) =>
           all.length === 0 ? (
             <Hint
-              title="No worker has joined, so nothing can run"
+              title="No workers have joined, so jobs cannot run"
               command="cohort operator join-token worker"
             />
           ) : (
             <Table
-              caption="Workers, with what their tasks were given and what their machines use"
+              caption="Workers, with allocated resources and machine usage"
               cards
               id={(n) => n.id}
               rows={all}
               columns={[
                 {
                   head: 'State',
-                  cell: (n) => <State of={n.alive || n.status === 'down' ? n.status : 'silent'} />,
+                  cell: (n) => <State of={n.alive || n.status === 'down' ? n.status : 'unresponsive'} />,
                 },
                 {
                   head: 'Worker',
@@ -58,10 +58,10 @@ function Workers() {
                     </>
                   ),
                 },
-                { head: 'Cores', cell: (n) => <Cores of={n} /> },
+                { head: 'CPU cores', cell: (n) => <Cores of={n} /> },
                 { head: 'Memory', cell: (n) => <Memory of={n} /> },
                 { head: 'GPUs', wide: all.every((n) => !n.gpus?.length), cell: (n) => <GPUs of={n} /> },
-                { head: 'Arithmetic', wide: true, cell: (n) => n.kernels },
+                { head: 'Kernels', wide: true, cell: (n) => n.kernels },
                 ...(operator ? [{ head: 'Actions', cell: (n: Node) => <Drain node={n} /> }] : []),
               ]}
             />
@@ -75,7 +75,7 @@ function Workers() {
 // Tasks names the jobs whose tasks a worker runs.
 function Tasks({ of: n }: { of: Node }) {
   const jobs = [...new Set(n.tasks.map((task) => task.split('/')[0] ?? ''))]
-  if (jobs.length === 0) return <>no task</>
+  if (jobs.length === 0) return <>no tasks</>
   return (
     <>
       {jobs.slice(0, mostNamed).map((id, k) => (
@@ -96,7 +96,7 @@ function Cores({ of: n }: { of: Node }) {
   const m = n.machine
   return (
     <span class="bars">
-      <Share used={n.used.cores} all={n.resources.cores} text={String} what="given" />
+      <Share used={n.used.cores} all={n.resources.cores} text={String} what="allocated" />
       {m && <Share used={m.cores} all={m.all_cores} text={(c) => String(Number(c.toFixed(1)))} what="busy" />}
     </span>
   )
@@ -106,7 +106,7 @@ function Memory({ of: n }: { of: Node }) {
   const m = n.machine
   return (
     <span class="bars">
-      <Share used={n.used.memory_mb} all={n.resources.memory_mb} text={memory} what="given" />
+      <Share used={n.used.memory_mb} all={n.resources.memory_mb} text={memory} what="allocated" />
       {m && (
         <Share
           used={m.memory_bytes / bytesInMB}
@@ -125,11 +125,11 @@ interface ShareProps {
   used: number
   all: number
   text: (n: number) => string
-  what: 'given' | 'busy' | 'in use'
+  what: 'allocated' | 'busy' | 'in use'
 }
 
 function Share({ used, all, text, what }: ShareProps) {
-  const tone = what === 'given' ? 'busy' : 'good'
+  const tone = what === 'allocated' ? 'busy' : 'good'
   return <Bar share={all > 0 ? used / all : 0} label={`${text(used)} of ${text(all)} ${what}`} tone={tone} />
 }
 
@@ -144,7 +144,7 @@ function GPUs({ of: n }: { of: Node }) {
           label={
             n.resources.gpus?.[k]
               ? `${n.used.gpus?.[k] ?? 0} % of ${g.name}`
-              : `${g.name}, lost by a fault: start the worker again`
+              : `${g.name}, unavailable after a GPU error: restart the worker`
           }
         />
       ))}
@@ -157,7 +157,7 @@ function Drain({ node: n }: { node: Node }) {
   if (n.status === 'draining') {
     return (
       <Ask
-        label="Take back"
+        label="Undrain"
         of={n.id}
         title={`Let ${n.id} run tasks again?`}
         run={() => write(path('nodes', n.id, 'undrain'))}
@@ -168,8 +168,8 @@ function Drain({ node: n }: { node: Node }) {
     <Ask
       label="Drain"
       of={n.id}
-      title={`Take ${n.id} out of service?`}
-      text="Its tasks go to other workers, and nothing that they have done is lost."
+      title={`Drain ${n.id}?`}
+      text="The worker is taken out of service. Its tasks move to other workers without losing progress."
       run={() => write(path('nodes', n.id, 'drain'))}
     />
   )
@@ -189,7 +189,10 @@ function Coordinators() {
             columns={[
               { head: 'State', cell: (c) => <State of={c.alive ? 'ready' : 'down'} /> },
               { head: 'Coordinator', main: true, cell: (c) => c.id },
-              { head: 'Part', cell: (c) => (c.leader ? 'leader' : c.voter ? 'votes' : 'catches up') },
+              {
+                head: 'Role',
+                cell: (c) => (c.leader ? 'leader' : c.voter ? 'voter' : 'non-voter (catching up)'),
+              },
               { head: 'Address', wide: true, cell: (c) => c.http },
               { head: 'Version', wide: true, cell: (c) => c.version },
             ]}
@@ -200,8 +203,8 @@ function Coordinators() {
         {(list) =>
           list.length === 1 && (
             <p class="dim">
-              With one coordinator a lost disk loses the cluster. <code>cohort docs cluster</code> says how
-              two more join.
+              This cluster has one coordinator, so a disk failure would lose its state. To add two more
+              coordinators, see <code>cohort docs cluster</code>.
             </p>
           )
         }

@@ -13,23 +13,25 @@ const mostValues = 5
 export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
   const [best, ...others] = rows
   if (!best?.run.best || !isFinished(best.run)) {
-    return <p class="note">None of these runs has a model yet, so none is the best.</p>
+    return <p class="note">None of these runs has produced a model yet, so there is no best run.</p>
   }
   if (others.length === 0) return null
   const verdicts = others.flatMap((r) => (r.difference?.interval ? [verdictOf(r.difference.interval)] : []))
   const count = (verdict: string) => verdicts.filter((v) => v === verdict).length
   const unknown = others.filter((r) => r.run.test && r.difference?.reason).length
   const sentences = [
-    count('worse') > 0 && `On held-out students it is clearly better than ${plural(count('worse'), 'run')}.`,
-    count('may be chance') > 0 && `Its difference to ${plural(count('may be chance'), 'run')} may be chance.`,
-    count('better') > 0 && `${plural(count('better'), 'run')} did better in the test.`,
+    count('worse') > 0 &&
+      `On held-out students it is significantly better than ${plural(count('worse'), 'run')}.`,
+    count('not significant') > 0 &&
+      `It does not differ significantly from ${plural(count('not significant'), 'run')}.`,
+    count('better') > 0 && `${plural(count('better'), 'run')} scored higher on the test set.`,
     unknown > 0 &&
-      `${plural(unknown, 'run')} can’t be set beside it, so this rank says little: see the table.`,
+      `${plural(unknown, 'run')} cannot be compared with it, so this ranking is unreliable. See the table.`,
   ]
   return (
-    <section aria-label="The best run">
+    <section aria-label="Best run">
       <h2>
-        <span class="dim">The best in validation is</span>{' '}
+        <span class="dim">Best run by validation AUC:</span>{' '}
         <a href={link(['jobs', best.run.id])}>{nicknameOf(best.run)}</a>
       </h2>
       <dl class="tiles">
@@ -54,8 +56,10 @@ function Effects({ of: effects }: { of: Effect[] }) {
   const lowest = first.values.at(-1)?.[1] ?? 0
   return (
     <>
-      <h3>What makes the difference</h3>
-      <p class="dim">The best validation AUC with each value; the setting that matters most comes first.</p>
+      <h3>Effect of each setting</h3>
+      <p class="dim">
+        Each bar shows the best validation AUC for a value. The setting with the largest effect is first.
+      </p>
       <ul class="effects">
         {effects.slice(0, mostEffects).map(({ key, values }) => (
           <li key={key}>

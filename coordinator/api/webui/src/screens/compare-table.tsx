@@ -49,7 +49,7 @@ export function RunTable({ settings, rows, lit, light }: Props) {
     measure('Validation AUC', (run) => run.best?.valid_auc),
     measure('Test AUC', (run) => run.test?.auc),
     {
-      head: 'Test AUC less the best run’s, 95 %',
+      head: 'Test AUC vs. best run (95 % CI)',
       num: true,
       cell: (r) => <Difference row={r} best={r === rows[0]} range={range} />,
       sort: (r) => (r === rows[0] ? 0 : r.difference?.interval?.difference),
@@ -60,7 +60,7 @@ export function RunTable({ settings, rows, lit, light }: Props) {
   return (
     <Scroll label="Runs and the settings that differ">
       <Table
-        caption="Runs, and the settings that differ"
+        caption="Runs and the settings that differ"
         id={(r) => r.run.id}
         rows={rows}
         hover={(r) => light(r?.run.id)}
@@ -98,7 +98,7 @@ function Setting({ text }: { text: string }) {
 function Difference({ row, best, range }: { row: Row; best: boolean; range: [number, number] }) {
   const d = row.difference?.interval
   if (!isFinished(row.run)) return <span class="dim">unfinished</span>
-  if (best) return <strong>the best in validation</strong>
+  if (best) return <strong>best validation AUC</strong>
   if (!d) return <span class="dim">{row.difference?.reason ?? '–'}</span>
   return (
     <span class="difference">
@@ -116,7 +116,7 @@ function Difference({ row, best, range }: { row: Row; best: boolean; range: [num
 // IntervalBar draws an interval beside the line of no difference. All rows have the same range.
 function IntervalBar({ of: d, range: [from, to] }: { of: Interval; range: [number, number] }) {
   const x = (v: number) => 4 + (88 * (v - from)) / (to - from || 1)
-  const tone = { worse: 'bad', better: 'good', 'may be chance': 'still' }[verdictOf(d)]
+  const tone = { worse: 'bad', better: 'good', 'not significant': 'still' }[verdictOf(d)]
   return (
     <svg class={tone} width="96" height="28" aria-hidden="true">
       <path class="zero" d={`M${x(0)} 0v28`} />

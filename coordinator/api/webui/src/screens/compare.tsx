@@ -38,18 +38,16 @@ function Choose() {
         for (const j of all) if (j.kind !== 'serve') names.set(j.name, (names.get(j.name) ?? 0) + 1)
         if (names.size === 0) {
           return (
-            <Hint
-              title="There is nothing to compare yet"
-              command="cohort job run train.yaml --set train.lr=0.01"
-            >
-              Run a job twice with another setting.
+            <Hint title="No runs to compare yet" command="cohort job run train.yaml --set train.lr=0.01">
+              Run a job twice with different settings.
             </Hint>
           )
         }
         return (
           <>
             <p>
-              Choose all runs of a job here, or single ones in the list of <a href="#/jobs">jobs</a>.
+              Choose a job name to compare all of its runs, or select individual runs on the{' '}
+              <a href="#/jobs">Jobs</a> page.
             </p>
             <ul class="choices">
               {[...names].map(([name, n]) => (
@@ -103,14 +101,14 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
       </div>
       <section class="runs">
         <div class="title">
-          <h2>{plural(c.runs.length, 'run')}, the best in validation first</h2>
+          <h2>{plural(c.runs.length, 'run')}, ranked by validation AUC</h2>
           <span class="actions">
             <Copy text={location.href} label="Copy link" />
             <button
               type="button"
               onClick={() => save('compare.csv', new Blob([csvOf(c)], { type: 'text/csv' }))}
             >
-              Save as CSV
+              Download CSV
             </button>
           </span>
         </div>
@@ -119,8 +117,9 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
         )}
         <RunTable settings={c.settings} rows={rows} lit={lit} light={setLit} />
         <p class="dim">
-          Validation students choose the best run, so that the test stays a fair figure. An interval covers
-          the chance of which students were held out, not that of a training’s seed.
+          The best run is chosen on the validation set, so the test AUC remains unbiased. The confidence
+          intervals (CI) cover the sampling of held-out students, but not the variation between training
+          seeds.
         </p>
       </section>
     </>
@@ -159,7 +158,7 @@ function Curves({ rows, metric = metrics[0], lit, light }: CurvesProps) {
   return (
     <section>
       <label class="inline">
-        Curves of
+        Metric
         <select value={key} onChange={(e) => setQuery('metric', e.currentTarget.value)}>
           {metrics.map((m) => (
             <option key={m.key} value={m.key}>
@@ -180,7 +179,7 @@ function Curves({ rows, metric = metrics[0], lit, light }: CurvesProps) {
           height={290}
         />
       ) : (
-        <p class="dim">None of these runs has ended an epoch yet.</p>
+        <p class="dim">None of these runs has completed an epoch yet.</p>
       )}
     </section>
   )

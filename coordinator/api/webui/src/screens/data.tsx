@@ -24,8 +24,8 @@ function DatasetList({ search }: { search: string }) {
         <span class="actions">
           <input
             type="search"
-            aria-label="Name or id"
-            placeholder="Name or id"
+            aria-label="Name or ID"
+            placeholder="Name or ID"
             value={search}
             onInput={(e) => setQuery('search', e.currentTarget.value)}
           />
@@ -34,8 +34,8 @@ function DatasetList({ search }: { search: string }) {
       <Loaded live={sets}>
         {(all) =>
           all.length === 0 ? (
-            <Hint title="There is no data set yet" command="cohort data import log.csv">
-              Each log that is imported, or that a job reads, becomes one.
+            <Hint title="No datasets yet" command="cohort data import log.csv">
+              A dataset is created when you import an answer log or when a job reads one.
             </Hint>
           ) : (
             <DatasetTable sets={all.filter(matches).sort((a, b) => b.created_ms - a.created_ms)} />
@@ -48,21 +48,21 @@ function DatasetList({ search }: { search: string }) {
 
 function DatasetTable({ sets }: { sets: Dataset[] }) {
   const now = useNow()
-  if (sets.length === 0) return <Hint title="No data set has such a name or id" />
+  if (sets.length === 0) return <Hint title="No dataset matches this name or ID" />
   return (
     <>
       <Table
-        caption="Data sets, newest first"
+        caption="Datasets, newest first"
         id={(d) => d.id}
         rows={sets.slice(0, mostShown)}
         columns={[
           {
-            head: 'Data set',
+            head: 'Dataset',
             main: true,
             sort: (d) => d.name,
             cell: (d) => (
               <>
-                <a href={link(['data', d.id])}>{d.name || 'without a name'}</a>
+                <a href={link(['data', d.id])}>{d.name || 'unnamed'}</a>
                 <small>{d.id.slice(0, 12)}</small>
               </>
             ),
@@ -71,7 +71,7 @@ function DatasetTable({ sets }: { sets: Dataset[] }) {
           { head: 'Students', num: true, sort: (d) => d.students, cell: (d) => count(d.students) },
           { head: 'Skills', num: true, wide: true, sort: (d) => d.skills, cell: (d) => count(d.skills) },
           {
-            head: 'Made',
+            head: 'Created',
             num: true,
             sort: (d) => d.created_ms,
             cell: (d) => <time title={moment(d.created_ms)}>{fromNow(d.created_ms, now)}</time>,
@@ -80,7 +80,7 @@ function DatasetTable({ sets }: { sets: Dataset[] }) {
       />
       {sets.length > mostShown && (
         <p class="dim">
-          These are the newest {mostShown} of {count(sets.length)}. The search finds the others.
+          Showing the newest {mostShown} of {count(sets.length)} datasets. Search to find the others.
         </p>
       )}
     </>

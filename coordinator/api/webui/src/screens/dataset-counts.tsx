@@ -17,15 +17,13 @@ export function Months({ months }: { months: AnswersOf[] }) {
   return (
     <section>
       <div class="title">
-        <h2>Right answers by month</h2>
+        <h2>Answers by month</h2>
         <small class="actions">
           <span>
-            <span class="key first" />
-            right
+            <span class="key first" /> correct
           </span>
           <span>
-            <span class="key rest" />
-            wrong
+            <span class="key rest" /> incorrect
           </span>
         </small>
       </div>
@@ -33,7 +31,7 @@ export function Months({ months }: { months: AnswersOf[] }) {
         <ol class="months">
           {months.map((m, k) => {
             const right = percent(m.right / m.answers)
-            const text = `${m.name}: ${plural(m.answers, 'answer')}${m.answers ? `, ${right} right` : ''}`
+            const text = `${m.name}: ${plural(m.answers, 'answer')}${m.answers ? `, ${right} correct` : ''}`
             return (
               <li key={m.name}>
                 <div role="img" aria-label={text} title={text}>
@@ -52,7 +50,9 @@ export function Months({ months }: { months: AnswersOf[] }) {
           })}
         </ol>
       </Scroll>
-      <small class="dim">Above each column is the number of answers, below it the share that is right.</small>
+      <small class="dim">
+        The number of answers is above each bar, and the percentage correct is below it.
+      </small>
     </section>
   )
 }
@@ -61,7 +61,7 @@ export function Students({ of: s }: { of: Counts['per_student'] }) {
   const most = Math.max(...s.ranges.map((r) => r.students))
   return (
     <section>
-      <h2>Students by their number of answers</h2>
+      <h2>Students by number of answers</h2>
       <ol class="lengths">
         {s.ranges.map((r) => {
           const [from, to] = [Math.max(r.from, s.least), Math.min(r.to, s.most)]
@@ -101,7 +101,7 @@ export function Skills({ skills, all }: { skills: AnswersOf[]; all: number }) {
             },
             { head: 'Answers', num: true, sort: (s) => s.answers, cell: (s) => count(s.answers) },
             {
-              head: 'Right',
+              head: 'Correct',
               num: true,
               sort: share,
               cell: (s) => <Bar share={share(s)} label={percent(share(s))} tone="right" />,
@@ -113,7 +113,7 @@ export function Skills({ skills, all }: { skills: AnswersOf[]; all: number }) {
         <p class="dim">And {plural(all - skills.length, 'skill')} with fewer answers.</p>
       )}
       <small class="dim">
-        An answer under several skills has an event for each, and counts for each here.
+        An answer tagged with several skills has one event per skill, and is counted here under each skill.
       </small>
     </section>
   )

@@ -15,10 +15,10 @@ export function DatasetScreen({ id }: { id: string }) {
   if (set.error?.code === 'not_found') {
     return (
       <>
-        <h1>No such data set</h1>
+        <h1>Dataset not found</h1>
         <Hint title={set.error.message}>
-          It may be deleted, or have another id since a student was forgotten.{' '}
-          <a href={link(['data'])}>See all data sets.</a>
+          The dataset may have been deleted, or its ID may have changed when a student was erased.{' '}
+          <a href={link(['data'])}>See all datasets.</a>
         </Hint>
       </>
     )
@@ -37,14 +37,14 @@ function Details({ set: d }: { set: Dataset }) {
   return (
     <>
       <div class="title">
-        <h1>{d.name || 'Data set'}</h1>
+        <h1>{d.name || 'Dataset'}</h1>
         <code class="dim">{d.id.slice(0, 12)}</code>
         <span class="actions">
-          <Copy text={`data: {events: "dataset:${d.id}"}`} label="Copy for a job file" />
+          <Copy text={`data: {events: "dataset:${d.id}"}`} label="Copy job file snippet" />
         </span>
       </div>
       <p class="dim">
-        Made <time title={moment(d.created_ms)}>{fromNow(d.created_ms, now)}</time>
+        Created <time title={moment(d.created_ms)}>{fromNow(d.created_ms, now)}</time>
         {origin && <span class="place"> from {origin.source}</span>}
       </p>
       {origin?.warnings?.map((w) => (
@@ -71,7 +71,7 @@ function Details({ set: d }: { set: Dataset }) {
             <div class="column">
               {l.origin && (
                 <section>
-                  <h2>Left out</h2>
+                  <h2>Excluded data</h2>
                   <LeftOutTable rows={l.origin.left_out} />
                 </section>
               )}
@@ -92,12 +92,12 @@ function Figures({ set: d, counts: c }: { set: Dataset; counts: Counts | undefin
   const events = c && c.answers !== d.events && `in ${count(d.events)} events`
   const figures = [
     ['Answers', c && count(c.answers), events],
-    ['Right', c && percent(c.right / c.answers), c && plural(c.right, 'answer')],
+    ['Correct', c && percent(c.right / c.answers), c && plural(c.right, 'answer')],
     ['Students', count(d.students), c && `median: ${plural(c.per_student.median, 'answer')}`],
     ['Skills', count(d.skills)],
     c?.from_ms
-      ? ['Last answer', dayOf(c.to_ms), `the first on ${dayOf(c.from_ms)}`]
-      : ['Time', c && 'No dates', c && 'times only give an order'],
+      ? ['Last answer', dayOf(c.to_ms), `first answer: ${dayOf(c.from_ms)}`]
+      : ['Time', c && 'No dates', c && 'time values only define the order'],
   ]
   return (
     <dl class="data-tiles">
@@ -115,17 +115,17 @@ function Figures({ set: d, counts: c }: { set: Dataset; counts: Counts | undefin
 
 // meanings has what each key of data.columns stands for.
 const meanings: Record<string, string> = {
-  student: 'who answered; ids are masked',
+  student: 'the student who answered (IDs are masked)',
   item: 'the question',
-  skill: 'what the question is on',
-  correct: 'whether the answer is right',
-  'correct.equals': 'the right answer',
-  time: 'when, or in which order',
-  id: 'tells answers apart',
-  elapsed: 'how long it took',
-  order: 'orders answers of the same time',
-  updated: 'when the record was changed',
-  together: 'what was sent at once',
+  skill: 'the skill that the question tests',
+  correct: 'whether the answer is correct',
+  'correct.equals': 'the correct answer',
+  time: 'timestamp or sequence number',
+  id: 'unique ID of the answer',
+  elapsed: 'time taken to answer',
+  order: 'order of answers with the same timestamp',
+  updated: 'when the record was last updated',
+  together: 'groups answers that were submitted together',
 }
 
 function Source({ origin: o }: { origin: Origin | undefined }) {
@@ -139,7 +139,7 @@ function Source({ origin: o }: { origin: Origin | undefined }) {
             {o.read_as && `: ${o.read_as.join('; ')}`}.
           </p>
           <Table
-            caption="Columns as they were read"
+            caption="Column mapping"
             id={(c) => c.field}
             rows={o.columns}
             columns={[
@@ -154,7 +154,9 @@ function Source({ origin: o }: { origin: Origin | undefined }) {
           />
         </>
       ) : (
-        <p class="dim">They are not known: the job that made this data set is deleted.</p>
+        <p class="dim">
+          The source and columns are unknown because the job that created this dataset was deleted.
+        </p>
       )}
     </section>
   )
@@ -163,13 +165,13 @@ function Source({ origin: o }: { origin: Origin | undefined }) {
 function UsedBy({ lineage: l, now }: { lineage: Lineage; now: number }) {
   return (
     <section>
-      <h2>Jobs that used it</h2>
+      <h2>Jobs that used this dataset</h2>
       {l.jobs.length === 0 ? (
-        <p class="dim">None of the jobs that are kept has used it.</p>
+        <p class="dim">No retained job has used this dataset.</p>
       ) : (
         <Scroll label="List of jobs" tall>
           <Table
-            caption="Jobs that used it, newest first"
+            caption="Jobs that used this dataset, newest first"
             id={(j) => j.id}
             rows={l.jobs}
             columns={[

@@ -46,12 +46,12 @@ test('production and traffic go back in one write, where the replicas are still 
   expect(rollbackOf(model, [{ ...live, model: 'other', modify_index: 7 }, live])).toEqual({
     path: '/v1/deployments/m/rollback',
     body: { check_index: 42 },
-    traffic: 'Version 1 answers all students again.',
+    traffic: 'Version 1 will serve all students again.',
   })
   const alone = { path: '/v1/models/m/rollback', body: {}, traffic: '' }
   expect(rollbackOf(model, [])).toEqual(alone)
   expect(rollbackOf(model, [{ ...live, status: 'ended', routes: null }])).toEqual(alone)
-  const stays = { ...alone, traffic: 'Traffic stays as it is: it moves on the screen Serving.' }
+  const stays = { ...alone, traffic: 'Traffic does not change. You can move it on the Serving page.' }
   expect(rollbackOf(model, [{ ...live, previous: 0 }])).toEqual(stays)
   expect(rollbackOf(model, [{ ...live, next: 3 }])).toEqual(stays)
 })

@@ -37,14 +37,14 @@ export function rollbackOf(m: Model, deployments: Deployment[]) {
     return {
       path: path('deployments', m.name, 'rollback'),
       body: { check_index: d.modify_index },
-      traffic: `Version ${m.previous} answers all students again.`,
+      traffic: `Version ${m.previous} will serve all students again.`,
     }
   }
   const stays = d?.routes?.some((r) => r.version !== m.previous && r.percent > 0)
   return {
     path: path('models', m.name, 'rollback'),
     body: {},
-    traffic: stays ? 'Traffic stays as it is: it moves on the screen Serving.' : '',
+    traffic: stays ? 'Traffic does not change. You can move it on the Serving page.' : '',
   }
 }
 
@@ -58,8 +58,8 @@ export function DeployActions({ deployment: d, versions }: { deployment: Deploym
         <Ask
           label="Make default"
           of={d.model}
-          title={`Let ${d.model} answer requests that name no model?`}
-          text="It does so once it has traffic, and under its later versions, too."
+          title={`Make ${d.model} the default model?`}
+          text="The default model serves requests that do not name a model. The change takes effect once this model has traffic, and also applies to its later versions."
           run={() => send('start', defaultRequest(d))}
         />
       )}
@@ -67,18 +67,18 @@ export function DeployActions({ deployment: d, versions }: { deployment: Deploym
         <>
           {share < 100 && (d.routes ?? []).length > 0 && (
             <Ask
-              label={`Give @${d.next} ${share} %`}
-              of={`of the students of ${d.model}`}
-              title={`Let ${d.model}@${d.next} answer ${share} % of the students?`}
-              text="From then on its traffic moves only when somebody moves it."
+              label={`Route ${share} % to @${d.next}`}
+              of={`of ${d.model}`}
+              title={`Route ${share} % of students to ${d.model}@${d.next}?`}
+              text="The rollout will no longer advance automatically. You must move the remaining traffic manually."
               run={() => send('traffic', { routes: routesTo(d, share) })}
             />
           )}
           <Ask
             label="Move all traffic"
             of={`of ${d.model}`}
-            title={`Let ${d.model}@${d.next} answer all students?`}
-            text="It goes into production with the traffic, if its gates pass."
+            title={`Route all students to ${d.model}@${d.next}?`}
+            text="If its gates pass, this version receives all traffic and is promoted to production."
             run={() => send('promote', {})}
           />
         </>
@@ -90,11 +90,11 @@ export function DeployActions({ deployment: d, versions }: { deployment: Deploym
           label="Roll back"
           of={d.model}
           bad
-          title={`Roll ${d.model} back?`}
+          title={`Roll back ${d.model}?`}
           text={
             d.previous && !d.next
-              ? `Version ${d.previous} answers all students again.`
-              : 'The version before answers all students again.'
+              ? `Version ${d.previous} will serve all students again.`
+              : 'The previous version will serve all students again.'
           }
           fields={[{ name: 'reason', label: 'Reason' }]}
           run={({ reason }) => send('rollback', { reason })}
@@ -121,8 +121,8 @@ export function Deploy({ model, deployment: d }: { model: string; deployment?: D
     <Ask
       label="Deploy a version"
       of={`of ${model}`}
-      title={`Which version of ${model} is to answer?`}
-      text="Its replicas start first. It takes students only if it passes its gates, and goes back by itself where errors, latency or calibration get bad."
+      title={`Deploy a version of ${model}`}
+      text="The replicas start first. The version receives traffic only if it passes its gates. It is rolled back automatically if its error rate, latency or calibration degrades."
       fields={[
         {
           name: 'version',
@@ -136,11 +136,11 @@ export function Deploy({ model, deployment: d }: { model: string; deployment?: D
           ? [
               {
                 name: 'strategy',
-                label: 'Students',
+                label: 'Strategy',
                 value: d.spec.strategy,
                 choices: [
-                  ['blue-green', 'All at once, as soon as it is ready'],
-                  ['canary', `Step by step: ${steps}, then all`],
+                  ['blue-green', 'Blue-green: all traffic as soon as the version is ready'],
+                  ['canary', `Canary: ${steps}, then all traffic`],
                 ] as [string, string][],
               },
             ]

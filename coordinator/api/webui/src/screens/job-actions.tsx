@@ -11,7 +11,7 @@ export function JobActions({ job }: { job: Job }) {
         of={job.id}
         bad
         title={`Stop ${job.id}?`}
-        text="Its tasks end. What is done stays, and a retry goes on from there."
+        text="The job's tasks are stopped. Completed work is kept, and a retry resumes from there."
         fields={[{ name: 'reason', label: 'Reason', optional: true }]}
         run={({ reason }) => write(path('jobs', job.id, 'stop'), { reason })}
       />
@@ -25,8 +25,8 @@ export function Retry({ job }: { job: string }) {
     <Ask
       label="Retry"
       of={job}
-      title={`Take ${job} up again?`}
-      text="It goes on with what is not done. Stages that ended well are not run again."
+      title={`Retry ${job}?`}
+      text="The job resumes its unfinished work. Stages that succeeded do not run again."
       run={() => write(path('jobs', job, 'retry'))}
     />
   )

@@ -20,12 +20,12 @@ export function TrainingCurves({ job }: { job: Job }) {
     <Loaded live={metrics}>
       {({ stages }) => {
         const shown = stages.find((s) => s.stage === chosen) ?? defaultOf(stages)
-        if (!shown) return <Hint title="This job trains nothing">Its stages are on the left.</Hint>
+        if (!shown) return <Hint title="No training curves">This job has no training stage.</Hint>
         return (
           <>
             {stages.length > 1 && (
               <label class="inline">
-                Training
+                Training run
                 <select value={shown.stage} onChange={(e) => setChosen(e.currentTarget.value)}>
                   {stages.map((s) => (
                     <option key={s.stage} value={s.stage}>
@@ -54,8 +54,8 @@ function Epochs({ of: s }: { of: StageMetrics }) {
   if (s.epochs.length === 0) {
     return (
       <p class="dim">
-        {s.status === 'running' ? 'The first epoch goes on.' : `This training is ${s.status}.`} Curves begin
-        with its end.
+        {s.status === 'running' ? 'The first epoch is in progress.' : `Training status: ${s.status}.`} Curves
+        appear after the first epoch.
       </p>
     )
   }
@@ -73,11 +73,11 @@ function Epochs({ of: s }: { of: StageMetrics }) {
           <strong data-testid="epochs">{s.epochs.length}</strong> of at most{' '}
           {plural(s.epochs_planned, 'epoch')}
         </span>
-        {s.length === 'auto' && <span>validation loss chooses the number of epochs</span>}
+        {s.length === 'auto' && <span>the number of epochs is chosen by validation loss</span>}
         {s.reused && <span>reused from {s.reused}</span>}
       </p>
       <Curve
-        title="AUC on validation students"
+        title="Validation AUC"
         yLabel="AUC"
         x={x}
         lines={[{ label: 'AUC', points: of('valid_auc') }]}

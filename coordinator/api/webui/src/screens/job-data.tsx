@@ -26,11 +26,11 @@ export function JobData({ job, checks }: { job: Job; checks: DataCheck[] | undef
     <section>
       <div class="title">
         <h2>Data</h2>
-        <span class="actions">{id && <a href={link(['data', id])}>The data set</a>}</span>
+        <span class="actions">{id && <a href={link(['data', id])}>View dataset</a>}</span>
       </div>
       {d?.students ? (
         <p>
-          {d.answers ? plural(d.answers, 'answer') : plural(d.events, 'event')} of{' '}
+          {d.answers ? plural(d.answers, 'answer') : plural(d.events, 'event')} from{' '}
           {plural(d.students, 'student')} on {plural(d.skills, 'skill')}.
         </p>
       ) : null}
@@ -67,11 +67,11 @@ function Checks({ checks }: { checks: DataCheck[] }) {
   )
   return (
     <>
-      <h3>Checks of the data</h3>
+      <h3>Data quality checks</h3>
       {found.length > 0 && list(found)}
       {others.length > 0 && (
         <details>
-          <summary>{plural(others.length, 'check')} found nothing</summary>
+          <summary>{plural(others.length, 'check')} found no problems</summary>
           {list(others)}
         </details>
       )}

@@ -38,7 +38,7 @@ export function Logs({ job }: { job: Job }) {
           </select>
         </label>
         <label>
-          Containing
+          Search
           <input type="search" value={text} onInput={(e) => setText(e.currentTarget.value)} />
         </label>
       </search>
@@ -49,11 +49,11 @@ export function Logs({ job }: { job: Job }) {
       )}
       {log.cut && (
         <p class="dim">
-          Only the newest {mostLines} lines are here. All of them: cohort job logs {job.id}
+          Showing the last {mostLines} lines. For the full log, run <code>cohort job logs {job.id}</code>.
         </p>
       )}
       {log.lines.length === 0 ? (
-        <Hint title="No lines yet">They appear here as soon as a task writes any.</Hint>
+        <Hint title="No log output yet">Output appears here as soon as a task writes it.</Hint>
       ) : (
         <pre
           class="log"

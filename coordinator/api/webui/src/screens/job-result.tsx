@@ -20,11 +20,11 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
   if (!r.test) return null
   const rows = [
     { name: `This model, ${r.kind ?? 'dkt'}`, of: r.test },
-    { name: 'This model, told the skill alone', of: r.test_by_skill },
+    { name: 'This model, given only the skill', of: r.test_by_skill },
     { name: 'Logistic regression', of: r.baselines?.logistic },
-    { name: 'Mean of each skill', of: r.baselines?.skill_mean },
+    { name: 'Per-skill mean', of: r.baselines?.skill_mean },
     {
-      name: 'In production at that time',
+      name: 'Production model at the time',
       of: r.evaluation?.baseline_weights && !r.evaluation.overlap ? r.evaluation.against : undefined,
     },
   ]
@@ -33,11 +33,11 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
   return (
     <section>
       <div class="title">
-        <h2>Test on held-out students</h2>
-        <span class="actions">{operator && <Act run={savePredictions}>Save each prediction</Act>}</span>
+        <h2>Test results on held-out students</h2>
+        <span class="actions">{operator && <Act run={savePredictions}>Download predictions</Act>}</span>
       </div>
-      <MeasureTable caption="Measures on held-out students" rows={rows.filter((row) => row.of)} />
-      <p class="dim">A student’s first answer is not predicted: nothing is known before it.</p>
+      <MeasureTable caption="Metrics on held-out students" rows={rows.filter((row) => row.of)} />
+      <p class="dim">A student’s first answer is not predicted, because there is no history before it.</p>
       {r.evaluation && <OverlapNote of={r.evaluation} />}
       <Facts of={r} />
     </section>
@@ -54,22 +54,22 @@ function Facts({ of: r }: { of: JobResult }) {
           {r.model}@{r.version}
         </a>
         {e &&
-          `, AUC ${gain(e.gain)} against ${e.baseline_weights && e.overlap?.compared !== 0 ? 'production' : 'the mean of each skill'} (95 %: ${gain(e.gain_low)} to ${gain(e.gain_high)})`}
+          `, AUC ${gain(e.gain)} against ${e.baseline_weights && e.overlap?.compared !== 0 ? 'production' : 'the per-skill mean'} (95 % CI: ${gain(e.gain_low)} to ${gain(e.gain_high)})`}
       </>
     ),
-    Study:
+    'Hyperparameter search':
       tune?.best &&
       `trial ${tune.best_trial} is the best, validation AUC ${decimal(tune.value)}: ${Object.entries(
         tune.best,
       )
         .map(([key, value]) => `${key}=${textOf(value)}`)
         .join(' ')}`,
-    Folds:
+    'Cross-validation':
       cross?.auc?.length &&
-      `${cross.auc.length}, mean AUC ${decimal(cross.mean)}, spread ${percent(cross.spread, 1)}`,
+      `${plural(cross.auc.length, 'fold')}, mean AUC ${decimal(cross.mean)}, spread ${percent(cross.spread, 1)}`,
     Training:
       r.answers_per_second &&
-      `${count(Math.round(r.answers_per_second))} answers a second, ${plural(r.epochs ?? 0, 'epoch')}, the best was ${r.best_epoch}`,
+      `${count(Math.round(r.answers_per_second))} answers per second, ${plural(r.epochs ?? 0, 'epoch')}, best epoch ${r.best_epoch}`,
     Weights: r.weights_sha256 && <code>sha256:{r.weights_sha256}</code>,
   }
   return (
@@ -85,9 +85,7 @@ function Facts({ of: r }: { of: JobResult }) {
 export function Groups({ result: r }: { result: JobResult }) {
   const at = r.model && r.version ? path('models', r.model, 'versions', r.version, 'evaluation') : undefined
   const groups = useOnce<EvaluationReport>(at).value?.groups
-  return groups ? (
-    <AnswerGroupTables groups={groups} title="Where the model is good" of="Test answers" />
-  ) : null
+  return groups ? <AnswerGroupTables groups={groups} title="Performance by group" of="Test answers" /> : null
 }
 
 // TestedSkills shows how the model has predicted the answers on each skill.
@@ -111,7 +109,7 @@ export function TestedSkills({ report: { skills, skills_left_out: leftOut } }: {
       <h2>AUC by skill</h2>
       <Scroll label="Skills" tall>
         <Table
-          caption="The model by skill"
+          caption="Model performance by skill"
           id={(s) => s.skill}
           rows={skills}
           columns={[
@@ -122,16 +120,15 @@ export function TestedSkills({ report: { skills, skills_left_out: leftOut } }: {
               (n) => decimal(n, 3),
             ),
             column('Predicted answers', (s) => s.answers, count),
-            column('Right', (s) => s.right, percent),
+            column('Correct', (s) => s.right, percent),
             column('Expected', (s) => s.predicted, percent),
           ]}
         />
       </Scroll>
       <p class="dim">
         {plural(skills.length, 'skill')}
-        {leftOut ? `, and ${count(leftOut)} more with fewer answers` : ''}. A skill has an AUC once ten
-        answers to it are right and ten are wrong. Expected is the share of right answers that the model has
-        predicted.
+        {leftOut ? `, and ${count(leftOut)} more with fewer answers` : ''}. AUC requires at least 10 correct
+        and 10 incorrect answers. Expected is the percentage of correct answers that the model predicted.
       </p>
     </section>
   )

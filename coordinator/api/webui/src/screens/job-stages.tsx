@@ -10,7 +10,7 @@ export function Stages({ job }: { job: Job }) {
   const now = useNow(1_000)
   return (
     <section>
-      <h2>Every stage</h2>
+      <h2>Stage details</h2>
       <Table
         caption="Stages"
         id={(s) => s.name}
@@ -30,12 +30,12 @@ export function Stages({ job }: { job: Job }) {
             ),
           },
           {
-            head: 'Took',
+            head: 'Duration',
             num: true,
             cell: (s) => (s.started_ms ? duration((s.ended_ms || now) - s.started_ms) : '–'),
           },
           {
-            head: 'Ran on',
+            head: 'Workers',
             wide: true,
             cell: (s) =>
               [...new Set((s.task_list ?? []).map((t) => t.node).filter(Boolean))].join(', ') || '–',
@@ -64,7 +64,7 @@ function Why({ stage: s, job }: { stage: Stage; job: Job }) {
     const from = s.reused.split('/')[0] ?? ''
     return (
       <>
-        reused from <a href={link(['jobs', from])}>{s.reused}</a>: nothing that it depends on has changed
+        reused from <a href={link(['jobs', from])}>{s.reused}</a>: its inputs have not changed
       </>
     )
   }
@@ -78,23 +78,23 @@ export function Members({ training: t }: { training: Training }) {
   const members = t.members ?? []
   return (
     <section>
-      <h2>Members of the training</h2>
+      <h2>Training workers</h2>
       {members.length === 0 ? (
-        <p class="dim">Nobody trains now.</p>
+        <p class="dim">No workers are training.</p>
       ) : (
         <Table
-          caption={`Members of stage ${t.stage}`}
+          caption={`Workers in stage ${t.stage}`}
           id={(m) => m.task}
           rows={members}
           columns={[
             { head: 'Rank', cell: (m) => m.rank },
             { head: 'Worker', main: true, cell: (m) => m.node },
-            { head: 'Share of the answers', num: true, cell: (m) => percent(m.sequences_share / 1_000, 1) },
+            { head: 'Fraction of answers', num: true, cell: (m) => percent(m.sequences_share / 1_000, 1) },
           ]}
         />
       )}
       <p class="dim">
-        {plural(t.rounds, 'round')} so far, {plural(t.losses, 'member')} lost
+        {plural(t.rounds, 'round')} so far, {plural(t.losses, 'worker')} lost
         {t.recoveries > 0 && `; the last recovery took ${duration(t.last_recovery_ms)}`}
       </p>
     </section>

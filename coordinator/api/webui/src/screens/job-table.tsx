@@ -29,12 +29,12 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
             Compare {plural(chosen.length, 'job')}
           </a>{' '}
           <button type="button" class="quiet" onClick={() => setChosen([])}>
-            Choose none
+            Clear selection
           </button>
         </p>
       )}
       <Table
-        caption="Jobs, running ones first, then the newest"
+        caption="Jobs, running jobs first, then newest first"
         id={(j) => j.id}
         rows={jobs}
         columns={[
@@ -68,8 +68,8 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
             num: true,
             cell: (j) => <time title={moment(j.submitted_ms)}>{fromNow(j.submitted_ms, now)}</time>,
           },
-          { head: 'Waited', num: true, wide: true, cell: (j) => duration(j.waited_ms) },
-          { head: 'Worked', num: true, wide: true, cell: (j) => duration(j.worked_ms) },
+          { head: 'Wait time', num: true, wide: true, cell: (j) => duration(j.waited_ms) },
+          { head: 'Run time', num: true, wide: true, cell: (j) => duration(j.worked_ms) },
           {
             head: 'Actions',
             wide: true,

@@ -21,7 +21,7 @@ import { StageGraph } from './stage-graph'
 const views: [name: string, title: string][] = [
   ['', 'Overview'],
   ['logs', 'Logs'],
-  ['file', 'File'],
+  ['file', 'Job file'],
 ]
 
 export function JobScreen({ route }: { route: Route }) {
@@ -32,7 +32,7 @@ export function JobScreen({ route }: { route: Route }) {
       {(j) => (
         <>
           <Head job={j} />
-          <nav class="views" aria-label="Views of the job">
+          <nav class="views" aria-label="Job tabs">
             {views.map(([name, title]) => (
               <a
                 key={name}
@@ -64,7 +64,7 @@ function Head({ job: j }: { job: Job }) {
         <Star run={j} />
         <State of={j.status} />
         <span class="actions">
-          <a href={link(['compare'], { name: j.name })}>Compare its runs</a>
+          <a href={link(['compare'], { name: j.name })}>Compare runs</a>
           <EditMarks run={j} />
           {operator && <JobActions job={j} />}
         </span>
@@ -77,7 +77,7 @@ function Head({ job: j }: { job: Job }) {
             by the schedule <a href={link(['schedules', j.schedule])}>{j.schedule}</a>
           </>
         )}
-        ; worked {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
+        ; ran for {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
       </p>
       {j.reason && <p class={j.status === 'failed' ? 'fault' : 'note'}>{j.reason}</p>}
       {warningsOf(j).map((text) => (

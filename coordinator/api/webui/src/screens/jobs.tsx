@@ -70,8 +70,8 @@ export function Jobs({ route: { query } }: { route: Route }) {
 
 export function NoJobYet() {
   return (
-    <Hint title="No job has run here yet" command="cohort job init > train.yaml && cohort job run train.yaml">
-      The line below writes a job file with comments, and runs it.
+    <Hint title="No jobs yet" command="cohort job init > train.yaml && cohort job run train.yaml">
+      This command creates a commented job file and runs it.
     </Hint>
   )
 }
@@ -114,7 +114,7 @@ function Filter({ query }: { query: URLSearchParams }) {
       </label>
       {[
         ['starred', 'true', 'Starred'],
-        ['kind', 'all', 'Replicas of models'],
+        ['kind', 'all', 'Include serving replicas'],
       ].map(([name = '', value = '', label]) => (
         <label key={name} class="check">
           <input
@@ -131,7 +131,7 @@ function Filter({ query }: { query: URLSearchParams }) {
 
 function NoneFound() {
   return (
-    <Hint title="No job matches">
+    <Hint title="No matching jobs">
       <a href="#/jobs">Show all jobs</a>
     </Hint>
   )

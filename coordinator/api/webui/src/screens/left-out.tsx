@@ -11,20 +11,14 @@ export interface LeftOut {
 
 const columns = [
   { head: 'Reason', main: true, cell: (l: LeftOut) => l.reason },
-  { head: 'Left out', num: true, cell: (l: LeftOut) => plural(l.count, l.what) },
+  { head: 'Excluded', num: true, cell: (l: LeftOut) => plural(l.count, l.what) },
   { head: 'First example', cell: (l: LeftOut) => <span class="place">{l.at || '–'}</span> },
 ]
 
 // LeftOutTable shows what was left out of the data, why, and where to find an example.
 export function LeftOutTable({ rows }: { rows: LeftOut[] | undefined }) {
-  if (!rows?.length) return <p class="dim">Nothing was left out.</p>
+  if (!rows?.length) return <p class="dim">No data was excluded.</p>
   return (
-    <Table
-      caption="What was left out"
-      cards
-      id={(l) => `${l.what} ${l.reason}`}
-      rows={rows}
-      columns={columns}
-    />
+    <Table caption="Excluded data" cards id={(l) => `${l.what} ${l.reason}`} rows={rows} columns={columns} />
   )
 }

@@ -10,25 +10,25 @@ export function Lineage({ version: v }: { version: VersionView }) {
   const short = (hash: string) => <code title={hash}>{hash.slice(0, 16)}</code>
   return (
     <section>
-      <h2>Where it comes from</h2>
+      <h2>Lineage</h2>
       <dl>
         <dt>Events</dt>
         <dd>
           {data && (
             <>
-              {plural(data.events, 'event')} of {plural(data.students, 'student')} to{' '}
-              {plural(data.skills, 'skill')}, read {moment(data.created_ms)}.{' '}
+              {plural(data.events, 'event')} from {plural(data.students, 'student')} on{' '}
+              {plural(data.skills, 'skill')}, imported {moment(data.created_ms)}.{' '}
             </>
           )}
-          <a href={link(['jobs', v.job, 'file'])}>The job’s file</a> names their source.
+          <a href={link(['jobs', v.job, 'file'])}>The job file</a> names their source.
         </dd>
         {v.found && (
           <>
-            <dt>Data set</dt>
+            <dt>Dataset</dt>
             <dd>
               <a href={link(['data', v.found.dataset])}>{short(v.found.dataset)}</a>
             </dd>
-            <dt>Histories</dt>
+            <dt>Shards</dt>
             <dd>{short(v.found.shards)}</dd>
           </>
         )}
@@ -42,7 +42,7 @@ export function Lineage({ version: v }: { version: VersionView }) {
         <dd>{moment(v.created_ms)}</dd>
       </dl>
       <p class="dim">
-        All of it, with every setting: <code>cohort model show {`${v.model}@${v.version}`}</code>
+        For the full lineage and all settings, run <code>cohort model show {`${v.model}@${v.version}`}</code>
       </p>
     </section>
   )

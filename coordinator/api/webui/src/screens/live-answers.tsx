@@ -15,21 +15,21 @@ export function LiveAnswers({ version: v }: { version: VersionView }) {
   return (
     <>
       <section>
-        <h2>Live answers of the last four weeks</h2>
+        <h2>Live performance (last 28 days)</h2>
         <p class="figures">
           <span>
-            <strong data-testid="live-auc">{decimal(report.auc, 3)}</strong> AUC in {count(report.answers)}{' '}
+            <strong data-testid="live-auc">{decimal(report.auc, 3)}</strong> AUC on {count(report.answers)}{' '}
             answers
           </span>
           {report.reported_auc && (
             <span>
-              <strong>{decimal(report.reported_auc, 3)}</strong> on held-out students before
+              <strong>{decimal(report.reported_auc, 3)}</strong> test AUC on held-out students
             </span>
           )}
           {mastered && mastered.answers > 0 && (
             <span>
-              <strong>{percent(mastered.right / mastered.answers)}</strong> right on mastered skills;{' '}
-              {percent(mastered.promised)} promised
+              <strong>{percent(mastered.right / mastered.answers)}</strong> correct on mastered skills; the
+              target is {percent(mastered.promised)}
             </span>
           )}
         </p>
@@ -39,7 +39,7 @@ export function LiveAnswers({ version: v }: { version: VersionView }) {
         </div>
       </section>
       {report.groups && (
-        <AnswerGroupTables groups={report.groups} title="Live answers by what was known" of="Live answers" />
+        <AnswerGroupTables groups={report.groups} title="Live performance by group" of="Live answers" />
       )}
     </>
   )

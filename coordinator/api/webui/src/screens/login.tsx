@@ -20,7 +20,7 @@ export function LogIn({ why }: { why: string }) {
           {refused}
         </p>
       ) : (
-        <p>{why.startsWith('this cluster') ? 'This cluster wants to know who you are.' : why}</p>
+        <p>{why}</p>
       )}
       {provider && (
         <button type="button" class="main" onClick={async () => location.assign(await startLogin(provider))}>
@@ -43,8 +43,8 @@ export function LogIn({ why }: { why: string }) {
         </button>
       </form>
       <p class="dim">
-        An admin makes one with <code>cohort token create NAME --role viewer</code>. It stays in this tab, and
-        is forgotten when you close it.
+        An admin can create a token with <code>cohort token create NAME --role viewer</code>. The browser
+        keeps your token only until you close this tab.
       </p>
     </main>
   )

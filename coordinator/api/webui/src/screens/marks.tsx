@@ -35,8 +35,8 @@ export function EditMarks({ run }: { run: Marked }) {
       label="Note"
       confirm="Save"
       of={`on ${nicknameOf(run)}`}
-      title={`Name and note of ${run.id}`}
-      text="Everybody who may see the cluster reads them. Do not name students."
+      title={`Nickname and note for ${run.id}`}
+      text="Everyone who can view the cluster can read the nickname and the note. Do not include student names."
       fields={[
         { name: 'nickname', label: 'Nickname', value: nicknameOf(run), optional: true },
         { name: 'note', label: 'Note', value: run.marks?.note, optional: true },

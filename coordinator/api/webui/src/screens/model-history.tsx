@@ -19,7 +19,7 @@ export function History({ model }: { model: string }) {
                 <span>
                   {sentence(c)}
                   {c.reason && <small>{c.reason}</small>}
-                  {c.passed_over && <small>passed over the gates {c.passed_over}</small>}
+                  {c.passed_over && <small>overridden gates: {c.passed_over}</small>}
                 </span>
               </li>
             ))}
@@ -36,11 +36,11 @@ export function sentence(c: ModelChange): string {
   const version = `version ${c.version}`
   switch (c.what) {
     case 'promoted':
-      return `${who} promoted ${version} to ${c.to}${c.before ? `, in place of version ${c.before}` : ''}`
+      return `${who} promoted ${version} to ${c.to}${c.before ? `, replacing version ${c.before}` : ''}`
     case 'rolled back':
       return `${who} rolled back to ${version}${c.before ? ` from version ${c.before}` : ''}`
     case 'alias':
-      return c.version ? `${who} gave ${version} the alias ${c.alias}` : `${who} dropped the alias ${c.alias}`
+      return c.version ? `${who} gave ${version} the alias ${c.alias}` : `${who} removed the alias ${c.alias}`
     case 'note':
       return `${who} changed the notes of ${version}`
     case 'returned':

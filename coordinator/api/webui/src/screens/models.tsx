@@ -29,10 +29,10 @@ function ModelList() {
         {(all) =>
           all.length === 0 ? (
             <Hint
-              title="No model is registered yet"
+              title="No registered models yet"
               command="cohort job init pipeline > pipeline.yaml && cohort job run pipeline.yaml"
             >
-              A pipeline with a section <code>register</code> adds each model that it trains.
+              A pipeline with a <code>register</code> section registers each model that it trains.
             </Hint>
           ) : (
             <Table
@@ -117,7 +117,7 @@ function ModelScreen({ name }: { name: string }) {
                 cell: (v) => <time title={moment(v.created_ms)}>{fromNow(v.created_ms, now)}</time>,
               },
               {
-                head: 'By job',
+                head: 'Source',
                 wide: true,
                 cell: (v) =>
                   v.external ? (
@@ -125,7 +125,7 @@ function ModelScreen({ name }: { name: string }) {
                       external
                       {v.external.run && (
                         <>
-                          , <a href={link(['runs', v.external.run])}>its run</a>
+                          , <a href={link(['runs', v.external.run])}>view run</a>
                         </>
                       )}
                     </>
@@ -160,8 +160,8 @@ function RollBack({ model: m }: { model: ModelView }) {
     <Ask
       label="Roll back"
       bad
-      title={`Put ${m.name}@${m.previous} back into production?`}
-      text={`Version ${m.production} leaves production. Gates are not asked again. ${back.traffic}`.trim()}
+      title={`Roll back production to ${m.name}@${m.previous}?`}
+      text={`Version ${m.production} will be removed from production. Gates are not checked again. ${back.traffic}`.trim()}
       fields={[{ name: 'reason', label: 'Reason' }]}
       run={({ reason }) => write(back.path, { ...back.body, reason })}
     />

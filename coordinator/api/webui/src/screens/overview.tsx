@@ -6,7 +6,7 @@ import { link, type Route } from '../lib/route'
 import type { Job } from '../lib/types'
 import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
-import { NeedsAPerson } from './attention'
+import { NeedsAttention } from './attention'
 import { JobTable } from './job-table'
 import { Jobs, NoJobYet, useOverview } from './jobs'
 import { Production } from './production'
@@ -32,7 +32,7 @@ export function OverviewScreen({ route }: { route: Route }) {
               <Production models={o.production} />
               <div class="halves">
                 <Running of={o} />
-                <NeedsAPerson overview={o} />
+                <NeedsAttention overview={o} />
               </div>
               <section>
                 <div class="title">
@@ -61,7 +61,7 @@ function Running({ of: o }: { of: Overview }) {
   return (
     <section aria-labelledby="running">
       <h2 id="running">Running now</h2>
-      {o.open.length === 0 && <p class="dim">Nothing runs or waits.</p>}
+      {o.open.length === 0 && <p class="dim">No running or pending jobs.</p>}
       <ul class="items">
         {o.open.slice(0, runningShown).map((j) => (
           <Progress key={j.id} job={j} />
@@ -81,7 +81,7 @@ function Progress({ job: j }: { job: Job }) {
         {share !== undefined && <progress value={share} aria-label={`Progress of ${j.id}`} />}
         <small>{text}</small>
         <small>
-          worked {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
+          ran for {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
           {j.warning && `; ${j.warning}`}
         </small>
       </div>

@@ -22,10 +22,10 @@ export function Production({ models }: { models: ProductionModel[] }) {
   }
   return (
     <section>
-      <h2>Nothing is in production</h2>
+      <h2>No model is in production</h2>
       <p class="dim">
-        A pipeline with <code>{'register: {model: NAME, promote: true}'}</code> puts a model there if it
-        passes its gates: <code>cohort job init pipeline</code>
+        A pipeline with <code>{'register: {model: NAME, promote: true}'}</code> promotes its model to
+        production if the gates pass. For a template, run <code>cohort job init pipeline</code>
       </p>
     </section>
   )
@@ -56,7 +56,7 @@ function One({ model: m }: { model: ProductionModel }) {
         {d ? (
           <Answering deployment={d} production={m.production} />
         ) : (
-          'It is not deployed, and answers nobody.'
+          'This model is not deployed, so it serves no requests.'
         )}
       </p>
       {m.production ? <RetrainAdvice model={m.name} version={m.production} /> : null}
@@ -75,7 +75,7 @@ function One({ model: m }: { model: ProductionModel }) {
             <dd>{decimal(live?.calibration_error, 3)}</dd>
           </div>
           <div>
-            <dt>Predicted in four weeks</dt>
+            <dt>Answers (last 28 days)</dt>
             <dd>{live ? count(live.answers) : '–'}</dd>
           </div>
         </dl>
@@ -85,7 +85,7 @@ function One({ model: m }: { model: ProductionModel }) {
             <LiveCurve report={live} of="calibration_error" />
           </>
         ) : (
-          live && <p class="dim">Curves begin an hour after the first answers of students.</p>
+          live && <p class="dim">Charts appear an hour after the first student answers arrive.</p>
         )}
       </div>
     </section>

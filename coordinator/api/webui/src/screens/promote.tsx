@@ -17,17 +17,17 @@ export function Promote({ version: v, force = false }: Props) {
   const d = deployments?.find((d) => d.model === v.model && d.status !== 'ended')
   const fields: Field[] = [{ name: 'reason', label: 'Reason', optional: !force }]
   if (d && !d.next) {
-    const how = d.spec.strategy === 'canary' ? 'step by step' : 'as soon as it is ready'
+    const how = d.spec.strategy === 'canary' ? 'in canary steps' : 'as soon as it is ready'
     const choices: Field['choices'] = [
-      ['move', `It answers them ${how}`],
-      ['stay', 'They keep the version that answers now'],
+      ['move', `Move traffic to this version ${how}`],
+      ['stay', 'Keep traffic on the current version'],
     ]
-    fields.push({ name: 'students', label: 'Students', choices })
+    fields.push({ name: 'students', label: 'Traffic', choices })
   }
   if (force && !hasToken()) {
     fields.push({
       name: 'token',
-      label: 'Admin token, from admin.token in the data folder',
+      label: 'Admin token (from admin.token in the data directory)',
       type: 'password',
     })
   }
@@ -42,11 +42,11 @@ export function Promote({ version: v, force = false }: Props) {
       label={force ? 'Promote anyway' : 'Promote'}
       of={`version ${v.version}`}
       bad={force}
-      title={`Put ${v.model}@${v.version} into production?`}
+      title={`Promote ${v.model}@${v.version} to production?`}
       text={
         force
-          ? 'This passes over its gates. The history of the model keeps who did so, and why.'
-          : 'It is refused unless all gates of its evaluation pass, and unless it was compared with the version that is in production now.'
+          ? 'This overrides the gates. The model history records who overrode them and why.'
+          : 'The version must have passed all gates, and must have been compared with the current production version.'
       }
       fields={fields}
       run={run}
@@ -56,11 +56,13 @@ export function Promote({ version: v, force = false }: Props) {
 
 // obstaclesOf returns why a version is refused for production; nothing if it is not.
 export function obstaclesOf({ found: e }: VersionView, production: number): string[] {
-  if (!e) return ['It was not evaluated.']
+  if (!e) return ['This version was not evaluated.']
   const failed = (e.gates ?? []).filter((g) => !g.pass).map((g) => g.text)
   if (failed.length > 0 || e.baseline === production) return failed
   const name = (n: number) => (n ? `version ${n}` : 'no version')
-  return [`It was compared with ${name(e.baseline)}, but in production is ${name(production)}.`]
+  return [
+    `This version was evaluated when ${name(e.baseline)} was in production. Now ${name(production)} is in production.`,
+  ]
 }
 
 // Verdict says of a version that is not in production why not, or that nothing stands against it.
@@ -73,13 +75,13 @@ export function Verdict({ version: v }: { version: VersionView }) {
   if (d?.next === v.version) {
     return (
       <p class="note busy" role="status">
-        It is on its way into production: see <a href="#/serving">Serving</a>.
+        This version is being rolled out. See <a href="#/serving">Serving</a>.
       </p>
     )
   }
   const obstacles = obstaclesOf(v, model.production)
   const takenBack = attention?.find((a) => a.kind === 'traffic_taken_back' && a.job === v.job)
-  const title = v.stage === 'archived' ? 'It is archived' : 'Why it is not in production'
+  const title = v.stage === 'archived' ? 'This version is archived' : 'Why this version is not in production'
   return (
     <section class={`verdict ${obstacles.length > 0 || takenBack ? 'wait' : 'good'}`} aria-label={title}>
       <div class="title">
@@ -89,13 +91,15 @@ export function Verdict({ version: v }: { version: VersionView }) {
         </span>
       </div>
       <ul>
-        {takenBack && <li>Its traffic was taken back: {takenBack.reason}</li>}
+        {takenBack && <li>The rollout was rolled back: {takenBack.reason}</li>}
         {obstacles.map((text) => (
           <li key={text}>{text}</li>
         ))}
-        {obstacles.length === 0 && !takenBack && <li>It passes its gates, and nobody has promoted it.</li>}
+        {obstacles.length === 0 && !takenBack && (
+          <li>This version passed its gates but has not been promoted.</li>
+        )}
       </ul>
-      {obstacles.length > 0 && !admin && <p>An admin may promote it anyway.</p>}
+      {obstacles.length > 0 && !admin && <p>An admin can override the gates and promote this version.</p>}
     </section>
   )
 }

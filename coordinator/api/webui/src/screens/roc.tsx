@@ -23,7 +23,7 @@ export function caughtAt(curve: ROCPoint[], fpr: number): number {
 export function ROC({ candidate, baseline, names, evaluation: e }: Props) {
   const points = (curve: ROCPoint[]) => curve.map((p): Point => [p.fpr, p.tpr])
   const text = [0.1, 0.25, 0.5]
-    .map((x) => `${percent(caughtAt(candidate, x))} true at ${percent(x)} false positives`)
+    .map((x) => `${percent(caughtAt(candidate, x))} true positives at ${percent(x)} false positives`)
     .join('; ')
   return (
     <UnitPlot
@@ -38,7 +38,7 @@ export function ROC({ candidate, baseline, names, evaluation: e }: Props) {
         `${names[1]}, AUC ${decimal(e.against.auc)}`,
       ]}
     >
-      Guessing lies on the diagonal.
+      Random guessing lies on the diagonal.
     </UnitPlot>
   )
 }

@@ -16,10 +16,11 @@ export function Rounds() {
           const trainings = all.filter(
             (j) => j.status === 'running' && (j.training?.members?.length || j.epochs),
           )
-          if (trainings.length === 0) return <Hint title="Nothing trains now" command="cohort job run FILE" />
+          if (trainings.length === 0)
+            return <Hint title="No training runs in progress" command="cohort job run FILE" />
           return (
             <Table
-              caption="Trainings and their members"
+              caption="Training runs and their workers"
               cards
               id={(j) => j.id}
               rows={trainings}
@@ -39,9 +40,9 @@ export function Rounds() {
                   num: true,
                   cell: (j) => (j.epochs ? `${j.epoch ?? 0} of ${j.epochs}` : '–'),
                 },
-                { head: 'Members', num: true, cell: (j) => j.training?.members?.length ?? '–' },
+                { head: 'Workers', num: true, cell: (j) => j.training?.members?.length ?? '–' },
                 { head: 'Rounds so far', num: true, cell: (j) => j.training?.rounds ?? '–' },
-                { head: 'Members lost', num: true, cell: (j) => j.training?.losses ?? '–' },
+                { head: 'Workers lost', num: true, cell: (j) => j.training?.losses ?? '–' },
                 {
                   head: 'Last recovery',
                   num: true,

@@ -19,8 +19,7 @@ function lengthOf(run: Job): number {
 
 // RunGrid has a column for each run, that of the latest time on the right, and a row for each stage.
 export function RunGrid({ runs }: { runs: Job[] }) {
-  if (runs.length === 0)
-    return <Hint title="It has not run yet">Its first run appears here when it begins.</Hint>
+  if (runs.length === 0) return <Hint title="No runs yet">The first run appears here when it starts.</Hint>
   const timeOf = (run: Job) => run.at_ms ?? run.submitted_ms
   const columns = runs.toSorted((a, b) => timeOf(a) - timeOf(b))
   const longest = Math.max(...columns.map(lengthOf))
@@ -29,7 +28,7 @@ export function RunGrid({ runs }: { runs: Job[] }) {
     <>
       <Scroll label={`Runs of ${runs[0]?.name} by stage`} end>
         <table class="grid">
-          <caption class="unseen">A column for each run, that of the latest time last</caption>
+          <caption class="unseen">One column per run, from oldest to newest</caption>
           <thead>
             <tr>
               <th scope="col">Stage</th>
@@ -45,7 +44,7 @@ export function RunGrid({ runs }: { runs: Job[] }) {
           </thead>
           <tbody>
             <tr>
-              <th scope="row">Took</th>
+              <th scope="row">Duration</th>
               {columns.map((run) => (
                 <td key={run.id} title={duration(lengthOf(run))}>
                   <span class="length" aria-hidden="true">
@@ -69,7 +68,7 @@ export function RunGrid({ runs }: { runs: Job[] }) {
           </tbody>
         </table>
       </Scroll>
-      {reused && <p class="dim">≡ reused: nothing that the stage depends on had changed</p>}
+      {reused && <p class="dim">≡ reused: the stage’s inputs had not changed</p>}
     </>
   )
 }

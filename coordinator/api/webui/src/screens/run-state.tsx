@@ -11,7 +11,10 @@ export function RunState({ info, now }: { info: RunInfo; now: number }) {
       {logged && (
         <time title={moment(logged)}>
           {isSilent(info, now) ? (
-            <State of="warned" text={`silent since ${clockTime(logged, now)}, ${fromNow(logged, now)}`} />
+            <State
+              of="warned"
+              text={`nothing logged since ${clockTime(logged, now)}, ${fromNow(logged, now)}`}
+            />
           ) : (
             <small class="dim">last logged {fromNow(logged, Math.max(logged, now))}</small>
           )}

@@ -32,7 +32,7 @@ export function RunScreen({ route: { parts, query } }: { route: Route }) {
           <div class="halves">
             <Pairs title="Parameters" pairs={run.data.params} />
             <Pairs title="Tags" pairs={run.data.tags} />
-            <Pairs title="Data sets" pairs={datasetsOf(run)} />
+            <Pairs title="Datasets" pairs={datasetsOf(run)} />
             <Artifacts id={run.info.run_id} query={query} />
           </div>
         </>
@@ -53,13 +53,13 @@ function Head({ info: r }: { info: RunInfo }) {
         <h1>{r.run_name}</h1>
         <RunState info={r} now={now} />
         <span class="actions">
-          {!r.last_logged_time && <a href={link(['jobs', r.run_id])}>Its job</a>}
+          {!r.last_logged_time && <a href={link(['jobs', r.run_id])}>View job</a>}
           {operator && !deleted && isSilent(r, now) && (
             <Ask
               label="Mark as killed"
               bad
               title={`Mark ${r.run_name} as killed?`}
-              text="It ends at the time when it last logged. This does not stop its client, if that still runs."
+              text="The run's end time is set to the time when it last logged. If the client is still running, this does not stop it."
               run={() => write(callPath('runs/update'), killed)}
             />
           )}
@@ -71,7 +71,7 @@ function Head({ info: r }: { info: RunInfo }) {
         <a href={link(['runs'], { experiment: r.experiment_id })}>{experiment?.name ?? r.experiment_id}</a>.
         Duration: {duration(runTime(r, now))}
       </p>
-      {deleted && <p class="note wait">This run is deleted.</p>}
+      {deleted && <p class="note wait">This run has been deleted.</p>}
     </>
   )
 }
@@ -163,14 +163,14 @@ function Artifacts({ id, query }: { id: string; query: URLSearchParams }) {
     <section>
       <div class="title">
         <h2>Artifacts{folder && ` in ${folder}`}</h2>
-        {folder && folderLink(folder.replace(/\/?[^/]*$/, ''), 'One folder up')}
+        {folder && folderLink(folder.replace(/\/?[^/]*$/, ''), 'Parent directory')}
       </div>
       <Loaded live={list}>
         {({ files }) => (
           <List
             rows={files.map((f) => {
               const name = f.path.replace(/.*\//, '')
-              return f.is_dir ? [folderLink(f.path, `${name}/`), 'folder'] : [name, fileSize(f.file_size)]
+              return f.is_dir ? [folderLink(f.path, `${name}/`), 'directory'] : [name, fileSize(f.file_size)]
             })}
           />
         )}

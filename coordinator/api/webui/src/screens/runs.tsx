@@ -54,7 +54,7 @@ function Filter({ query, experiments }: { query: URLSearchParams; experiments: E
         </select>
       </label>
       <label class="grows">
-        Filter, sent by Enter
+        Filter (press Enter to apply)
         <input
           type="search"
           placeholder="metrics.loss < 0.5 AND params.lr = '0.01'"
@@ -98,14 +98,14 @@ function RunList({ query }: { query: URLSearchParams }) {
           {runs.length > 0 ? (
             <RunTable runs={runs} />
           ) : ['filter', 'running', 'page'].some((name) => query.get(name)) ? (
-            <Hint title="No run matches" />
+            <Hint title="No matching runs" />
           ) : (
             <Hint
-              title="This experiment has no run yet"
+              title="This experiment has no runs yet"
               command={`export MLFLOW_TRACKING_URI=${location.origin}`}
             >
-              With the line below, MLflow's client logs to this coordinator. For tokens and certificates, see{' '}
-              <code>cohort docs mlflow</code>.
+              Set this variable to make the MLflow client log to this coordinator. For tokens and
+              certificates, see <code>cohort docs mlflow</code>.
             </Hint>
           )}
           <p class="actions">

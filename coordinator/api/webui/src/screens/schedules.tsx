@@ -21,14 +21,14 @@ export function Schedules({ route }: { route: Route }) {
           const shown = all.filter((s) => !only || s.name === only).sort((a, b) => order(a) - order(b))
           if (all.length === 0) {
             return (
-              <Hint title="Nothing runs by itself yet" command="cohort job run retrain.yaml">
-                A job file with a line such as <code>{'schedule: {cron: "0 3 * * 1"}'}</code> runs at these
-                times.
+              <Hint title="No schedules yet" command="cohort job run retrain.yaml">
+                A job file with a line such as <code>{'schedule: {cron: "0 3 * * 1"}'}</code> runs on that
+                schedule.
               </Hint>
             )
           }
           if (shown.length === 0)
-            return <Hint title={`No schedule is called ${only}`} command="cohort schedule list" />
+            return <Hint title={`Schedule ${only} not found`} command="cohort schedule list" />
           return shown.map((s) => <One key={s.name} schedule={s} />)
         }}
       </Loaded>
@@ -65,22 +65,23 @@ function Upcoming({ schedule: s }: { schedule: Schedule }) {
   const now = useNow()
   const zone = s.when.zone || 'UTC'
   const times = s.upcoming_ms ?? []
-  if (s.paused) return <p class="note">Paused: nothing fires until somebody resumes it.</p>
-  if (times.length === 0) return <p class="dim">It fires at no time to come.</p>
+  if (s.paused)
+    return <p class="note">This schedule is paused. No scheduled runs start until it is resumed.</p>
+  if (times.length === 0) return <p class="dim">This schedule has no upcoming runs.</p>
   const away = times.some((ms) => calendarTime(ms) !== calendarTime(ms, zone))
   return (
     <div>
       <p>
         Next run <strong>{fromNow(s.next_ms, now)}</strong>{' '}
         <span class="dim">
-          <code>{s.when.cron}</code>, time of {zone}
+          <code>{s.when.cron}</code>, time zone {zone}
         </span>
       </p>
       <ol class="times" aria-label={`Next runs of ${s.name}`}>
         {times.map((ms) => (
           <li key={ms}>
             {calendarTime(ms, zone)}
-            {away && <small>{calendarTime(ms).split(', ')[1]} here</small>}
+            {away && <small>{calendarTime(ms).split(', ')[1]} local time</small>}
           </li>
         ))}
       </ol>
@@ -111,13 +112,13 @@ function Actions({ schedule: s }: { schedule: Schedule }) {
         label="Run now"
         of={s.name}
         title={`Run ${s.name} now?`}
-        text="Its times stay as they are. If a run goes on, this one waits for it."
+        text="The schedule does not change. If a run is in progress, the new run waits for it to finish."
         run={() => write(path('schedules', s.name, 'trigger'))}
       />
       <Ask
         label={s.paused ? 'Resume' : 'Pause'}
         of={s.name}
-        title={s.paused ? `Let ${s.name} run by itself again?` : `Stop ${s.name} from running by itself?`}
+        title={s.paused ? `Resume the schedule ${s.name}?` : `Pause the schedule ${s.name}?`}
         run={() => write(path('schedules', s.name, s.paused ? 'resume' : 'pause'))}
       />
       <StartBackfill schedule={s} />

@@ -28,8 +28,9 @@ export function Serving() {
           return (
             <>
               {now.length === 0 && (
-                <Hint title="No model answers requests yet" command="cohort deploy start MODEL">
-                  It starts replicas of the model's newest version, and sends them students' questions.
+                <Hint title="No model is serving yet" command="cohort deploy start MODEL">
+                  This command starts replicas of the model's newest version and routes prediction requests to
+                  them.
                 </Hint>
               )}
               {now.map((d) => (
@@ -110,7 +111,11 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
           { head: 'Replicas', num: true, cell: (v) => `${v.ready} of ${v.wanted}` },
           { head: 'Requests/s', num: true, cell: (v) => rate(v.live, now) },
           { head: 'Errors', num: true, cell: (v) => errors(v.live) },
-          { head: 'p99', num: true, cell: (v) => (v.live?.p99_ms ? `${v.live.p99_ms.toFixed(1)} ms` : '–') },
+          {
+            head: 'p99 latency',
+            num: true,
+            cell: (v) => (v.live?.p99_ms ? `${v.live.p99_ms.toFixed(1)} ms` : '–'),
+          },
           ...(versions.some((v) => v.live?.auc !== undefined)
             ? [{ head: 'Live AUC', num: true, cell: (v: DeployedVersion) => decimal(v.live?.auc, 3) }]
             : []),
@@ -119,8 +124,8 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
         ]}
       />
       {versions.every((v) => !v.live) && (
-        <Hint title="Nobody has asked lately" command={attemptCommand('ada')}>
-          Requests, errors and latency are of the last ten seconds. An answer of a student is sent like this:
+        <Hint title="No recent requests" command={attemptCommand('ada')}>
+          Requests, errors and latency cover the last 10 seconds. To send a student's answer, run:
         </Hint>
       )}
     </section>
@@ -137,19 +142,21 @@ export function Answering({
 }) {
   const routes = (d.routes ?? []).filter((r) => r.percent > 0).sort((a, b) => b.percent - a.percent)
   const [first, ...others] = routes
-  if (!first) return <>Nobody is answered yet: the first replicas are starting.</>
-  const share = first.percent === 100 ? 'all students' : `${first.percent} % of the students`
+  if (!first) return <>Not serving yet: the first replicas are starting.</>
+  const share = first.percent === 100 ? 'all students' : `${first.percent} % of students`
   return (
     <>
       <strong>
-        Version {first.version} answers {share}
+        Version {first.version} serves {share}
       </strong>
       {production === first.version && ' and is in production'}
-      {others.map((r) => `; version ${r.version} answers ${r.percent} %`)}.{' '}
+      {others.map((r) => `; version ${r.version} serves ${r.percent} %`)}.{' '}
       {production !== undefined && production !== first.version && (
-        <strong>{production ? `In production is version ${production}.` : 'None is in production.'}</strong>
+        <strong>
+          {production ? `Version ${production} is in production.` : 'No version is in production.'}
+        </strong>
       )}
-      {d.default && ' Requests that name no model come here.'}
+      {d.default && ' This is the default model.'}
     </>
   )
 }

@@ -7,7 +7,7 @@ const few = 12 // so many skills are seen at a glance
 
 const orders = {
   answers: 'Most answers',
-  gain: 'Worst in comparison',
+  gain: 'Worst relative to baseline',
   auc: 'Lowest AUC',
   name: 'Name',
 } as const
@@ -76,7 +76,7 @@ export function SkillTable({ skills, leftOut, names }: Props) {
         columns={[
           { head: 'Skill', main: true, cell: (s) => s.skill },
           { head: 'Predicted answers', num: true, wide: true, cell: (s) => count(s.answers) },
-          { head: 'Right', num: true, wide: true, cell: (s) => percent(s.right) },
+          { head: 'Correct', num: true, wide: true, cell: (s) => percent(s.right) },
           { head: names[0], num: true, cell: (s) => decimal(s.auc?.candidate, 3) },
           { head: names[1], num: true, wide: true, cell: (s) => decimal(s.auc?.baseline, 3) },
           { head: 'Difference', num: true, cell: (s) => signed(gainOf(s)) },
@@ -85,8 +85,8 @@ export function SkillTable({ skills, leftOut, names }: Props) {
       <p class="dim" role="status">
         {plural(found.length, 'skill')}
         {text && ` of ${count(skills.length)}`}.
-        {leftOut > 0 && ` ${plural(leftOut, 'more skill')} with fewer answers left out.`} A skill has an AUC
-        once ten answers to it are right and ten are wrong.
+        {leftOut > 0 && ` ${plural(leftOut, 'more skill')} with fewer answers not shown.`} AUC requires at
+        least 10 correct and 10 incorrect answers.
       </p>
       {found.length > few && (
         <p>

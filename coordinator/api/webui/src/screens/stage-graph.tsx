@@ -55,7 +55,7 @@ function curve(a: Box, b: Box): string {
 }
 
 function standing(s: Stage, now: number): string {
-  if (s.reused) return 'reused: nothing has changed'
+  if (s.reused) return 'reused: inputs unchanged'
   const parts = Object.values(s.parts ?? {}).reduce((sum, n) => sum + n, 0)
   const ended = parts > 0 ? `, ${s.parts?.done ?? 0} of ${parts}` : ''
   if (!s.started_ms) return s.status

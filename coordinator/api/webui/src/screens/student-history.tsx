@@ -34,7 +34,7 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
   return (
     <section>
       <div class="title">
-        <h2>Over time</h2>
+        <h2>Answer history</h2>
         <label class="actions inline">
           Skill
           <select value={chosen} onChange={(e) => setChosen(e.currentTarget.value)}>
@@ -48,7 +48,7 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
         </label>
       </div>
       <p class="dim">
-        {s.older ? 'The last' : 'The whole history:'} {plural(answers.length, 'answer')}
+        {s.older ? 'Most recent' : 'Full history:'} {plural(answers.length, 'answer')}
         {days.size > 0 && `, ${[...days].join(' to ')}`}
       </p>
       {s.model && old.length > 1 && (
@@ -78,7 +78,9 @@ function Answers({ answers, mastery }: { answers: Answer[]; mastery: boolean }) 
       columns={[
         {
           head: 'Answer',
-          cell: (h) => <State of={h.correct ? 'done' : 'failed'} text={h.correct ? 'right' : 'wrong'} />,
+          cell: (h) => (
+            <State of={h.correct ? 'done' : 'failed'} text={h.correct ? 'correct' : 'incorrect'} />
+          ),
         },
         {
           head: 'Skill',
@@ -92,7 +94,7 @@ function Answers({ answers, mastery }: { answers: Answer[]; mastery: boolean }) 
         },
         { head: 'Chance before', num: true, cell: (h) => percent(h.p) },
         ...(mastery ? [{ head: 'Mastery after', num: true, cell: (h: Answer) => percent(h.mastery) }] : []),
-        { head: 'When', num: true, wide: true, cell: (h) => moment((h.time_us ?? 0) / 1_000) },
+        { head: 'Time', num: true, wide: true, cell: (h) => moment((h.time_us ?? 0) / 1_000) },
       ]}
     />
   )

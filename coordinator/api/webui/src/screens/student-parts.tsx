@@ -10,12 +10,12 @@ import type { Deployment, Student } from '../lib/types'
 import { Bar } from '../ui/bar'
 
 export const masteryMeans =
-  'How well a skill was learned. Only answers on that skill move it: right ones up, wrong ones down.'
+  'How well the student has learned a skill. Only answers on that skill change it: correct answers raise it, and incorrect answers lower it.'
 export const chanceMeans =
-  'How likely the next answer is right. It also follows other skills, and may fade without practice.'
-export const guessMeans = 'The training data has too few answers after so long a break.'
+  'The probability that the next answer is correct. It also depends on other skills, and can fall without practice.'
+export const guessMeans = 'The training data has too few answers after such a long break.'
 export const noAnswersMeans =
-  'A student may be new, or have answers only in another course. Otherwise check the spelling, including capitals.'
+  'The student may be new, or may have answers only in another course. Otherwise, check the spelling: IDs are case-sensitive.'
 
 // ModelChoice lets a person choose a model, where several answer or the address names one.
 export function ModelChoice({ model }: { model: string }) {
@@ -49,14 +49,14 @@ export function futureDay(date: string): string {
 export function DateChoice({ date }: { date: string }) {
   return (
     <label>
-      Plan for a test on
+      Forecast date
       <input
         type="date"
         min={today()}
         defaultValue={date}
         onChange={(e) => setQuery('at', e.currentTarget.value)}
       />
-      {date && !futureDay(date) && date !== today() && 'Choose a day from today on.'}
+      {date && !futureDay(date) && date !== today() && 'Choose today or a later date.'}
     </label>
   )
 }
@@ -92,7 +92,7 @@ export function Chance({ of, guess }: { of: number | undefined; guess: boolean }
       <Share of={of} />
       {guess && of !== undefined && (
         <span class="guess" title={guessMeans}>
-          only a guess
+          uncertain
         </span>
       )}
     </>

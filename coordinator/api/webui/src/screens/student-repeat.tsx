@@ -24,7 +24,7 @@ export function toRepeat(
 
 // adviceOf names the skill to practise next. The API gives the skill whose chance is nearest to 75 %, however far that is.
 export function adviceOf({ skill, p }: NonNullable<Student['next']>): string {
-  const kind = p < 0.65 ? 'easiest now' : p > 0.85 ? 'hardest now' : 'neither too easy nor too hard now'
+  const kind = p < 0.65 ? 'easiest skill now' : p > 0.85 ? 'hardest skill now' : 'suitable difficulty now'
   return `${kind}: ${skill} (${percent(p)})`
 }
 
@@ -79,24 +79,26 @@ function Plan({ skills, now, then, day }: { skills: Skill[]; now: Student; then:
     <>
       <h2>
         {rows.length > 0
-          ? `Repeat ${when}${rows.length > first.length ? ', above all' : ''}: `
-          : `Nothing to repeat ${when}`}
+          ? `${rows.length > first.length ? 'Top skills' : 'Skills'} to review ${when}: `
+          : `Nothing to review ${when}`}
         <strong>{first.join(', ')}</strong>
       </h2>
       <p>
-        In {low} of {plural(skills.length, 'skill')} practised, the chance of a right answer{' '}
+        In {low} of {plural(skills.length, 'practised skill')}, the chance of a correct answer{' '}
         {day ? 'will be' : 'is'} below {percent(strongFrom)}
-        {day && ' on that day, if nothing is practised until then'}.
-        {low > rows.length && ` Mastered, and therefore left out: ${plural(low - rows.length, 'skill')}.`}
+        {day && ' on that day, assuming no practice before then'}.
+        {low > rows.length && ` The list omits ${plural(low - rows.length, 'mastered skill')}.`}
         {now.answers < enoughAnswers &&
-          ` With only ${plural(now.answers, 'answer')}, this is a first impression.`}
-        {then.beyond_data && ` This is only a guess. ${guessMeans}`}
-        {day && skills.every((k) => k.p === then.p?.[k.name]) && ' This model says the same of every date.'}
+          ` With only ${plural(now.answers, 'answer')}, this estimate is preliminary.`}
+        {then.beyond_data && ` This estimate is uncertain. ${guessMeans}`}
+        {day &&
+          skills.every((k) => k.p === then.p?.[k.name]) &&
+          ' The predictions of this model do not depend on the date.'}
       </p>
-      <FirstRows rows={rows} first={day ? 5 : 0} noun="to repeat">
+      <FirstRows rows={rows} first={day ? 5 : 0} noun="to review">
         {(shown) =>
           shown.length > 0 && (
-            <Table caption="Skills to repeat" id={(r) => r.name} rows={shown} columns={columns} />
+            <Table caption="Skills to review" id={(r) => r.name} rows={shown} columns={columns} />
           )
         }
       </FirstRows>

@@ -27,11 +27,11 @@ const ada: Student = {
 }
 
 test('a teacher reads what mastered means, and of which skills it is said', () => {
-  expect(promiseOf(0.85)).toContain(' 85 of 100 next answers')
-  expect(promiseOf(0.575)).toContain(' 57.5 of 100 next answers')
+  expect(promiseOf(0.85)).toContain(' 85 % ')
+  expect(promiseOf(0.575)).toContain(' 57.5 % ')
   expect(skillsOf(ada).map((s) => [s.name, s.mastered, evidenceOf(s)])).toEqual([
-    ['add', 'not yet', '1 of 2 right · mastery last fell by 12 points'],
-    ['carry', 'yes', '2 of 2 right'],
+    ['add', 'not yet', '1 of 2 correct · mastery last fell by 12 points'],
+    ['carry', 'yes', '2 of 2 correct'],
   ])
 })
 
@@ -61,15 +61,15 @@ test('after a holiday a mastered skill is marked as lapsed, and shows the length
     mastery: { add: { p: 0.9, mastered: 'not yet', lapsed: true } },
   })
   expect(skills.map((s) => [s.mastered, evidenceOf(s, 1e12 + 42 * 86_400_000)])).toEqual([
-    ['expired after a break', '1 of 1 right · last practised 6 weeks ago'],
+    ['expired after a break', '1 of 1 correct · last practised 6 weeks ago'],
   ])
   expect(verdictsMean(0.85, skills)).toContain('expires')
 })
 
 test('a skill far from the target chance is not called suitable', () => {
   expect([0.4, 0.75, 0.95].map((p) => adviceOf({ skill: 'add', p }))).toEqual([
-    'easiest now: add (40 %)',
-    'neither too easy nor too hard now: add (75 %)',
-    'hardest now: add (95 %)',
+    'easiest skill now: add (40 %)',
+    'suitable difficulty now: add (75 %)',
+    'hardest skill now: add (95 %)',
   ])
 })

@@ -47,7 +47,7 @@ export function evidenceOf(s: Skill, nowMs = Date.now()): string {
   const weeks = s.lastUs ? Math.round((nowMs - s.lastUs / 1_000) / weekMs) : 0
   const points = Math.round(100 * Math.abs(s.moved))
   const last = `mastery last ${s.moved > 0 ? 'rose' : 'fell'} by ${plural(points, 'point')}`
-  const right = `${count(s.right)} of ${count(s.answers)} right`
+  const right = `${count(s.right)} of ${count(s.answers)} correct`
   return [s.answers > 0 && right, points > 0 && last, weeks >= 2 && `last practised ${weeks} weeks ago`]
     .filter(Boolean)
     .join(' · ')
@@ -55,7 +55,7 @@ export function evidenceOf(s: Skill, nowMs = Date.now()): string {
 
 // promiseOf says what it means that a skill is mastered.
 export function promiseOf(right: number): string {
-  return `Students with a yes get ${Number((100 * right).toPrecision(4))} of 100 next answers right, or more.`
+  return `Students marked “yes” answer at least ${Number((100 * right).toPrecision(4))} % of their next questions on the skill correctly.`
 }
 
 // verdictsMean explains the verdicts in the column "Mastered".
@@ -63,8 +63,9 @@ export function verdictsMean(right: number, skills: Skill[]): string {
   const has = (verdict: string) => skills.some((k) => k.mastered === verdict)
   return [
     promiseOf(right),
-    has(lapsed) && 'A yes expires after a break, and right answers can bring it back.',
-    has(noPromise) && '“No promise” is a limit of the model, and says nothing about the student.',
+    has(lapsed) && 'A “yes” expires after a break. Correct answers can restore it.',
+    has(noPromise) &&
+      '“No promise” means that the training data cannot support this target. It says nothing about the student.',
   ]
     .filter(Boolean)
     .join(' ')
@@ -91,7 +92,7 @@ export function Skills({ student: s, skills }: { student: Student; skills: Skill
   )
   return (
     <section>
-      <h2>Skills, the weakest first</h2>
+      <h2>Skills, weakest first</h2>
       <div class="terms">
         {columns.map((c) => (
           <p key={c.head}>
@@ -100,20 +101,20 @@ export function Skills({ student: s, skills }: { student: Student; skills: Skill
         ))}
         {undecidable && (
           <p>
-            <strong>Mastered is not shown</strong> The training data cannot support a promise of{' '}
-            {percent(s.mastered_right)} right answers. This says nothing about the student.
+            <strong>Mastered is not shown</strong> The training data cannot support a target of{' '}
+            {percent(s.mastered_right)} correct answers. This says nothing about the student.
           </p>
         )}
         {skills.some((k) => isGuess(s, k.name)) && (
           <p>
-            <strong>Only a guess</strong> {guessMeans}
+            <strong>Uncertain</strong> {guessMeans}
           </p>
         )}
       </div>
       <FirstRows rows={skills} first={8} noun="skills">
         {(shown) => (
           <Table
-            caption="Skills, the weakest first"
+            caption="Skills, weakest first"
             id={(k) => k.name}
             rows={shown}
             cards={columns.length > 2}

@@ -29,7 +29,7 @@ export function StudentScreen({ route }: { route: Route }) {
         <form class={id ? 'actions filter' : 'filter alone'} onSubmit={submit}>
           <ModelChoice model={model} />
           <label>
-            Student's id
+            Student ID
             <input
               required
               value={typed}
@@ -43,8 +43,9 @@ export function StudentScreen({ route }: { route: Route }) {
       {id ? (
         <One key={`${looks} ${model}`} id={id} model={model} date={route.query.get('at') ?? ''} />
       ) : (
-        <Hint title="Type the id that your application sends" command={attemptCommand('ada', model)}>
-          Everybody whose answers were sent can be looked up. Each look is recorded in the audit trail.
+        <Hint title="Enter the student ID that your application sends" command={attemptCommand('ada', model)}>
+          You can look up any student whose answers were sent to the cluster. Each lookup is recorded in the
+          audit trail.
         </Hint>
       )}
     </>
@@ -90,7 +91,7 @@ function Known({ student: s, path, date }: { student: Student; path: string; dat
         </>
       ) : (
         <p class="note">
-          {plural(s.answers, 'answer')}, but no estimate: {s.why || 'no model answers now'}
+          {plural(s.answers, 'answer')}, but no estimate: {s.why || 'no model is serving'}
         </p>
       )}
       <History student={s} skills={skills} />

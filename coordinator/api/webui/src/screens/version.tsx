@@ -31,11 +31,11 @@ export function VersionScreen({ model, version }: { model: string; version: stri
           </div>
           {v.external ? (
             <p>
-              It is external: its files are at <code>{v.external.source}</code>.
+              This is an external version. Its files are at <code>{v.external.source}</code>.
               {v.external.run && (
                 <>
                   {' '}
-                  The run <a href={link(['runs', v.external.run])}>{v.external.run}</a> made them.
+                  The run <a href={link(['runs', v.external.run])}>{v.external.run}</a> created them.
                 </>
               )}
             </p>
@@ -58,7 +58,7 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
   const bySkill = useOnce<Job>(`${path('jobs', e.job)}?stages=1`).value?.result.test_by_skill
   const names: [string, string] = [
     `Version ${v.version}`,
-    e.baseline && e.overlap?.compared !== 0 ? `Version ${e.baseline}` : 'Mean of each skill',
+    e.baseline && e.overlap?.compared !== 0 ? `Version ${e.baseline}` : 'Per-skill mean',
   ]
   return (
     <>
@@ -73,7 +73,7 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
         </ul>
       </section>
       <section>
-        <h2>Test on held-out students</h2>
+        <h2>Test results on held-out students</h2>
         <OverlapNote of={e} />
         <MeasureTable
           caption="Models on the same students"
@@ -82,7 +82,7 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
             ...(e.overlap?.of ? [{ name: `${names[0]}, compared students`, of: e.overlap.of }] : []),
             { name: e.overlap?.of ? `${names[1]}, compared students` : names[1], of: e.against },
             ...(e.logistic ? [{ name: 'Logistic regression', of: e.logistic }] : []),
-            ...(bySkill ? [{ name: `${names[0]}, told the skill of a question alone`, of: bySkill }] : []),
+            ...(bySkill ? [{ name: `${names[0]}, given only the skill`, of: bySkill }] : []),
             ...(e.segments ?? []).flatMap((s) => [
               { name: `${names[0]}, ${s.name}`, of: s.candidate, note: s.note },
               ...(s.baseline ? [{ name: `${names[1]}, ${s.name}`, of: s.baseline }] : []),
@@ -106,13 +106,7 @@ function Curves({ version: v, names }: { version: VersionView; names: [string, s
             {roc && <ROC {...roc} names={names} evaluation={evaluation} />}
             <Calibration {...c} names={names} />
           </div>
-          {groups && (
-            <AnswerGroupTables
-              groups={groups}
-              title={`Where ${names[0].toLowerCase()} is good`}
-              of="Test answers"
-            />
-          )}
+          {groups && <AnswerGroupTables groups={groups} title="Performance by group" of="Test answers" />}
           {skills && <SkillTable skills={skills} leftOut={leftOut ?? 0} names={names} />}
         </>
       )}

@@ -96,7 +96,7 @@ export function Ask({ label, confirm, of, title, text, fields = [], bad, plan, r
                 Cancel
               </button>
               <button type="submit" class={bad ? 'bad main' : 'main'} disabled={busy}>
-                {busy ? 'Working…' : plan && !planned ? 'Show what it does' : (confirm ?? label)}
+                {busy ? 'Working…' : plan && !planned ? 'Preview' : (confirm ?? label)}
               </button>
             </div>
           </form>

@@ -57,10 +57,10 @@ export function Loaded<T>({ live, children }: { live: Live<T>; children: (value:
     <>
       {live.lost && (
         <p class="lost" role="status">
-          No answer from the cluster now. This page goes on by itself as soon as there is one.
+          The cluster is not responding. This page will reconnect automatically.
         </p>
       )}
-      {live.value === undefined ? !live.lost && <p class="dim">Reading…</p> : children(live.value)}
+      {live.value === undefined ? !live.lost && <p class="dim">Loading…</p> : children(live.value)}
     </>
   )
 }
