@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -12,34 +11,96 @@ import (
 	"cohort/cli/docs"
 )
 
+// searchTopic is the argument of "cohort docs" that any number of search words may follow.
+const searchTopic = "search"
+
 func (p *program) docsCommand() *cli.Command {
-	c := p.command("docs", "[TOPIC]", "read the manual", nil, func(c *cli.Context) error {
-		pages := docs.Pages()
-		topic := c.Args().First()
-		if topic == "" {
-			for k := range pages {
-				pages[k].Text = ""
-			}
-			return printList(p, pages, func(d docs.Page) string { return d.Name }, "TOPIC | TITLE", func(d docs.Page) []string {
-				return []string{d.Name, d.Title}
-			})
+	c := p.command("docs", "[TOPIC]", "read or search the manual", nil, func(c *cli.Context) error {
+		switch topic := c.Args().First(); topic {
+		case searchTopic:
+			return p.searchManual(strings.Join(c.Args().Tail(), " "))
+		case "":
+			return p.listTopics()
+		default:
+			return p.printTopic(topic)
 		}
-		k := slices.IndexFunc(pages, func(d docs.Page) bool { return d.Name == topic })
-		if k < 0 {
-			return &exitError{code: exitNotFound, text: "no page " + topic + "; \"cohort docs\" lists them"}
-		}
-		if p.format == "json" {
-			return p.printJSON(pages[k])
-		}
-		text := pages[k].Text
-		if onTerminal(p.out.w) {
-			text = formatPage(text, p.color)
-		}
-		p.printf("%s", text)
-		return nil
 	})
-	c.Description = "Prints a page as Markdown, or fit for a terminal. Without a topic it lists the pages."
+	c.Description = `Without a topic, lists the pages of the manual. TOPIC prints a page, and TOPIC#SECTION prints one section.
+The output is formatted on a terminal and is Markdown otherwise.
+
+"cohort docs search WORD..." lists the sections that best match the words.`
 	return c
+}
+
+// listTopics prints the table of contents. Only a terminal gets the names of the manual's parts, so that scripts read a plain table.
+func (p *program) listTopics() error {
+	var rows []docs.Page
+	grouped, part := onTerminal(p.out.w) && p.format != "json" && !p.quiet, ""
+	for _, page := range docs.Pages() {
+		if grouped && page.Part != part {
+			rows, part = append(rows, docs.Page{}, docs.Page{Name: page.Part + ":"}), page.Part
+		}
+		page.Text = ""
+		rows = append(rows, page)
+	}
+	return printList(p, rows, func(d docs.Page) string { return d.Name }, "TOPIC | TITLE", func(d docs.Page) []string {
+		return []string{d.Name, d.Title}
+	})
+}
+
+// printTopic prints a page, or one section if the topic has the form PAGE#SECTION.
+func (p *program) printTopic(topic string) error {
+	name, anchor, _ := strings.Cut(topic, "#")
+	page, ok := docs.Find(name)
+	if !ok {
+		return &exitError{code: exitNotFound, text: fmt.Sprintf(
+			"the manual has no page %q; list the pages with \"cohort docs\", or run \"cohort docs search %s\"", name, name)}
+	}
+	if anchor != "" {
+		section, ok := page.Section(anchor)
+		if !ok {
+			return &exitError{code: exitNotFound, text: fmt.Sprintf(
+				"page %s has no section %q; print the whole page with \"cohort docs %s\"", page.Name, anchor, page.Name)}
+		}
+		page.Text = section.Text
+	}
+	if p.format == "json" {
+		return p.printJSON(page)
+	}
+	if onTerminal(p.out.w) {
+		page.Text = formatPage(page.Text, p.color)
+	}
+	p.printf("%s", page.Text)
+	return nil
+}
+
+// maxMatches is the number of sections that a search lists.
+const maxMatches = 8
+
+func (p *program) searchManual(query string) error {
+	if strings.TrimSpace(query) == "" {
+		return usagef("search needs at least one word, as in \"cohort docs search early stopping\"")
+	}
+	matches := docs.Search(docs.Pages(), query)
+	if len(matches) == 0 {
+		return &exitError{code: exitNotFound, text: fmt.Sprintf(
+			"nothing in the manual matches %q; try fewer or different words, or list the pages with \"cohort docs\"", query)}
+	}
+	matches = matches[:min(len(matches), maxMatches)]
+	if p.format == "json" || p.quiet {
+		return printList(p, matches, func(m docs.Match) string { return m.Topic }, "", nil)
+	}
+	const indent = "    "
+	for _, m := range matches {
+		heading := m.Title
+		if m.Heading != m.Title {
+			heading += " > " + m.Heading
+		}
+		excerpt := wrapText(m.Excerpt, terminalWidth(p.out.w)-len(indent))
+		p.printf("%s  (%s)\n%s%s\n\n", m.Topic, heading, indent, strings.ReplaceAll(excerpt, "\n", "\n"+indent))
+	}
+	p.talk("To read a result, run: cohort docs '%s'", matches[0].Topic)
+	return nil
 }
 
 var (
@@ -53,7 +114,7 @@ func formatPage(text string, color bool) string {
 	var b strings.Builder
 	var table [][]string
 	code := false
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(docs.StripComment(text)) {
 		heading, fence := strings.HasPrefix(line, "#") && !code, strings.HasPrefix(line, "```")
 		if !code && !fence && !heading {
 			line = pageCode.ReplaceAllString(pageLink.ReplaceAllString(line, "$1"), "$1")

@@ -270,7 +270,8 @@ func (c *call) checkArgs() error {
 			return usagef("%s needs %s; see \"%s --help\"", c.name(), w, c.name())
 		}
 	}
-	if len(c.args) > len(want) && !strings.HasSuffix(c.leaf().ArgsUsage, "...") {
+	search := c.name() == "cohort docs" && len(c.args) > 0 && c.args[0] == searchTopic
+	if len(c.args) > len(want) && !strings.HasSuffix(c.leaf().ArgsUsage, "...") && !search {
 		return usagef("%s: unexpected argument %q; usage: %s %s", c.name(), c.args[len(want)], c.name(), c.leaf().ArgsUsage)
 	}
 	return nil

@@ -1,8 +1,9 @@
-// Package docs embeds the user manual in the binary.
+// Package docs embeds the user manual in the binary, and searches it.
 package docs
 
 import (
 	"embed"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -12,12 +13,32 @@ var files embed.FS
 
 // A Page is one topic of the manual, in Markdown.
 type Page struct {
-	Name  string `json:"name"` // of the topic, and of its file without ending
+	Name  string `json:"name"` // the topic, which is the file name without its extension
 	Title string `json:"title"`
+	Part  string `json:"part,omitempty"` // Tutorials, How-to guides, Reference or Concepts
 	Text  string `json:"text,omitempty"`
 }
 
-// Pages returns a page for each Markdown file, in the order in which a newcomer reads them.
+// contents returns the table of contents: the parts of the manual and their topics, in reading order.
+func contents() (parts []string, topics [][]string) {
+	return []string{"Tutorials", "How-to guides", "Reference", "Concepts"}, [][]string{
+		{"quickstart", "own-data", "cluster"},
+		{
+			"data", "datasets", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment", "serving",
+			"students", "web-ui", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication", "operations",
+			"backup", "upgrades", "monitoring", "erasure", "troubleshooting",
+		},
+		{"jobs", "configuration", "commands", "cli", "rest-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
+		{"rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},
+	}
+}
+
+// Aliases maps the former names of topics to their current names.
+func Aliases() map[string]string {
+	return map[string]string{"start": "quickstart", "page": "web-ui", "models": "deployment", "forgetting": "erasure", "how": "architecture"}
+}
+
+// Pages returns all pages in reading order. Pages that the table of contents lacks come last.
 func Pages() []Page {
 	entries, err := files.ReadDir(".")
 	if err != nil {
@@ -29,21 +50,46 @@ func Pages() []Page {
 		if err != nil {
 			panic(err) // the file is embedded
 		}
-		title, _, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
-		pages[k] = Page{Name: strings.TrimSuffix(entry.Name(), ".md"), Title: title, Text: string(text)}
+		name := strings.TrimSuffix(entry.Name(), ".md")
+		title, _, _ := strings.Cut(strings.TrimPrefix(StripComment(string(text)), "# "), "\n")
+		part, _ := position(name)
+		pages[k] = Page{Name: name, Title: title, Part: part, Text: string(text)}
 	}
-	slices.SortStableFunc(pages, func(a, b Page) int { return position(a.Name) - position(b.Name) })
+	slices.SortStableFunc(pages, func(a, b Page) int {
+		_, i := position(a.Name)
+		_, j := position(b.Name)
+		return i - j
+	})
 	return pages
 }
 
-// position returns a page's place in the reading order. Pages that are not named here come last.
-func position(name string) int {
-	order := []string{
-		"start", "web-ui", "jobs", "data", "datasets", "deployment", "rekt", "serving", "students", "python", "onnx", "mlflow", "schedules", "gitops",
-		"cluster", "alerts", "gpu", "security", "erasure", "benchmarks", "commands", "how",
+// position returns the part of the manual that has a topic, and the topic's index in the reading order.
+func position(name string) (part string, index int) {
+	if current, ok := Aliases()[name]; ok {
+		name = current
 	}
-	if k := slices.Index(order, name); k >= 0 {
-		return k
+	parts, topics := contents()
+	for k, names := range topics {
+		if at := slices.Index(names, name); at >= 0 {
+			return parts[k], index + at
+		}
+		index += len(names)
 	}
-	return len(order)
+	return "", index
 }
+
+// Find returns the page of a topic. It also accepts a former name of the topic, or the page's file name.
+func Find(topic string) (Page, bool) {
+	pages, topic := Pages(), strings.TrimSuffix(strings.ToLower(topic), ".md")
+	for _, name := range []string{Aliases()[topic], topic} {
+		if k := slices.IndexFunc(pages, func(p Page) bool { return p.Name == name }); k >= 0 {
+			return pages[k], true
+		}
+	}
+	return Page{}, false
+}
+
+var leadingComment = regexp.MustCompile(`(?s)\A<!--.*?-->\s*`)
+
+// StripComment removes the HTML comment with which a generated page starts.
+func StripComment(text string) string { return leadingComment.ReplaceAllString(text, "") }

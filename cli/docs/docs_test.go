@@ -17,7 +17,15 @@ func TestPages_HasEveryFile(t *testing.T) {
 	for _, page := range docs.Pages() {
 		got = append(got, page.Name+".md")
 	}
-	if got[0] != "start.md" || !slices.Equal(slices.Sorted(slices.Values(got)), want) {
-		t.Errorf("got %v, want %v with start.md first", got, want)
+	if !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestFind_AcceptsFormerNames(t *testing.T) {
+	for former := range docs.Aliases() {
+		if _, ok := docs.Find(former); !ok {
+			t.Errorf("topic %s was not found", former)
+		}
 	}
 }

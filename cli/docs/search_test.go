@@ -1,0 +1,55 @@
+package docs_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/cli/docs"
+)
+
+func samplePages() []docs.Page {
+	return []docs.Page{
+		{Name: "keys", Title: "Keys", Text: "<!-- generated -->\n# Keys\n\n| key | meaning |\n|---|---|\n| `lr` | Learning rate. |\n" +
+			"| `patience` | Stops [early](guide.md). |\n\n## Policies\nA retry encrypts the configuration.\n"},
+		{Name: "guide", Title: "Guide", Text: "# Guide\n\n## Early stopping\nSet it.\n\n```\n# no heading\n```\n\n### `min_delta` (AUC)\nA gain.\n\n" +
+			"## Early stopping\nAgain.\n"},
+	}
+}
+
+func TestSearch_RanksAndStems(t *testing.T) {
+	for query, want := range map[string][]string{
+		"How do I STOP early?":   {"guide#early-stopping-1", "guide#early-stopping", "keys"},
+		"policy":                 {"keys#policies"},
+		"retries":                {"keys#policies"},
+		"encryption configuring": {"keys#policies"},
+		"min_delta":              {"guide#min_delta-auc"},
+		"generated":              nil,
+		"rate zebra quagga":      nil,
+		"the ?":                  nil,
+	} {
+		var got []string
+		for _, m := range docs.Search(samplePages(), query) {
+			got = append(got, m.Topic)
+		}
+		if d := cmp.Diff(want, got); d != "" {
+			t.Errorf("%s (-want +got):\n%s", query, d)
+		}
+	}
+}
+
+func TestSearch_ExcerptIsTheMatchingRow(t *testing.T) {
+	if got, want := docs.Search(samplePages(), "patience")[0].Excerpt, "patience | Stops early."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestSection_IncludesSubsections(t *testing.T) {
+	got, _ := samplePages()[1].Section("Early stopping")
+	if want := "## Early stopping\nSet it.\n\n```\n# no heading\n```\n\n### `min_delta` (AUC)\nA gain.\n"; got.Text != want {
+		t.Errorf("got %q, want %q", got.Text, want)
+	}
+	if _, ok := samplePages()[1].Section("no-heading"); ok {
+		t.Error("a comment in a code block was taken for a heading")
+	}
+}
