@@ -117,7 +117,7 @@ func formatPage(text string, color bool) string {
 	for line := range strings.Lines(docs.StripComment(text)) {
 		heading, fence := strings.HasPrefix(line, "#") && !code, strings.HasPrefix(line, "```")
 		if !code && !fence && !heading {
-			line = pageCode.ReplaceAllString(pageLink.ReplaceAllString(line, "$1"), "$1")
+			line = strings.ReplaceAll(pageCode.ReplaceAllString(pageLink.ReplaceAllString(line, "$1"), "$1"), `\<`, "<")
 		}
 		if strings.HasPrefix(line, "|") && !code {
 			if !strings.HasPrefix(line, "|---") {
@@ -148,7 +148,7 @@ func formatPage(text string, color bool) string {
 func writeColumns(b *strings.Builder, rows [][]string) {
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
-		_, _ = fmt.Fprintln(w, strings.Join(row, "\t")) // a builder takes everything
+		_, _ = fmt.Fprintln(w, strings.ReplaceAll(strings.Join(row, "\t"), `\|`, "|")) // a builder takes everything
 	}
 	_ = w.Flush()
 }

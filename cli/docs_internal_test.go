@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
-	"go.yaml.in/yaml/v3"
 
 	"cohort/cli/docs"
 	"cohort/cli/node"
@@ -106,21 +104,6 @@ func TestTheManualsFilesAreRead(t *testing.T) {
 	}
 }
 
-// The manual says of each condition of an alert what it means, what to look at and what to do.
-func TestTheManualExplainsEachAlert(t *testing.T) {
-	t.Parallel()
-	for _, when := range jobfile.AlertConditions() {
-		explained := false
-		for line := range strings.Lines(page(t, "alerts")) {
-			cells := strings.Split(strings.Trim(strings.TrimSpace(line), "| "), " | ")
-			explained = explained || len(cells) == 4 && strings.Contains(cells[0], "`"+when+"`") && !slices.Contains(cells, "")
-		}
-		if !explained {
-			t.Errorf("alerts.md does not say of %s what it means, what to look at and what to do", when)
-		}
-	}
-}
-
 func TestTheManualListsAllCommands(t *testing.T) {
 	t.Parallel()
 	text := page(t, "commands")
@@ -137,73 +120,6 @@ func TestTheManualListsAllCommands(t *testing.T) {
 		if !strings.Contains(text, fmt.Sprintf("\n| %d | ", code)) {
 			t.Errorf("the page of commands lacks exit code %d", code)
 		}
-	}
-}
-
-// collectKeys lists the paths of a job file's keys with their defaults.
-func collectKeys(prefix string, v reflect.Value, into map[string]string) {
-	for k := range v.NumField() {
-		name, _, _ := strings.Cut(v.Type().Field(k).Tag.Get("yaml"), ",")
-		path, f := prefix+name, v.Field(k)
-		_, plain := reflect.TypeAssert[yaml.Marshaler](f)
-		switch {
-		case name == "-": // not a key
-		case slices.Contains([]string{"data.events_name", "data.lookup.file_name", "split.file_name"}, path): // the client writes them
-		case f.Kind() == reflect.Struct && !plain:
-			collectKeys(path+".", f, into)
-		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
-			collectKeys(path+"[].", reflect.New(f.Type().Elem()).Elem(), into)
-		default:
-			into[path] = defaultOf(f.Interface())
-		}
-	}
-}
-
-// defaultOf writes a default as the manual does; – is none.
-func defaultOf(v any) string {
-	text, err := yaml.Marshal(v)
-	if err != nil {
-		return err.Error()
-	}
-	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	for k := range lines {
-		lines[k] = strings.TrimPrefix(lines[k], "- ")
-	}
-	switch value := strings.Join(lines, ", "); {
-	case value == `""`, value == "[]", value == "{}", value == "null":
-		return "–"
-	case reflect.TypeOf(v).Kind() == reflect.Slice:
-		return "[" + value + "]"
-	default:
-		return value
-	}
-}
-
-// The reference has each key of a job file, with the default that the parser gives it.
-// COHORT_UPDATE=1 writes the defaults into the page.
-func TestTheReferenceOfJobFilesIsWhole(t *testing.T) {
-	t.Parallel()
-	spec := jobfile.DefaultSpec()
-	spec.Tune, spec.Gates, spec.Deploy = jobfile.DefaultTune(), jobfile.DefaultGates(), jobfile.DefaultDeploy()
-	want, got := map[string]string{}, map[string]string{}
-	collectKeys("", reflect.ValueOf(spec), want)
-	row := regexp.MustCompile("(?m)^\\| `([a-z0-9_.\\[\\]]+)` \\| ([^|]*) \\|")
-	text := page(t, "jobs")
-	for _, m := range row.FindAllStringSubmatch(text, -1) {
-		got[m[1]] = m[2]
-	}
-	d := cmp.Diff(want, got)
-	if d != "" && os.Getenv("COHORT_UPDATE") != "" {
-		text = row.ReplaceAllStringFunc(text, func(line string) string {
-			m := row.FindStringSubmatch(line)
-			return fmt.Sprintf("| `%s` | %s |", m[1], want[m[1]])
-		})
-		if err := os.WriteFile("docs/jobs.md", []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if d != "" {
-		t.Errorf("the parser's keys and defaults (-), and the page's (+):\n%s", d)
 	}
 }
 

@@ -11,10 +11,10 @@ func (n *Node) Metrics() prometheus.Collector {
 	}
 	return &collector{
 		node:  n,
-		tasks: desc("tasks", "Tasks that the worker holds."), cores: desc("offered_cores", "Cores that the worker offers."),
-		memory:   desc("offered_memory_bytes", "Memory that the worker offers."),
-		ready:    desc("registered", "1 once a coordinator has taken the worker."),
-		draining: desc("draining", "1 while the worker hands back what it runs."),
+		tasks: desc("tasks", "Number of tasks on this worker."), cores: desc("offered_cores", "Number of CPU cores that this worker offers."),
+		memory:   desc("offered_memory_bytes", "Memory that this worker offers."),
+		ready:    desc("registered", "1 once this worker has registered with a coordinator, otherwise 0."),
+		draining: desc("draining", "1 while this worker is draining, otherwise 0."),
 	}
 }
 

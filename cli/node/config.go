@@ -14,12 +14,19 @@ const (
 	LogJSON = "json"
 )
 
-// TLSSection is the tls section of a coordinator's or worker's configuration file.
+// TLSSection configures the encryption and authentication of connections. See `cohort docs tls`.
 type TLSSection struct {
-	Mode  string   `yaml:"mode"`  // on, off or both; see TLS.Mode for the default
-	Names []string `yaml:"names"` // additional host names and addresses at which clients reach the API
-	Cert  string   `yaml:"cert"`  // certificate file presented to clients that use one of its names
-	Key   string   `yaml:"key"`   // private key file of that certificate
+	// Mode is the TLS mode: `on`, `off` or `both`. With `both`, the node also accepts connections without TLS, which
+	// lets a running cluster migrate.
+	// By default, TLS is on if other machines can reach the node or if the node has a join token.
+	Mode string `yaml:"mode"`
+	// Names lists additional host names and IP addresses at which clients reach a coordinator's API.
+	Names []string `yaml:"names"`
+	// Cert is the path of your own server certificate (coordinators only). Clients that connect to one of its names
+	// receive it instead of the cluster's certificate.
+	Cert string `yaml:"cert"`
+	// Key is the path of the private key for `tls.cert`.
+	Key string `yaml:"key"`
 }
 
 func (s TLSSection) settings() TLS {

@@ -8,10 +8,13 @@ import (
 	"cohort/coordinator/ops/audit"
 )
 
-// AuditSection is the audit section of a coordinator's configuration file. It controls retention and archiving of the audit log.
+// AuditSection controls the retention and archiving of the audit log.
 type AuditSection struct {
-	Keep string `yaml:"keep"` // how long entries are kept; empty keeps them forever
-	To   string `yaml:"to"`   // directory, s3://, gs:// or azblob:// URL that completed files are copied to
+	// Keep is how long audit entries are kept, such as `8760h`. The minimum is `24h`. Default: forever.
+	Keep string `yaml:"keep"`
+	// To is a directory, or an `s3://`, `gs://` or `azblob://` URL. Completed audit files are copied there before they are
+	// deleted.
+	To string `yaml:"to"`
 }
 
 // minAuditKeep is the minimum retention of the audit log, because each file holds one day of entries.

@@ -8,12 +8,17 @@ import (
 	"cohort/coordinator/ops/backup"
 )
 
-// BackupSection is the backup section of a coordinator's configuration file. It makes the leader save snapshots of the cluster.
+// BackupSection makes the leader save snapshots of the whole cluster periodically. See `cohort docs backup`.
 type BackupSection struct {
-	To    string `yaml:"to"`    // destination: a directory, or an s3://, gs:// or azblob:// URL
-	Every string `yaml:"every"` // interval between snapshots, such as 24h
-	Keep  string `yaml:"keep"`  // how long snapshots are kept, such as 720h; empty keeps them forever
-	Key   string `yaml:"key"`   // reference to the secret that encrypts snapshots; the same on every coordinator
+	// To is the destination: a directory, or an `s3://`, `gs://` or `azblob://` URL.
+	To string `yaml:"to"`
+	// Every is the interval between snapshots, such as `24h`. The minimum is `1m`.
+	Every string `yaml:"every"`
+	// Keep is how long snapshots are kept, such as `720h`. The minimum is `24h`. Default: forever.
+	Keep string `yaml:"keep"`
+	// Key is a secret reference to the key that encrypts snapshots. It has the same format as `at_rest.key`, and must be
+	// the same on every coordinator.
+	Key string `yaml:"key"`
 }
 
 // minBackupInterval is the shortest time between two backups.

@@ -9,32 +9,50 @@ import (
 	"cohort/dataplane/atrest"
 )
 
-// CoordinatorFile is the configuration file of a coordinator.
+// CoordinatorFile is the configuration file of a coordinator. The manual's page "cohort docs configuration" is
+// generated from the comments of its fields and of its sections' types.
 type CoordinatorFile struct {
-	ID      string `yaml:"id"`
+	// ID is the unique name of the coordinator. It is required, unless `--node-id` sets it.
+	ID string `yaml:"id"`
+	// DataDir is the directory in which the coordinator stores its data. It is required.
 	DataDir string `yaml:"data_dir"`
-	HTTP    string `yaml:"http"`
-	Raft    string `yaml:"raft"`
-	Gossip  string `yaml:"gossip"`
-	Stream  string `yaml:"stream"`
-	Routes  string `yaml:"routes"`
-	// Join lists API addresses of the cluster to join. Without it, a coordinator with an empty data directory bootstraps a cluster.
+	// HTTP is the listen address and port of the REST API, the web UI, predictions and `/metrics`.
+	HTTP string `yaml:"http"`
+	// Raft is the listen address and port for Raft traffic between coordinators.
+	Raft string `yaml:"raft"`
+	// Gossip is the listen address and port of the gossip protocol, which detects failed nodes.
+	Gossip string `yaml:"gossip"`
+	// Stream is the listen address and port of the embedded stream server, from which workers read dataset shards.
+	Stream string `yaml:"stream"`
+	// Routes is the listen address and port for traffic between the coordinators' stream servers. Default: a free port on
+	// the host of `stream`.
+	Routes string `yaml:"routes"`
+	// Join lists the `http` addresses of other coordinators of the cluster to join. Without it, a coordinator with an
+	// empty data directory bootstraps a new cluster.
 	Join []string `yaml:"join"`
-	// Advertise is the host at which other nodes reach this coordinator when http and raft listen on 0.0.0.0.
-	Advertise string     `yaml:"advertise"`
-	Insecure  bool       `yaml:"insecure"`
-	TLS       TLSSection `yaml:"tls"`
-	// JoinToken is a secret reference (see secret.Forms). It is needed until the coordinator has a certificate.
+	// Advertise is the host at which other nodes reach this coordinator when it listens on 0.0.0.0.
+	Advertise string `yaml:"advertise"`
+	// Insecure allows the coordinator to run without TLS although other machines can reach it. Everyone on the network
+	// then has full access.
+	Insecure bool       `yaml:"insecure"`
+	TLS      TLSSection `yaml:"tls"`
+	// JoinToken is a secret reference to a token from `cohort operator join-token --role coordinator`. A coordinator that
+	// joins a cluster with TLS needs the token until it has a certificate.
 	JoinToken string `yaml:"join_token"`
-	// AdminToken is a secret reference (see secret.Forms). The token is the same on every coordinator.
+	// AdminToken is a secret reference to a token that authorizes overriding failed gates, even without TLS. It must be
+	// the same on every coordinator.
 	AdminToken string `yaml:"admin_token"`
-	// Mask names the key that masks the student IDs in the models' data, as in job files.
+	// Mask names the same masking key as the job files. With it, the coordinator finds a student's earlier answers in a
+	// model's training data. The coordinator keeps the key only in memory.
 	Mask jobfile.MaskSpec `yaml:"mask"`
-	// RaftMultiplier scales the timeouts between coordinators. 0 selects the default.
+	// RaftMultiplier scales the Raft heartbeat and election timeouts, from 1 to 10. With 2, a leader that is silent for
+	// half a second is replaced. Raise it on overloaded machines. Default: `2`.
 	RaftMultiplier int `yaml:"raft_multiplier"`
 
-	Log       string `yaml:"log"`        // minimum level: debug, info, warn or error
-	LogFormat string `yaml:"log_format"` // text or json
+	// Log is the log level: `debug`, `info`, `warn` or `error`. Default: `info`.
+	Log string `yaml:"log"`
+	// LogFormat is the log format: `text` or `json`. Default: `text`.
+	LogFormat string `yaml:"log_format"`
 
 	Login  oidc.Config        `yaml:"login"`
 	CORS   CORSSection        `yaml:"cors"`

@@ -7,10 +7,10 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-// CORSSection is the cors section of a coordinator's configuration file. It allows web pages on other origins to request
-// predictions and to read and record students' answers.
+// CORSSection allows web pages on other origins to request predictions, and to read and record students' answers.
 type CORSSection struct {
-	Origins []string `yaml:"origins"` // allowed origins as browsers send them, such as https://app.example.org
+	// Origins lists the allowed origins as browsers send them, such as `https://app.example.org`.
+	Origins []string `yaml:"origins"`
 }
 
 func (c CORSSection) check(note jobfile.Noter) {

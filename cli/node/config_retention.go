@@ -7,11 +7,15 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// RetentionSection is the retention section of a coordinator's configuration file. An empty value selects the default.
+// RetentionSection controls when finished jobs and their files are deleted automatically. See
+// `cohort docs operations`.
 type RetentionSection struct {
-	Jobs   string `yaml:"jobs"`   // how long a finished job is kept; 0s keeps it forever
-	Newest *int   `yaml:"newest"` // maximum number of finished jobs kept per name; 0 means no limit
-	Grace  string `yaml:"grace"`  // minimum age of anything that is removed
+	// Jobs is how long a finished job is kept. `0s` keeps jobs forever. Default: `8760h`.
+	Jobs string `yaml:"jobs"`
+	// Newest is the maximum number of finished jobs that are kept per job name. 0 means no limit. Default: `1000`.
+	Newest *int `yaml:"newest"`
+	// Grace is the minimum age of any job or file that is deleted. The value must be at least `1h`. Default: `24h`.
+	Grace string `yaml:"grace"`
 }
 
 func (r RetentionSection) check(note jobfile.Noter) {

@@ -7,26 +7,49 @@ import (
 	"cohort/dataplane/atrest"
 )
 
-// WorkerFile is the configuration file of a worker.
+// WorkerFile is the configuration file of a worker. The manual's page "cohort docs configuration" is generated from
+// the comments of its fields.
 type WorkerFile struct {
-	ID           string     `yaml:"id"`
-	DataDir      string     `yaml:"data_dir"`
-	Coordinators []string   `yaml:"coordinators"`
-	Listen       string     `yaml:"listen"`
-	Advertise    string     `yaml:"advertise"`
-	Serve        string     `yaml:"serve"` // address of the model replicas
-	Gossip       string     `yaml:"gossip"`
-	Insecure     bool       `yaml:"insecure"`
-	TLS          TLSSection `yaml:"tls"`
-	JoinToken    string     `yaml:"join_token"` // a secret reference (see secret.Forms); needed until the worker has a certificate
-	Cores        int        `yaml:"cores"`
-	MemoryMB     int64      `yaml:"memory_mb"`
-	Kernels      string     `yaml:"kernels"`
-	Metrics      string     `yaml:"metrics"` // HOST:PORT of /metrics; empty disables it
-	Exec         []string   `yaml:"exec"`    // programs that exec stages may run
+	// ID is the unique name of the worker. It is required, unless `--node-id` sets it.
+	ID string `yaml:"id"`
+	// DataDir is the directory in which the worker stores its data. It is required.
+	DataDir string `yaml:"data_dir"`
+	// Coordinators lists the `http` addresses of the coordinators, as `HOST:PORT` or URL. It is required.
+	Coordinators []string `yaml:"coordinators"`
+	// Listen is the listen address and port for other workers during distributed training. `own` selects a free port on
+	// the address at which other nodes reach this machine.
+	Listen string `yaml:"listen"`
+	// Advertise is the `HOST:PORT` at which other workers reach `listen`. Default: the `listen` address.
+	Advertise string `yaml:"advertise"`
+	// Serve is the listen address and port of model replicas. `own` works as for `listen`.
+	Serve string `yaml:"serve"`
+	// Gossip is the listen address and port of the gossip protocol, which tells the coordinators quickly if the worker
+	// fails. `own` works as for `listen`.
+	Gossip string `yaml:"gossip"`
+	// Insecure allows the worker to run without TLS although other machines can reach it.
+	Insecure bool       `yaml:"insecure"`
+	TLS      TLSSection `yaml:"tls"`
+	// JoinToken is a secret reference to a token from `cohort operator join-token`. A worker of a cluster with TLS needs
+	// the token until it has a certificate.
+	JoinToken string `yaml:"join_token"`
+	// Cores is the number of CPU cores that the worker offers. Default: all.
+	Cores int `yaml:"cores"`
+	// MemoryMB is the memory that the worker offers, in MiB. By default it offers all of the machine's memory, or the
+	// limit of its cgroup or of `ulimit -d`.
+	MemoryMB int64 `yaml:"memory_mb"`
+	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2` or `portable`.
+	Kernels string `yaml:"kernels"`
+	// Metrics is the `HOST:PORT` at which the worker serves `/metrics` for Prometheus. Without it, the worker does not
+	// serve metrics.
+	Metrics string `yaml:"metrics"`
+	// Exec lists the programs that `exec` stages may run: names such as `python3`, or patterns of absolute paths such as
+	// `/opt/etl/*`. Without it, no program is allowed.
+	Exec []string `yaml:"exec"`
 
-	Log       string `yaml:"log"`        // minimum level: debug, info, warn or error
-	LogFormat string `yaml:"log_format"` // text or json
+	// Log is the log level: `debug`, `info`, `warn` or `error`. Default: `info`.
+	Log string `yaml:"log"`
+	// LogFormat is the log format: `text` or `json`. Default: `text`.
+	LogFormat string `yaml:"log_format"`
 
 	AtRest atrest.Setting `yaml:"at_rest"`
 }

@@ -12,31 +12,92 @@ import (
 	"cohort/dataplane/storage/secret"
 )
 
-// AlertsSpec is the section "alerts" of a coordinator's configuration file.
+// AlertsSpec configures alert rules and notifications by webhook, Slack or email. See `cohort docs alerts` for the
+// conditions.
 type AlertsSpec struct {
-	Rules     []AlertRule     `yaml:"rules"`
+	// Rules lists the alert rules. They replace all default rules.
+	Rules []AlertRule `yaml:"rules"`
+	// Receivers lists the destinations of notifications. Receivers do not affect which rules are active.
 	Receivers []AlertReceiver `yaml:"receivers"`
 }
 
-// Conditions that a rule may watch.
+// Conditions that a rule may watch. The manual's page "cohort docs alerts" is generated from these comments. The first
+// paragraph says what a condition means, and the second says what to do.
 const (
-	WhenJobFailed   = "job-failed"
-	WhenWaiting     = "stage-waiting"
-	WhenWorkerLost  = "worker-lost"
-	WhenNoWorkers   = "no-workers"
-	WhenLate        = "schedule-late"
-	WhenDataGate    = "data-gate"
-	WhenDrift       = "drift"
-	WhenRolledBack  = "model-rolled-back"
-	WhenDegraded    = "deployment-degraded"
+	// WhenJobFailed fires when a job has failed and no newer run with the same name has succeeded. A job without a
+	// schedule counts for at most 24 hours. A job whose model is rejected only because it is no improvement does not count
+	// as failed.
+	//
+	// Read `cohort job logs JOB`, fix the cause, and run `cohort job retry JOB`.
+	WhenJobFailed = "job-failed"
+	// WhenWaiting fires when a stage is pending because no worker has enough free resources.
+	//
+	// Check `cohort node list`. Start another worker, or request fewer resources in the job file.
+	WhenWaiting = "stage-waiting"
+	// WhenWorkerLost fires when a worker is down and did not shut down gracefully. Its tasks move to other workers.
+	//
+	// Check the worker's machine and log. Restart the worker, or run `cohort node drain WORKER`.
+	WhenWorkerLost = "worker-lost"
+	// WhenNoWorkers fires when no worker is ready, so that nothing can run.
+	//
+	// Check `cohort node list`. Start a worker, or return one to service with `cohort node undrain WORKER`.
+	WhenNoWorkers = "no-workers"
+	// WhenLate fires when a scheduled run has not finished by its `finish_by` deadline.
+	//
+	// Check `cohort job status JOB`. Wait for the run, or stop it with `cohort job stop JOB`.
+	WhenLate = "schedule-late"
+	// WhenDataGate fires when a pipeline's data fails validation.
+	//
+	// Read `cohort job report JOB`. Fix the data source, or change the thresholds in the job's `validate` section.
+	WhenDataGate = "data-gate"
+	// WhenDrift fires when validation detects data drift, which means that the students or their answers have changed.
+	//
+	// Read `cohort job report JOB`. Fix the data source, or change the job's `validate` section.
+	WhenDrift = "drift"
+	// WhenRolledBack fires when a deployment was rolled back because its live metrics exceeded their thresholds. The
+	// previous version is serving again.
+	//
+	// No immediate action is needed. Find the cause with `cohort deploy status MODEL` before you deploy the next version.
+	WhenRolledBack = "model-rolled-back"
+	// WhenDegraded fires when a model has too few replicas.
+	//
+	// Check `cohort deploy status MODEL` and `cohort node list`, and start the missing workers.
+	WhenDegraded = "deployment-degraded"
+	// WhenLeaderFlaps fires when the Raft leader has changed three times in ten minutes. Each change delays writes by
+	// about a second.
+	//
+	// Check the coordinators' logs, disks and network. On overloaded machines, raise `raft_multiplier` in each
+	// coordinator's configuration file.
 	WhenLeaderFlaps = "leader-changes"
-	WhenBackupLate  = "backup-late"
-	WhenBlobLost    = "blob-lost"
-
+	// WhenBackupLate fires when a backup is overdue, or when the newest backup is incomplete. The rule's `for` delay does
+	// not apply to an incomplete backup.
+	//
+	// Look for the failed backup in the leader's log, and run `cohort operator verify`. Fix the destination or repair the
+	// blobs, and then run `cohort operator snapshot save WHERE`. See `cohort docs backup`.
+	WhenBackupLate = "backup-late"
+	// WhenBlobLost fires when a blob (a stored file) that the cluster needs is missing or corrupt on all coordinators.
+	//
+	// Run `cohort operator verify`, and repair the blob from a backup. See `cohort docs backup`.
+	WhenBlobLost = "blob-lost"
+	// WhenCoordinatorLost fires when a coordinator is down. If a cluster of three loses a second coordinator, it loses
+	// quorum and accepts no writes.
+	//
+	// Check the coordinator's machine and log. Restart the coordinator or replace it. See `cohort docs operations`.
 	WhenCoordinatorLost = "coordinator-lost"
-	WhenDiskFull        = "disk-full"
+	// WhenDiskFull fires when the disk of a node's `data_dir` has less than 1 GiB or 5 % of free space.
+	//
+	// Run `cohort doctor`. Free some space, or give the node a larger disk.
+	WhenDiskFull = "disk-full"
+	// WhenCertificateEnds fires when the TLS certificate that a coordinator presents to clients expires within two weeks.
+	//
+	// Check `cohort doctor` and the coordinator's log. Replace the files that `tls.cert` and `tls.key` name. All other
+	// certificates are renewed automatically.
 	WhenCertificateEnds = "certificate-ends"
-	WhenServicePanic    = "service-panic"
+	// WhenServicePanic fires when a background service of a coordinator has panicked within the last 15 minutes. The
+	// service is retried with backoff.
+	//
+	// Find the stack trace in the coordinator's log, and report the bug.
+	WhenServicePanic = "service-panic"
 )
 
 // AlertConditions lists all conditions.
@@ -245,30 +306,49 @@ func (r AlertReceiver) checkEmail(at string, note Noter) {
 	}
 }
 
-// AlertRule says when an incident is opened and who is notified.
+// AlertRule specifies when an incident is opened and who is notified.
 type AlertRule struct {
+	// Name is the unique name of the rule.
 	Name string `yaml:"name" json:"name"`
-	// When is one of AlertConditions. A model that is refused only because it is no improvement does not count as a
-	// failed job.
-	When  string   `yaml:"when" json:"when"`
-	For   string   `yaml:"for" json:"for,omitempty"`     // how long the condition must last, such as 2m; empty: no time
-	Group []string `yaml:"group" json:"group,omitempty"` // one incident for each value of these labels: job, model, worker
-	To    []string `yaml:"to" json:"to,omitempty"`       // names of receivers; empty: all
-	// Interval of reminders until it has ended or is acknowledged, such as 4h; empty: none.
+	// When is the condition that the rule watches, such as `job-failed`.
+	//
+	// It is one of AlertConditions.
+	When string `yaml:"when" json:"when"`
+	// For is how long the condition must last before the alert fires, such as `2m`. Without it, the alert fires
+	// immediately.
+	For string `yaml:"for" json:"for,omitempty"`
+	// Group lists the labels by which problems are grouped. Each combination of their values gets its own
+	// incident. The labels are
+	// `job` (the job's name), `run` (its ID), `stage`, `schedule`, `worker`, `model` and `coordinator`.
+	Group []string `yaml:"group" json:"group,omitempty"`
+	// To lists the names of the receivers to notify. Default: all.
+	To []string `yaml:"to" json:"to,omitempty"`
+	// Again is the interval between reminders, such as `4h`. Reminders stop when the incident is resolved or acknowledged.
+	// Without it, no reminders are sent.
 	Again string `yaml:"again" json:"again,omitempty"`
 }
 
-// AlertReceiver is where notifications of incidents are sent. Secrets are references: see
-// secret.Forms.
+// AlertReceiver is a destination for notifications of incidents. Secrets are references: see secret.Forms.
 type AlertReceiver struct {
-	Name    string   `yaml:"name" json:"name"`
-	Kind    string   `yaml:"kind" json:"kind"` // webhook | slack | email
-	URL     string   `yaml:"url" json:"url,omitempty"`
-	Server  string   `yaml:"server" json:"server,omitempty"` // mail server, HOST:PORT
-	From    string   `yaml:"from" json:"from,omitempty"`
-	To      []string `yaml:"to" json:"to,omitempty"`
-	User    string   `yaml:"user" json:"user,omitempty"`
-	Secret  string   `yaml:"password" json:"password,omitempty"`
-	NoTLS   bool     `yaml:"insecure" json:"insecure,omitempty"`
-	Timeout string   `yaml:"timeout" json:"timeout,omitempty"`
+	// Name is the unique name of the receiver.
+	Name string `yaml:"name" json:"name"`
+	// Kind is the kind of receiver: `webhook`, `slack` or `email`.
+	Kind string `yaml:"kind" json:"kind"`
+	// URL is the URL of a `webhook` or `slack` receiver. A Slack URL, or a URL that contains a password, must be a secret
+	// reference.
+	URL string `yaml:"url" json:"url,omitempty"`
+	// Server is the `HOST:PORT` of the SMTP server of an `email` receiver.
+	Server string `yaml:"server" json:"server,omitempty"`
+	// From is the sender's email address.
+	From string `yaml:"from" json:"from,omitempty"`
+	// To lists the recipients' email addresses.
+	To []string `yaml:"to" json:"to,omitempty"`
+	// User is the SMTP user name.
+	User string `yaml:"user" json:"user,omitempty"`
+	// Secret is a secret reference to the SMTP password.
+	Secret string `yaml:"password" json:"password,omitempty"`
+	// NoTLS sends email without TLS. It cannot be combined with a password.
+	NoTLS bool `yaml:"insecure" json:"insecure,omitempty"`
+	// Timeout is the time limit for each try to send a notification. Default: `10s`.
+	Timeout string `yaml:"timeout" json:"timeout,omitempty"`
 }

@@ -75,18 +75,28 @@ func parseMilliseconds(duration string) int64 {
 	return d.Milliseconds()
 }
 
-// DeploySpec says how a model is served.
+// DeploySpec configures how a pipeline's model is deployed and served. If the new version exceeds `error_rate`,
+// `p99_ms` or `calibration`, traffic is rolled back automatically to the previous version. A threshold of 0 disables
+// its check. See `cohort docs deployment`.
 type DeploySpec struct {
-	Replicas int    `yaml:"replicas" json:"replicas"`
-	Strategy string `yaml:"strategy" json:"strategy,omitempty"` // blue-green | canary
-	Canary   []int  `yaml:"canary" json:"canary,omitempty"`     // percent of the traffic in each step before 100
-	Hold     string `yaml:"hold" json:"hold,omitempty"`         // how long each step lasts, such as 5m
-	// Bounds of the live model. If one is broken for as long as For, the traffic goes back to the
-	// version before. 0 is off.
-	ErrorRate   float64 `yaml:"error_rate" json:"error_rate"`
-	P99MS       float64 `yaml:"p99_ms" json:"p99_ms"`
-	Calibration float64 `yaml:"calibration" json:"calibration"` // greatest |mean P(correct) − share correct|
-	For         string  `yaml:"for" json:"for,omitempty"`
+	// Replicas is the number of replicas of the model, from 1 to 100.
+	Replicas int `yaml:"replicas" json:"replicas"`
+	// Strategy is the rollout strategy: `blue-green` (all traffic at once) or `canary` (in steps).
+	Strategy string `yaml:"strategy" json:"strategy,omitempty"`
+	// Canary is the percentage of traffic that the new version receives in each step before 100. It requires
+	// `strategy: canary`.
+	Canary []int `yaml:"canary" json:"canary,omitempty"`
+	// Hold is how long each canary step is monitored. It requires `strategy: canary`.
+	Hold string `yaml:"hold" json:"hold,omitempty"`
+	// ErrorRate is the maximum fraction of failed requests.
+	ErrorRate float64 `yaml:"error_rate" json:"error_rate"`
+	// P99MS is the maximum 99th-percentile latency, in milliseconds.
+	P99MS float64 `yaml:"p99_ms" json:"p99_ms"`
+	// Calibration is the maximum calibration error: the absolute difference between the mean predicted probability and the
+	// fraction of correct answers.
+	Calibration float64 `yaml:"calibration" json:"calibration"`
+	// For is how long a threshold must be exceeded before traffic is rolled back.
+	For string `yaml:"for" json:"for,omitempty"`
 }
 
 // DefaultDeploy returns the defaults of a deployment.

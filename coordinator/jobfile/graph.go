@@ -7,18 +7,35 @@ import (
 	"cohort/coordinator/stagekind"
 )
 
-// GraphNode is a stage that a job file lists.
+// GraphNode defines the stages of a job of kind `graph`, or adds custom stages to a pipeline.
+//
+// A job can have at most 10,000 stages, 20,000 tasks and 50,000 dependencies between stages. Built-in stages,
+// cross-validation folds and each rung of each tuning trial count toward these limits. A larger job or schedule is
+// rejected when it is submitted. A job file can have at most 1 MiB and 250,000 values. A YAML alias counts as a copy
+// of its anchor.
 type GraphNode struct {
-	Name    string         `yaml:"name" json:"name"`
-	Kind    stagekind.Kind `yaml:"kind" json:"kind"` // one of stagekind.ListedIn
-	Run     RunKind        `yaml:"run" json:"run"`
-	After   []string       `yaml:"after" json:"after,omitempty"`
-	Tasks   int            `yaml:"tasks" json:"tasks"`
-	Timeout string         `yaml:"timeout,omitempty" json:"timeout,omitempty"` // of one attempt, such as 10m; empty: none
-	// After failures that the task caused; 0 is the default, −1 none.
+	// Name is the name of the stage.
+	Name string `yaml:"name" json:"name"`
+	// Kind is the kind of stage. `exec` runs a command or script. `noop` and `idle` are for tests.
+	//
+	// It is one of stagekind.ListedIn.
+	Kind stagekind.Kind `yaml:"kind" json:"kind"`
+	// Run specifies how the stage's tasks run: `batch` (independently), `gang` (all start and restart together) or
+	// `service` (until the job is stopped). An `exec` stage is always `batch`. Default: by `kind`.
+	Run RunKind `yaml:"run" json:"run"`
+	// After lists the stages that must finish before this stage starts.
+	After []string `yaml:"after" json:"after,omitempty"`
+	// Tasks is the number of parallel tasks. An `exec` stage has exactly one task. Default: `1`.
+	Tasks int `yaml:"tasks" json:"tasks"`
+	// Timeout is the time limit for each try of a task, such as `10m`. Without it, there is no limit.
+	Timeout string `yaml:"timeout,omitempty" json:"timeout,omitempty"`
+	// Retries is the number of retries after failures that the task itself caused. 0 selects the default, and -1 disables
+	// retries. Default: `2`.
 	Retries int      `yaml:"retries,omitempty" json:"retries,omitempty"`
 	Exec    ExecSpec `yaml:"exec,omitempty" json:"exec"`
-	// Settings depend on the kind, which also checks them (stagekind.Definition).
+	// Settings are specific to the kind of stage. `noop` has `fail_attempts`, the number of tries that fail.
+	//
+	// The kind's stagekind.Definition checks them.
 	Settings StageSettings `yaml:"settings,omitempty" json:"settings,omitempty"`
 }
 
@@ -43,21 +60,28 @@ func (g *GraphNode) KindSettings() (json.RawMessage, error) {
 // StageSettings is the content of a stage's key "settings".
 type StageSettings map[string]any
 
-// ExecSpec is the command of a stage of kind exec. It runs in a folder of its own, which has the
+// ExecSpec is the command of a stage of kind exec. The command runs in its own working directory, which contains the
 // inputs and in which it must write the outputs.
 type ExecSpec struct {
-	Command  []string    `yaml:"command,omitempty" json:"command,omitempty"`
-	Inputs   []ExecInput `yaml:"inputs,omitempty" json:"inputs,omitempty"`
-	Outputs  []string    `yaml:"outputs,omitempty" json:"outputs,omitempty"` // names of files in the folder
-	Env      []string    `yaml:"env,omitempty" json:"env,omitempty"`         // NAME=VALUE, or NAME=REFERENCE to a secret (see secret.Forms), resolved on the worker
-	MemoryMB int         `yaml:"memory_mb,omitempty" json:"memory_mb,omitempty"`
+	// Command is the program and its arguments. The `exec` key of the worker's configuration file must allow the program.
+	Command []string    `yaml:"command,omitempty" json:"command,omitempty"`
+	Inputs  []ExecInput `yaml:"inputs,omitempty" json:"inputs,omitempty"`
+	// Outputs are the names of the files that the command must create in its working directory.
+	Outputs []string `yaml:"outputs,omitempty" json:"outputs,omitempty"`
+	// Env lists environment variables: `NAME=VALUE`, or a secret that the worker resolves: `NAME=env:NAME`,
+	// `NAME=file:PATH` or `NAME=vault:PATH#FIELD`.
+	Env []string `yaml:"env,omitempty" json:"env,omitempty"`
+	// MemoryMB is the command's memory limit in MiB. The stage runs only on a worker that has this much memory free. For
+	// other kinds of stages, cohort estimates the memory.
+	MemoryMB int `yaml:"memory_mb,omitempty" json:"memory_mb,omitempty"`
 }
 
-// ExecInput is a file in a command's folder: an output of another stage, or a local file of the
-// client.
+// ExecInput is a file in a command's working directory: an output of another stage, or a local file of the client.
 type ExecInput struct {
-	Name string `yaml:"name" json:"name"` // name of the file in the folder
-	From string `yaml:"from" json:"from"` // STAGE/OUTPUT, sha256:HASH, or a path on the client
+	// Name is the name of the input file in the command's working directory.
+	Name string `yaml:"name" json:"name"`
+	// From is the source of the input file: `STAGE/OUTPUT`, `sha256:HASH` or a local path.
+	From string `yaml:"from" json:"from"`
 }
 
 // RunKind says how a stage's tasks relate to each other.

@@ -1,9 +1,10 @@
 package jobfile
 
-// MasteredSpec promises what the word mastered means to students and teachers.
+// MasteredSpec defines when a `rekt` model reports a skill as mastered. See `cohort docs students`.
 type MasteredSpec struct {
-	// Right is the least share of the next three answers on a skill that students get right who are said to have mastered it.
-	// 0: nothing is promised.
+	// Right is the accuracy that mastery promises, such as 0.85. Students who are reported to have mastered a skill get at
+	// least this fraction of their next three answers on it right. The value must be at least 0.5 and below 1. Default:
+	// none.
 	Right float64 `yaml:"right" json:"right,omitempty"`
 }
 

@@ -9,36 +9,43 @@ import (
 	"strconv"
 )
 
-// Spec is a job file; "cohort docs jobs" explains it. Durations and sizes carry their unit in
-// the name. ParseSpec fills in the defaults of fields that the file leaves out.
+// Spec is a job file. Durations and sizes carry their unit in the name. ParseSpec fills in the defaults of fields that
+// the file leaves out.
+//
+// The manual's page "cohort docs jobs" is generated from the comments of these types: the whole comment of a section's
+// type, and the first paragraph of each field's comment.
 type Spec struct {
-	Name     string `yaml:"name" json:"name"`
-	Kind     string `yaml:"kind" json:"kind"` // train | import | graph | pipeline
-	Priority int    `yaml:"priority" json:"priority,omitempty"`
-	// Run all stages and extract all events again, even if nothing has changed.
+	// Name is the name of the job: letters, digits and dashes. Runs with the same name are compared with each other.
+	Name string `yaml:"name" json:"name"`
+	// Kind is the kind of job: `train`, `import`, `pipeline` (all steps from extraction to deployment) or `graph` (custom
+	// stages).
+	Kind string `yaml:"kind" json:"kind"`
+	// Priority is the scheduling priority. A higher-priority job preempts workers from lower-priority jobs.
+	Priority int `yaml:"priority" json:"priority,omitempty"`
+	// Fresh disables caching in a pipeline: all stages run and all events are extracted again, even if nothing has
+	// changed.
 	Fresh bool `yaml:"fresh,omitempty" json:"fresh,omitempty"`
-	// Course separates the attempts sent to this pipeline's model from those of other courses. Empty means the shared log.
+	// Course is the course of a pipeline's model. It separates the attempts sent to this model from the attempts of other
+	// courses. Without it, the model uses the shared attempt log. See `cohort docs students`.
 	Course string `yaml:"course,omitempty" json:"course,omitempty"`
-	// KeepHistory makes the model also read the attempts that it received before it had this course.
-	KeepHistory bool `yaml:"keep_history,omitempty" json:"keep_history,omitempty"`
-	// Schedule, of any kind but import: a cron line alone, or a section.
-	Schedule ScheduleSpec `yaml:"schedule,omitempty" json:"schedule"`
-	Source   SourceSpec   `yaml:"source,omitempty" json:"source"` // kind pipeline only, if data.events names no file
-	Validate ValidateSpec `yaml:"validate" json:"validate"`
-	Features FeaturesSpec `yaml:"features,omitempty" json:"features"`
-	Data     DataSpec     `yaml:"data" json:"data"`
-	Mask     MaskSpec     `yaml:"mask" json:"mask"`
-	Split    SplitSpec    `yaml:"split" json:"split"`
-	Model    ModelSpec    `yaml:"model" json:"model"`
-	Train    TrainSpec    `yaml:"train" json:"train"`
-	Mastered MasteredSpec `yaml:"mastered,omitempty" json:"mastered,omitzero"`
-	// For kind pipeline only, each optional: what comes before and after the training.
+	// KeepHistory makes a model with a `course` also read the attempts that it received before it had this course.
+	KeepHistory   bool              `yaml:"keep_history,omitempty" json:"keep_history,omitempty"`
+	Schedule      ScheduleSpec      `yaml:"schedule,omitempty" json:"schedule"`
+	Source        SourceSpec        `yaml:"source,omitempty" json:"source"`
+	Validate      ValidateSpec      `yaml:"validate" json:"validate"`
+	Features      FeaturesSpec      `yaml:"features,omitempty" json:"features"`
+	Data          DataSpec          `yaml:"data" json:"data"`
+	Mask          MaskSpec          `yaml:"mask" json:"mask"`
+	Split         SplitSpec         `yaml:"split" json:"split"`
+	Model         ModelSpec         `yaml:"model" json:"model"`
+	Train         TrainSpec         `yaml:"train" json:"train"`
+	Mastered      MasteredSpec      `yaml:"mastered,omitempty" json:"mastered,omitzero"`
 	Tune          TuneSpec          `yaml:"tune,omitempty" json:"tune"`
 	CrossValidate CrossValidateSpec `yaml:"cross_validate,omitempty" json:"cross_validate"`
 	Gates         GatesSpec         `yaml:"gates,omitempty" json:"gates"`
 	Register      RegisterSpec      `yaml:"register,omitempty" json:"register"`
 	Deploy        DeploySpec        `yaml:"deploy,omitempty" json:"deploy"`
-	// All stages of kind graph; additional exec stages of kind pipeline.
+	// Stages are all stages of a job of kind `graph`, or additional `exec` stages of a pipeline.
 	Stages []GraphNode `yaml:"stages" json:"stages,omitempty"`
 
 	// DefaultEpochs records that a file of model.kind rekt does not set train.epochs. Text then omits the key as well,
@@ -46,92 +53,162 @@ type Spec struct {
 	DefaultEpochs bool `yaml:"-" json:"-"`
 }
 
-// DataSpec names the events: a local file of the client ("sha256:HASH" once it is uploaded), or
-// "dataset:ID" for an imported dataset.
+// DataSpec specifies the event log and how to read it. See `cohort docs data` for the supported formats.
+//
+// A column that `data.columns` does not name keeps its default name. The item column is the exception, because it is
+// optional. A job that names `student`, `skill`, `correct` and `time` reads no item column, unless another setting
+// needs items. With `model.kind: rekt`, the default column `problem_id` is read if the local file has it. For any
+// other source without items, set `item: ""`, which always means that the log has no items.
 type DataSpec struct {
+	// Events is the path of a file or directory in a text format such as CSV, or in JSON Lines, Excel or Parquet format.
+	// `dataset:ID` selects an imported dataset.
+	//
+	// The client uploads a local file and replaces the path with "sha256:HASH".
 	Events string `yaml:"events" json:"events"`
 	// For error messages: the client's file name if Events is sha256:HASH.
 	EventsName string `yaml:"events_name,omitempty" json:"events_name,omitempty"`
-	// Name of a public dataset whose columns are known, see Presets. ParseSpec replaces it by them.
+	// Preset is the name of a public dataset whose columns cohort knows. See `cohort docs datasets`.
+	//
+	// ParseSpec replaces the preset with its columns; see Presets.
 	Preset  string  `yaml:"preset,omitempty" json:"preset,omitempty"`
 	Columns Columns `yaml:"columns" json:"columns"`
-	// What a row is: one answer (empty), "sequences", a list of answers in each column, or "wide", all answers of a student
-	// with a column for each question.
+	// Layout specifies what a row contains. By default a row is one answer. With `sequences`, each column holds a list of
+	// answers. With `wide`, a row is one student and each question has a column.
 	Layout string `yaml:"layout,omitempty" json:"layout,omitempty"`
-	// Character encoding of text files, such as windows-1251; empty: it is recognised.
-	Encoding   string     `yaml:"encoding,omitempty" json:"encoding,omitempty"`
-	Lookup     LookupSpec `yaml:"lookup,omitempty" json:"lookup,omitzero"`
-	MultiSkill string     `yaml:"multi_skill" json:"multi_skill"`
-	Window     int        `yaml:"window" json:"window"`
-	Shards     int        `yaml:"shards" json:"shards"`
+	// Encoding is the character encoding of text files, such as `windows-1251`. Default: detected.
+	Encoding string `yaml:"encoding,omitempty" json:"encoding,omitempty"`
+	// Lookup names a second file that has one row per item, and from which some columns are joined.
+	Lookup LookupSpec `yaml:"lookup,omitempty" json:"lookup,omitzero"`
+	// MultiSkill specifies how an answer with several skills is imported: `combine` (as one combined skill), `repeat`
+	// (once per skill) or `first` (with its first skill only).
+	MultiSkill string `yaml:"multi_skill" json:"multi_skill"`
+	// Window is the maximum sequence length: the number of a student's answers in one training sequence.
+	Window int `yaml:"window" json:"window"`
+	// Shards is the number of shards in which the dataset is stored and transferred. It does not affect the trained
+	// weights.
+	Shards int `yaml:"shards" json:"shards"`
 }
 
-// MaskSpec names the secret key that masks student ids: a reference (see secret.Forms)
-// that is resolved on the worker that imports.
+// MaskSpec configures the pseudonymization of student IDs. The worker that imports the events resolves the key.
+// Without a key, cohort uses a fixed key that is not secret, and prints a warning.
 type MaskSpec struct {
+	// Key is a secret reference to the key that masks student IDs: `env:NAME`, `file:PATH` or `vault:PATH#FIELD`.
 	Key string `yaml:"key" json:"key,omitempty"`
 }
 
-// SplitSpec says how students are split into training, validation and test: by the folds in a
-// file, or by shares with a seeded hash.
+// SplitSpec divides the students into training, validation and test sets. The split follows the folds in a file, or
+// else a seeded hash of each student.
 type SplitSpec struct {
+	// File is the path of a file that assigns each student to a fold.
 	File string `yaml:"file" json:"file,omitempty"`
 	// For error messages: the client's file name if File is sha256:HASH.
 	FileName string `yaml:"file_name,omitempty" json:"file_name,omitempty"`
-	// Fold file's student column; default: data.columns.student.
+	// Student is the student column of the fold file. Default: `data.columns.student`.
 	Student string `yaml:"student" json:"student,omitempty"`
-	Column  string `yaml:"column" json:"column,omitempty"`
-	// Test and Valid are shares of the students; with File they are the numbers of folds.
-	Test  float64 `yaml:"test" json:"test"`
+	// Column is the column of the fold file that contains the fold.
+	Column string `yaml:"column" json:"column,omitempty"`
+	// Test is the fraction of students in the test set. With `split.file`, it is instead the value of the test fold, a
+	// number or a string.
+	Test float64 `yaml:"test" json:"test"`
+	// Valid is the fraction of students in the validation set. With `split.file`, it is instead the value of the
+	// validation fold, a number or a string.
 	Valid float64 `yaml:"valid" json:"valid"`
-	Seed  uint32  `yaml:"seed" json:"seed"`
+	// Seed is the random seed of the split.
+	Seed uint32 `yaml:"seed" json:"seed"`
 }
 
-// ModelSpec is the model. Kinds other than dkt have some of the fields only; the others are zero.
+// ModelSpec selects the model and its architecture. Some keys apply to only one kind of model.
 type ModelSpec struct {
-	Kind string `yaml:"kind,omitempty" json:"kind,omitempty"` // dkt (empty) | rekt
+	// Kind is the kind of model: `rekt` (recommended, with or without items) or `dkt`. See `cohort docs rekt`. Default:
+	// `dkt`.
+	Kind string `yaml:"kind,omitempty" json:"kind,omitempty"`
 
-	Cell    string  `yaml:"cell" json:"cell"`                         // lstm; with engine graph also gru, rnn
-	Engine  string  `yaml:"engine,omitempty" json:"engine,omitempty"` // kernels (empty) | graph; their results are not equal to the bit
-	Embed   Embed   `yaml:"embed" json:"embed"`                       // a length, or direct
-	Hidden  int     `yaml:"hidden" json:"hidden"`
-	Layers  int     `yaml:"layers" json:"layers"`
+	// Cell is the recurrent cell (`dkt` only): `lstm`, or with `engine: graph` also `gru` or `rnn`.
+	Cell string `yaml:"cell" json:"cell"`
+	// Engine is the implementation (`dkt` only). `kernels` is fast. `graph` is slower, and its weights have a different
+	// hash. Default: `kernels`.
+	Engine string `yaml:"engine,omitempty" json:"engine,omitempty"`
+	// Embed is the embedding size (`dkt` only). Use `direct` for a very large number of skills.
+	Embed Embed `yaml:"embed" json:"embed"`
+	// Hidden is the hidden size: the number of units per layer. For `rekt` the default is 32, and the value must be a
+	// multiple of 32 up to 1024.
+	Hidden int `yaml:"hidden" json:"hidden"`
+	// Layers is the number of recurrent layers (`dkt` only).
+	Layers int `yaml:"layers" json:"layers"`
+	// Dropout is the dropout rate: the fraction of units dropped in each training step. For `rekt` the default is 0.3.
 	Dropout float64 `yaml:"dropout" json:"dropout"`
-	// Inputs are additional inputs besides skill and answer: difficulty (of the item), elapsed
+	// Inputs are the input features besides skill and answer (`dkt` only): `difficulty` (of the item) and `elapsed`
 	// (response time).
 	Inputs []string `yaml:"inputs,omitempty" json:"inputs,omitempty"`
-	// Forgetting, of kind rekt, is ForgettingBounded or ForgettingUnbounded. Empty means unbounded in a stored job or model.
+	// Forgetting limits the effect of a pause in practice (`rekt` only). With `bounded`, a pause cannot lower a prediction
+	// below the prediction for a new student. `unbounded` has no such limit. Default: `bounded`.
+	//
+	// Empty means ForgettingUnbounded in a stored job or model.
 	Forgetting string `yaml:"forgetting,omitempty" json:"forgetting,omitempty"`
 }
 
-// TrainSpec says how the model is trained.
+// TrainSpec sets the training hyperparameters and the hardware that training uses.
 type TrainSpec struct {
-	Workers     Workers `yaml:"workers" json:"workers"`
-	Batch       int     `yaml:"batch" json:"batch"`           // sequences per micro-batch; falling: 0 goes by the number of answers
-	Accumulate  int     `yaml:"accumulate" json:"accumulate"` // micro-batches per optimizer step
-	Epochs      int     `yaml:"epochs" json:"epochs"`
-	Optimizer   string  `yaml:"optimizer" json:"optimizer"`         // adam | adamw
-	Lazy        bool    `yaml:"lazy" json:"lazy,omitempty"`         // update only embedding rows that occur in a step
-	LR          float64 `yaml:"lr" json:"lr"`                       // falling: 0 goes by the number of answers
-	WeightDecay float64 `yaml:"weight_decay" json:"weight_decay"`   // adamw
-	Schedule    string  `yaml:"schedule,omitempty" json:"schedule"` // constant | cosine | falling
-	MinLR       float64 `yaml:"min_lr" json:"min_lr"`               // cosine: learning rate at the end of a cycle
-	Cycle       int     `yaml:"cycle" json:"cycle"`                 // cosine: epochs of the first cycle; 0: all epochs
-	CycleMult   int     `yaml:"cycle_mult" json:"cycle_mult"`       // cosine: length of each cycle in lengths of the last (SGDR)
-	Clip        float64 `yaml:"clip" json:"clip"`                   // largest global L2 norm of the gradient; 0 is off
-	Patience    int     `yaml:"patience" json:"patience"`           // epochs without improvement before training stops; 0 is off
-	MinDelta    float64 `yaml:"min_delta" json:"min_delta"`
-	Seed        uint32  `yaml:"seed" json:"seed"`
-	Precision   string  `yaml:"precision" json:"precision"` // fp32 | bf16, on a GPU or, with GPU none, on processors; results differ
-	Kernels     string  `yaml:"kernels" json:"kernels"`     // auto | avx512 | avx2 | portable; the result is the same to the bit
-	// GPU is what each worker needs of a GPU. With auto it takes a free one, or else the CPU; a model
-	// of kind rekt takes the CPU. A share of a GPU's memory (0.25; 1) makes it wait for one. none uses
-	// the CPU.
+	// Workers is the maximum number of workers for distributed training. With a range such as `{min: 2, max: 8}`, training
+	// also waits for the minimum number.
+	Workers Workers `yaml:"workers" json:"workers"`
+	// Batch is the batch size, in sequences. For `rekt` the default is 16 below 100,000 answers, and 32 otherwise.
+	//
+	// With the schedule Falling, 0 selects that default.
+	Batch int `yaml:"batch" json:"batch"`
+	// Accumulate is the number of batches whose gradients are summed for one optimizer step (gradient accumulation).
+	Accumulate int `yaml:"accumulate" json:"accumulate"`
+	// Epochs is the maximum number of epochs. For `rekt`, `train.length` determines the default.
+	Epochs int `yaml:"epochs" json:"epochs"`
+	// Optimizer is the optimizer: `adam` or `adamw`.
+	Optimizer string `yaml:"optimizer" json:"optimizer"`
+	// Lazy enables sparse updates (`dkt` only): a step updates only the embedding rows that occur in it.
+	Lazy bool `yaml:"lazy" json:"lazy,omitempty"`
+	// LR is the learning rate. Lower it if training diverges. For `rekt` the default initial rate is 0.02 below 100,000
+	// answers, and 0.01 otherwise.
+	//
+	// With the schedule Falling, 0 selects that default.
+	LR float64 `yaml:"lr" json:"lr"`
+	// WeightDecay is the weight decay (regularization) of the `adamw` optimizer.
+	WeightDecay float64 `yaml:"weight_decay" json:"weight_decay"`
+	// Schedule is the learning rate schedule: `constant`, `cosine` or `falling`. With `falling`, the default for `rekt`,
+	// the rate decays to 0 over all epochs.
+	Schedule string `yaml:"schedule,omitempty" json:"schedule"`
+	// MinLR is the learning rate at the end of each cycle of the `cosine` schedule.
+	MinLR float64 `yaml:"min_lr" json:"min_lr"`
+	// Cycle is the number of epochs in the first cycle of the `cosine` schedule. 0 means all epochs.
+	Cycle int `yaml:"cycle" json:"cycle"`
+	// CycleMult is the factor by which each cycle of the `cosine` schedule is longer than the previous cycle (warm
+	// restarts, SGDR).
+	CycleMult int `yaml:"cycle_mult" json:"cycle_mult"`
+	// Clip is the threshold for gradient clipping: the maximum global L2 norm of the gradient. 0 disables clipping.
+	Clip float64 `yaml:"clip" json:"clip"`
+	// Patience controls early stopping: training stops after this number of epochs without improvement. 0, the default for
+	// `rekt`, disables early stopping.
+	Patience int `yaml:"patience" json:"patience"`
+	// MinDelta is the minimum increase in validation AUC that early stopping counts as an improvement.
+	MinDelta float64 `yaml:"min_delta" json:"min_delta"`
+	// Seed is the random seed for weight initialization, data order and dropout.
+	Seed uint32 `yaml:"seed" json:"seed"`
+	// Precision is the floating-point precision: `fp32`, or for `dkt` also `bf16` (mixed precision), which gives different
+	// weights. `bf16` needs a GPU of compute capability 9.0 or later, or runs on CPUs with `gpu: none`. See
+	// `cohort docs gpu`.
+	Precision string `yaml:"precision" json:"precision"`
+	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2` or `portable`. It does not affect the trained weights.
+	Kernels string `yaml:"kernels" json:"kernels"`
+	// GPU specifies each worker's use of a GPU. `auto` uses a free GPU or else the CPU; for `rekt` it uses the CPU. A
+	// fraction of a GPU's memory, such as 0.5 or 1, makes the job wait for a GPU. `none` uses the CPU. See
+	// `cohort docs gpu`.
 	GPU string `yaml:"gpu" json:"gpu,omitempty"`
-	// FirstAnswers, of kind rekt, is FirstAnswersIncluded or FirstAnswersExcluded. Empty means excluded in a stored job or
-	// model.
+	// FirstAnswers specifies whether the training loss covers each student's first answer (`rekt` only): `include` or
+	// `exclude`. Default: `include`.
+	//
+	// Empty means FirstAnswersExcluded in a stored job or model.
 	FirstAnswers string `yaml:"first_answers,omitempty" json:"first_answers,omitempty"`
-	// Length, of kind rekt, is LengthAuto or LengthFixed. Empty means fixed in a stored job or model.
+	// Length determines the number of epochs for `rekt` if `train.epochs` is not set. `auto` chooses 9, 15 or 27 epochs by
+	// validation log loss. `fixed` trains for 6 epochs. See `cohort docs rekt`. Default: `auto`.
+	//
+	// Empty means LengthFixed in a stored job or model.
 	Length string `yaml:"length,omitempty" json:"length,omitempty"`
 }
 
@@ -173,10 +250,13 @@ func (t TrainSpec) GPUShare() (percent int, orCPU, ok bool) {
 // BF16OnCPU reports whether processors train in bf16. Their results are neither those of fp32 nor those of a GPU.
 func (t TrainSpec) BF16OnCPU() bool { return t.Precision == "bf16" && t.GPU == "none" }
 
-// FeaturesSpec says how features are computed.
+// FeaturesSpec configures how a pipeline computes the features of students and items.
 type FeaturesSpec struct {
-	// Only events before this time count; empty: all; "run": the time that the run is for.
-	Cut    string `yaml:"cut" json:"cut,omitempty"`
-	Recent int    `yaml:"recent" json:"recent,omitempty"` // number of last answers in the "recent" features; 0: 10
-	Gap    string `yaml:"gap" json:"gap,omitempty"`       // pause that ends a session; empty: 30m
+	// Cut is the cutoff time: features ignore events at or after it. `run` means the time of the run. Without it, all
+	// events count.
+	Cut string `yaml:"cut" json:"cut,omitempty"`
+	// Recent is the number of latest answers that the "recent" features cover. Default: `10`.
+	Recent int `yaml:"recent" json:"recent,omitempty"`
+	// Gap is the length of a pause that ends a session. Default: `30m`.
+	Gap string `yaml:"gap" json:"gap,omitempty"`
 }

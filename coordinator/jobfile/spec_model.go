@@ -1,14 +1,20 @@
 package jobfile
 
-// GatesSpec has the bounds that a model must keep to go into production. A bound of 0 is off.
+// GatesSpec sets the quality thresholds that a pipeline's model must meet to be promoted to production.
+// A threshold of 0 disables its gate. See `cohort docs evaluation`.
 type GatesSpec struct {
-	AUC         float64 `yaml:"auc" json:"auc"`                 // least value
-	Accuracy    float64 `yaml:"accuracy" json:"accuracy"`       // least value
-	Improvement float64 `yaml:"improvement" json:"improvement"` // least relative gain of AUC; the bootstrap's lower bound must be above 0 as well
-	FoldSpread  float64 `yaml:"fold_spread" json:"fold_spread"` // greatest value, if there is a cross-validation
-	Quality     bool    `yaml:"quality" json:"quality"`         // the data passed its checks
-	// Logistic asks that AUC is above that of a logistic regression with item, skill and earlier
-	// answers.
+	// AUC is the minimum test AUC. The model must also beat chance on questions that the student had not answered before.
+	AUC float64 `yaml:"auc" json:"auc"`
+	// Accuracy is the minimum test accuracy.
+	Accuracy float64 `yaml:"accuracy" json:"accuracy"`
+	// Improvement is the minimum relative gain in AUC over the production model. The gain must also be statistically
+	// significant: the lower bound of its bootstrap interval must be above 0.
+	Improvement float64 `yaml:"improvement" json:"improvement"`
+	// FoldSpread is the maximum spread of AUC between cross-validation folds. It requires `cross_validate.folds`.
+	FoldSpread float64 `yaml:"fold_spread" json:"fold_spread"`
+	// Quality requires that the data passed validation.
+	Quality bool `yaml:"quality" json:"quality"`
+	// Logistic requires a higher AUC than a logistic regression baseline on items, skills and earlier answers.
 	Logistic bool `yaml:"logistic,omitempty" json:"logistic,omitempty"`
 }
 
@@ -21,14 +27,16 @@ func DefaultGates() GatesSpec {
 	return GatesSpec{AUC: 0.75, Accuracy: 0.70, Improvement: anyImprovement, FoldSpread: 0.05, Quality: true}
 }
 
-// CrossValidateSpec asks for a k-fold cross-validation over the students.
+// CrossValidateSpec adds k-fold cross-validation over students to a pipeline.
 type CrossValidateSpec struct {
-	Folds int `yaml:"folds" json:"folds,omitempty"` // 0: no cross-validation
+	// Folds is the number of folds. 0 disables cross-validation.
+	Folds int `yaml:"folds" json:"folds,omitempty"`
 }
 
-// RegisterSpec registers a pipeline's model as a version.
+// RegisterSpec adds a pipeline's model to the model registry as a new version. See `cohort docs deployment`.
 type RegisterSpec struct {
-	Model string `yaml:"model" json:"model,omitempty"` // name; empty: the model is not registered
-	// Promote puts a version that passes the gates into production.
+	// Model is the name of the model in the registry. Without it, the model is not registered.
+	Model string `yaml:"model" json:"model,omitempty"`
+	// Promote promotes the new version to production if it passes the gates.
 	Promote bool `yaml:"promote" json:"promote"`
 }

@@ -66,11 +66,18 @@ func (d *decoder) checkSchedule(s ScheduleSpec) {
 	d.checkDuration("schedule.finish_by", s.FinishBy)
 }
 
-// ScheduleSpec says when a job runs on its own.
+// ScheduleSpec runs the job periodically. Every kind of job except `import` can have a schedule.
+// `schedule: "0 3 * * 1"` is shorthand for a section that sets only `cron`. See `cohort docs schedules`.
 type ScheduleSpec struct {
-	Cron     string `yaml:"cron" json:"cron,omitempty"`           // five fields, or @daily and the like
-	Zone     string `yaml:"zone" json:"zone,omitempty"`           // IANA name; empty: UTC
-	Catchup  string `yaml:"catchup" json:"catchup,omitempty"`     // none | last | all: which missed firings run later
-	Overlap  string `yaml:"overlap" json:"overlap,omitempty"`     // skip | queue | stop: if the run before has not ended
-	FinishBy string `yaml:"finish_by" json:"finish_by,omitempty"` // duration after the firing; a later run gets a warning
+	// Cron is a cron expression with five fields, or a shorthand such as `@daily`.
+	Cron string `yaml:"cron" json:"cron,omitempty"`
+	// Zone is the IANA time zone of the cron expression. Default: `UTC`.
+	Zone string `yaml:"zone" json:"zone,omitempty"`
+	// Catchup specifies which missed runs are started later: `last`, `none` or `all`. Default: `last`.
+	Catchup string `yaml:"catchup" json:"catchup,omitempty"`
+	// Overlap specifies what happens if the previous run is still active: `skip` the new run, `queue` it, or `stop` the
+	// previous run. Default: `skip`.
+	Overlap string `yaml:"overlap" json:"overlap,omitempty"`
+	// FinishBy is the deadline of a run, as a duration after its scheduled time. A late run causes a warning.
+	FinishBy string `yaml:"finish_by" json:"finish_by,omitempty"`
 }

@@ -1,32 +1,45 @@
 package jobfile
 
-// TuneSpec describes a study: a search for good settings before the training. Which trials it
-// runs depends only on its own fields, not on free nodes or on failures.
+// TuneSpec configures a hyperparameter search (a study) that a pipeline runs before training. The trials do not depend
+// on the available workers or on failures. See `cohort docs tuning`.
 type TuneSpec struct {
-	Trials  int    `yaml:"trials" json:"trials,omitempty"`   // 0: no search
-	Sampler string `yaml:"sampler" json:"sampler,omitempty"` // tpe | random | grid
-	Startup int    `yaml:"startup" json:"startup,omitempty"` // random trials before tpe proposes any
-	// Lag is how many trials may run at once. With lag P, trial n is proposed from the results of
-	// trials up to n − P.
-	Lag  int    `yaml:"lag" json:"lag,omitempty"`
+	// Trials is the number of trials, also for a grid search. 0 disables the search.
+	Trials int `yaml:"trials" json:"trials,omitempty"`
+	// Sampler is the search algorithm: `tpe` (Tree-structured Parzen Estimator), `random` or `grid`.
+	Sampler string `yaml:"sampler" json:"sampler,omitempty"`
+	// Startup is the number of random trials before `tpe` starts to propose trials.
+	Startup int `yaml:"startup" json:"startup,omitempty"`
+	// Lag is the maximum number of parallel trials. Trial n is proposed from the results of the trials up to n − `lag`.
+	Lag int `yaml:"lag" json:"lag,omitempty"`
+	// Seed is the random seed of the sampler.
 	Seed uint32 `yaml:"seed" json:"seed,omitempty"`
-	// Rungs are the epochs at which trials are compared; one in Reduction of each bracket of
-	// trials continues. Empty: every trial runs to its end.
-	Rungs     []int                 `yaml:"rungs" json:"rungs,omitempty"`
-	Reduction int                   `yaml:"reduction" json:"reduction,omitempty"`
-	Epochs    int                   `yaml:"epochs" json:"epochs,omitempty"` // the most epochs of a trial; 0: train.epochs
-	Space     map[string]TuneDomain `yaml:"space" json:"space,omitempty"`   // "model.hidden", "train.lr", …
+	// Rungs are the epochs at which trials are compared and the worse trials are pruned (successive halving). Without
+	// rungs, every trial runs to its end.
+	Rungs []int `yaml:"rungs" json:"rungs,omitempty"`
+	// Reduction is the reduction factor: one in this many trials continues after each rung.
+	Reduction int `yaml:"reduction" json:"reduction,omitempty"`
+	// Epochs is the maximum number of epochs per trial. 0 means `train.epochs`, or 6 for `rekt` if `train.epochs` is not
+	// set.
+	Epochs int `yaml:"epochs" json:"epochs,omitempty"`
+	// Space is the search space. It maps a key of the job file, such as `train.lr` or `model.hidden`, to the values to
+	// try.
+	Space map[string]TuneDomain `yaml:"space" json:"space,omitempty"`
 }
 
-// TuneDomain has the values that one setting may take: one of Values, or a number from Low to
-// High.
+// TuneDomain is the set of values that one hyperparameter may take: one of Values, or a number from Low to High.
 type TuneDomain struct {
-	Values []any    `yaml:"values" json:"values,omitempty"`
-	Low    *float64 `yaml:"low" json:"low,omitempty"`
-	High   *float64 `yaml:"high" json:"high,omitempty"`
-	Step   float64  `yaml:"step" json:"step,omitempty"` // 0: no step, or 1 for whole numbers
-	Log    bool     `yaml:"log" json:"log,omitempty"`
-	Int    bool     `yaml:"int" json:"int,omitempty"`
+	// Values is an explicit list of values, as an alternative to a range.
+	Values []any `yaml:"values" json:"values,omitempty"`
+	// Low is the lower end of the range.
+	Low *float64 `yaml:"low" json:"low,omitempty"`
+	// High is the upper end of the range.
+	High *float64 `yaml:"high" json:"high,omitempty"`
+	// Step is the distance between values of the range. 0 means a continuous range, or a step of 1 for integers.
+	Step float64 `yaml:"step" json:"step,omitempty"`
+	// Log samples the range on a logarithmic scale.
+	Log bool `yaml:"log" json:"log,omitempty"`
+	// Int restricts the range to integers.
+	Int bool `yaml:"int" json:"int,omitempty"`
 }
 
 // DefaultTune returns the defaults of a tune section.

@@ -21,9 +21,11 @@ import (
 	"time"
 )
 
-// Setting is the section of a node's file.
+// Setting configures encryption at rest for a node's data directory. See `cohort docs security`.
 type Setting struct {
-	Key string `yaml:"key"` // reference to the secret; empty: nothing is encrypted
+	// Key is a secret reference to the encryption keys: one key per line, each from `openssl rand -base64 32`. The first
+	// key is the current key. Without this setting, nothing is encrypted.
+	Key string `yaml:"key"`
 }
 
 // Check reports a secret that is missing or malformed. It changes nothing.

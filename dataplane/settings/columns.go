@@ -2,48 +2,65 @@
 // it. It contains only data definitions; package coordinator/jobfile parses and validates them.
 package settings
 
-// Columns says which column of the data has which field of an event.
+// Columns maps the fields of an event to the columns of the data.
 type Columns struct {
-	Student string  `json:"student" yaml:"student"`
-	Item    string  `json:"item,omitempty" yaml:"item"`
+	// Student is the column of the student ID.
+	Student string `json:"student" yaml:"student"`
+	// Item is the column of the item (question) ID. It is optional.
+	Item string `json:"item,omitempty" yaml:"item"`
+	// Skill is the column of the skill.
 	Skill   string  `json:"skill" yaml:"skill"`
 	Correct Correct `json:"correct" yaml:"correct"`
-	Time    string  `json:"time" yaml:"time"`
-	// Unit of times that are numbers: s, ms, us, ns; empty: the one in which the number is a date.
+	// Time is the column of the timestamp, or of a number that orders the answers.
+	Time string `json:"time" yaml:"time"`
+	// TimeUnit is the unit of numeric timestamps: `s`, `ms`, `us` or `ns`. Default: detected.
+	//
+	// The detected unit is the one in which the number is a plausible date.
 	TimeUnit string `json:"time_unit,omitempty" yaml:"time_unit,omitempty"`
-	// Order of day and month in dates such as 01/02/24: dmy, mdy or ymd; empty: what the whole column shows.
+	// TimeFormat is the order of day, month and year in dates such as 01/02/24: `dmy`, `mdy` or `ymd`. Default: detected.
 	TimeFormat string `json:"time_format,omitempty" yaml:"time_format,omitempty"`
-	// IANA name of the zone of times that are written without one; empty: UTC.
+	// TimeZone is the IANA time zone of timestamps that do not specify a zone, such as `Europe/Berlin`. Default: `UTC`.
 	TimeZone string `json:"time_zone,omitempty" yaml:"time_zone,omitempty"`
-	// Whole numbers that order events of the same time.
+	// Order is a column of integers that orders answers with the same timestamp.
 	Order string `json:"order,omitempty" yaml:"order,omitempty"`
-	// Unique for each answer; orders events of the same time and order.
+	// ID is a column that uniquely identifies an answer. It also orders answers whose timestamp and `order` are equal.
 	ID string `json:"id,omitempty" yaml:"id"`
-	// When a record was changed, as a time or a number that grows. Of several records of an answer the newest counts;
-	// with FirstRecord the first.
+	// Updated is the column of a record's modification time or revision number. If an answer has several records, the
+	// newest record counts. Without this key, the record that was read last counts. With `$first`, the first record
+	// counts, which suits logs with several attempts per step.
 	Updated string `json:"updated,omitempty" yaml:"updated,omitempty"`
-	// What the student sent together, such as the number of a page or a quiz that was handed in. Without it, answers of the
-	// same time count as sent together.
-	Together    string `json:"together,omitempty" yaml:"together,omitempty"`
-	Elapsed     string `json:"elapsed,omitempty" yaml:"elapsed,omitempty"`           // response time
-	ElapsedUnit string `json:"elapsed_unit,omitempty" yaml:"elapsed_unit,omitempty"` // ms (default), s
-	// What is between the skills of an answer in one value: ";" for 12;45. Empty: a value is one skill, unless it is a list
-	// such as ['12', '45']. OneSkill: each value is one.
+	// Together is a column that groups answers submitted together, such as a page or a quiz. Without it, answers with the
+	// same timestamp count as submitted together.
+	Together string `json:"together,omitempty" yaml:"together,omitempty"`
+	// Elapsed is the column of the response time.
+	Elapsed string `json:"elapsed,omitempty" yaml:"elapsed,omitempty"`
+	// ElapsedUnit is the unit of the response time: `ms` or `s`. Default: `ms`.
+	ElapsedUnit string `json:"elapsed_unit,omitempty" yaml:"elapsed_unit,omitempty"`
+	// SkillSeparator is the separator between several skills in one value, such as `;`. Without it, a value is one skill
+	// unless it is a list such as `['12', '45']`. With `none`, every value is one skill, even a list.
 	SkillSeparator string `json:"skill_separator,omitempty" yaml:"skill_separator,omitempty"`
-	// Texts that stand for a missing value, besides the empty one; nil: those of value.Missing.
+	// Missing lists the strings that mean a missing value besides the empty string, such as `["-"]`. Default: `NA` and
+	// similar.
+	//
+	// The default is that of value.Missing.
 	Missing []string `json:"missing,omitempty" yaml:"missing,omitempty"`
 }
 
-// Correct says which answers are correct. If Right, Wrong and Equals are empty, the column has 0 or 1,
-// or words such as true and false.
+// Correct specifies which answers are correct. If Right, Wrong and Equals are empty, the column contains 0 or 1, or
+// words such as true and false.
 type Correct struct {
-	Column string   `json:"column" yaml:"column"`
-	Right  string   `json:"right,omitempty" yaml:"right"`
-	Wrong  string   `json:"wrong,omitempty" yaml:"wrong"`
-	Drop   []string `json:"drop,omitempty" yaml:"drop"` // values whose rows are left out
-	// Column of the right answer: an answer is correct if it is the same text.
+	// Column is the column that says whether the answer is correct. `correct: COLUMN` is shorthand for this key.
+	Column string `json:"column" yaml:"column"`
+	// Right is the value that marks a correct answer.
+	Right string `json:"right,omitempty" yaml:"right"`
+	// Wrong is the value that marks an incorrect answer.
+	Wrong string `json:"wrong,omitempty" yaml:"wrong"`
+	// Drop lists the values whose rows are skipped.
+	Drop []string `json:"drop,omitempty" yaml:"drop"`
+	// Equals is the column of the answer key. An answer is correct if it equals the value in this column.
 	Equals string `json:"equals,omitempty" yaml:"equals,omitempty"`
-	// Least partial credit, above 0 and up to 1, that counts as correct; 0: partial credit is left out.
+	// Threshold is the minimum partial credit that counts as correct, such as 0.5 or 50. With 0, rows with partial credit
+	// are skipped.
 	Threshold float64 `json:"threshold,omitempty" yaml:"threshold,omitempty"`
 }
 
@@ -76,12 +93,15 @@ func AttemptColumns() Columns {
 	}
 }
 
-// Lookup names a second file, which has a row for each item. Columns that Take lists are read
-// from it, and not from the events.
+// Lookup names a second file, which has one row per item. The columns that Take lists are read from that file instead
+// of the events.
 type Lookup struct {
+	// File is the path of the lookup file.
 	File string `yaml:"file" json:"file,omitempty"`
 	// For error messages: the client's file name if File is sha256:HASH.
-	FileName string   `yaml:"file_name,omitempty" json:"file_name,omitempty"`
-	On       string   `yaml:"on" json:"on,omitempty"`     // its column of the item; empty: data.columns.item
-	Take     []string `yaml:"take" json:"take,omitempty"` // names of its columns
+	FileName string `yaml:"file_name,omitempty" json:"file_name,omitempty"`
+	// On is the item column of the lookup file. Default: `data.columns.item`.
+	On string `yaml:"on" json:"on,omitempty"`
+	// Take lists the columns to read from the lookup file, for the skill or the answer key.
+	Take []string `yaml:"take" json:"take,omitempty"`
 }

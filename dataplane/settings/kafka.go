@@ -2,25 +2,32 @@ package settings
 
 import "strings"
 
-// Kafka names topics whose values are JSON objects, or Avro or JSON with a schema registry.
-// data.columns has the keys of the fields; a dot in a key leads into a nested object. Parts of a
-// record besides its value are columns, too: see IsRecordPart.
+// Kafka names topics whose values are JSON objects, or Avro or JSON with a schema registry. data.columns has the keys
+// of the fields; a dot in a key leads into a nested object. Parts of a record besides its value are columns, too: see
+// IsRecordPart.
 type Kafka struct {
-	Brokers  []string `yaml:"brokers" json:"brokers,omitempty"` // HOST:PORT
+	// Brokers lists the Kafka brokers as `HOST:PORT`.
+	Brokers []string `yaml:"brokers" json:"brokers,omitempty"`
+	// Topics lists the topics to read.
 	Topics   []string `yaml:"topics" json:"topics,omitempty"`
 	TLS      TLS      `yaml:"tls" json:"tls"`
 	SASL     SASL     `yaml:"sasl" json:"sasl"`
 	Registry Registry `yaml:"registry,omitempty" json:"registry,omitzero"`
-	// Columns has, by topic, the names that replace those of data.columns.
+	// Columns overrides `data.columns` for individual topics, as in `{quiz: {student: uid}}`.
 	Columns map[string]TopicColumns `yaml:"columns,omitempty" json:"columns,omitempty"`
 }
 
-// TLS says how a connection is encrypted. CA, Cert and Key are paths on the worker.
+// TLS configures the encryption of a connection. CA, Cert and Key are paths on the worker.
 type TLS struct {
-	Enabled    bool   `yaml:"enabled" json:"enabled,omitempty"`
-	CA         string `yaml:"ca" json:"ca,omitempty"` // empty: the system's
-	Cert       string `yaml:"cert" json:"cert,omitempty"`
-	Key        string `yaml:"key" json:"key,omitempty"`
+	// Enabled enables TLS for the connections to the brokers.
+	Enabled bool `yaml:"enabled" json:"enabled,omitempty"`
+	// CA is the path of the CA certificate on the worker. Default: the system's CAs.
+	CA string `yaml:"ca" json:"ca,omitempty"`
+	// Cert is the path of the client certificate on the worker.
+	Cert string `yaml:"cert" json:"cert,omitempty"`
+	// Key is the path of the client certificate's private key on the worker.
+	Key string `yaml:"key" json:"key,omitempty"`
+	// ServerName is the host name that the broker's certificate must contain.
 	ServerName string `yaml:"server_name" json:"server_name,omitempty"`
 }
 
@@ -37,33 +44,47 @@ const (
 	SASLAWS   = "aws-msk-iam" // the AWS credentials of the worker's environment
 )
 
-// SASL is a login. User, Password and Token are references to secrets.
+// SASL configures authentication. User, Password and Token are secret references.
 type SASL struct {
-	Mechanism string `yaml:"mechanism" json:"mechanism,omitempty"` // one of saslMechanisms; empty: none
-	User      string `yaml:"user" json:"user,omitempty"`
-	Password  string `yaml:"password" json:"password,omitempty"`
-	// Token is for oauthbearer. The worker reads it again for each new connection.
+	// Mechanism is the SASL authentication mechanism: `plain`, `scram-sha-256`, `scram-sha-512`, `oauthbearer` or
+	// `aws-msk-iam`.
+	Mechanism string `yaml:"mechanism" json:"mechanism,omitempty"`
+	// User is a secret reference to the user name.
+	User string `yaml:"user" json:"user,omitempty"`
+	// Password is a secret reference to the password.
+	Password string `yaml:"password" json:"password,omitempty"`
+	// Token is a secret reference to the token for `oauthbearer`. The worker reads it again for each new connection.
 	Token string `yaml:"token,omitempty" json:"token,omitempty"`
 }
 
-// Registry names the schema registry that values of Kafka topics were written with. User and
-// Password are references to secrets.
+// Registry names the schema registry with which the values of Kafka topics were written.
 type Registry struct {
-	URL      string `yaml:"url,omitempty" json:"url,omitempty"` // http or https
-	User     string `yaml:"user,omitempty" json:"user,omitempty"`
+	// URL is the `http://` or `https://` URL of a schema registry, for Avro and JSON Schema.
+	URL string `yaml:"url,omitempty" json:"url,omitempty"`
+	// User is a secret reference to the user name for the schema registry.
+	User string `yaml:"user,omitempty" json:"user,omitempty"`
+	// Password is a secret reference to the password for the schema registry.
 	Password string `yaml:"password,omitempty" json:"password,omitempty"`
 }
 
-// TopicColumns has the names of columns in one topic, where they are not those of data.columns.
+// TopicColumns overrides the column names of data.columns for one topic.
 type TopicColumns struct {
+	// Student is the topic's student column.
 	Student string `yaml:"student,omitempty" json:"student,omitempty"`
-	Item    string `yaml:"item,omitempty" json:"item,omitempty"`
-	Skill   string `yaml:"skill,omitempty" json:"skill,omitempty"`
+	// Item is the topic's item column.
+	Item string `yaml:"item,omitempty" json:"item,omitempty"`
+	// Skill is the topic's skill column.
+	Skill string `yaml:"skill,omitempty" json:"skill,omitempty"`
+	// Correct is the topic's correctness column.
 	Correct string `yaml:"correct,omitempty" json:"correct,omitempty"`
-	Time    string `yaml:"time,omitempty" json:"time,omitempty"`
-	ID      string `yaml:"id,omitempty" json:"id,omitempty"`
+	// Time is the topic's timestamp column.
+	Time string `yaml:"time,omitempty" json:"time,omitempty"`
+	// ID is the topic's answer ID column.
+	ID string `yaml:"id,omitempty" json:"id,omitempty"`
+	// Elapsed is the topic's response time column.
 	Elapsed string `yaml:"elapsed,omitempty" json:"elapsed,omitempty"`
-	Order   string `yaml:"order,omitempty" json:"order,omitempty"`
+	// Order is the topic's order column.
+	Order string `yaml:"order,omitempty" json:"order,omitempty"`
 }
 
 // Names in data.columns for the parts of a Kafka record besides its value.

@@ -5,14 +5,16 @@ import (
 	"strings"
 )
 
-// Source says where events come from. Secrets are references (see secret.Forms), which
-// are resolved on the worker that extracts.
+// Source specifies where a pipeline reads its events, as an alternative to `data.events`. A secret reference has the
+// form `env:NAME`, `file:PATH` or `vault:PATH#FIELD`. The worker that extracts the events resolves it.
 type Source struct {
-	Kind string `yaml:"kind" json:"kind,omitempty"` // kafka, postgres, lake or attempts; empty: data.events
-	// First time of events: 2006-01-02, RFC 3339, or "run-672h", which is 672 hours before the
-	// run.
+	// Kind is the kind of source: `kafka`, `postgres`, `lake` (files in a directory or bucket) or `attempts` (the
+	// cluster's attempt log). Without it, the pipeline reads `data.events`.
+	Kind string `yaml:"kind" json:"kind,omitempty"`
+	// From is the start of the time range: a date, an RFC 3339 time, or an offset from the time of the run. `run-28d`
+	// counts calendar days in the schedule's time zone, and `run-12h` counts elapsed time.
 	From string `yaml:"from" json:"from,omitempty"`
-	// Events at or after this time are left out; "run": the time that the run is for.
+	// To is the end of the time range (exclusive): a date, an RFC 3339 time, or `run` for the time of the run.
 	To       string   `yaml:"to" json:"to,omitempty"`
 	Kafka    Kafka    `yaml:"kafka" json:"kafka"`
 	Postgres Postgres `yaml:"postgres" json:"postgres"`
@@ -46,10 +48,14 @@ func (s *Source) String() string {
 	return "source " + s.Kind
 }
 
-// Lake names a folder or a bucket with Parquet and CSV files.
+// Lake names a directory or a bucket with Parquet and CSV files.
 type Lake struct {
-	URL     string `yaml:"url" json:"url,omitempty"`         // a folder on the worker, file://, s3://, gs:// or azblob://
-	Pattern string `yaml:"pattern" json:"pattern,omitempty"` // which file names below URL, such as day=*/*.parquet; empty: all
+	// URL is a directory on the worker, or a `file://`, `s3://` (Amazon S3), `gs://` (Google Cloud Storage) or `azblob://`
+	// (Azure Blob Storage) URL.
+	URL string `yaml:"url" json:"url,omitempty"`
+	// Pattern is a glob pattern for the file names below the URL, such as `day=*/*.parquet`. Default: all Parquet and CSV
+	// files.
+	Pattern string `yaml:"pattern" json:"pattern,omitempty"`
 }
 
 // Parts of a lake's URL that releases below the feature level stagekind.DataForms do not know.
@@ -71,14 +77,19 @@ const PostgresFull = "full"
 
 // Postgres names a table, or a query whose result has the columns xmin and Key.
 type Postgres struct {
-	URL   string `yaml:"url" json:"url,omitempty"` // a reference to a secret, since the URL contains a password
+	// URL is a secret reference to the PostgreSQL connection URL.
+	URL string `yaml:"url" json:"url,omitempty"`
+	// Table is the table to read.
 	Table string `yaml:"table" json:"table,omitempty"`
+	// Query is an SQL query to read instead of a table. It must return `xmin` and the `key` column.
 	Query string `yaml:"query" json:"query,omitempty"`
-	Key   string `yaml:"key" json:"key,omitempty"`     // unique column by which rows are read in order; empty: id
-	Batch int    `yaml:"batch" json:"batch,omitempty"` // least number of rows in each key range of a plan; 0: 20000
-	// Mode is empty for a log that only grows, of which each run reads what is new. PostgresFull is
-	// for views, foreign tables and tables whose rows change. It needs no xmin, and Key need not be
-	// unique.
+	// Key is a unique column that determines the order in which rows are read. Default: `id`.
+	Key string `yaml:"key" json:"key,omitempty"`
+	// Batch is the minimum number of rows that are read at once. Default: `20000`.
+	Batch int `yaml:"batch" json:"batch,omitempty"`
+	// Mode selects incremental or full extraction. By default, each run reads only the new rows. With `full`, each run
+	// reads all rows, which suits views, foreign tables and rows that change. `full` needs neither `xmin` nor a unique
+	// key.
 	Mode string `yaml:"mode" json:"mode,omitempty"`
 }
 

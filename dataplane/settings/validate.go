@@ -1,15 +1,24 @@
 package settings
 
-// Validate has the bounds that a dataset must keep. A bound of 0 is off.
+// Validate sets the data quality checks of a pipeline. A threshold of 0 disables its check.
 type Validate struct {
-	Completeness float64 `yaml:"completeness" json:"completeness"` // least share of rows that are complete events
-	Nulls        float64 `yaml:"nulls" json:"nulls"`               // greatest share of empty values in any mapped column
-	Duplicates   float64 `yaml:"duplicates" json:"duplicates"`     // greatest share of events that repeat another
-	Freshness    string  `yaml:"freshness" json:"freshness"`       // greatest age of the newest event, such as 48h; empty: off
-	Skew         string  `yaml:"skew" json:"skew"`                 // events later than this after the run are quarantined, such as 1h
-	MinClass     float64 `yaml:"min_class" json:"min_class"`       // least share of the rarer answer
-	MinEvents    int64   `yaml:"min_events" json:"min_events"`
-	Drift        bool    `yaml:"drift" json:"drift"` // compare with the last accepted dataset, by PSI and KS
+	// Completeness is the minimum fraction of rows that are complete events.
+	Completeness float64 `yaml:"completeness" json:"completeness"`
+	// Nulls is the maximum fraction of empty values in any mapped column.
+	Nulls float64 `yaml:"nulls" json:"nulls"`
+	// Duplicates is the maximum fraction of events that duplicate another event.
+	Duplicates float64 `yaml:"duplicates" json:"duplicates"`
+	// Freshness is the maximum age of the newest event, such as `48h`. Without it, the age is not checked.
+	Freshness string `yaml:"freshness" json:"freshness"`
+	// Skew is the tolerated clock skew. Events that are dated more than this duration after the run are quarantined.
+	Skew string `yaml:"skew" json:"skew"`
+	// MinClass is the minimum fraction of the rarer outcome, correct or incorrect (class balance).
+	MinClass float64 `yaml:"min_class" json:"min_class"`
+	// MinEvents is the minimum number of events.
+	MinEvents int64 `yaml:"min_events" json:"min_events"`
+	// Drift enables data drift detection, which compares the data with the last accepted dataset by population stability
+	// index (PSI) and Kolmogorov-Smirnov test.
+	Drift bool `yaml:"drift" json:"drift"`
 }
 
 // DefaultValidate returns the bounds of a dataset that is fit for training.

@@ -25,20 +25,20 @@ func newMetrics(model string, version int) *metrics {
 	s := &metrics{
 		registry: prometheus.NewRegistry(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cohort_replica_requests_total", Help: "Requests, by path and HTTP status.", ConstLabels: labels,
+			Name: "cohort_replica_requests_total", Help: "Requests that this replica handled, by path and HTTP status code.", ConstLabels: labels,
 		}, []string{"path", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "cohort_replica_request_seconds", Help: "Time from a request's header to the end of its reply, by path.",
+			Name: "cohort_replica_request_seconds", Help: "Request latency, from receiving the header to the end of the response.",
 			ConstLabels: labels,
 			Buckets:     []float64{.0005, .001, .002, .003, .005, .0075, .01, .025, .05, .1, .25, .5, 1, 2.5, 10, 60},
 		}, []string{"path"}),
 		batchSize: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "cohort_replica_batch_sequences", Help: "Sequences that run side by side in a lane, as one comes in.",
+			Name: "cohort_replica_batch_sequences", Help: "Number of sequences in a batch, observed whenever a sequence joins the batch.",
 			ConstLabels: labels,
 			Buckets:     []float64{1, 2, 4, 6, 8, 10, 12},
 		}),
 		steps: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cohort_replica_steps_total", Help: "Steps of students, by what was done: state (taken on), window (replayed), need (sent back for the window).", ConstLabels: labels,
+			Name: "cohort_replica_steps_total", Help: "Updates of student states, by source: state (cached), window (replayed from history) or need (history requested from the gateway).", ConstLabels: labels,
 		}, []string{"from"}),
 	}
 	s.registry.MustRegister(s.requests, s.seconds, s.batchSize, s.steps)
@@ -50,12 +50,12 @@ func (s *metrics) addGauges(m *model, st *lru.Cache[string, cachedState]) {
 	gauge := func(name, help string, value func() float64) {
 		s.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
-	gauge("cohort_replica_queue_sequences", "Sequences that wait for a slot.", func() float64 { return float64(m.queued()) })
-	gauge("cohort_replica_states", "Students whose state is kept.", func() float64 {
+	gauge("cohort_replica_queue_sequences", "Number of sequences that are waiting for a batch slot.", func() float64 { return float64(m.queued()) })
+	gauge("cohort_replica_states", "Number of students whose state is cached.", func() float64 {
 		students, _ := st.Size()
 		return float64(students)
 	})
-	gauge("cohort_replica_state_bytes", "Memory of the states that are kept.", func() float64 {
+	gauge("cohort_replica_state_bytes", "Memory used by cached student states.", func() float64 {
 		_, bytes := st.Size()
 		return float64(bytes)
 	})

@@ -14,25 +14,30 @@ import (
 	"cohort/dataplane/storage/secret"
 )
 
-// Config is the section "login" of a coordinator's file: the OpenID Connect provider that people log
-// in through, and what its groups may do.
+// Config configures single sign-on (SSO) through an OpenID Connect (OIDC) provider, and maps the provider's groups to
+// roles. See `cohort docs authentication`.
 type Config struct {
-	Issuer   string `yaml:"issuer"`    // the provider's address, as it writes it itself
-	ClientID string `yaml:"client_id"` // of this cluster at the provider
-	// ClientSecret is a reference (see secret.Forms). A public client has none.
+	// Issuer is the provider's issuer URL, exactly as the provider reports it. It must use HTTPS unless the provider runs
+	// on the same machine.
+	Issuer string `yaml:"issuer"`
+	// ClientID is the client ID under which the cluster is registered with the provider.
+	ClientID string `yaml:"client_id"`
+	// ClientSecret is a secret reference to the client secret. A public client has no secret.
 	ClientSecret string `yaml:"client_secret"`
-	// Scopes are asked for; without, those of openid, profile, email and groups that the provider lists.
+	// Scopes lists the scopes to request. By default, cohort requests `openid`, `profile`, `email` and `groups` if the
+	// provider supports them.
 	Scopes []string `yaml:"scopes"`
-	// GroupsClaim is the claim of the ID token that has the person's groups; without, "groups".
+	// GroupsClaim is the claim of the ID token that lists the user's groups. Default: `groups`.
 	GroupsClaim string `yaml:"groups_claim"`
-	// Groups are the roles of groups. Who is in several has the strongest role.
+	// Groups maps each group to a role: `admin`, `operator`, `viewer` or `app`. A user in several groups gets the most
+	// privileged role.
 	Groups map[string]wire.Access `yaml:"groups"`
-	// CA is a PEM file with the authorities that the provider's certificate may come from; without, those
-	// that the system trusts.
+	// CA is the path of a PEM file with the CAs that may sign the provider's certificate. Default: the system's CAs.
 	CA string `yaml:"ca"`
-	// Lifetime is how long a login lasts, such as 8h; without, 12 hours.
+	// Lifetime is how long a login session lasts. The minimum is `1m`. Default: `12h`.
 	Lifetime string `yaml:"lifetime"`
-	// Page is the address of this coordinator's page, if the provider knows it as a redirect address.
+	// Page is the URL of this coordinator's web UI, which must be registered with the provider as a redirect URI.
+	// Without it, the web UI asks for a token instead.
 	Page string `yaml:"page"`
 }
 

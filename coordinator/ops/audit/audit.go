@@ -60,7 +60,7 @@ func Open(c Config) (*Log, error) {
 		c.FileSize = DefaultFileSize
 	}
 	l := &Log{Config: c, changed: make(chan struct{}), failures: prometheus.NewCounter(prometheus.CounterOpts{
-		Name: "cohort_audit_failures_total", Help: "Times that a line could not be written to the audit trail.",
+		Name: "cohort_audit_failures_total", Help: "Number of failed writes to the audit log.",
 	})}
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make audit folder: %w", err)

@@ -1,5 +1,5 @@
 // Package metrics exports a coordinator's Prometheus metrics, which are listed in
-// coordinator/ops/DESIGN.md. To limit cardinality, only a bounded number of the newest job,
+// cli/docs/metrics.md. To limit cardinality, only a bounded number of the newest job,
 // pipeline and model names are used as labels. Only the leader exports metrics derived from the
 // replicated state or from its in-memory data, so that sums across coordinators are correct.
 package metrics

@@ -92,43 +92,43 @@ func (c *cluster) source(leads bool) metrics.Source {
 func TestALeaderTellsAllOfIt(t *testing.T) {
 	t.Parallel()
 	want := `
-# HELP cohort_training_valid_auc AUC on the validation students after the last whole epoch.
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch.
 # TYPE cohort_training_valid_auc gauge
 cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.75
-# HELP cohort_training_epoch Epochs begun.
+# HELP cohort_training_epoch Number of epochs started.
 # TYPE cohort_training_epoch gauge
 cohort_training_epoch{job_id="weekly-2",job_name="weekly",stage="train"} 2
-# HELP cohort_training_gradient_norm L2 norm of the gradient, before it is clipped, at the end of the last epoch.
+# HELP cohort_training_gradient_norm L2 norm of the gradient before clipping, at the end of the last epoch.
 # TYPE cohort_training_gradient_norm gauge
 cohort_training_gradient_norm{job_id="weekly-2",job_name="weekly",stage="train"} 0.25
-# HELP cohort_training_losses_total Members lost.
+# HELP cohort_training_losses_total Number of workers lost during training.
 # TYPE cohort_training_losses_total counter
 cohort_training_losses_total{job_id="weekly-2",job_name="weekly",stage="train"} 2
-# HELP cohort_training_longest_recovery_seconds Longest time without a step because of a lost member.
+# HELP cohort_training_longest_recovery_seconds Longest interruption of training that a lost worker caused.
 # TYPE cohort_training_longest_recovery_seconds gauge
 cohort_training_longest_recovery_seconds{job_id="weekly-2",job_name="weekly",stage="train"} 0.5
-# HELP cohort_data_quarantined_events Events that the last validation set apart.
+# HELP cohort_data_quarantined_events Number of events that the last data validation quarantined.
 # TYPE cohort_data_quarantined_events gauge
 cohort_data_quarantined_events{job_name="weekly"} 7
-# HELP cohort_pipeline_last_duration_seconds Length of the last run that ended well.
+# HELP cohort_pipeline_last_duration_seconds Duration of the pipeline's last successful run.
 # TYPE cohort_pipeline_last_duration_seconds gauge
 cohort_pipeline_last_duration_seconds{job_name="weekly"} 6
-# HELP cohort_scheduler_tasks Tasks of open jobs that are placed, that wait for their first worker, or that wait to be tried again.
+# HELP cohort_scheduler_tasks Tasks of active jobs, by state: placed, waiting (for a first worker) or tried_again (waiting for a retry).
 # TYPE cohort_scheduler_tasks gauge
 cohort_scheduler_tasks{state="placed"} 1
 cohort_scheduler_tasks{state="tried_again"} 0
 cohort_scheduler_tasks{state="waiting"} 1
-# HELP cohort_worker_cores Cores of workers that take tasks, by use.
+# HELP cohort_worker_cores CPU cores of ready workers, by use: used or free.
 # TYPE cohort_worker_cores gauge
 cohort_worker_cores{use="free"} 1
 cohort_worker_cores{use="used"} 3
-# HELP cohort_tune_trials Trials of a study by status.
+# HELP cohort_tune_trials Number of trials of a hyperparameter search, by status.
 # TYPE cohort_tune_trials gauge
 cohort_tune_trials{job_id="weekly-1",job_name="weekly",status="done"} 1
-# HELP cohort_alerts Open incidents by rule and status.
+# HELP cohort_alerts Number of open incidents, by rule and status.
 # TYPE cohort_alerts gauge
 cohort_alerts{rule="r",status="firing"} 1
-# HELP cohort_state_commands_total Commands applied since the start of the process, by kind: placements are assign, results task_result.
+# HELP cohort_state_commands_total Raft commands applied since the process started. The command assign places tasks, and task_result records their results.
 # TYPE cohort_state_commands_total counter
 cohort_state_commands_total{command="assign"} 4
 cohort_state_commands_total{command="feature_level"} 1
@@ -155,13 +155,13 @@ func TestANewLeaderTellsTheEpochsThatWereStored(t *testing.T) {
 		{Epoch: 1, Loss: 0.6, ValidAUC: 0.7}, {Epoch: 2, Loss: 0.5, ValidAUC: 0.75}, {Epoch: 3, Loss: 0.25, ValidAUC: 0.8},
 	}})
 	want := `
-# HELP cohort_training_epoch Epochs begun.
+# HELP cohort_training_epoch Number of epochs started.
 # TYPE cohort_training_epoch gauge
 cohort_training_epoch{job_id="weekly-2",job_name="weekly",stage="train"} 3
-# HELP cohort_training_loss Training loss of the last whole epoch, or so far in the first.
+# HELP cohort_training_loss Training loss of the last completed epoch, or the running loss during the first epoch.
 # TYPE cohort_training_loss gauge
 cohort_training_loss{job_id="weekly-2",job_name="weekly",stage="train"} 0.25
-# HELP cohort_training_valid_auc AUC on the validation students after the last whole epoch.
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch.
 # TYPE cohort_training_valid_auc gauge
 cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.8
 `

@@ -19,13 +19,13 @@ func TestTheAttemptLogIsTold(t *testing.T) {
 	}})
 	c.must(wire.CmdSealAttempts, wire.SealAttempts{Segment: wire.AttemptSegment{First: 1, Last: 2, Hash: strings.Repeat("ab", 32), Bytes: 70}})
 	want := `
-# HELP cohort_attempt_log_attempts_total Attempts in the attempt log.
+# HELP cohort_attempt_log_attempts_total Number of attempts in the attempt log.
 # TYPE cohort_attempt_log_attempts_total counter
 cohort_attempt_log_attempts_total 3
-# HELP cohort_attempt_log_sealed_bytes Bytes of the log's segments.
+# HELP cohort_attempt_log_sealed_bytes Total size of the attempt log's sealed segments.
 # TYPE cohort_attempt_log_sealed_bytes gauge
 cohort_attempt_log_sealed_bytes 70
-# HELP cohort_attempt_log_unsealed Attempts of the log that are in no segment yet.
+# HELP cohort_attempt_log_unsealed Number of attempts that have not yet been sealed into a segment.
 # TYPE cohort_attempt_log_unsealed gauge
 cohort_attempt_log_unsealed 1
 `

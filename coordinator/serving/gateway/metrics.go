@@ -21,14 +21,14 @@ type metrics struct {
 func newMetrics() *metrics {
 	return &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cohort_gateway_requests_total", Help: "Requests, by path, the model and version that answered, and HTTP status.",
+			Name: "cohort_gateway_requests_total", Help: "Requests that this gateway handled, by path, serving model and version, and HTTP status code.",
 		}, []string{"path", "model", "version", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "cohort_gateway_request_seconds", Help: "Time from a request's header to the end of its answer, by path and model.",
+			Name: "cohort_gateway_request_seconds", Help: "Request latency, from receiving the header to the end of the response.",
 			Buckets: []float64{.0005, .001, .002, .003, .005, .0075, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
 		}, []string{"path", "model"}),
 		replicaRequests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cohort_gateway_replica_requests_total", Help: "Requests to replicas, by model, version and outcome: answered, or failed, after which another replica is asked.",
+			Name: "cohort_gateway_replica_requests_total", Help: "Requests to replicas, by outcome: answered or failed. A failed request is retried on another replica.",
 		}, []string{"model", "version", "outcome"}),
 	}
 }

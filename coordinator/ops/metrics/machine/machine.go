@@ -40,12 +40,12 @@ func newCollector(dataDir string) *collector {
 	}
 	return &collector{
 		dir:      dataDir,
-		cpu:      desc("cpu_seconds_total", "CPU time of all cores by mode.", "mode"),
-		memory:   desc("memory_bytes", "Memory of the machine."),
-		free:     desc("memory_available_bytes", "Memory that programs can still get."),
-		load:     desc("load1", "Processes that run or want to, over the last minute."),
-		disk:     desc("disk_bytes", "Size of the disk that the data folder is on."),
-		diskFree: desc("disk_available_bytes", "Space left on the disk that the data folder is on."),
+		cpu:      desc("cpu_seconds_total", "CPU time of all cores, by mode.", "mode"),
+		memory:   desc("memory_bytes", "Total memory of the machine."),
+		free:     desc("memory_available_bytes", "Available memory of the machine."),
+		load:     desc("load1", "One-minute load average."),
+		disk:     desc("disk_bytes", "Size of the disk that holds the data directory."),
+		diskFree: desc("disk_available_bytes", "Free space on the disk that holds the data directory."),
 	}
 }
 

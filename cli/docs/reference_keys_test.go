@@ -1,0 +1,227 @@
+package docs_test
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"cohort/cli/node"
+	"cohort/coordinator/jobfile"
+)
+
+const jobsIntroduction = `# Job file reference
+
+This page lists every key of a job file, which is written in YAML. ´cohort job init´ prints a template, and
+´cohort job validate FILE´ reports every error with its line number. The flag ´--set train.epochs=2´ overrides one key.
+
+´´´yaml
+name: assist2009
+kind: train
+data:
+  events: assist2009_events.csv.gz
+  columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
+mask: {key: env:MASK_KEY}
+split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
+train: {workers: 2}
+´´´
+
+If a key has no effect, cohort ignores it and prints a warning that names the missing setting. The job still runs.
+´job validate´, ´job plan´, ´job run´ and ´apply´ print these warnings. ´job status´, the web UI and the Python client
+repeat them, except for keys that are set to their default value.
+
+## Top-level keys
+`
+
+func writeJobs(t *testing.T, b *strings.Builder) {
+	spec := jobfile.DefaultSpec()
+	spec.Tune, spec.Gates, spec.Deploy = jobfile.DefaultTune(), jobfile.DefaultGates(), jobfile.DefaultDeploy()
+	b.WriteString(backquoted(jobsIntroduction))
+	newKeyWriter(t, b).writeFile(reflect.ValueOf(spec), "##", [][2]string{
+		{"data", "Input data and columns"}, {"mask", "Masking student IDs"}, {"split", "Train, validation and test split"},
+		{"model", "Model architecture"}, {"train", "Training hyperparameters"}, {"mastered", "Mastery threshold"},
+		{"source", "Kafka, PostgreSQL and object storage sources"}, {"validate", "Data validation and drift"}, {"features", "Features"},
+		{"tune", "Hyperparameter search"}, {"cross_validate", "Cross-validation"}, {"gates", "Evaluation gates"},
+		{"register", "Model registry"}, {"deploy", "Deployment, canaries and rollback"}, {"schedule", "Cron schedule"}, {"stages", "Custom stages"},
+	})
+}
+
+const configurationIntroduction = `# Coordinator and worker configuration
+
+This page lists every key of the YAML files that ´cohort coordinator --config FILE´ and ´cohort worker --config FILE´ read.
+´cohort job init coordinator´ and ´cohort job init worker´ print templates. A *secret reference* has the form ´env:NAME´,
+´file:PATH´ or ´vault:PATH#FIELD´.
+
+SIGHUP reloads ´log´, and on a coordinator also ´alerts´ and ´backup´. Any other change requires a restart.
+`
+
+const coordinatorExample = `id: c1
+data_dir: /var/lib/cohort/coordinator
+backup: {to: /mnt/backup/cohort, every: 24h, keep: 720h}
+at_rest: {key: "file:/run/secrets/disk"}
+`
+
+const workerExample = `id: w1
+data_dir: /var/lib/cohort/worker
+coordinators: [127.0.0.1:7070]
+metrics: 127.0.0.1:7080
+`
+
+func writeConfiguration(t *testing.T, b *strings.Builder) {
+	w := newKeyWriter(t, b)
+	b.WriteString(backquoted(configurationIntroduction))
+
+	parsed(t, node.ReadCoordinatorFile, coordinatorExample)
+	coordinator := parsed(t, node.ReadCoordinatorFile, "{id: x, data_dir: x}")
+	coordinator.ID, coordinator.DataDir = "", ""
+	fmt.Fprintf(b, "\n## Coordinator configuration file\n\n```yml\n%s```\n", coordinatorExample)
+	w.writeFile(reflect.ValueOf(coordinator), "###", [][2]string{
+		{"tls", "TLS"}, {"login", "Single sign-on"}, {"cors", "CORS"}, {"at_rest", "Encryption at rest"}, {"backup", "Scheduled backups"},
+		{"retention", "Retention of jobs"}, {"audit", "Audit log"}, {"alerts", "Alert rules and receivers"},
+	})
+
+	parsed(t, node.ReadWorkerFile, workerExample)
+	worker := parsed(t, node.ReadWorkerFile, "{id: x, data_dir: x, coordinators: [x]}")
+	worker.ID, worker.DataDir, worker.Coordinators = "", "", nil
+	fmt.Fprintf(b, "\n## Worker configuration file\n\n```yml\n%s```\n", workerExample)
+	w.writeFile(reflect.ValueOf(worker), "", nil)
+}
+
+// parsed reads a configuration file with the given text, which fills in its defaults.
+func parsed[File any](t *testing.T, read func(path, id string) (File, error), text string) File {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "node.yaml")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	file, err := read(path, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// backquoted replaces ´ with the backquote, which a raw string cannot contain.
+func backquoted(text string) string { return strings.ReplaceAll(text, "´", "`") }
+
+// A keyWriter writes tables of the YAML keys of structs. A key's description is the first paragraph of its field's doc
+// comment. If the paragraph ends in "Default: X.", X replaces the field's value as the default.
+type keyWriter struct {
+	t        *testing.T
+	b        *strings.Builder
+	comments map[string]map[string]string // by import path
+}
+
+func newKeyWriter(t *testing.T, b *strings.Builder) keyWriter {
+	return keyWriter{t, b, map[string]map[string]string{}}
+}
+
+func (w keyWriter) comment(of reflect.Type, suffix string) []string {
+	if w.comments[of.PkgPath()] == nil {
+		w.comments[of.PkgPath()] = commentsOf(w.t, of.PkgPath())
+	}
+	return paragraphsOf(w.comments[of.PkgPath()][of.Name()+suffix])
+}
+
+// writeFile writes the keys of a file. Each of sections is a top-level key and the heading under which it gets its own
+// table, which the comment of its type introduces.
+func (w keyWriter) writeFile(file reflect.Value, level string, sections [][2]string) {
+	fields := map[string]int{}
+	writeHeader(w.b, "Key", "Type", "Default", "Description")
+	for k := range file.NumField() {
+		key := keyOf(file.Type().Field(k))
+		if fields[key] = k; !slices.ContainsFunc(sections, func(s [2]string) bool { return s[0] == key }) {
+			w.writeKey("", file, k)
+		}
+	}
+	for _, s := range sections {
+		prefix, section := nested(s[0], file.Field(fields[s[0]]))
+		fmt.Fprintf(w.b, "\n%s %s (`%s`)\n\nThe `%[3]s` section %s\n", level, s[1], s[0], strings.Join(w.comment(section.Type(), ""), "\n\n"))
+		writeHeader(w.b, "Key", "Type", "Default", "Description")
+		for k := range section.NumField() {
+			w.writeKey(prefix, section, k)
+		}
+	}
+}
+
+func (w keyWriter) writeKey(prefix string, parent reflect.Value, index int) {
+	field, value := parent.Type().Field(index), parent.Field(index)
+	path := prefix + keyOf(field)
+	// The client sets these keys, for use in error messages.
+	if keyOf(field) == "-" || slices.Contains([]string{"data.events_name", "data.lookup.file_name", "split.file_name"}, path) {
+		return
+	}
+	text := w.comment(parent.Type(), "."+field.Name)[0]
+	text, preset, _ := strings.Cut(capitalize(strings.TrimPrefix(strings.TrimPrefix(text, "is "), "are ")), " Default: ")
+	prefix, section := nested(path, value)
+	if text != "" {
+		writeRow(w.b, codeList(path), typeName(field.Type), cmp.Or(strings.TrimSuffix(preset, "."), w.defaultOf(value)), text)
+	} else if !section.IsValid() {
+		w.t.Errorf("%s.%s needs a doc comment, which describes the key %s", parent.Type(), field.Name, path)
+	}
+	if section.IsValid() {
+		for k := range section.NumField() {
+			w.writeKey(prefix, section, k)
+		}
+	}
+}
+
+func keyOf(field reflect.StructField) string {
+	key, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+	return key
+}
+
+// nested returns the struct with the keys below path, and their prefix. The value is invalid if path has no keys below it.
+func nested(path string, v reflect.Value) (string, reflect.Value) {
+	switch of := v.Type(); {
+	case typeName(of) == "section":
+		return path + ".", v
+	case typeName(of) == "list of sections":
+		return path + "[].", reflect.Zero(of.Elem())
+	case of.Kind() == reflect.Map && typeName(of.Elem()) == "section":
+		return path + ".*.", reflect.Zero(of.Elem())
+	default:
+		return "", reflect.Value{}
+	}
+}
+
+func typeName(of reflect.Type) string {
+	switch kind := of.Kind(); {
+	case of == reflect.TypeFor[jobfile.Workers]():
+		return "integer or range"
+	case kind == reflect.Pointer:
+		return typeName(of.Elem())
+	case kind == reflect.Slice:
+		return "list of " + typeName(of.Elem()) + "s"
+	case kind >= reflect.Int && kind <= reflect.Uint64:
+		return "integer"
+	default:
+		names := map[reflect.Kind]string{reflect.Struct: "section", reflect.Float64: "number", reflect.Bool: "boolean", reflect.Interface: "value"}
+		return cmp.Or(names[kind], kind.String())
+	}
+}
+
+func (w keyWriter) defaultOf(v reflect.Value) string {
+	var n yaml.Node
+	if err := n.Encode(v.Interface()); err != nil {
+		w.t.Fatal(err)
+	}
+	var items []string
+	for _, item := range n.Content {
+		items = append(items, item.Value)
+	}
+	switch {
+	case n.Kind == yaml.SequenceNode && len(items) > 0:
+		return "`[" + strings.Join(items, ", ") + "]`"
+	case n.Value == "null":
+		return ""
+	default:
+		return codeList(n.Value)
+	}
+}
