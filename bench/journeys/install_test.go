@@ -44,7 +44,7 @@ func TestDist_ContainsTheBinaryThatAFreshCloneInstalls(t *testing.T) {
 	}
 	run(t, work, "tar", "-xzf", archives[0])
 	unpacked := filepath.Join(work, strings.TrimSuffix(filepath.Base(archives[0]), ".tar.gz"))
-	for _, file := range []string{"README.md", "docs/start.md", "completion.bash", "cohort.cdx.json"} {
+	for _, file := range []string{"README.md", "docs/quickstart.md", "completion.bash", "cohort.cdx.json"} {
 		if text, err := os.ReadFile(filepath.Join(unpacked, file)); err != nil || len(text) == 0 {
 			t.Errorf("the archive's %s: %d bytes, %v", file, len(text), err)
 		}
