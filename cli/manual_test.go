@@ -16,11 +16,12 @@ import (
 
 // examplesOf are the commands in a page's blocks of code, without their remarks.
 func examplesOf(page string) (all []string) {
-	in := false
+	fenced, in := false, false
 	for line := range strings.Lines(page) {
 		line = strings.TrimSpace(line)
 		if strings.HasPrefix(line, "```") {
-			in = !in && line == "```"
+			fenced = !fenced
+			in = fenced && line == "```"
 			continue
 		}
 		if line, _, _ = strings.Cut(line, " #"); in && (strings.HasPrefix(line, "cohort ") || strings.HasPrefix(line, "curl ")) {
