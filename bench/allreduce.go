@@ -93,7 +93,7 @@ func (r *reducing) run(ctx context.Context) ([]Metric, error) {
 	}
 	for _, sum := range r.sums {
 		if !slices.Equal(sum, r.sums[0]) {
-			return nil, errors.New("members have different sums")
+			return nil, errors.New("the workers computed different sums")
 		}
 	}
 	return []Metric{{"ns/op", median(reduced)}, {"bare_ns/op", median(bare)}, {"times_bare", median(reduced) / median(bare)}}, nil

@@ -182,7 +182,7 @@ func (o *runner) qualify(ctx context.Context, event string, p *peer) (v Versus, 
 		allowed *= 10
 	}
 	if !(math.Abs(got.Loss-want) <= allowed) {
-		return v, fmt.Errorf("%s has loss %.6f, cohort %.6f over the same batches: they do not compute the same", p.Name, got.Loss, want)
+		return v, fmt.Errorf("%s has loss %.6f but cohort has %.6f on the same batches, so they do not compute the same model", p.Name, got.Loss, want)
 	}
 	return Versus{Event: event, Peer: p.Name, Code: p.Version, Loss: got.Loss, Want: want, AUC: got.AUC}, nil
 }
@@ -235,11 +235,11 @@ func startPeer(ctx context.Context, c Peer, folder string, threads int) (*peer, 
 	}
 	p.out = bufio.NewScanner(out)
 	if err := p.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start %s: %w: make bench-peers installs what it needs", p.Name, err)
+		return nil, fmt.Errorf("start %s: %w; run \"make bench-peers\" to install its dependencies", p.Name, err)
 	}
 	if !p.out.Scan() {
 		p.stop()
-		return nil, fmt.Errorf("%s ended before it began: make bench-peers installs what it needs", p.Name)
+		return nil, fmt.Errorf("%s exited during startup; run \"make bench-peers\" to install its dependencies", p.Name)
 	}
 	p.Version = p.out.Text()
 	return p, nil
@@ -253,10 +253,10 @@ func (p *peer) do(ctx context.Context, event string) (o outcome, err error) {
 		return o, fmt.Errorf("%s: %w", p.Name, err)
 	}
 	if !p.out.Scan() {
-		return o, fmt.Errorf("%s ended in the middle of %s", p.Name, event)
+		return o, fmt.Errorf("%s exited during %s", p.Name, event)
 	}
 	if err := json.Unmarshal(p.out.Bytes(), &o); err != nil {
-		return o, fmt.Errorf("%s answered %q: %w", p.Name, p.out.Text(), err)
+		return o, fmt.Errorf("%s sent the invalid response %q: %w", p.Name, p.out.Text(), err)
 	}
 	return o, nil
 }

@@ -15,7 +15,7 @@ import (
 	"cohort/kernels/rekt"
 )
 
-var errReKTInBF16 = errors.New("--bf16 is for kind dkt: a model of kind rekt trains in fp32")
+var errReKTInBF16 = errors.New("--bf16 requires --kind dkt, because rekt models train in fp32")
 
 // ReKT returns the load for a model of kind rekt: the same answers, on so many items, in the batches that it trains on.
 func (l Load) ReKT(items int) Load {

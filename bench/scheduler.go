@@ -39,7 +39,7 @@ const schedulerCores = 32
 func NewScheduler(ctx context.Context, n int) (*Scheduler, error) {
 	dir, err := os.MkdirTemp("", "cohort-bench-")
 	if err != nil {
-		return nil, fmt.Errorf("make a folder: %w", err)
+		return nil, fmt.Errorf("create a temporary directory: %w", err)
 	}
 	s := &Scheduler{dir: dir, first: newFirstSteps(), submits: n}
 	if s.cluster, err = node.Start(ctx, node.Config{
@@ -102,7 +102,7 @@ func (s *Scheduler) submit(ctx context.Context) (time.Duration, error) {
 	}
 	at, ok := s.first.at(r.ID)
 	if !ok {
-		return 0, fmt.Errorf("job %s has made no step", r.ID)
+		return 0, fmt.Errorf("job %s ran no training step", r.ID)
 	}
 	return at.Sub(start), nil
 }

@@ -22,7 +22,7 @@ type Secure struct {
 func NewSecure(ctx context.Context, students int) (b *Secure, err error) {
 	b = &Secure{}
 	if b.dir, err = os.MkdirTemp("", "cohort-bench-"); err != nil {
-		return nil, fmt.Errorf("make a folder: %w", err)
+		return nil, fmt.Errorf("create a temporary directory: %w", err)
 	}
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret) // never fails

@@ -232,7 +232,7 @@ func (s *Serving) do(ctx context.Context, method, url string, body []byte) error
 	host, _, _ := strings.Cut(url, "/")
 	return s.client.Do(ctx, direct.Request{Method: method, Host: host, Path: url[len(host):], Body: body}, func(resp *http.Response) error {
 		if resp.StatusCode != http.StatusOK {
-			return fmt.Errorf("the server answers %s", resp.Status)
+			return fmt.Errorf("the server responded with %s", resp.Status)
 		}
 		_, err := io.Copy(io.Discard, resp.Body)
 		return err

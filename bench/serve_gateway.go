@@ -34,7 +34,7 @@ type served struct {
 // not depend on the weights. What it started before it failed is close's.
 func (s *served) start(ctx context.Context, a Asked) (err error) {
 	if s.dir, err = os.MkdirTemp("", "cohort-bench-"); err != nil {
-		return fmt.Errorf("make a folder: %w", err)
+		return fmt.Errorf("create a temporary directory: %w", err)
 	}
 	config := node.Config{
 		Workers: max(1, s.workers), DataDir: s.dir, AtRest: s.atRest, TLS: s.tls, Version: "bench", Logger: slog.New(slog.DiscardHandler),
@@ -116,7 +116,7 @@ func (s *served) await(ctx context.Context) error {
 		case d.Status == wire.Live:
 			return nil
 		case d.Status != wire.Starting:
-			return fmt.Errorf("the model does not serve: %s", d.Reason)
+			return fmt.Errorf("the model is not serving: %s", d.Reason)
 		}
 		index = next
 	}

@@ -48,7 +48,7 @@ func (p *program) silenced(c *cli.Context, api *client.Client, q wire.SilenceReq
 		return p.printJSON(r)
 	}
 	p.printf("%s\n", r.ID)
-	p.talk("silent for %s; \"cohort alert silence --end %s\" ends it", formatDuration(time.Duration(q.ForMS)*time.Millisecond), r.ID)
+	p.talk("silenced for %s; to end the silence early, run \"cohort alert silence --end %s\"", formatDuration(time.Duration(q.ForMS)*time.Millisecond), r.ID)
 	return nil
 }
 
@@ -57,23 +57,23 @@ func silenceRequest(c *cli.Context) (q wire.SilenceRequest, err error) {
 	for _, l := range c.StringSlice("label") {
 		name, value, ok := strings.Cut(l, "=")
 		if !ok || name == "" || value == "" {
-			return q, usagef("--label %q is not NAME=VALUE", l)
+			return q, usagef("--label %q must have the form NAME=VALUE", l)
 		}
 		q.Labels[name] = value
 	}
 	switch {
 	case strings.TrimSpace(q.Reason) == "":
-		return q, usagef("--reason is missing: say why, for whoever wonders that nothing is told")
+		return q, usagef("--reason is required: explain why the alerts are silenced")
 	case c.String("for") == "":
-		return q, usagef("--for is missing: say how long, such as --for 2h")
+		return q, usagef("--for is required: give the duration of the silence, such as --for 2h")
 	case q.All && (q.Rule != "" || len(q.Labels) > 0):
-		return q, usagef("--all goes with no RULE and no --label")
+		return q, usagef("--all cannot be combined with RULE or --label")
 	case !q.All && q.Rule == "" && len(q.Labels) == 0:
-		return q, usagef("what is silenced? Name a RULE, a --label, or --all")
+		return q, usagef("specify what to silence: a RULE, --label or --all")
 	}
 	d, err := time.ParseDuration(c.String("for"))
 	if err != nil || d < time.Millisecond {
-		return q, usagef("--for %q is no duration above zero, such as 2h", c.String("for"))
+		return q, usagef("--for %q is not a positive duration, such as 2h", c.String("for"))
 	}
 	q.ForMS = d.Milliseconds()
 	return q, nil
@@ -81,7 +81,7 @@ func silenceRequest(c *cli.Context) (q wire.SilenceRequest, err error) {
 
 func (p *program) endSilence(c *cli.Context) error {
 	if c.Args().Present() || c.String("for") != "" || len(c.StringSlice("label")) > 0 || c.Bool("all") {
-		return usagef("--end ends a silence: it goes with no RULE, --label, --all or --for")
+		return usagef("--end cannot be combined with RULE, --label, --all or --for")
 	}
 	api, err := p.client(c)
 	if err != nil {

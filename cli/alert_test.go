@@ -72,7 +72,7 @@ func TestAnIncidentFromRuleToReceiverToAcknowledged(t *testing.T) {
 		}
 	}
 	o := run("alert", "silence", "idle", "--for", "2h", "--reason", "moving house")
-	o.expect(t, 0, "silent for 2h00m")
+	o.expect(t, 0, "silenced for 2h00m")
 	id := strings.TrimSpace(o.out)
 	if o := run("alert", "silences"); !strings.Contains(o.out, id+"  idle  -       ") || !strings.Contains(o.out, "ann  moving house") {
 		t.Errorf("got %s", o.out)
@@ -151,13 +151,13 @@ func TestWrongAlertsAreNamed(t *testing.T) {
 	}
 	url := "127.0.0.1:1"
 	for want, args := range map[string][]string{
-		"--reason is missing":     {"silence", "r", "--for", "2h"},
-		"--for is missing":        {"silence", "r", "--reason", "x"},
-		"what is silenced?":       {"silence", "--for", "2h", "--reason", "x"},
-		"--all goes with no RULE": {"silence", "r", "--all", "--for", "2h", "--reason", "x"},
-		`--for "2 days"`:          {"silence", "r", "--for", "2 days", "--reason", "x"},
-		`--label "job" is not`:    {"silence", "--label", "job", "--for", "2h", "--reason", "x"},
-		"--end ends a silence":    {"silence", "r", "--end", "s"},
+		"--reason is required":                        {"silence", "r", "--for", "2h"},
+		"--for is required":                           {"silence", "r", "--reason", "x"},
+		"specify what to silence":                     {"silence", "--for", "2h", "--reason", "x"},
+		"--all cannot be combined with RULE":          {"silence", "r", "--all", "--for", "2h", "--reason", "x"},
+		`--for "2 days"`:                              {"silence", "r", "--for", "2 days", "--reason", "x"},
+		`--label "job" must have the form NAME=VALUE`: {"silence", "--label", "job", "--for", "2h", "--reason", "x"},
+		"--end cannot be combined":                    {"silence", "r", "--end", "s"},
 	} {
 		cohort(t, "", nil, append(append([]string{"alert"}, args...), "--addr", url)...).expect(t, 2, want)
 	}

@@ -12,7 +12,7 @@ func (p *program) printGroups(g *wire.AnswerGroups) error {
 	if g == nil {
 		return nil
 	}
-	p.printf("\nHow well groups of the answers are predicted; -: too few, or all alike\n")
+	p.printf("\nPrediction quality by group of answers (a dash means too few answers, or that all have the same outcome)\n")
 	// Spaces give the tables columns of equal width.
 	for _, split := range []struct {
 		header string

@@ -13,7 +13,7 @@ import (
 )
 
 const groupTables = `
-How well groups of the answers are predicted; -: too few, or all alike
+Prediction quality by group of answers (a dash means too few answers, or that all have the same outcome)
 
 EARLIER ANSWERS     ANSWERS  AUC     CALIBRATION ERROR
 1-2                 12       -       -

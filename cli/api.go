@@ -41,7 +41,7 @@ func (p *program) connect(addrs ...string) *client.Client { return p.connectAs("
 func (p *program) connectAs(token string, addrs ...string) *client.Client {
 	c := client.New(addrs, client.Options{Actor: p.actor(), Token: token, OnSilent: func(addr string) {
 		if _, said := p.silent.LoadOrStore(addr, true); !said {
-			p.talk("%s accepts connections and does not answer", addr)
+			p.talk("%s accepts connections but does not respond", addr)
 		}
 	}})
 	p.clients = append(p.clients, c)

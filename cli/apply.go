@@ -29,7 +29,7 @@ Exit codes with --dry-run: 0 no changes, 1 changes are pending, 255 error.`
 func (p *program) apply(c *cli.Context) error {
 	folder, err := apply.Read(c.Args().First())
 	if err != nil {
-		p.talk("nothing is changed:")
+		p.talk("nothing was changed because of these errors:")
 		return err
 	}
 	p.talkWarnings(folder.Warnings)
@@ -56,7 +56,7 @@ func (p *program) apply(c *cli.Context) error {
 			continue
 		}
 		if err := changes[k].Do(c.Context); err != nil {
-			return fmt.Errorf("%w; what comes before it is done: call this again", err)
+			return fmt.Errorf("%w; the earlier changes were applied, so run the command again to apply the rest", err)
 		}
 	}
 	if err := p.printChanges(changes); err != nil {
@@ -76,7 +76,7 @@ func (p *program) printChanges(changes []apply.Change) error {
 	}
 	for _, c := range changes {
 		if c.Why != "" {
-			p.printf("\n%s %s waits: %s\n", c.What, c.Name, c.Why)
+			p.printf("\n%s %s is waiting: %s\n", c.What, c.Name, c.Why)
 		}
 		if len(c.Fields) == 0 {
 			continue

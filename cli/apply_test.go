@@ -83,7 +83,7 @@ func TestAFolderIsApplied(t *testing.T) {
 	}
 	run(255, "--dry-run")
 	rewrite("jobs/7.yaml", "name: job-7", "name: job-6")
-	if _, o := run(1); !strings.Contains(o.err, "schedule job-6 is in ") {
+	if _, o := run(1); !strings.Contains(o.err, "schedule job-6 is also defined in ") {
 		t.Errorf("with a name twice: %s", o.err)
 	}
 	if err := os.Remove(filepath.Join(dir, "jobs/7.yaml")); err != nil {
@@ -98,18 +98,18 @@ func TestAFolderIsApplied(t *testing.T) {
 func TestWrongFoldersAreRefused(t *testing.T) {
 	t.Parallel()
 	for want, files := range map[string]map[string]string{
-		"has no file that ends in .yaml":  {"a.txt": ""},
-		"a.yaml: has no schedule":         {"a.yaml": "name: once\nkind: graph\nstages: [{name: a, kind: noop}]"},
-		"deployment.model is missing":     {"a.yaml": "deployment: {}"},
-		"deploy.replicas is 0":            {"a.yaml": "deployment: {model: m}\ndeploy: {replicas: 0}"},
-		"has alerts, too":                 {"a.yaml": webhook, "b.yaml": webhook},
-		"the deployment of m is in":       {"a.yaml": "deployment: {model: m}", "b.yaml": "deployment: {model: m}"},
-		"alerts.receivers[0]":             {"a.yaml": "alerts: {receivers: [{name: chat, kind: webhook}]}"},
-		"a.yaml:2: ":                      {"a.yaml": "name: x\nkind: ["},
-		"a.yaml: is longer than 1048576 ": {"a.yaml": strings.Repeat("#", 1<<20+1)},
+		"contains no .yaml files":                  {"a.txt": ""},
+		"a.yaml: the job has no schedule":          {"a.yaml": "name: once\nkind: graph\nstages: [{name: a, kind: noop}]"},
+		"deployment.model is missing":              {"a.yaml": "deployment: {}"},
+		"deploy.replicas is 0":                     {"a.yaml": "deployment: {model: m}\ndeploy: {replicas: 0}"},
+		"only one file may have an alerts section": {"a.yaml": webhook, "b.yaml": webhook},
+		"the deployment of m is also defined in":   {"a.yaml": "deployment: {model: m}", "b.yaml": "deployment: {model: m}"},
+		"alerts.receivers[0]":                      {"a.yaml": "alerts: {receivers: [{name: chat, kind: webhook}]}"},
+		"a.yaml:2: ":                               {"a.yaml": "name: x\nkind: ["},
+		"a.yaml: the file is larger than 1048576 ": {"a.yaml": strings.Repeat("#", 1<<20+1)},
 	} {
 		o := cohort(t, "", nil, "apply", "-f", writeFolder(t, files), "--addr", "127.0.0.1:1")
-		if o.code != 1 || !strings.Contains(o.err, want) || !strings.Contains(o.err, "nothing is changed") {
+		if o.code != 1 || !strings.Contains(o.err, want) || !strings.Contains(o.err, "nothing was changed") {
 			t.Errorf("want %q: exit code %d, %s", want, o.code, o.err)
 		}
 	}

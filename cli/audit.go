@@ -66,7 +66,7 @@ func (p *program) auditVerifyCommand() *cli.Command {
 		checks := make([]wire.AuditCheck, len(trails))
 		for k, t := range trails {
 			if checks[k], err = t.api.AuditCheck(c.Context); err != nil {
-				checks[k] = wire.AuditCheck{Coordinator: t.id, Faults: []wire.AuditFault{{Text: "it can't be checked: " + err.Error()}}}
+				checks[k] = wire.AuditCheck{Coordinator: t.id, Faults: []wire.AuditFault{{Text: "the trail cannot be checked: " + err.Error()}}}
 			}
 			checks[k].Faults = slices.DeleteFunc(checks[k].Faults, func(f wire.AuditFault) bool {
 				return f.Time > 0 && f.Time < after.UnixMilli()
@@ -90,7 +90,7 @@ func sinceFlag(c *cli.Context) (time.Time, error) {
 	}
 	d, err := time.ParseDuration(s)
 	if err != nil || d <= 0 {
-		return time.Time{}, usagef("--since %q is no duration above zero, such as 24h", s)
+		return time.Time{}, usagef("--since %q is not a positive duration, such as 24h", s)
 	}
 	return time.Now().Add(-d), nil
 }
@@ -115,7 +115,7 @@ func (p *program) printChecks(checks []wire.AuditCheck) error {
 	}
 	for _, c := range checks {
 		if len(c.Faults) > 0 {
-			return fmt.Errorf("the audit trail of %s is not whole: %s", c.Coordinator, auditFaultText(c.Faults[0]))
+			return fmt.Errorf("the audit trail of %s failed verification: %s", c.Coordinator, auditFaultText(c.Faults[0]))
 		}
 	}
 	return nil
@@ -133,7 +133,7 @@ func (p *program) auditExportCommand() *cli.Command {
 	c := p.command("export", "", "write the audit trails of all coordinators to a file", clientFlags(to), func(c *cli.Context) error {
 		path := c.String("to")
 		if path == "" {
-			return usagef("--to is missing: name the file to write")
+			return usagef("--to is required: specify the output file")
 		}
 		trails, err := p.auditTrails(c)
 		if err != nil {

@@ -132,7 +132,7 @@ func (t *tail) printAll(ctx context.Context, readers []*auditReader) error {
 					return err
 				}
 				last, silent[r] = err, true
-				t.p.talk("coordinator %s does not answer: what only it has is missing", r.id)
+				t.p.talk("coordinator %s is not responding; records that exist only on that coordinator are missing", r.id)
 				continue
 			}
 			if len(r.lines) > 0 && (next == nil || r.lines[0].Time < next.lines[0].Time) {

@@ -42,8 +42,8 @@ func TestWhoDidWhatIsFoundInTheAuditTrail(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "audit.jsonl")
 	run("export", "--to", path).expect(t, 0, "")
 	checkChain(t, path)
-	run("export").expect(t, 2, "--to is missing")
-	run("tail", "--since", "yesterday").expect(t, 2, `--since "yesterday" is no duration`)
+	run("export").expect(t, 2, "--to is required")
+	run("tail", "--since", "yesterday").expect(t, 2, `--since "yesterday" is not a positive duration`)
 }
 
 // checkChain checks that each line of an exported trail holds the hash of the line before.
@@ -93,12 +93,12 @@ func TestTheTrailsOfAllCoordinatorsAreRead(t *testing.T) {
 	f.answers["GET /v1/coordinators"] = []any{all}
 	o := cohort(t, "", nil, "audit", "tail", "--addr", first)
 	const want = "1970-01-01 00:00:01Z  bob  10.0.0.1  GET /v1/x  1 student  200\n1970-01-01 00:00:02Z  ann  -  stop_job  j  ok\n"
-	if o.code != 0 || o.out != want || !strings.Contains(o.err, "coordinator c3 does not answer") {
+	if o.code != 0 || o.out != want || !strings.Contains(o.err, "coordinator c3 is not responding") {
 		t.Errorf("got %+v", o)
 	}
 	o = cohort(t, "", nil, "audit", "verify", "--addr", first)
-	o.expect(t, 1, "the audit trail of c2 is not whole: audit/1.jsonl: line 4 was changed")
-	if !strings.Contains(o.out, "c1           1–9    -                     whole") || !strings.Contains(o.out, "it can't be checked") {
+	o.expect(t, 1, "the audit trail of c2 failed verification: audit/1.jsonl: line 4 was changed")
+	if !strings.Contains(o.out, "c1           1–9    -                     whole") || !strings.Contains(o.out, "cannot be checked") {
 		t.Errorf("got %s", o.out)
 	}
 	broken.Faults = []wire.AuditFault{{Seq: 1, Time: time.Now().Add(-2 * time.Hour).UnixMilli(), Text: "lines 1 to 3 are missing"}}

@@ -130,10 +130,10 @@ func (p *program) benchTrainCommand() *cli.Command {
 
 func (p *program) benchTrain(c *cli.Context) error {
 	if c.Int("skills") < 1 || c.Int("sequences") < 5 {
-		return usagef("--skills is at least 1, --sequences at least 5")
+		return usagef("--skills must be at least 1, and --sequences must be at least 5")
 	}
 	if c.String("events") != "" && c.String("kind") == jobfile.ReKT {
-		return usagef("--events is for --kind dkt")
+		return usagef("--events requires --kind dkt")
 	}
 	sized := func(load func(int) bench.Load) func(int) bench.Load {
 		return func(hidden int) bench.Load {
@@ -228,7 +228,7 @@ func (p *program) benchData(c *cli.Context) error {
 // benchRun prints lines as they come, or the report at the end.
 func (p *program) benchRun(c *cli.Context, scenarios []bench.Scenario) error {
 	if c.Int("count") < 1 || c.Int("threads") < 1 {
-		return usagef("--count and --threads are at least 1")
+		return usagef("--count and --threads must be at least 1")
 	}
 	lines := io.Writer(p.out)
 	if p.format == "json" {
@@ -249,7 +249,7 @@ func sizesOf(c *cli.Context, flag string) (sizes []int, err error) {
 	for text := range strings.SplitSeq(c.String(flag), ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(text))
 		if err != nil || n < 1 || n > 4096 {
-			return nil, usagef("--%s %q: want sizes from 1 to 4096, with commas", flag, c.String(flag))
+			return nil, usagef("--%s %q: want comma-separated sizes from 1 to 4096", flag, c.String(flag))
 		}
 		sizes = append(sizes, n)
 	}

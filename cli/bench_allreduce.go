@@ -24,7 +24,7 @@ all threads.
 func (p *program) benchAllreduce(c *cli.Context) error {
 	h := c.Int("hidden")
 	if h < 1 || h > 4096 || c.Int("sequences") < 5 {
-		return usagef("--hidden is 1 to 4096, --sequences at least 5")
+		return usagef("--hidden must be from 1 to 4096, and --sequences must be at least 5")
 	}
 	epoch, err := bench.NewEpoch(bench.Ragged(h), c.Int("sequences"))
 	if err == nil && c.String("events") != "" {

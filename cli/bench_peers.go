@@ -37,7 +37,7 @@ must agree. The benchmark times the forward and backward pass of a dense batch (
 
 func (p *program) benchPeers(c *cli.Context) error {
 	if c.Int("count") < 1 || c.Int("threads") < 1 || c.Int("hidden") < 1 || c.Int("batch") < 1 {
-		return usagef("--batch, --count, --threads and --hidden are at least 1")
+		return usagef("--batch, --count, --threads and --hidden must be at least 1")
 	}
 	l := logOf(c)
 	if l.Events == "" {

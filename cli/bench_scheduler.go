@@ -23,7 +23,7 @@ the first training step, for a pipeline whose data is already staged.
 
 func (p *program) benchScheduler(c *cli.Context) error {
 	if c.Int("stages") < 101 || c.Int("submits") < 1 {
-		return usagef("--stages is at least 101, --submits at least 1")
+		return usagef("--stages must be at least 101, and --submits must be at least 1")
 	}
 	s, err := bench.NewScheduler(c.Context, c.Int("submits"))
 	if err != nil {

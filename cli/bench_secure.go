@@ -20,7 +20,7 @@ time with encryption and its ratio to the time without.
 
 func (p *program) benchSecure(c *cli.Context) error {
 	if n := c.Int("students"); n < 20 || n > 1_000_000 {
-		return usagef("--students is %d, want 20 to a million", n)
+		return usagef("--students is %d; it must be from 20 to 1,000,000", n)
 	}
 	b, err := bench.NewSecure(c.Context, c.Int("students"))
 	if err != nil {

@@ -49,7 +49,7 @@ func (p *program) benchServe(c *cli.Context) (err error) {
 		}
 	}
 	if r := c.Float64("rate"); !(r > 0 && r <= 1e6) {
-		return usagef("--rate is %g, want above 0 and at most a million", r)
+		return usagef("--rate is %g; it must be greater than 0 and at most 1,000,000", r)
 	}
 	if c.Duration("time") < 10*time.Millisecond {
 		return usagef("--time is %v, want at least 10ms", c.Duration("time"))
@@ -85,7 +85,7 @@ func (p *program) benchServe(c *cli.Context) (err error) {
 	}()
 	scenarios := slices.DeleteFunc(s.Scenarios(), func(one bench.Scenario) bool { return !only.MatchString(one.Name) })
 	if len(scenarios) == 0 {
-		return usagef("--only %q matches no scenario; one is %s", only, s.Scenarios()[0].Name)
+		return usagef("--only %q matches no scenario; scenario names look like %s", only, s.Scenarios()[0].Name)
 	}
 	return p.benchRun(c, scenarios)
 }

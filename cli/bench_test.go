@@ -44,22 +44,22 @@ func TestBenchPrintsLinesOrOneObject(t *testing.T) {
 
 func TestBenchNamesWhatIsWrong(t *testing.T) {
 	for want, args := range map[string][]string{
-		"--hidden \"8,x\"":          {"bench", "train", "--hidden", "8,x"},
-		"--sequences at least 5":    {"bench", "train", "--sequences", "2"},
-		"--kind \"gpt\" is unknown": {"bench", "train", "--kind", "gpt"},
-		"a multiple of 32 units":    {"bench", "kernels", "--kind", "rekt", "--hidden", "33"},
-		"--events is for":           {"bench", "train", "--kind", "rekt", "--events", "nowhere.csv"},
-		"--hidden is 1 to 4096":     {"bench", "allreduce", "--hidden", "0"},
-		"--count and --threads":     {"bench", "data", "--count", "0"},
-		"nowhere.csv: no such file": {"bench", "train", "--hidden", "8", "--events", "nowhere.csv"},
-		"--rows is -1":              {"bench", "data", "--rows", "-1"},
-		"students is 0":             {"bench", "data", "--students", "0"},
-		"--students is 2, want":     {"bench", "secure", "--students", "2"},
-		"--skills is 0, want 1":     {"bench", "serve", "--skills", "0"},
-		"--rate is -1, want above":  {"bench", "serve", "--rate", "-1"},
-		"--time is 1ms, want at":    {"bench", "serve", "--time", "1ms"},
-		"--hidden are at least 1":   {"bench", "peers", "--hidden", "0"},
-		"nofile.csv: no such file":  {"bench", "peers", "--events", "nofile.csv"},
+		"--hidden \"8,x\"":                        {"bench", "train", "--hidden", "8,x"},
+		"--sequences must be at least 5":          {"bench", "train", "--sequences", "2"},
+		"--kind \"gpt\" is unknown":               {"bench", "train", "--kind", "gpt"},
+		"a multiple of 32 units":                  {"bench", "kernels", "--kind", "rekt", "--hidden", "33"},
+		"--events requires --kind dkt":            {"bench", "train", "--kind", "rekt", "--events", "nowhere.csv"},
+		"--hidden must be from 1 to 4096":         {"bench", "allreduce", "--hidden", "0"},
+		"--count and --threads":                   {"bench", "data", "--count", "0"},
+		"nowhere.csv: no such file":               {"bench", "train", "--hidden", "8", "--events", "nowhere.csv"},
+		"--rows is -1":                            {"bench", "data", "--rows", "-1"},
+		"students is 0":                           {"bench", "data", "--students", "0"},
+		"--students is 2; it must be from 20":     {"bench", "secure", "--students", "2"},
+		"--skills is 0, want 1":                   {"bench", "serve", "--skills", "0"},
+		"--rate is -1; it must be greater than 0": {"bench", "serve", "--rate", "-1"},
+		"--time is 1ms, want at":                  {"bench", "serve", "--time", "1ms"},
+		"--hidden must be at least 1":             {"bench", "peers", "--hidden", "0"},
+		"nofile.csv: no such file":                {"bench", "peers", "--events", "nofile.csv"},
 	} {
 		r := cohort(t, "", nil, args...)
 		if r.code == 0 || !strings.Contains(r.err, want) || strings.Count(r.err, "\n") != 1 {

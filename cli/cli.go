@@ -34,7 +34,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	p := &program{in: stdin, out: &sink{w: stdout}, err: &sink{w: stderr}, env: environmentMap(env), disk: durable.OS{}}
 	defer func() {
 		if r := recover(); r != nil {
-			p.report(fmt.Errorf("internal error: %v: this is a bug; COHORT_DEBUG=1 shows where", r), nil)
+			p.report(fmt.Errorf("internal error: %v: this is a bug; set COHORT_DEBUG=1 to print a stack trace", r), nil)
 			if p.env["COHORT_DEBUG"] != "" {
 				p.err.printf("%s", debug.Stack())
 			}

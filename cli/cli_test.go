@@ -218,7 +218,7 @@ func TestNobodyAnswering(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := cohort(t, "", nil, "job", "list", "--addr", addr)
-	o.expect(t, 7, `no coordinator responds: http://`+addr+` (connection refused); "cohort dev" starts a cluster`)
+	o.expect(t, 7, `no coordinator responds: http://`+addr+` (connection refused); start a cluster with "cohort dev"`)
 	o.oneLine(t)
 	cohort(t, "", nil, "doctor", "--addr", addr).expect(t, 7, addr)
 }
@@ -322,7 +322,7 @@ func TestAnAbsentCoordinatorIsWaitedFor(t *testing.T) {
 	_, url := newFake(t, map[string][]any{"GET /v1/jobs/j": append(
 		repeat[any](&wire.Error{Code: wire.CodeNoLeader, Message: "no leader"}, 30), job("j", wire.Done))})
 	o := cohort(t, "", nil, "job", "wait", "j", "--addr", url)
-	o.expect(t, 0, "what trains goes on, waiting")
+	o.expect(t, 0, "waiting to reconnect")
 }
 
 func repeat[T any](v T, n int) []T {
@@ -367,7 +367,7 @@ func TestCtrlCLeavesTheJobRunning(t *testing.T) {
 	}()
 	spec := "name: n\ndata: {events: 'dataset:" + strings.Repeat("0", 64) + "'}\n"
 	o := cohortIn(ctx, spec, nil, "job", "run", "-", "--addr", url)
-	o.expect(t, 130, "job j goes on without you; come back with\n  cohort job wait --addr "+url+" j\n")
+	o.expect(t, 130, "job j continues in the background; to follow it again, run\n  cohort job wait --addr "+url+" j\n")
 }
 
 func TestDetachPrintsTheID(t *testing.T) {

@@ -34,7 +34,7 @@ func nodeFlags() []cli.Flag {
 func configPath(c *cli.Context, kind string) (string, error) {
 	path := c.String("config")
 	if path == "" {
-		return "", usagef("--config is missing; \"cohort job init %s\" prints a file to start from", kind)
+		return "", usagef("--config is required; run \"cohort job init %s\" to print a template", kind)
 	}
 	return path, nil
 }
@@ -81,7 +81,7 @@ func (p *program) coordinator(c *cli.Context) error {
 	p.talk("coordinator %s at %s, data in %s", f.ID, n.URL(), f.DataDir)
 	path = filepath.Join(f.DataDir, keys.AdminTokenFile)
 	if _, err := os.Stat(path); strings.HasPrefix(n.URL(), "https://") && (founds || err == nil) {
-		p.talk("the first admin logs in by: cohort login --token-file %s %s", path, strings.TrimPrefix(n.URL(), "https://"))
+		p.talk("to log in as the first admin, run: cohort login --token-file %s %s", path, strings.TrimPrefix(n.URL(), "https://"))
 	}
 	service := systemd.Report(c.Context, p.env, n, log.Logger)
 	for {

@@ -57,7 +57,7 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 	setColumns(c, &s.Columns)
 	for _, f := range columnFields(&s.Columns) {
 		if *f.column == "" && f.flag != "item" {
-			return s, fmt.Errorf("%s: no column is named like the %s: say --%s COLUMN or, if a row has all answers of a student, --set data.layout=wide. The file has %s",
+			return s, fmt.Errorf("%s: cannot tell from the column names which column is the %s: pass --%s COLUMN or, if each row holds all answers of a student, --set data.layout=wide. The file has %s",
 				filepath.Base(path), f.flag, f.flag, strings.Join(header, ", "))
 		}
 	}
@@ -110,7 +110,7 @@ func firstFile(dir string) (first string, err error) {
 		return fs.SkipAll
 	})
 	if err == nil && first == "" {
-		err = fmt.Errorf("%s holds no file", dir)
+		err = fmt.Errorf("directory %s contains no event log files", dir)
 	}
 	return first, err
 }

@@ -60,7 +60,7 @@ func (p *program) readDataset(ctx context.Context, api *client.Client, ref strin
 	if counts, err := api.DatasetCounts(ctx, d.ID); err == nil {
 		d.Counts = &counts
 	} else {
-		p.talk("warning: its answers were not counted: %v", err)
+		p.talk("warning: cannot count the dataset's answers: %v", err)
 	}
 	return d, ctx.Err()
 }
@@ -80,7 +80,7 @@ func datasetRows(d shownDataset) [][]string {
 			add("read as", strings.Join(o.ReadAs, "; "))
 		}
 	} else if d.Lineage != nil {
-		add("source", "not known: the job that made it is deleted")
+		add("source", "unknown: the job that created the dataset was deleted")
 	}
 	students := groupDigits(d.Students)
 	if c := d.Counts; c != nil {

@@ -66,7 +66,7 @@ func TestADatasetIsShownAsItWasImportedAndWithoutWhoIsForgotten(t *testing.T) {
 	}
 
 	f.run("job", "delete", strings.TrimSpace(f.run("job", "list", "-q").out))
-	expectLines(t, show(), `source +not known: the job that made it is deleted`, `answers +174, 67 % right`)
+	expectLines(t, show(), `source +unknown: the job that created the dataset was deleted`, `answers +174, 67 % right`)
 }
 
 func TestACheckedDatasetSaysWhatWasQuarantinedAndWhoReadIt(t *testing.T) {

@@ -83,7 +83,7 @@ output pipe was closed.`
 
 func (p *program) demo(c *cli.Context) error {
 	if c.Bool("once") && c.Bool("stay") {
-		return usagef("--once and --stay exclude each other")
+		return usagef("--once and --stay cannot be combined")
 	}
 	spec, err := demoSpec(c)
 	if err == nil {
@@ -151,7 +151,7 @@ func demoFolder(dir string) (path string, remove func(), err error) {
 		return dir, func() {}, nil
 	}
 	if dir, err = os.MkdirTemp("", "cohort-demo-"); err != nil {
-		return "", nil, fmt.Errorf("make a folder for the demo: %w", err)
+		return "", nil, fmt.Errorf("create a directory for the demo: %w", err)
 	}
 	return dir, func() { os.RemoveAll(dir) }, nil //nolint:errcheck // a left-over folder under the temporary one harms nobody
 }
@@ -189,7 +189,7 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 	if err := stopLeftOvers(ctx, api); err != nil {
 		return err
 	}
-	p.talk("page     %s shows in a browser what follows", cluster.URL())
+	p.talk("web UI   %s shows the progress in your browser", cluster.URL())
 	p.talk("gates    %s", gatesLine(spec.Gates))
 	id, err := p.submit(ctx, api, spec, "")
 	if err != nil {

@@ -121,10 +121,10 @@ func postJSON(ctx context.Context, url, body string) (json.RawMessage, error) {
 	defer r.Body.Close() //nolint:errcheck // read only
 	answer, err := io.ReadAll(r.Body)
 	if err != nil {
-		return nil, fmt.Errorf("read the answer of %s: %w", url, err)
+		return nil, fmt.Errorf("read the response of %s: %w", url, err)
 	}
 	if answer = bytes.TrimSpace(answer); r.StatusCode != http.StatusOK || !json.Valid(answer) {
-		return nil, fmt.Errorf("%s answers %s: %s", url, r.Status, oneLine(string(answer)))
+		return nil, fmt.Errorf("%s responded with %s: %s", url, r.Status, oneLine(string(answer)))
 	}
 	return answer, nil
 }

@@ -27,6 +27,7 @@ const (
 	trainingShare = 0.6  // of the answers; the others validate and test
 	foldShare     = 0.5  // of the training's answers that a fold trains on
 	patiences     = 3    // after which a training that stops early has ended
+	usualEpochs   = 9    // of a training that chooses its own length: on most logs it ends after the second cycle
 )
 
 // sayEstimate says about how long the demo will take. It says nothing where the log can't be read or the kernels can't
@@ -47,7 +48,7 @@ func (p *program) sayEstimate(ctx context.Context, s jobfile.Spec, simulated boo
 	if err != nil {
 		return
 	}
-	p.talk("it reads the log, trains a model and serves it: about %s on this machine", roughDuration(estimateSeconds(s, rows, speed)))
+	p.talk("reading the log, training and deploying the model will take about %s on this machine", roughDuration(estimateSeconds(s, rows, speed)))
 }
 
 // measureSpeed returns how many answers a second this machine trains the job's model on.
@@ -70,7 +71,11 @@ func estimateSeconds(s jobfile.Spec, rows, speed float64) float64 {
 	if s.Train.Patience > 0 {
 		epochs = min(epochs, patiences*s.Train.Patience)
 	}
-	passes := float64(epochs)*(1+foldShare*float64(s.CrossValidate.Folds)) + float64(s.Tune.Trials*s.Tune.Epochs)
+	final := epochs
+	if s.DefaultEpochs && s.Train.Length != jobfile.LengthFixed {
+		final = usualEpochs // the folds repeat only the cycles that helped, which is usually the first
+	}
+	passes := float64(final) + float64(epochs)*foldShare*float64(s.CrossValidate.Folds) + float64(s.Tune.Trials*s.Tune.Epochs)
 	return startSeconds + rows*(rowSeconds+passes*trainingShare/speed)
 }
 

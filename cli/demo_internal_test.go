@@ -64,6 +64,8 @@ func TestTheEstimateGoesByRowsSpeedAndWhatIsTrained(t *testing.T) {
 	plain := jobfile.DefaultSpecOf(jobfile.ReKT)
 	studied := specForSimulation(plain)
 	studied.Tune.Epochs = trialEpochs
+	fixed := plain
+	fixed.DefaultEpochs = false
 	for _, c := range []struct {
 		spec        jobfile.Spec
 		rows, speed float64
@@ -71,9 +73,10 @@ func TestTheEstimateGoesByRowsSpeedAndWhatIsTrained(t *testing.T) {
 	}{
 		{plain, 100, 250_000, "5 seconds"},
 		{plain, 325_000, 250_000, "10 seconds"},
-		{studied, 325_000, 250_000, "25 seconds"},
-		{plain, 20_000_000, 250_000, "8 minutes"},
-		{plain, 20_000_000, 10_000, "2 hours"},
+		{studied, 325_000, 250_000, "30 seconds"},
+		{plain, 20_000_000, 250_000, "10 minutes"},
+		{fixed, 20_000_000, 250_000, "8 minutes"}, // six epochs instead of nine
+		{plain, 20_000_000, 10_000, "3 hours"},
 		{jobfile.DefaultSpec(), 325_000, 50_000, "2 minutes"}, // it stops early
 	} {
 		if got := roughDuration(estimateSeconds(c.spec, c.rows, c.speed)); got != c.want {

@@ -100,7 +100,7 @@ func (d *demonstration) serve(ctx context.Context, comes bool) error {
 		return err
 	}
 	if !comes && !slices.ContainsFunc(all, func(v wire.DeploymentView) bool { return v.Model == d.model && v.Status != wire.Ended }) {
-		d.talk("no version of %s is deployed: nothing answers", d.model)
+		d.talk("no version of %s is deployed, so no model is serving", d.model)
 		return nil
 	}
 	version, err := d.await(ctx)
@@ -139,13 +139,13 @@ func (d *demonstration) await(ctx context.Context) (version int, err error) {
 		case ctx.Err() != nil:
 			return 0, ctx.Err()
 		case limited.Err() != nil:
-			return 0, fmt.Errorf("model %s does not answer after %v", d.model, replicasWithin)
+			return 0, fmt.Errorf("model %s is still not serving after %v", d.model, replicasWithin)
 		case err != nil && !isUnreachable(err):
 			return 0, err
 		case err == nil && s.Next == 0 && len(s.Routes) == 1 && readyAll(s, s.Routes[0].Version):
 			return s.Routes[0].Version, nil
 		case err == nil && s.Next == 0 && len(s.Routes) == 0:
-			return 0, &exitError{code: exitJobFailed, text: fmt.Sprintf("model %s does not answer: %s", d.model, valueOrDash(oneLine(s.Reason)))}
+			return 0, &exitError{code: exitJobFailed, text: fmt.Sprintf("model %s is not serving: %s", d.model, valueOrDash(oneLine(s.Reason)))}
 		}
 		index = next
 		if sleep.For(limited, followEvery/10); ctx.Err() != nil {
@@ -156,23 +156,23 @@ func (d *demonstration) await(ctx context.Context) (version int, err error) {
 
 // serveUntilDone serves until ctx ends, or for an hour where nobody may be there to end it.
 func (d *demonstration) serveUntilDone(ctx context.Context, forever bool) error {
-	end := "Ctrl-C ends it"
+	end := "Press Ctrl-C to stop the demo"
 	var after <-chan time.Time
 	if !forever {
 		timer := time.NewTimer(stayAtMost)
 		defer timer.Stop()
-		after, end = timer.C, end+"; otherwise it ends in an hour"
+		after, end = timer.C, end+"; it stops automatically in an hour"
 	}
 	more := []string{"cohort job status --addr " + d.url + " " + d.job}
 	if d.version > 0 {
-		d.talk("\n%s@%d answers at %s.", d.model, d.version, d.url)
+		d.talk("\n%s@%d is serving at %s.", d.model, d.version, d.url)
 		more = append(more, "cohort model show --addr "+d.url+" "+d.model, "cohort deploy status --addr "+d.url+" "+d.model)
 	}
-	d.talk("\nOpen %s in a browser to see it all; in another terminal\n  %s\n\n%s.", d.url, strings.Join(more, "\n  "), end)
+	d.talk("\nOpen the web UI at %s, or run these commands in another terminal:\n  %s\n\n%s.", d.url, strings.Join(more, "\n  "), end)
 	select {
 	case <-ctx.Done():
 	case <-after:
-		d.talk("an hour has passed")
+		d.talk("stopping the demo after one hour")
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func demoSpec(c *cli.Context) (jobfile.Spec, error) {
 	s.Split.Seed = uint32(max(0, c.Int("fold")))
 	if s.Data.Events == "" {
 		if c.IsSet("split") {
-			return s, usagef("--split needs --events")
+			return s, usagef("--split requires --events")
 		}
 		s = specForSimulation(s)
 	} else {
@@ -135,7 +135,7 @@ func foldSplit(s *jobfile.SplitSpec, text string, fold, folds int) error {
 		return usagef("--split %q: want FILE:COLUMN", text)
 	}
 	if folds < 3 {
-		return usagef("--folds is %d; want 3 or more: one tests, one validates, the rest train", folds)
+		return usagef("--folds is %d; it must be at least 3, for testing, validation and training", folds)
 	}
 	if fold < 1 || fold > folds {
 		return usagef("--fold is %d; want 1 to %d", fold, folds)
@@ -176,7 +176,7 @@ func gatesLine(g jobfile.GatesSpec) string {
 		}
 	}
 	if g.Quality {
-		parts = append(parts, "sound data")
+		parts = append(parts, "data quality checks passed")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -195,9 +195,9 @@ func canTrain(t jobfile.TrainSpec) error {
 		return nil
 	}
 	if len(gpus) > 0 {
-		err = fmt.Errorf("none has compute capability %.1f or later", need)
+		err = fmt.Errorf("no GPU has compute capability %.1f or later", need)
 	} else if err == nil {
 		_, err = cuda.Open(0, 0)
 	}
-	return fmt.Errorf("train.gpu: %q and train.precision: %q want a GPU here: %w", t.GPU, t.Precision, err)
+	return fmt.Errorf("train.gpu: %q and train.precision: %q require a GPU on this machine: %w", t.GPU, t.Precision, err)
 }

@@ -37,7 +37,7 @@ const loose = " --epochs 2 --set gates.auc=0.3 --set gates.improvement=0 --set g
 // No GPU will join a cluster in one process, so nothing waits for one.
 func TestADemoThatWantsAGPUSaysThatThereIsNone(t *testing.T) {
 	t.Parallel()
-	cohort(t, "", nil, "demo", "--set", "train.gpu=0.5").expect(t, 1, `train.gpu: "0.5" and train.precision: "fp32" want a GPU here: this binary has no code for GPUs`)
+	cohort(t, "", nil, "demo", "--set", "train.gpu=0.5").expect(t, 1, `train.gpu: "0.5" and train.precision: "fp32" require a GPU on this machine: this binary has no code for GPUs`)
 }
 
 // The whole pipeline, and then a model that answers. A second demo in the same
@@ -47,7 +47,7 @@ func TestTheDemoEndsWithAModelThatAnswers(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	line := "demo --events " + learners(t) + loose + " --set tune.trials=2 --set cross_validate.folds=2 --data-dir " + dir
 	first := cohort(t, "", nil, strings.Fields(line+" -o json")...)
-	first.expect(t, 0, "gates    AUC at least 0.3, folds within 50 %, sound data")
+	first.expect(t, 0, "gates    AUC at least 0.3, folds within 50 %, data quality checks passed")
 	until(t, "the first demo has ended", func() bool { return free(dir) })
 	var d demonstrated
 	if err := json.Unmarshal([]byte(first.out), &d); err != nil || strings.Count(first.out, "\n") != 1 {
@@ -95,8 +95,8 @@ func TestTheDemoServesUntilItIsEnded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	d := background(t, strings.Fields("demo --stay --events "+learners(t)+loose+" --data-dir "+dir)...)
-	until(t, "the demo serves", func() bool { return strings.Contains(d.err.String(), "Ctrl-C ends it.") })
-	expectLines(t, d.err.String(), `it reads the log, .*: about \d+ \w+ on this machine`)
+	until(t, "the demo serves", func() bool { return strings.Contains(d.err.String(), "Press Ctrl-C to stop the demo.") })
+	expectLines(t, d.err.String(), `reading the log, .* about \d+ \w+ on this machine`)
 	expectHeadline(t, d.out.String())
 	curl := regexp.MustCompile(`curl (\S+/invocations) -H '(.*): (.*)' -d '(.*)'\n(.*)\n`).FindStringSubmatch(d.out.String())
 	if curl == nil {
@@ -134,12 +134,12 @@ func TestTheDemoServesNothingThatAGateRefuses(t *testing.T) {
 		t.Errorf("stdout %s", o.out)
 	}
 	o = cohort(t, "", nil, strings.Fields(line+" --set gates.improvement=0.9")...)
-	o.expect(t, 0, "nothing answers")
+	o.expect(t, 0, "no model is serving")
 	if strings.Contains(o.out, "curl") || !strings.Contains(o.out, "is not promoted: ") {
 		t.Errorf("stdout %s", o.out)
 	}
 	until(t, "the demo has ended", func() bool { return free(dir) })
-	cohort(t, "", nil, strings.Fields(line+" --once --stay")...).expect(t, 2, "exclude each other")
+	cohort(t, "", nil, strings.Fields(line+" --once --stay")...).expect(t, 2, "cannot be combined")
 	cohort(t, "", nil, strings.Fields(line+" --set gates.auk=1")...).expect(t, 2, `unknown key "auk" in gates; did you mean "auc"?`)
-	cohort(t, "", nil, strings.Fields(line+" --http 0.0.0.0:0")...).expect(t, 1, "can be reached by others")
+	cohort(t, "", nil, strings.Fields(line+" --http 0.0.0.0:0")...).expect(t, 1, "is reachable from other machines")
 }

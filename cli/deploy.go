@@ -91,7 +91,7 @@ func (p *program) printDeployment(d wire.DeploymentView) error {
 	}
 	p.printf("\n")
 	if d.Default {
-		p.printf("the default: it answers requests that name no model\n")
+		p.printf("default model: serves requests that do not name a model\n")
 	}
 	if len(d.Versions) == 0 {
 		return nil
@@ -127,7 +127,7 @@ func noteOf(d wire.DeploymentView, v wire.DeployedVersion) string {
 	role := ""
 	switch v.Version {
 	case d.Next:
-		role = "on its way"
+		role = "rolling out"
 	case d.Previous:
 		role = "kept for a rollback"
 	}

@@ -67,7 +67,7 @@ func partOf(d wire.DeploymentView, percent int) ([]wire.Route, error) {
 			return []wire.Route{{Version: r.Version, Percent: 100 - percent}, {Version: d.Next, Percent: percent}}, nil
 		}
 	}
-	return nil, &exitError{code: exitConflict, text: fmt.Sprintf("model %s has no version on its way beside one that answers", d.Model)}
+	return nil, &exitError{code: exitConflict, text: fmt.Sprintf("model %s has no rollout in progress beside a serving version, so traffic cannot be split; start one with \"cohort deploy start\"", d.Model)}
 }
 
 func (p *program) deployRollbackCommand() *cli.Command {
@@ -137,7 +137,7 @@ func (p *program) reportDefault(ctx context.Context, api *client.Client) error {
 	}
 	for _, d := range all {
 		if d.Default {
-			p.talk("requests that name no model go to %s now", d.Model)
+			p.talk("requests that do not name a model now go to %s", d.Model)
 		}
 	}
 	return nil

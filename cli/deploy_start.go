@@ -86,7 +86,7 @@ func (p *program) deployStart(c *cli.Context) error {
 	d, err := p.followDeployment(c.Context, api, v.Model, v.Version)
 	if err != nil {
 		if c.Err() != nil {
-			p.talk("\nit goes on without you; come back with\n  cohort deploy status%s %s", p.addrFlag(c), v.Model)
+			p.talk("\nthe rollout continues in the background; to check on it, run\n  cohort deploy status%s %s", p.addrFlag(c), v.Model)
 		}
 		return err
 	}
@@ -148,7 +148,7 @@ func parsePercents(list string) ([]int, error) {
 	for part := range strings.SplitSeq(list, ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(part))
 		if err != nil {
-			return nil, usagef("--canary %q: want per cent of the traffic such as 10,50", list)
+			return nil, usagef("--canary %q: want comma-separated traffic percentages, such as 10,50", list)
 		}
 		steps = append(steps, n)
 	}
@@ -214,5 +214,5 @@ func deployEnd(d wire.DeploymentView, version int) error {
 	if d.Next == version || len(d.Routes) == 1 && d.Routes[0].Version == version {
 		return nil
 	}
-	return &exitError{code: exitJobFailed, text: "version " + strconv.Itoa(version) + " does not answer: " + valueOrDash(d.Reason)}
+	return &exitError{code: exitJobFailed, text: "version " + strconv.Itoa(version) + " did not go live: " + valueOrDash(d.Reason)}
 }

@@ -48,7 +48,7 @@ func TestADeploymentIsShown(t *testing.T) {
 	run := func(args ...string) outcome { return cohort(t, "", nil, append(args, "--addr", url)...) }
 	want := `rasch  shifting  canary: a step
 VERSION  TRAFFIC  READY  REQUESTS  ERRORS  P99     CALIBRATION   AUC    NOTE
-rasch@2  10 %     1/2    200       0.50 %  3.1 ms  0.025 of 120  0.750  on its way: lost its worker (lease)
+rasch@2  10 %     1/2    200       0.50 %  3.1 ms  0.025 of 120  0.750  rolling out: lost its worker (lease)
 rasch@1  90 %     2/2    -         -       -       -             -      -
 `
 	if d := cmp.Diff(want, run("deploy", "status", "rasch").out); d != "" {
@@ -78,7 +78,7 @@ func TestAStartIsFollowedUntilItIsLive(t *testing.T) {
 		say  string
 	}{
 		"live":        {endedOn(2, wire.Live, "all of it"), 0, "shifting: 50 % @1, 50 % @2; 1 of 2 replicas ready; lost its worker (lease)"},
-		"rolled back": {endedOn(1, wire.RolledBack, "version 2: its p99 is above"), 8, "version 2 does not answer: version 2: its p99 is above"},
+		"rolled back": {endedOn(1, wire.RolledBack, "version 2: its p99 is above"), 8, "version 2 did not go live: version 2: its p99 is above"},
 	} {
 		f, url := newFake(t, map[string][]any{
 			deployment:                              {canaryOf(10), canaryOf(10), canaryOf(50), c.last},
@@ -126,13 +126,13 @@ func TestAModelBecomesTheDefault(t *testing.T) {
 	if body := f.body("POST /v1/deployments/rasch/start"); !strings.Contains(body, `"default":true`) {
 		t.Errorf("sent %s", body)
 	}
-	if o := run("deploy", "status", "rasch"); !strings.Contains(o.out, "\nthe default: it answers requests that name no model\n") {
+	if o := run("deploy", "status", "rasch"); !strings.Contains(o.out, "\ndefault model: serves requests that do not name a model\n") {
 		t.Errorf("got %s", o.out)
 	}
 	if o := run("deploy", "list"); !strings.Contains(o.out, "  yes      all of it") {
 		t.Errorf("got %s", o.out)
 	}
-	run("deploy", "stop", "rasch").expect(t, 0, "requests that name no model go to other now")
+	run("deploy", "stop", "rasch").expect(t, 0, "requests that do not name a model now go to other")
 }
 
 func TestAStartByHandEndsWithItsReplicas(t *testing.T) {
@@ -198,7 +198,7 @@ func TestWrongDeployFlags(t *testing.T) {
 	})
 	for say, args := range map[string][]string{
 		`--error-rate "much": want a number such as 0.02`:               {"start", "rasch@2", "--error-rate", "much"},
-		`--canary "a,b": want per cent`:                                 {"start", "rasch@2", "--canary", "a,b"},
+		`--canary "a,b": want comma-separated traffic percentages`:      {"start", "rasch@2", "--canary", "a,b"},
 		"deploy.canary is [50 10]; want rising":                         {"start", "rasch@2", "--canary", "50,10"},
 		`deploy.strategy is "big-bang"; want blue-green or canary`:      {"start", "rasch@2", "--strategy", "big-bang"},
 		"deploy.replicas is 0; want 1 to 100":                           {"start", "rasch@2", "--replicas", "0"},
@@ -206,8 +206,8 @@ func TestWrongDeployFlags(t *testing.T) {
 		"deploy.error_rate is -1; want 0, which is off, or more":        {"start", "rasch@2", "--error-rate=-1"},
 		"deploy.error_rate is NaN":                                      {"start", "rasch@2", "--error-rate", "NaN"},
 		`deploy.for "-1s" is no duration`:                               {"start", "rasch@2", "--for=-1s"},
-		"--force needs --reason":                                        {"start", "rasch@2", "--force"},
-		`"rasch@" names no model`:                                       {"start", "rasch@"},
+		"--force requires --reason":                                     {"start", "rasch@2", "--force"},
+		`"rasch@" is not a valid model reference`:                       {"start", "rasch@"},
 		"--percent 101: want 1 to 100":                                  {"promote", "rasch", "--percent", "101"},
 		"cohort deploy promote needs MODEL":                             {"promote"},
 		`--replicas "-1": want a whole number, 0 or more`:               {"start", "rasch", "--replicas=-1"},

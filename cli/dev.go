@@ -73,7 +73,7 @@ func (p *program) dev(c *cli.Context) (err error) {
 	if cluster.URL() != defaultAddr {
 		flag = " --addr " + cluster.URL()
 	}
-	p.talk("  cohort job init > train.yaml\n  cohort job run%s train.yaml\n  cohort node list%s\n\nCtrl-C ends it; unfinished jobs go on when it is started again.", flag, flag)
+	p.talk("  cohort job init > train.yaml\n  cohort job run%s train.yaml\n  cohort node list%s\n\nPress Ctrl-C to stop the cluster. Unfinished jobs resume when you start it again.", flag, flag)
 	ctx := c.Context
 	if c.Bool("until-eof") {
 		ctx = p.untilEOF(ctx)

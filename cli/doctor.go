@@ -58,7 +58,7 @@ func checkCPU() finding {
 	f.Detail = fmt.Sprintf("%s, %d cores, kernels %s", runtime.GOARCH, runtime.NumCPU(), cpu.Best())
 	if cpu.Best() == cpu.Portable {
 		f.Status = "warn"
-		f.Detail += ": right, but slow; use an amd64 machine with AVX2 for real jobs"
+		f.Detail += ": results are correct, but training is slow; use an amd64 machine with AVX2 for real jobs"
 	}
 	return f
 }
@@ -67,7 +67,7 @@ func checkMemory() finding {
 	const least = 1024 // MB, for assist2009 with room to spare
 	f := finding{Check: "memory", Status: "ok", Detail: formatBytes(device.Inventory().MemoryMB << 20)}
 	if device.Inventory().MemoryMB < least {
-		f.Status, f.Detail = "warn", f.Detail+": an import holds its events in memory"
+		f.Status, f.Detail = "warn", f.Detail+": this may be too little, because an import holds its events in memory"
 	}
 	return f
 }
@@ -111,5 +111,5 @@ func checkLoopback(ctx context.Context) finding {
 	if err := l.Close(); err != nil {
 		return finding{"loopback", "bad", err.Error()}
 	}
-	return finding{"loopback", "ok", "127.0.0.1 can be listened on"}
+	return finding{"loopback", "ok", "can listen on 127.0.0.1"}
 }

@@ -34,7 +34,7 @@ func (p *program) checkCluster(c *cli.Context) ([]finding, error) {
 	addr := c.String("addr")
 	nodes, err := api.Nodes(ctx) // only a leader answers
 	if err != nil && !c.IsSet("addr") {
-		return []finding{{"cluster", "ok", "none at " + hostAndPort(addr) + "; \"cohort dev\" starts one"}}, nil
+		return []finding{{"cluster", "ok", "no cluster at " + hostAndPort(addr) + "; run \"cohort dev\" to start one"}}, nil
 	}
 	if err != nil {
 		return []finding{{"cluster", "bad", fmt.Sprintf("%s: %v", addr, err)}}, nil
@@ -113,33 +113,33 @@ func checkCoordinators(all []checkup) []finding {
 			continue
 		}
 		if low, high = min(low, u.skew), max(high, u.skew); u.skew.Abs() > tolerableSkew {
-			clocks = append(clocks, fmt.Sprintf("that of %s is %v off", u.id, u.skew.Round(time.Millisecond)))
+			clocks = append(clocks, fmt.Sprintf("the clock of %s is off by %v", u.id, u.skew.Round(time.Millisecond)))
 		}
 		for _, port := range u.Unreachable {
-			ports = append(ports, u.id+" can't reach "+port)
+			ports = append(ports, u.id+" cannot reach "+port)
 		}
 		if u.Disk > 0 && (least < 0 || u.DiskFree < least) {
 			least = u.DiskFree
 		}
 		if wire.LowDisk(u.Disk, u.DiskFree) {
-			disks = append(disks, fmt.Sprintf("%s has %s left", u.id, formatBytes(u.DiskFree)))
+			disks = append(disks, fmt.Sprintf("%s has only %s free", u.id, formatBytes(u.DiskFree)))
 		}
 		if !u.Stream {
-			streams = append(streams, u.id+" waits for the others: jobs' logs are kept back, shards come from the lake")
+			streams = append(streams, u.id+" is waiting for the other coordinators: job logs are delayed, and shards are read from the lake")
 		}
 		if u.Founds {
-			founders = append(founders, "the file of "+u.id+" names none: if it loses its disk, it begins another cluster")
+			founders = append(founders, "the configuration file of "+u.id+" has no join addresses: if it loses its disk, it will bootstrap a separate cluster")
 		}
 	}
 	list := []finding{
-		summarizeFaults("coordinators", fmt.Sprintf("all %d answer", len(all)), lost),
-		summarizeFaults("clocks", fmt.Sprintf("within %v of this machine's", max(high, -low).Round(time.Millisecond)), clocks),
-		summarizeFaults("ports", "coordinators reach each other", ports),
-		summarizeFaults("disks", "at least "+formatBytes(max(least, 0))+" free at each coordinator", disks),
+		summarizeFaults("coordinators", fmt.Sprintf("all %d respond", len(all)), lost),
+		summarizeFaults("clocks", fmt.Sprintf("within %v of this machine's clock", max(high, -low).Round(time.Millisecond)), clocks),
+		summarizeFaults("ports", "all coordinators can reach each other", ports),
+		summarizeFaults("disks", "at least "+formatBytes(max(least, 0))+" free on each coordinator", disks),
 		summarizeFaults("jetstream", "ready", streams),
 	}
 	if len(all) > 1 {
-		list = append(list, summarizeFaults("join", "no coordinator that loses its disk begins another cluster", founders))
+		list = append(list, summarizeFaults("join", "every coordinator will rejoin this cluster if it loses its disk", founders))
 	}
 	return list
 }
@@ -171,13 +171,13 @@ func checkCertificates(ctx context.Context, token, addrs string) []finding {
 			faults = append(faults, fmt.Sprintf("%s: %v", addr, err))
 			continue
 		case time.Until(end) < wire.CertificateNotice:
-			faults = append(faults, fmt.Sprintf("that of %s ends on %s", addr, end.Format(time.DateOnly)))
+			faults = append(faults, fmt.Sprintf("the certificate of %s expires on %s", addr, end.Format(time.DateOnly)))
 		}
 		if first.IsZero() || end.Before(first) {
 			first = end
 		}
 	}
-	return []finding{summarizeFaults("certificates", "good until "+first.Format(time.DateOnly), faults)}
+	return []finding{summarizeFaults("certificates", "valid until "+first.Format(time.DateOnly), faults)}
 }
 
 func certificateEnd(ctx context.Context, addr, authority string) (time.Time, error) {
@@ -188,7 +188,7 @@ func certificateEnd(ctx context.Context, addr, authority string) (time.Time, err
 	defer conn.Close() //nolint:errcheck // nothing was sent
 	c, ok := conn.(*tls.Conn)
 	if !ok {
-		return time.Time{}, fmt.Errorf("%T is no connection by TLS", conn)
+		return time.Time{}, fmt.Errorf("%T is not a TLS connection", conn)
 	}
 	return c.ConnectionState().PeerCertificates[0].NotAfter, nil
 }

@@ -388,7 +388,7 @@ func TestDevServesUntilItIsStopped(t *testing.T) {
 	t.Parallel()
 	http := freePort(t)
 	dev := background(t, "dev", "--workers", "1", "--data-dir", t.TempDir(), "--http", http, "-o", "json")
-	until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Ctrl-C ends it") })
+	until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Press Ctrl-C to stop") })
 	if o := cohort(t, "", nil, "node", "list", "-q", "--addr", http); o.out != "w1\n" {
 		t.Errorf("got %+v", o)
 	}
@@ -514,33 +514,33 @@ func TestWrongCallsAreNamed(t *testing.T) {
 		{"no-job-file", []string{"job", "run", filepath.Join(dir, "no.yaml")}, 4, "no.yaml"},
 		{"job-file-is-a-folder", []string{"job", "run", dir}, 1, dir},
 		{"no-events-file", []string{"job", "run", node("name: a\ndata: {events: gone.csv}\n")}, 4, "gone.csv"},
-		{"events-is-a-folder", []string{"job", "run", node("name: a\ndata: {events: " + t.TempDir() + "}\n")}, 1, "holds no file"},
+		{"events-is-a-folder", []string{"job", "run", node("name: a\ndata: {events: " + t.TempDir() + "}\n")}, 1, "contains no files"},
 		{"dataset-unknown", []string{"job", "run", node("name: a\ndata: {events: 'dataset:" + strings.Repeat("0", 64) + "'}\n")}, 4, "dataset"},
 		{"import-of-nothing", []string{"data", "import", filepath.Join(dir, "no.csv")}, 4, "no.csv"},
 		{"wrong-set", []string{"job", "run", node("name: a\ndata: {events: " + events + "}\n"), "--set", "train.batch=-1"}, 2, "train.batch is -1"},
 		{"bad-address", []string{"job", "list", "--addr", "ftp://x"}, 2, "ftp://x"},
 		{"port-in-use", []string{"dev", "--data-dir", filepath.Join(dir, "d1"), "--http", taken}, 5, taken},
-		{"not-loopback", []string{"dev", "--data-dir", filepath.Join(dir, "d2"), "--http", "0.0.0.0:0"}, 1, "can be reached by others"},
+		{"not-loopback", []string{"dev", "--data-dir", filepath.Join(dir, "d2"), "--http", "0.0.0.0:0"}, 1, "is reachable from other machines"},
 		{"no-port", []string{"dev", "--data-dir", filepath.Join(dir, "d3"), "--http", "localhost"}, 1, "want HOST:PORT"},
 		{"zero-workers", []string{"dev", "--data-dir", filepath.Join(dir, "d4"), "--workers", "0"}, 1, "workers is 0"},
 		{"folder-below-a-file", []string{"dev", "--data-dir", filepath.Join(file, "x"), "--http", "127.0.0.1:0"}, 1, file},
 		{"unwritable-folder", []string{"dev", "--data-dir", "/proc/cohort", "--http", "127.0.0.1:0"}, 1, "/proc/cohort"},
-		{"folder-held", []string{"dev", "--data-dir", filepath.Join(dir, "held"), "--http", "127.0.0.1:0"}, 5, "held by process"},
-		{"demo-folder-held", []string{"demo", "--events", events, "--data-dir", filepath.Join(dir, "held")}, 5, "held by process"},
+		{"folder-held", []string{"dev", "--data-dir", filepath.Join(dir, "held"), "--http", "127.0.0.1:0"}, 5, "locked by process"},
+		{"demo-folder-held", []string{"demo", "--events", events, "--data-dir", filepath.Join(dir, "held")}, 5, "locked by process"},
 		{"demo-no-events", []string{"demo", "--events", filepath.Join(dir, "no.csv")}, 4, "no.csv"},
-		{"demo-split-alone", []string{"demo", "--split", "a:b"}, 2, "--split needs --events"},
+		{"demo-split-alone", []string{"demo", "--split", "a:b"}, 2, "--split requires --events"},
 		{"demo-split-form", []string{"demo", "--events", events, "--split", "folds.csv"}, 2, "want FILE:COLUMN"},
 		{"demo-fold-6", []string{"demo", "--events", events, "--split", "f.csv:c", "--fold", "6"}, 2, "want 1 to 5"},
 		{"demo-epochs-0", []string{"demo", "--events", events, "--epochs", "0"}, 2, "train.epochs is 0"},
 		{"demo-kernels", []string{"demo", "--kernels", "avx3"}, 2, "did you mean avx2?"},
 		{"demo-shards", []string{"demo", "--shards", "5000"}, 2, "data.shards is 5000"},
 		{"demo-split-file-gone", []string{"demo", "--events", events, "--split", "gone.csv:c"}, 4, "gone.csv"},
-		{"no-config", []string{"coordinator"}, 2, "--config is missing"},
+		{"no-config", []string{"coordinator"}, 2, "--config is required"},
 		{"config-gone", []string{"worker", "--config", filepath.Join(dir, "no.yaml")}, 4, "no.yaml"},
 		{"config-unknown-key", []string{"worker", "--config", node("id: w\ndatadir: x\n")}, 1, `did you mean "data_dir"?`},
 		{"config-lacks-a-key", []string{"coordinator", "--config", node("id: c\n")}, 1, "data_dir is missing"},
 		{"worker-not-loopback", []string{"worker", "--config", node("id: w\ndata_dir: " + dir + "/w\ncoordinators: [x]\nlisten: 0.0.0.0:0\n")}, 1, "insecure: true"},
-		{"join-no-address", []string{"coordinator", "--config", node("id: c\ndata_dir: " + dir + "/c\njoin: [c1]\n")}, 1, `join "c1": want HOST:PORT`},
+		{"join-no-address", []string{"coordinator", "--config", node("id: c\ndata_dir: " + dir + "/c\njoin: [c1]\n")}, 1, `join "c1": want the HTTP address`},
 		{"coordinator-port-in-use", []string{"coordinator", "--config", node("id: c\ndata_dir: " + dir + "/c\nhttp: 127.0.0.1:0\nraft: 127.0.0.1:0\ngossip: 127.0.0.1:0\nstream: " + taken + "\n")}, 5, "stream " + taken},
 		{"coordinator-routes-in-use", []string{"coordinator", "--config", node("id: c\ndata_dir: " + dir + "/c\nhttp: 127.0.0.1:0\nraft: 127.0.0.1:0\ngossip: 127.0.0.1:0\nstream: 127.0.0.1:0\nroutes: " + taken + "\n")}, 5, "routes " + taken},
 		{"coordinator-routes-not-loopback", []string{"coordinator", "--config", node("id: c\ndata_dir: " + dir + "/c\njoin: [127.0.0.1:7070]\nroutes: 0.0.0.0:7074\n")}, 1, "routes 0.0.0.0:7074"},

@@ -140,9 +140,9 @@ func adviceFor(err error) string {
 	case !errors.As(err, &reply):
 		return ""
 	case reply.Code == wire.CodeNoLeader && strings.Contains(reply.Message, "no coordinator responds"):
-		return "; \"cohort dev\" starts a cluster, --addr or COHORT_ADDR names another"
+		return "; start a cluster with \"cohort dev\", or set --addr or COHORT_ADDR to the address of your cluster"
 	case reply.Code == wire.CodeConflict && strings.Contains(reply.Message, "has changed"):
-		return "; look at it again and repeat"
+		return "; check the current state and try again"
 	default:
 		return ""
 	}

@@ -19,7 +19,7 @@ func devWith(t *testing.T, flags ...string) (addr string) {
 	t.Helper()
 	addr = freePort(t)
 	dev := background(t, append([]string{"dev", "--data-dir", t.TempDir(), "--http", addr}, flags...)...)
-	until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Ctrl-C ends it") })
+	until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Press Ctrl-C to stop") })
 	t.Cleanup(func() {
 		if o := dev.stop(t); o.code != 0 {
 			t.Errorf("dev ended with %+v", o)
@@ -121,7 +121,7 @@ func TestInputsOfCommandsAreLookedFor(t *testing.T) {
 		want string
 	}{
 		"no_file":   {graph("no/such.txt", ""), 4, "stages[0].exec.inputs[0].from: stat no/such.txt"},
-		"no_blob":   {graph("sha256:"+strings.Repeat("0", 64), ""), 4, "stages[0].exec.inputs[0].from: no blob 000"},
+		"no_blob":   {graph("sha256:"+strings.Repeat("0", 64), ""), 4, "stages[0].exec.inputs[0].from: blob " + strings.Repeat("0", 64) + " does not exist"},
 		"no_output": {graph("a/x", "- {name: a, kind: noop}\n"), 1, `stages[0].exec.inputs[0].from "a/x": stage a has no outputs (a file would be ./a/x)`},
 		"circle":    {graph("a/x", "- {name: a, kind: exec, after: [s], exec: {command: [cat], outputs: [x]}}\n"), 1, `makes stage "s" wait for itself`},
 	} {

@@ -76,7 +76,7 @@ func parseCut(s string) (int64, error) {
 			return t.UnixMicro(), nil
 		}
 	}
-	return 0, usagef("--at %q: want 2006-01-02, RFC 3339 such as 2006-01-02T15:04:05Z, or microseconds above 0", s)
+	return 0, usagef("--at %q: want YYYY-MM-DD, an RFC 3339 time such as 2006-01-02T15:04:05Z, or a positive number of Unix microseconds", s)
 }
 
 // onlySet is the newest set of the one pipeline that has any.
@@ -91,11 +91,11 @@ func onlySet(ctx context.Context, api *client.Client) (string, error) {
 	}
 	switch len(sets) {
 	case 0:
-		return "", &wire.Error{Code: wire.CodeNotFound, Message: "no pipeline has made features yet"}
+		return "", &wire.Error{Code: wire.CodeNotFound, Message: "no pipeline has computed features yet"}
 	case 1:
 		return sets[0].ID, nil
 	}
-	return "", usagef("--set is missing: one of %s", strings.Join(names, ", "))
+	return "", usagef("--set is required because several pipelines have features; choose one of %s", strings.Join(names, ", "))
 }
 
 // maskFor masks a student id as the set's dataset is, which its fingerprint tells.
@@ -112,9 +112,9 @@ func (p *program) maskFor(fingerprint, student, ref string) (string, error) {
 	case m.Fingerprint() == fingerprint:
 		return m.Mask(student), nil
 	case ref == "":
-		return "", usagef("the set's students are masked with a key of its own: name it with --key " + secret.Forms + ", or give a masked id")
+		return "", usagef("the feature set's student IDs are masked with a custom key: pass it with --key " + secret.Forms + ", or give a masked ID")
 	}
-	return "", usagef("--key %s is another key than the set's students are masked with (fingerprint %s, the set has %s)", ref, m.Fingerprint(), fingerprint)
+	return "", usagef("--key %s is not the key that masks the feature set's student IDs (its fingerprint is %s, but the set has %s)", ref, m.Fingerprint(), fingerprint)
 }
 
 // maskKey reads a key of this machine's.

@@ -33,7 +33,7 @@ pipeline's latest feature set.`
 func (p *program) printFeatureSet(f wire.FeatureSetView) error {
 	clock := "yes"
 	if !f.Clock {
-		clock = "no: times only order answers; sessions, days and times since are not applicable"
+		clock = "no: the times only order the answers, so session, day and time-since features do not apply"
 	}
 	fit := fmt.Sprintf("%s training students, %d iterations, ability deviation %.3f, difficulty %.3f ± %.3f",
 		groupDigits(f.FitStudents), f.FitIterations, f.AbilitySD, f.DifficultyMean, f.DifficultySD)

@@ -70,7 +70,7 @@ TIME                  ITEM  SKILL  ANSWER  RESPONSE TIME
 		}
 	}
 	o := cohort(t, "", nil, "feature", "show", "f1", "--addr", url)
-	for _, part := range []string{"98,765", "30m0s", "not converged", "clock", "times only order answers", "2.0 KiB", "answers"} {
+	for _, part := range []string{"98,765", "30m0s", "not converged", "clock", "times only order the answers", "2.0 KiB", "answers"} {
 		if !strings.Contains(o.out, part) {
 			t.Errorf("show lacks %q:\n%s", part, o.out)
 		}
@@ -102,7 +102,7 @@ func TestAStudentIsMaskedHere(t *testing.T) {
 		part string
 	}{
 		"no_key":      {[]string{"ann"}, 2, "--key env:NAME, file:PATH or vault:PATH#FIELD"},
-		"other_key":   {[]string{"ann", "--key", "env:OTHER"}, 2, "another key"},
+		"other_key":   {[]string{"ann", "--key", "env:OTHER"}, 2, "is not the key that masks"},
 		"no_variable": {[]string{"ann", "--key", "env:NONE"}, 2, "NONE"},
 		"no_file":     {[]string{"ann", "--key", "file:/no/such"}, 2, "/no/such"},
 		"the_key":     {[]string{"ann", "--key", "a school's key"}, 2, "env:NAME"},
@@ -129,7 +129,7 @@ func TestAStudentIsMaskedHere(t *testing.T) {
 func TestTheSetIsChosenWhenThereIsOne(t *testing.T) {
 	t.Parallel()
 	_, none := newFake(t, map[string][]any{"GET /v1/features": {[]wire.FeatureSet{}}})
-	cohort(t, "", nil, "feature", "get", "ann", "--addr", none).expect(t, 4, "no pipeline has made features")
+	cohort(t, "", nil, "feature", "get", "ann", "--addr", none).expect(t, 4, "no pipeline has computed features")
 	_, two := newFake(t, map[string][]any{"GET /v1/features": {[]wire.FeatureSet{{Name: "daily"}, {Name: "weekly"}}}})
-	cohort(t, "", nil, "feature", "get", "ann", "--addr", two).expect(t, 2, "--set is missing: one of daily, weekly")
+	cohort(t, "", nil, "feature", "get", "ann", "--addr", two).expect(t, 2, "--set is required because several pipelines have features; choose one of daily, weekly")
 }

@@ -35,7 +35,7 @@ func packFolder(ctx context.Context, dir string) (*os.File, error) {
 		})
 	}
 	if err == nil && files == 0 {
-		err = errors.New("the folder holds no file")
+		err = errors.New("the directory contains no files")
 	}
 	if err = errors.Join(err, w.Close()); err == nil {
 		_, err = file.Seek(0, io.SeekStart)

@@ -62,7 +62,7 @@ func (p *program) follow(ctx context.Context, api *client.Client, id string) (wi
 			return j, err
 		case gone.IsZero():
 			gone = time.Now()
-			d.Report(oneLine(err.Error()) + "; what trains goes on, waiting")
+			d.Report(oneLine(err.Error()) + "; waiting to reconnect while the training continues")
 		}
 		if !sleep.For(ctx, followEvery/2) {
 			return j, ctx.Err()

@@ -130,7 +130,7 @@ func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
 	if err != nil || len(found.Students) != 2 || found.Students[0].Attempts != 3 || len(found.Students[0].Datasets) == 0 || len(found.Students[1].Datasets) != 0 {
 		t.Errorf("found before she is forgotten: %+v, %v", found, err)
 	}
-	cohort(t, "", nil, "student", "forget", student, "bob", "--addr", f.url).expect(t, 4, `nothing is known of a student "bob"`)
+	cohort(t, "", nil, "student", "forget", student, "bob", "--addr", f.url).expect(t, 4, `no data was found for student "bob"`)
 	f.checkGone(student)
 	f.run("operator", "snapshot", "save", backups, "-q") // with the list of the forgotten beside it
 	until(t, "a certificate", func() bool { return cohort(t, "", nil, "student", "certificate", student, "--addr", f.url).code == 0 })

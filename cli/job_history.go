@@ -50,7 +50,7 @@ func runsOf(ctx context.Context, api *client.Client, name string, limit int) ([]
 	}
 	j, _, err := api.Job(ctx, name, 0, 0)
 	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
-		return nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no job has the name or the id %q", name)}
+		return nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no job has the name or ID %q", name)}
 	}
 	if err != nil {
 		return nil, err

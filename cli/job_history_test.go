@@ -55,6 +55,6 @@ func TestHistoryIsOfANameOrOfAJob(t *testing.T) {
 		}
 	}
 	o := cohort(t, "", nil, "job", "history", "nobody", "--addr", url)
-	o.expect(t, 4, `no job has the name or the id "nobody"`)
+	o.expect(t, 4, `no job has the name or ID "nobody"`)
 	o.oneLine(t)
 }

@@ -6,88 +6,88 @@ import (
 
 // sampleJob is a job file to start from; a test parses it.
 const sampleJob = `name: assist2009
-kind: train                            # to tune, register and deploy as well: cohort job init pipeline
+kind: train                            # to also tune, register and deploy, see "cohort job init pipeline"
 data:
-  events: assist2009_events.csv.gz     # CSV, gzip or not; or dataset:ID of "cohort data list"
+  events: assist2009_events.csv.gz     # a CSV file, optionally gzipped, or dataset:ID from "cohort data list"
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
-  # for a log that names only skills, set item: ""
+  # if the log has skills but no items, set item: ""
   # correct: {column: Outcome, right: CORRECT, wrong: INCORRECT, drop: [STUDY]}
   multi_skill: combine                 # combine | repeat | first
-  window: 200                          # answers a sequence
-  shards: 16                           # storage and transport only; moves no bit of the result
-# mask: {key: env:MASK_KEY}            # masks student ids; none: a fixed key that is no secret
-split: {test: 0.2, valid: 0.2, seed: 1}   # shares of the students; or by a fold file:
+  window: 200                          # maximum answers per sequence
+  shards: 16                           # number of shards; does not affect the trained weights
+# mask: {key: env:MASK_KEY}            # secret that masks student IDs; the default key is public
+split: {test: 0.2, valid: 0.2, seed: 1}   # fractions of the students; or use a fold file:
 # split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
 model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
 train:
   workers: 2
-  # epochs: 6                          # without it, validation loss chooses; dkt: 200 at most, with patience: 10
+  # epochs: 6                          # default: chosen by validation loss; for dkt, up to 200 with early stopping (patience: 10)
   optimizer: adam                      # adam | adamw
-  schedule: falling                    # falling (to 0 over all epochs) | constant | cosine
-  # batch: 32                          # sequences of a step; without it, and without lr, they go by the number of answers
+  schedule: falling                    # learning rate schedule: falling (decays to 0) | constant | cosine
+  # batch: 32                          # batch size in sequences; if batch and lr are omitted, the dataset size determines both
   # lr: 0.01
-  clip: 0                              # norm of the gradient; 0 is off
+  clip: 0                              # gradient clipping: the maximum gradient norm; 0 disables it
   seed: 42
   precision: fp32
 `
 
 // samplePipeline is a pipeline to start from; a test parses it.
-const samplePipeline = `# cohort job run retrain.yaml: once, and then as the schedule says
+const samplePipeline = `# "cohort job run retrain.yaml" runs this pipeline now, and then on its schedule if it has one.
 name: retrain
 kind: pipeline
 # schedule: {cron: "0 3 * * 1", zone: Europe/Berlin, catchup: last, overlap: skip, finish_by: 6h}
-source:                                # or data.events: a CSV file, as in a job of kind train
-  kind: postgres                       # postgres | kafka | lake | attempts (those that came to /v1/students)
+source:                                # or read a file with data.events, as in a training job
+  kind: postgres                       # postgres | kafka | lake | attempts (answers recorded through /v1/students)
   postgres: {url: "env:ATTEMPTS_URL", table: public.attempts, key: id}
   # kafka: {brokers: ["broker:9092"], topics: [user.attempts], tls: {enabled: true},
   #         sasl: {mechanism: scram-sha-512, user: "env:KAFKA_USER", password: "file:/run/secrets/kafka"}}
   # lake: {url: "s3://bucket/attempts?region=eu-central-1", pattern: "day=*/*.parquet"}
-  # from: 2025-01-01                   # events before it are left out; to: likewise those from it on, or "run"
+  # from: 2025-01-01                   # skip earlier events; "to" sets an exclusive end, as a time or as "run"
 data:
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at, id: id}
-  # for a log that names only skills, set item: ""
+  # if the log has skills but no items, set item: ""
   # elapsed: response_ms, elapsed_unit: ms
   multi_skill: combine
-mask: {key: "env:MASK_KEY"}            # a secret of the workers; without it ids can be guessed
-validate:                              # a gate that fails stops the pipeline and says which number
-  completeness: 0.95                   # least share of rows that are whole events
-  nulls: 0.05                          # most share of empty values in a column
+mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs; without it, IDs can be guessed
+validate:                              # data quality gates; a failed gate stops the pipeline
+  completeness: 0.95                   # minimum fraction of rows that are complete events
+  nulls: 0.05                          # maximum fraction of empty values in a column
   duplicates: 0.05
-  freshness: 72h                       # most age of the newest event; without it: off
-  skew: 1h                             # events later than this after the run are quarantined
-  min_class: 0.01                      # least share of the rarer answer
-  drift: true                          # against the last dataset accepted
+  freshness: 72h                       # maximum age of the newest event; not checked if omitted
+  skew: 1h                             # events dated more than this after the run are quarantined
+  min_class: 0.01                      # minimum fraction of the rarer outcome (correct or incorrect)
+  drift: true                          # check for drift from the last accepted dataset
 features: {recent: 10, gap: 30m}
 split: {test: 0.2, valid: 0.2, seed: 1}
 model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
 train: {workers: 2, seed: 42}
-# tune:                                # a study first: its best settings are trained
+# tune:                                # hyperparameter search; the final training uses the best trial's values
 #   trials: 12
 #   sampler: tpe                       # tpe | random | grid
-#   epochs: 8                          # of a trial at most
-#   rungs: [3]                         # epochs at which the best one in 3 (reduction) go on
-#   lag: 2                             # trials at once; what is tried depends on it, not on free workers
+#   epochs: 8                          # maximum epochs per trial
+#   rungs: [3]                         # epochs after which only the best third of the trials continue (see reduction)
+#   lag: 2                             # concurrent trials; affects which values are tried, unlike the number of workers
 #   space:
 #     train.lr: {low: 0.004, high: 0.03, log: true}
 #     model.hidden: {values: [32, 64]}
 #     model.dropout: {values: [0.1, 0.3, 0.5]}
-# cross_validate: {folds: 5}           # by student, beside the training
-register: {model: dkt, promote: true}  # a version of a model; into production when it passes
-gates:                                 # on the held-out students; 0: off. These are the defaults
+# cross_validate: {folds: 5}           # cross-validation by student, in addition to the training
+register: {model: dkt, promote: true}  # register a model version, and promote it if it passes the gates
+gates:                                 # default thresholds on the held-out students; 0 disables a gate
   auc: 0.75
   accuracy: 0.70
-  improvement: 0.0001                  # of AUC, over what is in production: any that is beyond chance
-  # logistic: true                     # refuse what a logistic regression beats
-  # fold_spread: 0.05                  # of AUC between folds; needs cross_validate
-  quality: true                        # the data passed its checks
-deploy:                                # replicas behind POST /invocations of every coordinator
+  improvement: 0.0001                  # minimum AUC gain over production; the default accepts any significant gain
+  # logistic: true                     # reject a model that is worse than a logistic regression
+  # fold_spread: 0.05                  # maximum AUC spread between folds; requires cross_validate
+  quality: true                        # require the data quality checks to pass
+deploy:                                # serve the model at POST /invocations on every coordinator
   replicas: 2
-  strategy: blue-green                 # or canary, with canary: [10, 50] per cent and hold: 5m for each
-  error_rate: 0.02                     # traffic goes back where a bound is broken for so long
+  strategy: blue-green                 # or canary, with traffic steps such as canary: [10, 50] and hold: 5m per step
+  error_rate: 0.02                     # roll back if one of these three thresholds is exceeded for the duration "for"
   p99_ms: 250
   calibration: 0.15
   for: 30s
-# stages:                              # more stages; a worker runs commands that its own file allows
+# stages:                              # additional stages; a worker runs only the commands that its configuration allows
 #   - {name: notify, kind: exec, after: [deploy], timeout: 1m, exec: {command: [./notify.sh]}}
 `
 
@@ -98,67 +98,67 @@ http: 127.0.0.1:7070
 raft: 127.0.0.1:7071
 gossip: 127.0.0.1:7072
 stream: 127.0.0.1:7073
-routes: 127.0.0.1:7074   # between the coordinators' stream servers; any free port without it
-# join: [127.0.0.1:7070]     # the cluster that an empty data_dir joins: any other coordinators' http; none: it begins one
-# advertise: c1.example.org  # that others reach it at, where it listens at 0.0.0.0
-# join_token: file:./c2.token   # with TLS, of one that joins: from "cohort operator join-token --role coordinator"
-# tls:                   # on where others can reach the addresses above, and for a node that joins by a token
-#   mode: on             # on | off | both (connections without TLS are taken, too, as long as a cluster goes over to it)
-#   names: [cohort.example.org]   # more names and addresses by which people reach http
-#   cert: ./cohort.pem   # a certificate of your own for those who use one of its names
+routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: any free port
+# join: [127.0.0.1:7070]     # HTTP addresses of other coordinators; if omitted, an empty data_dir bootstraps a new cluster
+# advertise: c1.example.org  # host name that other nodes use, if this node listens on 0.0.0.0
+# join_token: file:./c2.token   # needed to join a TLS cluster; create it with "cohort operator join-token --role coordinator"
+# tls:                   # on by default if other machines can reach the addresses above, or if join_token is set
+#   mode: on             # on | off | both (also accepts plain connections while a cluster migrates to TLS)
+#   names: [cohort.example.org]   # additional host names and addresses that clients use for the API
+#   cert: ./cohort.pem   # your own certificate, served to clients that request one of its names
 #   key: ./cohort.key
-# insecure: true         # no TLS although others can reach the addresses: the network is trusted
-# raft_multiplier: 2     # 1 to 10: of the time without a heartbeat after which another coordinator leads; 2 is half a second
-# log: info              # debug | info | warn | error; SIGHUP takes a new level over, as well as alerts and backup
+# insecure: true         # allow connections from other machines without TLS; only for trusted networks
+# raft_multiplier: 2     # scales the Raft heartbeat timeout, from 1 to 10; 2 means half a second
+# log: info              # debug | info | warn | error; SIGHUP reloads log, alerts and backup
 # log_format: text       # text | json
-# admin_token: env:COHORT_ADMIN   # who sends it may pass over gates; the same for all coordinators
-# mask: {key: "env:MASK_KEY"}     # that of the job files: students whom a model learned from begin with that history
-# login:                 # people log in through an OpenID Connect provider: cohort docs authentication
+# admin_token: env:COHORT_ADMIN   # token that allows overriding gates; use the same value on all coordinators
+# mask: {key: "env:MASK_KEY"}     # the job files' mask key; lets students start with their history from the training data
+# login:                 # single sign-on through an OpenID Connect provider; see "cohort docs authentication"
 #   issuer: https://login.example.org
 #   client_id: cohort
 #   groups: {research: operator, teachers: viewer}   # admin | operator | viewer | app
-# cors: {origins: [https://app.example.org]}   # sites whose pages may ask for predictions: cohort docs serving
-# alerts:                # who is told when a person must act
-#   receivers:           # secrets by reference only: env:NAME, file:PATH or vault:PATH#FIELD
+# cors: {origins: [https://app.example.org]}   # web origins that may request predictions; see "cohort docs serving"
+# alerts:                # alert receivers and rules
+#   receivers:           # give secrets as references: env:NAME, file:PATH or vault:PATH#FIELD
 #     - {name: chat, kind: slack, url: "env:SLACK_URL"}
 #     - {name: hook, kind: webhook, url: "https://ops.example.org/cohort"}
 #     - {name: mail, kind: email, server: "smtp.example.org:587", from: cohort@example.org,
 #        to: [ops@example.org], user: cohort, password: "file:/run/secrets/smtp"}
-#   rules:               # without any: a default for each of what can be watched
+#   rules:               # if omitted, every condition has a default rule
 #     - {name: broken, when: job-failed, group: [job], to: [chat]}
 #     - {name: stuck, when: stage-waiting, for: 30m, again: 4h}
 #   # when: job-failed, stage-waiting, worker-lost, no-workers, schedule-late,
 #   #   data-gate, drift, model-rolled-back, deployment-degraded, leader-changes,
 #   #   backup-late, blob-lost, coordinator-lost, disk-full, certificate-ends
-# backup:                # the leader saves a snapshot of the whole cluster: a folder, s3://, gs:// or azblob://
+# backup:                # automatic snapshots of the whole cluster, saved to a directory, s3://, gs:// or azblob://
 #   to: /mnt/backup/cohort
 #   every: 24h
-#   keep: 720h           # then old ones are removed; without, never
-#   key: "file:/run/secrets/backup"   # encrypts them; as at_rest.key
-# retention: {jobs: 8760h, newest: 1000, grace: 24h}   # what is forgotten by itself, see "cohort docs operations"; 0 keeps for ever
-# audit: {keep: 8760h, to: "s3://audit/cohort"}   # older lines of the audit trail are removed, full files are copied there first
-# at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir; lines from "openssl rand -base64 32", the first is in use
+#   keep: 720h           # remove older snapshots; default: keep them forever
+#   key: "file:/run/secrets/backup"   # encrypts the snapshots; same format as at_rest.key
+# retention: {jobs: 8760h, newest: 1000, grace: 24h}   # automatic deletion of old jobs; 0 keeps them forever; see "cohort docs operations"
+# audit: {keep: 8760h, to: "s3://audit/cohort"}   # audit trail retention; completed files are archived to "to" before removal
+# at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir; one key from "openssl rand -base64 32" per line, the active key first
 `
 
 const sampleWorker = `# cohort worker --config worker.yaml
 id: w1
 data_dir: ./w1
 coordinators: [127.0.0.1:7070]
-# listen: 127.0.0.1:7075   # for other members of a training round
-# serve: 127.0.0.1:7076    # for replicas of models
-# gossip: 127.0.0.1:7072   # tells the coordinators soon when the worker is lost
-# These three: without them any port, where coordinators and workers reach this machine.
-# join_token: file:./w1.token   # of a cluster with TLS: from "cohort operator join-token"
-# tls: {mode: on}        # on | off | both, as in a coordinator's file
-# insecure: true         # no TLS although others can reach the addresses: the network is trusted
-# cores: 1               # default: what the machine has
+# listen: 127.0.0.1:7075   # for other workers during distributed training
+# serve: 127.0.0.1:7076    # for model replicas
+# gossip: 127.0.0.1:7072   # lets the coordinators detect a failed worker quickly
+# By default, these three use any free port on an address that the other nodes can reach.
+# join_token: file:./w1.token   # needed to join a TLS cluster; create it with "cohort operator join-token"
+# tls: {mode: on}        # on | off | both, as on a coordinator
+# insecure: true         # allow connections from other machines without TLS; only for trusted networks
+# cores: 1               # default: all cores of the machine
 # memory_mb: 2048
 # kernels: auto          # auto | avx512 | avx2 | portable
-# metrics: 127.0.0.1:7080  # /metrics for Prometheus; default: off. A coordinator's are at its http
-# log: info              # debug | info | warn | error; SIGHUP takes a new level over
+# metrics: 127.0.0.1:7080  # serves /metrics for Prometheus; default: off
+# log: info              # debug | info | warn | error; SIGHUP reloads this setting
 # log_format: text       # text | json
 # exec: [python3, /opt/etl/*]   # programs that exec stages may run here; default: none
-# at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir, as in a coordinator's file
+# at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir, as on a coordinator
 `
 
 func (p *program) jobInitCommand() *cli.Command {
@@ -167,7 +167,7 @@ func (p *program) jobInitCommand() *cli.Command {
 			"": sampleJob, "job": sampleJob, "pipeline": samplePipeline, "coordinator": sampleCoordinator, "worker": sampleWorker,
 		}[c.Args().First()]
 		if !ok {
-			return usagef("job init %q is unknown; known: job, pipeline, coordinator, worker", c.Args().First())
+			return usagef("template %q is unknown; known: job, pipeline, coordinator, worker", c.Args().First())
 		}
 		p.printf("%s", text)
 		return nil

@@ -26,7 +26,7 @@ func (p *program) jobListCommand() *cli.Command {
 		if s := c.String("since"); s != "" {
 			var err error
 			if q.Since, err = time.ParseDuration(s); err != nil || q.Since <= 0 {
-				return usagef("--since %q is no duration above zero, such as 24h", s)
+				return usagef("--since %q is not a positive duration, such as 24h", s)
 			}
 		}
 		api, err := p.client(c)

@@ -31,7 +31,7 @@ func (p *program) jobPredictions(c *cli.Context) error {
 		format = ending
 	}
 	if path == "" && format == predictions.Parquet && onTerminal(p.out.w) {
-		return usagef("Parquet is not for a terminal: name a file with --to")
+		return usagef("cannot write Parquet to a terminal: specify a file with --to")
 	}
 	api, err := p.client(c)
 	if err != nil {

@@ -45,7 +45,7 @@ func (p *program) jobReport(c *cli.Context) error {
 	if j.Result["dataset"] != nil || skills != nil {
 		return p.printUnvalidated(j, skills)
 	}
-	return &exitError{code: exitNotFound, text: fmt.Sprintf("job %s has no report: it has validated nothing yet", j.ID)}
+	return &exitError{code: exitNotFound, text: fmt.Sprintf("job %s has no report yet because it has not validated any data", j.ID)}
 }
 
 // printUnvalidated shows the report of a job without a validate stage.

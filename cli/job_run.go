@@ -48,7 +48,7 @@ func (p *program) jobRun(c *cli.Context) error {
 		err = p.followToEnd(c.Context, api, id)
 	}
 	if err != nil && c.Err() != nil {
-		p.talk("\njob %s goes on without you; come back with\n  cohort job wait%s %s", id, p.addrFlag(c), id)
+		p.talk("\njob %s continues in the background; to follow it again, run\n  cohort job wait%s %s", id, p.addrFlag(c), id)
 	}
 	return err
 }

@@ -16,7 +16,7 @@ import (
 func (p *program) readTestedSkills(ctx context.Context, api *client.Client, job string) []wire.TestedSkill {
 	report, err := api.JobReport(ctx, job)
 	if err != nil && !isNotFound(err) { // coordinators of the release before do not know it
-		p.talk("warning: the AUC by skill is missing: %v", err)
+		p.talk("warning: cannot read the AUC by skill: %v", err)
 	}
 	return report.Skills
 }
@@ -34,7 +34,7 @@ func (p *program) printTestedSkills(skills []wire.TestedSkill) error {
 			oneLine(s.Skill), groupDigits(s.Answers), fourDigits(*s.AUC), fmt.Sprintf("%.0f %%", 100*s.Right), fmt.Sprintf("%.0f %%", 100*s.Predicted),
 		})
 	}
-	p.printf("\nAUC by skill, the lowest first; -o json has all %s\n", groupDigits(int64(len(skills))))
+	p.printf("\nAUC by skill, lowest first; -o json lists all %s\n", groupDigits(int64(len(skills))))
 	return p.printTable("SKILL | PREDICTED ANSWERS | AUC | RIGHT | EXPECTED", rows)
 }
 

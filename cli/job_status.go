@@ -81,7 +81,7 @@ func (p *program) printJob(j wire.JobView) error {
 		return err
 	}
 	if j.LeftOut > 0 {
-		p.printf("\n%s; %s are not shown, --stages all shows them\n", progress.StageCounts(j), groupDigits(int64(j.LeftOut)))
+		p.printf("\n%s; %s are not shown (use --stages all to show them)\n", progress.StageCounts(j), groupDigits(int64(j.LeftOut)))
 	}
 	p.printTraining(j.Training)
 	return p.printResult(j)
@@ -102,7 +102,7 @@ func (p *program) printTraining(t *wire.TrainingView) {
 	if p.printf("\n"); t.Losses == 0 {
 		return
 	}
-	p.printf("%s lost: no step for %.2f s at the longest, %s computed twice", plural(t.Losses, "member"), float64(t.WorstMS)/1000, plural(t.Twice, "step"))
+	p.printf("%s lost: training paused for at most %.2f s, %s computed twice", plural(t.Losses, "member"), float64(t.WorstMS)/1000, plural(t.Twice, "step"))
 	if t.Reloads > 0 {
 		p.printf(", %s read again", plural(t.Reloads, "checkpoint"))
 	}

@@ -74,5 +74,5 @@ func (l logging) logFaults(err error) {
 			faults = append(faults, f.String())
 		}
 	}
-	l.Error("the configuration is not taken over; nothing has changed", "faults", strings.Join(faults, "; "))
+	l.Error("the configuration is invalid and was not reloaded; nothing has changed", "faults", strings.Join(faults, "; "))
 }

@@ -144,10 +144,10 @@ func (p *program) trustedAuthority(c *cli.Context, addrs []string) (string, erro
 	if err != nil {
 		return "", err
 	}
-	p.err.printf("%s is not known here yet. Its certificate authority is\n  %s\nAn admin sees the same by \"cohort operator ca show -o json\". Is it right? [y/N] ", addrs[0], id)
+	p.err.printf("This is your first login to %s. Its certificate authority (CA) has the ID\n  %s\nAn admin can check the ID with \"cohort operator ca show -o json\". Trust this CA? [y/N] ", addrs[0], id)
 	answer, _ := bufio.NewReader(p.in).ReadString('\n') // an end is a no
 	if a := strings.ToLower(strings.TrimSpace(answer)); a != "y" && a != "yes" {
-		return "", errors.New("the cluster is not trusted; --ca ID names its authority without a question")
+		return "", errors.New("login canceled because the cluster's CA is not trusted; pass --ca ID to trust it without a prompt")
 	}
 	return id, nil
 }

@@ -35,7 +35,7 @@ func TestALoginWithTheFirstTokenIsRepeated(t *testing.T) {
 		}
 		return string(text)
 	}
-	login().expect(t, 1, "repeat this login")
+	login().expect(t, 1, "log in again")
 	before := kept()
 	secret, _ := access.ParseToken(strings.TrimSpace(before[strings.LastIndex(before, " "):]))
 	own := wire.Token{ID: access.TokenID(access.HashSecret(secret)), Name: "ann", Role: wire.AccessAdmin, By: wire.FirstAdmin}

@@ -53,7 +53,7 @@ func (p *program) readLogins() (l logins, err error) {
 func (p *program) keepLogin(next savedLogin) error {
 	path := p.loginsPath()
 	if path == "" {
-		return errors.New("neither XDG_CONFIG_HOME nor HOME says where logins are kept: set COHORT_TOKEN instead")
+		return errors.New("cannot save the login because neither XDG_CONFIG_HOME nor HOME is set; set COHORT_TOKEN instead")
 	}
 	l, err := p.readLogins()
 	if err != nil {

@@ -119,7 +119,7 @@ func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
 			{"model|verify|" + name + "@3", needsWeights},
 			{"model|export|" + name + "@3|--file|-", needsWeights},
 			{"model|reproduce|" + name + "@3", needsWeights},
-			{"model|rollback|dkt@1@2", "2 names no model"},
+			{"model|rollback|dkt@1@2", "2 is not a valid model reference"},
 			{"deploy|start|" + name + "@3", needsWeights},
 			{"model|promote|" + name + "@1", "0 @1 is in production"},
 			{"model|alias|" + name + "@1|Champion", "0 @Champion is " + name + "@1"},

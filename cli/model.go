@@ -32,7 +32,7 @@ production. If a pipeline has registered versions of the model, "production", "s
 // splitRef takes NAME@VERSION apart; VERSION may be missing.
 func splitRef(ref string) (name, version string, err error) {
 	if strings.Count(ref, "@") > 1 {
-		return "", "", usagef("%q names no model: want NAME or NAME@VERSION", ref)
+		return "", "", usagef("%q is not a valid model reference: want NAME or NAME@VERSION", ref)
 	}
 	return splitAnyRef(ref)
 }
@@ -44,7 +44,7 @@ func splitAnyRef(ref string) (name, version string, err error) {
 		name, version = ref[:at], ref[at+1:]
 	}
 	if name == "" || at >= 0 && version == "" {
-		return "", "", usagef("%q names no model: want NAME or NAME@VERSION", ref)
+		return "", "", usagef("%q is not a valid model reference: want NAME or NAME@VERSION", ref)
 	}
 	return name, version, nil
 }
@@ -66,7 +66,7 @@ func lookUp(ctx context.Context, api *client.Client, ref string, otherwise ...st
 		}
 	}
 	if strings.Contains(name, "@") { // more likely a slip than such a name
-		return v, usagef("%q names no version: want NAME or NAME@VERSION", ref)
+		return v, usagef("%q does not name a version: want NAME or NAME@VERSION", ref)
 	}
 	return v, err
 }
@@ -104,7 +104,7 @@ func readBlob(ctx context.Context, api *client.Client, what, hash string) ([]byt
 	defer b.Close() //nolint:errcheck // read only
 	text, err := io.ReadAll(b)
 	if err != nil && ctx.Err() == nil {
-		return nil, fmt.Errorf("%s %s: altered or broken off: %w", what, hash, err)
+		return nil, fmt.Errorf("%s %s was altered or truncated: %w", what, hash, err)
 	}
 	return text, err
 }

@@ -52,7 +52,7 @@ func (p *program) deleteModel(c *cli.Context) error {
 func (p *program) retain(ctx context.Context, api *client.Client, name string, keep int, reason string) error {
 	m, _, err := api.Model(ctx, name, 0, 0)
 	if err != nil && (name == "" || strings.Contains(name, "@")) {
-		return usagef("%q: with --keep, want NAME", name)
+		return usagef("--keep requires a model NAME without a version, not %q", name)
 	}
 	if err != nil {
 		return err

@@ -16,7 +16,7 @@ func findExactVersion(ctx context.Context, api *client.Client, ref string) (v wi
 		return v, err
 	}
 	if version == "" {
-		return v, usagef("%q names no version: want NAME@VERSION", ref)
+		return v, usagef("%q does not name a version: want NAME@VERSION", ref)
 	}
 	return lookUp(ctx, api, ref)
 }

@@ -26,13 +26,13 @@ func describeForgotten(v *wire.ModelVersion) string {
 	}
 	switch {
 	case !v.HasWeights():
-		return "it had learned from students who are forgotten" + since + ", and its weights are deleted"
+		return "it was trained on students who have been erased" + since + ", and its weights were deleted"
 	case v.Remaining == nil:
 		return ""
 	case v.Remaining.Job == "":
-		return "it has learned from students who are forgotten" + since + "; the model is trained again without them"
+		return "it was trained on students who have been erased" + since + "; the model will be retrained without them"
 	}
-	return "it has learned from students who are forgotten" + since + "; job " + v.Remaining.Job + " trains the model again without them"
+	return "it was trained on students who have been erased" + since + "; job " + v.Remaining.Job + " is retraining the model without them"
 }
 
 // describeStage returns a version's stage, and whether it is external or forgotten.

@@ -48,7 +48,7 @@ func parseAt(s string) (time.Time, error) {
 			return t.UTC(), nil
 		}
 	}
-	return time.Time{}, usagef("--at %q: want 2006-01-02 or RFC 3339 such as 2006-01-02T15:04:05Z", s)
+	return time.Time{}, usagef("--at %q: want YYYY-MM-DD or an RFC 3339 time such as 2006-01-02T15:04:05Z", s)
 }
 
 func (p *program) printModelHistory(h wire.HistoryReply, at time.Time) error {
@@ -87,7 +87,7 @@ func changeText(c wire.ModelChange) string {
 		text = append(text, fmt.Sprintf("in place of %d", c.Before))
 	}
 	if c.Passed != "" {
-		text = append(text, "passing over "+c.Passed)
+		text = append(text, "overriding "+c.Passed)
 	}
 	return strings.Join(text, " ")
 }

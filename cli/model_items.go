@@ -40,7 +40,7 @@ func (p *program) modelItemsCommand() *cli.Command {
 		case p.quiet:
 			return nil
 		case len(rows) == 0:
-			p.printf("%s@%d has learnt from no live answer yet: that begins when the log of attempts is sealed, after an hour or 10,000 answers\n", r.Model.Name, r.Model.Version)
+			p.printf("%s@%d has not learned from live answers yet: updates begin when the attempt log is sealed, after an hour or 10,000 answers\n", r.Model.Name, r.Model.Version)
 			return nil
 		}
 		return p.printTable("ITEM | ANSWERS | RIGHT | EXPECTED | DEVIATION | CORRECTION | NOTE", rows)

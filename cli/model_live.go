@@ -42,7 +42,7 @@ func (p *program) modelLiveCommand() *cli.Command {
 
 func (p *program) printLive(r wire.LiveReport) error {
 	if len(r.Days) == 0 {
-		p.printf("There are no answers of these days yet: they count once the log of attempts is sealed, after an hour or 10,000 answers\n")
+		p.printf("There are no answers for these days yet. Answers are counted when the attempt log is sealed, after an hour or 10,000 answers.\n")
 		return nil
 	}
 	rows := make([][]string, len(r.Days))

@@ -27,7 +27,7 @@ Students who had mastered a skill got 94.3 % of 2,900 answers on it right; 85 % 
 	if o := cohort(t, "", nil, "model", "live", "rasch", "--addr", url); o.out != want || o.code != 0 {
 		t.Errorf("%d %s\n%s", o.code, o.err, o.out)
 	}
-	if o := cohort(t, "", nil, "model", "live", "rasch", "--days", "1", "--addr", url); !strings.HasPrefix(o.out, "There are no answers of these days yet") || o.code != 0 {
+	if o := cohort(t, "", nil, "model", "live", "rasch", "--days", "1", "--addr", url); !strings.HasPrefix(o.out, "There are no answers for these days yet") || o.code != 0 {
 		t.Errorf("%d %s\n%s", o.code, o.err, o.out)
 	}
 }

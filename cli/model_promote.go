@@ -33,7 +33,7 @@ func reasonFlag() cli.Flag {
 // needReason wants a reason of who passes over gates.
 func needReason(c *cli.Context) error {
 	if c.Bool("force") && c.String("reason") == "" {
-		return usagef("--force needs --reason, which the history keeps")
+		return usagef("--force requires --reason, which is recorded in the model's history")
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (p *program) noteTraffic(c *cli.Context, api *client.Client, v *wire.ModelV
 	if err != nil || len(d.Routes) == 0 || d.Share(v.Version) > 0 {
 		return
 	}
-	p.talk("traffic stays with version %d; to move it: cohort deploy start%s %s", d.Base(), p.addrFlag(c), refOf(v))
+	p.talk("version %d still receives the traffic; to shift it, run: cohort deploy start%s %s", d.Base(), p.addrFlag(c), refOf(v))
 }
 
 func (p *program) modelRollbackCommand() *cli.Command {

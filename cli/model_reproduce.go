@@ -57,7 +57,7 @@ func (p *program) reproduceModel(c *cli.Context) error {
 			return err
 		}
 	} else if r.Reproduced && !p.quiet {
-		p.printf("%s is reproduced: job %s came to the same weights, sha256:%s\n", refOf(&v.ModelVersion), j.ID, r.Weights)
+		p.printf("%s is reproduced: job %s produced the same weights, sha256:%s\n", refOf(&v.ModelVersion), j.ID, r.Weights)
 	}
 	return notReproduced(refOf(&v.ModelVersion), j)
 }
@@ -72,5 +72,5 @@ func notReproduced(ref string, j wire.JobView) error {
 			return fmt.Errorf("%s is not reproduced: %s", ref, s.Reason)
 		}
 	}
-	return &exitError{code: exitJobFailed, text: fmt.Sprintf("%s could not be made again: job %s %s: %s", ref, j.ID, j.Status, j.Reason)}
+	return &exitError{code: exitJobFailed, text: fmt.Sprintf("cannot reproduce %s: job %s %s: %s", ref, j.ID, j.Status, j.Reason)}
 }

@@ -26,6 +26,6 @@ func (p *program) printWorstSkills(e wire.Evaluation, skills []wire.SkillMeasure
 			oneLine(s.Skill), groupDigits(s.Answers), fmt.Sprintf("%.4f", s.AUC.Candidate), fmt.Sprintf("%.4f", s.AUC.Baseline),
 		})
 	}
-	p.printf("\nAUC by skill, the worst in comparison first\n")
+	p.printf("\nAUC by skill, worst relative to the baseline first\n")
 	return p.printTable("SKILL | ANSWERS | THIS VERSION | "+baselineHeader(e), rows)
 }

@@ -118,7 +118,7 @@ func TestModelReads(t *testing.T) {
 TIME                  VERSION  CHANGE                                               BY   REASON
 2023-11-14T22:16:20Z  -        alias old dropped                                    ann  -
 2023-11-14T22:15:20Z  1        alias pilot                                          ann  -
-2023-11-14T22:14:20Z  2        promoted to production in place of 1 passing over auc  ann  the exam
+2023-11-14T22:14:20Z  2        promoted to production in place of 1 overriding auc  ann  the exam
 2023-11-14T22:13:20Z  1        registered                                           w1   -
 `},
 		{"model diff rasch@1 @2", "FIELD              RASCH@1   RASCH@2\nevaluation.of.auc  0.7512    0.7612\nskill sub          -         there\nskills             1         2\nstage              archived  production\ntrain.lr           0.002     0.004\n"},
@@ -189,7 +189,7 @@ func TestAVersionIsShownWithItsWorstSkills(t *testing.T) {
 	_, url := s.start(t)
 	o := cohort(t, "", nil, "model", "show", "rasch", "--addr", url)
 	_, got, _ := strings.Cut(o.out, "\nAUC by skill")
-	want := `, the worst in comparison first
+	want := `, worst relative to the baseline first
 SKILL  ANSWERS  THIS VERSION  VERSION 1
 log    1,995    0.7500        0.7000
 pow    1,996    0.7600        0.7000
@@ -247,7 +247,7 @@ func TestModelWrites(t *testing.T) {
 			t.Errorf("%s: %+v", c.line, o)
 		}
 		stays := strings.HasSuffix(c.out, "@2 is in production\n")
-		if hint := "traffic stays with version 1; to move it: cohort deploy start --addr " + url + " rasch@2\n"; stays != (o.err == hint) {
+		if hint := "version 1 still receives the traffic; to shift it, run: cohort deploy start --addr " + url + " rasch@2\n"; stays != (o.err == hint) {
 			t.Errorf("%s says %q", c.line, o.err)
 		}
 		if got := f.body("POST /v1/models/rasch/" + c.request); got != c.body {
@@ -313,18 +313,18 @@ func TestWhatWasAlteredIsNamed(t *testing.T) {
 			altered := bytes.Clone(s.weights)
 			altered[len(altered)-1] ^= 1
 			s.answers["GET /v1/blobs/"+s.version.Weights] = []any{altered}
-		}, "weights WEIGHTS: altered or broken off"},
-		"weights cut":  {func(s *shelf) { s.answers["GET /v1/blobs/"+s.version.Weights] = []any{s.weights[:40]} }, "weights WEIGHTS: altered"},
+		}, "weights WEIGHTS was altered or truncated"},
+		"weights cut":  {func(s *shelf) { s.answers["GET /v1/blobs/"+s.version.Weights] = []any{s.weights[:40]} }, "weights WEIGHTS was altered"},
 		"weights gone": {func(s *shelf) { delete(s.answers, "GET /v1/blobs/"+s.version.Weights) }, "weights WEIGHTS: blobs/"},
-		"manifest":     {func(s *shelf) { s.answers["GET /v1/blobs/"+s.version.Manifest] = []any{[]byte("{}")} }, "manifest MANIFEST: altered"},
-		"signature":    {func(s *shelf) { s.version.Signature[0] ^= 1 }, "the signature is not key"},
+		"manifest":     {func(s *shelf) { s.answers["GET /v1/blobs/"+s.version.Manifest] = []any{[]byte("{}")} }, "manifest MANIFEST was altered"},
+		"signature":    {func(s *shelf) { s.version.Signature[0] ^= 1 }, "the signature was not made by key"},
 		"key":          {func(s *shelf) { s.answers["GET /v1/keys"] = []any{[]wire.SigningKey{}} }, "is unknown to the cluster"},
 		"forged key": {func(s *shelf) {
 			_, private, _ := ed25519.GenerateKey(nil)
 			public := []byte(private.Public().(ed25519.PublicKey))
 			s.version.Signature = ed25519.Sign(private, wire.SignedText(s.version.Manifest))
 			s.answers["GET /v1/keys"] = []any{[]wire.SigningKey{{ID: s.version.Key, Public: public}}} // under the true key's name
-		}, "the signature is not key"},
+		}, "the signature was not made by key"},
 		"other weights": {func(s *shelf) {
 			s.version.Weights = hashed(other)
 			s.answers["GET /v1/blobs/"+hashed(other)] = []any{other}
@@ -370,22 +370,22 @@ func TestWrongModelLines(t *testing.T) {
 		part string
 	}{
 		{"show", 2, "needs MODEL"},
-		{"show @2", 2, `"@2" names no model`},
-		{"show rasch@", 2, `"rasch@" names no model`},
+		{"show @2", 2, `"@2" is not a valid model reference`},
+		{"show rasch@", 2, `"rasch@" is not a valid model reference`},
 		{"show rasch@1@2", 2, "want NAME or NAME@VERSION"},
 		{"show none", 4, "none/versions/latest is unknown"},
 		{"show rasch@9", 4, "versions/9 is unknown"},
 		{"diff rasch", 2, "needs B"},
 		{"promote rasch --stage live", 2, `--stage "live" is unknown`},
-		{"promote rasch --force", 2, "--force needs --reason"},
+		{"promote rasch --force", 2, "--force requires --reason"},
 		{"promote gate", 3, "gate said so"},
 		{"promote conflict", 5, "conflict said so"},
 		{"promote denied --force --reason x", 6, "denied said so"},
-		{"note rasch text", 2, `"rasch" names no version`},
-		{"alias rasch pilot", 2, `"rasch" names no version`},
-		{"delete rasch", 2, `"rasch" names no version`},
+		{"note rasch text", 2, `"rasch" does not name a version`},
+		{"alias rasch pilot", 2, `"rasch" does not name a version`},
+		{"delete rasch", 2, `"rasch" does not name a version`},
 		{"delete rasch --keep -2", 2, "--keep is -2"},
-		{"delete rasch@1 --keep 3", 2, "with --keep, want NAME"},
+		{"delete rasch@1 --keep 3", 2, "--keep requires a model NAME"},
 		{"promote rasch --token-file /no/such", 4, "--token-file: open /no/such"},
 		{"verfy rasch", 2, `did you mean "cohort model verify"?`},
 	} {

@@ -67,7 +67,7 @@ func (p *program) printVerified(r modelVerified) error {
 func (r modelVerified) fault() error {
 	for _, c := range r.Checks {
 		if !c.Pass {
-			return fmt.Errorf("%s@%d is not what was registered: %s", r.Model, r.Version, c.Text)
+			return fmt.Errorf("%s@%d does not match what was registered: %s", r.Model, r.Version, c.Text)
 		}
 	}
 	return nil
@@ -95,14 +95,14 @@ func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion
 	if err != nil {
 		return r, err
 	}
-	add("manifest", fault, "has its hash and says what the version does")
+	add("manifest", fault, "matches its hash and the registered version")
 	r.weights, err = readBlob(ctx, api, "weights", v.Weights)
 	if clusterIsSilent(err) {
 		return r, err
 	}
-	add("weights", err, fmt.Sprintf("%s with their hash", formatBytes(int64(len(r.weights)))))
+	add("weights", err, fmt.Sprintf("the file (%s) matches its hash", formatBytes(int64(len(r.weights)))))
 	if err == nil {
-		add("weights_sha256", checkNumbers(r.weights, v), "the numbers have theirs")
+		add("weights_sha256", checkNumbers(r.weights, v), "the weight values match their hash")
 	}
 	return r, nil
 }
@@ -126,7 +126,7 @@ func checkSignature(ctx context.Context, api *client.Client, v *wire.ModelVersio
 		if k.ID == wire.KeyID(k.Public) && v.SignedBy(k.Public) {
 			return nil, nil
 		}
-		return fmt.Errorf("the signature is not key %s's of manifest %s", v.Key, v.Manifest), nil
+		return fmt.Errorf("the signature was not made by key %s for manifest %s", v.Key, v.Manifest), nil
 	}
 	return fmt.Errorf("signing key %q is unknown to the cluster", v.Key), nil
 }
@@ -157,7 +157,7 @@ func checkNumbers(weights []byte, v *wire.ModelVersion) error {
 		return fmt.Errorf("weights %s: %w", v.Weights, err)
 	}
 	if m.Hash != v.WeightsHash {
-		return fmt.Errorf("weights %s: the numbers hash to %s, not %s", v.Weights, m.Hash, v.WeightsHash)
+		return fmt.Errorf("weights %s: the values have the hash %s, but the registered hash is %s", v.Weights, m.Hash, v.WeightsHash)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func gpuUsage(n wire.NodeView) (all []string) {
 	for k, g := range n.GPUs {
 		use := fmt.Sprintf("%d %% used", n.Used.GPUs[k])
 		if n.Resources.GPUs[k] == 0 {
-			use = "lost by a fault: start the worker again"
+			use = "disabled after repeated errors: restart the worker"
 		}
 		if g.Capability > 0 {
 			use = fmt.Sprintf("compute capability %.1f, %s", g.Capability, use)

@@ -28,7 +28,7 @@ func (p *program) nodeCoordinatorsCommand() *cli.Command {
 		p.explainCoordinators(all)
 		if s.Leader == "" {
 			if err := api.CheckWrites(c.Context); err != nil {
-				p.talk("the cluster takes no writes: %v", err)
+				p.talk("the cluster is not accepting writes: %v", err)
 			}
 		}
 		return printList(p, all, func(n wire.Coordinator) string { return n.ID },
@@ -45,10 +45,10 @@ func (p *program) nodeCoordinatorsCommand() *cli.Command {
 func (p *program) explainCoordinators(all []wire.Coordinator) {
 	for _, c := range all {
 		if c.Provisional {
-			p.talk("%s has founded this cluster, which is provisional until another coordinator joins or \"cohort operator init\" confirms it", c.ID)
+			p.talk("%s bootstrapped this cluster, which is provisional until another coordinator joins or you run \"cohort operator init\"", c.ID)
 		}
 		if c.SetAside > 0 {
-			p.talk("%s had founded a cluster for a time: %d of its writes are not in this one. set-aside/*/writes.json in its data folder lists them; move that file away when they are seen to", c.ID, c.SetAside)
+			p.talk("%s temporarily ran a separate cluster, and %d of its writes are missing from this cluster. They are listed in set-aside/*/writes.json in its data directory; move that file away after you have dealt with them", c.ID, c.SetAside)
 		}
 	}
 }

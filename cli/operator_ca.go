@@ -61,7 +61,7 @@ func (p *program) caRotateCommand() *cli.Command {
 	c := p.command("rotate", "", "replace the CA and the gossip encryption key", flags, func(c *cli.Context) error {
 		grace, err := parseLife(c.String("grace"))
 		if err != nil || grace == 0 {
-			return usagef("--grace %q is no duration such as 10m or 90d", c.String("grace"))
+			return usagef("--grace %q is not a duration such as 10m or 90d", c.String("grace"))
 		}
 		api, err := p.client(c)
 		if err != nil {
@@ -74,7 +74,7 @@ func (p *program) caRotateCommand() *cli.Command {
 		if p.format == "json" {
 			return p.printJSON(r)
 		}
-		p.talk("nodes have new certificates within a minute; tokens that name the authority before are to be replaced by %s",
+		p.talk("nodes will have new certificates within a minute; replace tokens that were issued under the previous CA by %s",
 			toTheMinute(time.Now().Add(grace).UnixMilli()))
 		return nil
 	})

@@ -29,7 +29,7 @@ func (p *program) initCluster(c *cli.Context) error {
 	if r.Provisional {
 		p.printf("the cluster is confirmed\n")
 	} else {
-		p.printf("the cluster was confirmed before\n")
+		p.printf("the cluster was already confirmed\n")
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ type recovered struct {
 func (p *program) recover(c *cli.Context) (err error) {
 	dir := c.String("data-dir")
 	if dir == "" {
-		return usagef("--data-dir is missing: the folder of the coordinator that is left")
+		return usagef("--data-dir is required: specify the data directory of the surviving coordinator")
 	}
 	if _, err := os.Stat(dir); err != nil { // a lock would make it
 		return fmt.Errorf("--data-dir: %w", err)
@@ -69,9 +69,9 @@ func (p *program) recover(c *cli.Context) (err error) {
 	p.explainRecovery(found)
 	if !c.Bool("yes") {
 		if !onTerminal(p.in) {
-			return usagef("nothing was changed: --yes goes on without a question")
+			return usagef("nothing was changed: pass --yes to recover without confirmation")
 		}
-		if !p.agrees(c.Context, fmt.Sprintf("Go on with %s alone?", r.ID)) {
+		if !p.agrees(c.Context, fmt.Sprintf("Recover the cluster with %s as its only coordinator?", r.ID)) {
 			return &exitError{code: exitFailed, text: "nothing was changed"}
 		}
 	}
@@ -82,7 +82,7 @@ func (p *program) recover(c *cli.Context) (err error) {
 		return p.printJSON(found)
 	}
 	if !p.quiet {
-		p.printf("%s is a cluster of its own: start it, and have new coordinators join it\n", r.ID)
+		p.printf("%s is now a single-coordinator cluster: start it, and then join new coordinators to it\n", r.ID)
 	}
 	return nil
 }
@@ -113,9 +113,9 @@ func (p *program) explainRecovery(r recovered) {
 		last += ", of " + time.UnixMilli(r.Written).UTC().Format("2006-01-02 15:04:05Z")
 	}
 	if len(r.Lost) > 0 {
-		p.talk("what the cluster acknowledged after %s is lost, if it was on %s alone; so are lines of jobs' logs", last, strings.Join(r.Lost, " and "))
+		p.talk("writes acknowledged after %s are lost if they were stored only on %s; the same applies to job logs", last, strings.Join(r.Lost, " and "))
 	}
 	for _, what := range r.Missing {
-		p.talk("missing, or not whole: %s", what)
+		p.talk("missing or corrupt: %s", what)
 	}
 }

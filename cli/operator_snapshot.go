@@ -67,14 +67,14 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 		where = s.Beside
 	}
 	if err := note(c.Context, s.Backup(where)); err != nil {
-		p.talk("the snapshot was saved, but the cluster does not know of it: %v", err)
+		p.talk("the snapshot was saved, but the cluster could not record the backup: %v", err)
 	}
 	forgotten, err := api.Forgotten(c.Context)
 	if err == nil {
 		err = backup.SaveForgotten(c.Context, where, keys, forgotten.Students)
 	}
 	if err != nil {
-		return errors.Join(s.Incomplete(), fmt.Errorf("the snapshot was saved, but the list of forgotten students was not saved beside it: %w", err))
+		return errors.Join(s.Incomplete(), fmt.Errorf("the snapshot was saved, but the list of erased students could not be saved beside it: %w", err))
 	}
 	p.warnOfDamage(s.Manifest)
 	switch {
@@ -133,7 +133,7 @@ func (p *program) warnOfDamage(m *backup.Manifest) {
 		if slices.ContainsFunc(m.Missing, func(b wire.LostBlob) bool { return b.Hash == hash }) {
 			continue
 		}
-		p.talk("blob %s is not in the snapshot: no coordinator has it as it was", hash)
+		p.talk("blob %s is not in the snapshot because no coordinator has an intact copy", hash)
 	}
 }
 
@@ -348,7 +348,7 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 	}
 	p.warnOfDamage(m)
 	if tokens, err := tokensOf(c.Context, from, m); err == nil && len(tokens) > 0 {
-		p.talk("%s not restored: whoever had one gets another by \"cohort token create\"; \"operator snapshot inspect\" lists them with -o json",
+		p.talk("%s not restored: create replacements with \"cohort token create\"; \"cohort operator snapshot inspect -o json\" lists the old tokens",
 			plural(len(tokens), "token"))
 	}
 	if p.format == "json" {

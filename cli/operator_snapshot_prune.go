@@ -50,7 +50,7 @@ func (p *program) pruneSnapshots(c *cli.Context) error {
 	if c.Bool("dry-run") {
 		verb = "would remove"
 	}
-	p.talk("%s %s, and %s of %s that no other needs",
+	p.talk("%s %s, and %s (%s) that no remaining snapshot needs",
 		verb, plural(len(removed.Snapshots), "snapshot"), plural(removed.Files, "file"), formatBytes(removed.Bytes))
 	return nil
 }

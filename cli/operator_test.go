@@ -20,7 +20,7 @@ func TestAnUpgradeIsFinishedOnceAllVotersKnowTheLevel(t *testing.T) {
 	joins.ID, joins.Voter, joins.Level = "c3", false, 4
 	current := wire.Node{ID: "w1", Stages: stagekind.Versions()}
 	behind, down := wire.Node{ID: "w2"}, wire.Node{ID: "w3", Status: wire.NodeDown}
-	const returns = "can return until 2026-12-18 04:30Z"
+	const returns = "is possible until 2026-12-18 04:30Z"
 	for _, c := range []struct {
 		name, command string
 		level         int

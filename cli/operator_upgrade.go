@@ -94,8 +94,8 @@ func upgradeText(u wire.Upgrade) string {
 	case blocked != nil:
 		return "under way: " + oneLine(blocked.Error())
 	case u.Due == 0:
-		return fmt.Sprintf("to feature level %d, not finished: the release before can return", u.Next)
+		return fmt.Sprintf("to feature level %d, not finished: a downgrade to the previous release is still possible", u.Next)
 	default:
-		return fmt.Sprintf("to feature level %d, not finished: the release before can return until %s", u.Next, toTheMinute(u.Due))
+		return fmt.Sprintf("to feature level %d, not finished: a downgrade to the previous release is possible until %s", u.Next, toTheMinute(u.Due))
 	}
 }

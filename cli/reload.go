@@ -57,7 +57,7 @@ func (p *program) reloadWorker(c *cli.Context, log logging, f *node.WorkerFile) 
 // reportReload logs which of the changed keys are in use now, and which need a restart.
 func (l logging) reportReload(changed, restart []string) {
 	taken := slices.DeleteFunc(changed, func(key string) bool { return slices.Contains(restart, key) })
-	l.Info("the configuration is read again", "taken_over", taken, "needs_restart", restart)
+	l.Info("the configuration was reloaded", "taken_over", taken, "needs_restart", restart)
 }
 
 // changedKeys returns the keys whose values differ between two files of the same kind.

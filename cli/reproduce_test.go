@@ -313,7 +313,7 @@ func TestOneAlteredEventIsFoundAndNamed(t *testing.T) {
 	if err := os.Remove(day); err != nil {
 		t.Fatal(err)
 	}
-	reproduce(t, url, "dkt@2", 8, "dkt@2 could not be made again: job reproduce-dkt-v2-")
+	reproduce(t, url, "dkt@2", 8, "cannot reproduce dkt@2: job reproduce-dkt-v2-")
 	reproduce(t, url, "dkt@2", 8, "stage extract failed: day=2026-01-02/a.csv: is gone since this extraction was planned")
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)

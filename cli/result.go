@@ -153,7 +153,7 @@ func gainsOf(e *wire.Evaluation) string {
 		return fmt.Sprintf("%+.2f %% against %s (95 %%: %+.2f to %+.2f %%)", 100*e.Gain, against, 100*e.GainLow, 100*e.GainHigh)
 	}
 	if e.BaselineWeights != "" && !e.Incomparable() {
-		gains = append(gains, withInterval("the one in production"))
+		gains = append(gains, withInterval("the production version"))
 	}
 	if e.Logistic != nil && e.Logistic.AUC > 0 {
 		gains = append(gains, fmt.Sprintf("%+.2f %% against the logistic regression", 100*(e.Of.AUC/e.Logistic.AUC-1)))

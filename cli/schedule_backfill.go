@@ -53,14 +53,14 @@ func (p *program) scheduleBackfill(c *cli.Context) error {
 		return p.printJSON(r)
 	}
 	p.printf("%s\n", r.ID)
-	p.talk("how far it is: cohort schedule show%s %s", p.addrFlag(c), name)
+	p.talk("to see the progress, run: cohort schedule show%s %s", p.addrFlag(c), name)
 	return nil
 }
 
 func (p *program) stopBackfill(c *cli.Context, api *client.Client, name, id string) error {
 	for _, flag := range []string{"from", "to", "parallel", "priority", "stop-on-failure"} {
 		if c.IsSet(flag) {
-			return usagef("--stop and --%s do not go together", flag)
+			return usagef("--stop cannot be combined with --%s", flag)
 		}
 	}
 	reason := c.String("reason")

@@ -132,7 +132,7 @@ func TestSettingsOfOneRunAreNotStored(t *testing.T) {
 		t.Errorf("another time: %+v", s)
 	}
 	whole := strings.Replace(file, "nightly", "other", 1)
-	run(strings.Replace(whole, "name: other\n", "name: other\npriority: 1000\n", 1), "priority=9").expect(t, 1, "the schedule is stored without it")
+	run(strings.Replace(whole, "name: other\n", "name: other\npriority: 1000\n", 1), "priority=9").expect(t, 1, "invalid without --set")
 }
 
 func TestATriggerThatOverlapsIsRefusedOrWaits(t *testing.T) {
@@ -147,7 +147,7 @@ func TestATriggerThatOverlapsIsRefusedOrWaits(t *testing.T) {
 	}
 	first := strings.TrimSpace(run(idle("skip", "skip"), "job", "run", "-", "-d", "-q").out)
 	run("", "schedule", "trigger", "skip").expect(t, 5, first+" is still running (overlap: skip)")
-	run(idle("skip", "skip"), "job", "run", "-").expect(t, 5, "the schedule is stored, but not run now: schedule skip: "+first+" is still running")
+	run(idle("skip", "skip"), "job", "run", "-").expect(t, 5, "the schedule was saved, but the immediate run could not start: schedule skip: "+first+" is still running")
 
 	first = strings.TrimSpace(run(idle("queue", "queue"), "job", "run", "-", "-d", "-q").out)
 	o := run("", "schedule", "trigger", "queue", "-d", "-o", "json")
@@ -192,7 +192,7 @@ func TestWrongScheduleLines(t *testing.T) {
 		{"schedule backfill s --from 2025-01-01 --to 2026-02-01 --parallel 0", 1, "parallel is 0, but must be between 1 and 100"},
 		{"schedule backfill s --from 2025-01-01 --to 2026-02-01 --priority 101", 1, "priority must be between -100 and 100, got 101"},
 		{"schedule backfill s --stop s-b1", 4, `no backfill "s-b1"`},
-		{"schedule backfill s --stop s-b1 --from 2026-01-01", 2, "do not go together"},
+		{"schedule backfill s --stop s-b1 --from 2026-01-01", 2, "cannot be combined"},
 		{"schedule backfill s --from 2026-01-01 --to 2026-01-02 --parallel two", 2, "want a whole number"},
 	} {
 		o := cohort(t, "", nil, append(strings.Fields(c.line), "--addr", url)...)
@@ -201,7 +201,7 @@ func TestWrongScheduleLines(t *testing.T) {
 	}
 	cohort(t, scheduled("bad", "'0 25 * * *'"), nil, "job", "validate", "-").expect(t, 1, `schedule.cron hour "25" is not understood`)
 	plain := "name: g\nkind: graph\nstages: [{name: a, kind: noop}]\n"
-	cohort(t, plain, nil, "job", "run", "-", "--check-index", "3", "--addr", url).expect(t, 2, "for job files with a schedule")
+	cohort(t, plain, nil, "job", "run", "-", "--check-index", "3", "--addr", url).expect(t, 2, "only to job files with a schedule")
 }
 
 func TestABackfillIsStopped(t *testing.T) {

@@ -53,7 +53,7 @@ func (p *program) scheduleTrigger(c *cli.Context) error {
 func (p *program) submitOrSchedule(c *cli.Context, api *client.Client, f jobText, spec jobfile.Spec) (id string, err error) {
 	if spec.Schedule.Cron == "" {
 		if c.IsSet("check-index") {
-			return "", usagef("--check-index is for job files with a schedule")
+			return "", usagef("--check-index applies only to job files with a schedule")
 		}
 		return p.submit(c.Context, api, spec, f.dir)
 	}
@@ -68,7 +68,7 @@ func (p *program) submitOrSchedule(c *cli.Context, api *client.Client, f jobText
 	}
 	r, err := api.TriggerSchedule(c.Context, spec.Name)
 	if err != nil {
-		return "", fmt.Errorf("the schedule is stored, but not run now: %w", err)
+		return "", fmt.Errorf("the schedule was saved, but the immediate run could not start: %w", err)
 	}
 	return r.ID, nil
 }
@@ -89,7 +89,7 @@ func (p *program) storeSchedule(c *cli.Context, api *client.Client, spec jobfile
 	if err != nil {
 		return err
 	}
-	p.talk("schedule %s is stored; next: %s; and now:", s.Name, nextOf(s))
+	p.talk("schedule %s is stored; next: %s; starting a run now", s.Name, nextOf(s))
 	return nil
 }
 
@@ -117,13 +117,13 @@ func (p *program) keepSettings(c *cli.Context, api *client.Client, f jobText, na
 		if want := checkRequest(c).CheckIndex; want != 0 && want != s.ModifyIndex {
 			return &exitError{code: exitConflict, text: fmt.Sprintf("schedule %s has changed: its index is %d, not %d", name, s.ModifyIndex, want)}
 		}
-		p.talk("schedule %s keeps its settings: --set counts for this run alone", name)
+		p.talk("schedule %s keeps its settings: --set applies only to this run", name)
 		return nil
 	}
 	spec, _, err := f.parse(c.Context, kept)
 	if err != nil {
 		// Not wrapped: of a job file's faults only those are shown.
-		return &exitError{code: exitFailed, text: "--set counts for this run alone, and the schedule is stored without it: " + err.Error()}
+		return &exitError{code: exitFailed, text: "the schedule cannot be saved because the job file is invalid without --set, which applies only to this run: " + err.Error()}
 	}
 	return p.storeSchedule(c, api, spec, f.dir)
 }
@@ -149,7 +149,7 @@ func (p *program) awaitRun(ctx context.Context, api *client.Client, name, id str
 			return err
 		}
 		if !told {
-			p.talk("waiting: %s goes on", s.Run)
+			p.talk("waiting: %s is still running", s.Run)
 			told = true
 		}
 		if len(s.Waiting) == 0 && !slices.ContainsFunc(s.Runs, func(f wire.Firing) bool { return f.Job == id }) {

@@ -102,12 +102,12 @@ func TestAClusterWithTLS(t *testing.T) {
 			t.Errorf("doctor does not say %q: %+v", want, o)
 		}
 	}
-	doctorSays("the file of c1 names none")
+	doctorSays("file of c1 has no join addresses")
 	text, err := os.ReadFile(c.files[0])
 	if err := errors.Join(err, os.WriteFile(c.files[0], fmt.Appendf(text, "join: [%s]\n", c.http[1]), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	doctorSays("no coordinator that loses its disk begins another cluster")
+	doctorSays("every coordinator will rejoin this cluster if it loses its disk")
 
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
 	job := write(t, "job.yaml", jobOf(events))
@@ -142,7 +142,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 	cohort(t, "", append(stranger, "COHORT_TOKEN=guess"), "job", "list", "--addr", "https://"+c.http[0]).expect(t, 7, "certificate")
 
 	made := c.run("token", "create", "board", "--role", "viewer", "--ttl", "30d")
-	made.expect(t, 0, "not shown again")
+	made.expect(t, 0, "not be shown again")
 	viewer := append(stranger, "COHORT_TOKEN="+strings.TrimSpace(made.out))
 	cohort(t, "", viewer, "job", "list", "--addr", c.http[0]).expect(t, 0, "")
 	cohort(t, "", viewer, "token", "list", "--addr", c.http[0]).expect(t, 6, "board is not allowed to do this: it requires the role admin")

@@ -19,7 +19,7 @@ func TestOldSnapshotsArePruned(t *testing.T) {
 		return cohort(t, "", nil, append([]string{"operator", "snapshot", "prune", place}, args...)...)
 	}
 	prune("--keep", "720h").expect(t, 4, "there is no snapshot")
-	prune("--keep", "30d").expect(t, 2, `--keep: "30d" is no duration of 24h or more`)
+	prune("--keep", "30d").expect(t, 2, `--keep: "30d" is not a duration of at least 24h`)
 	var names []string
 	for range 2 {
 		saved := cohort(t, "", nil, "operator", "snapshot", "save", place, "-q", "--addr", url)

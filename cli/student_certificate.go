@@ -41,16 +41,16 @@ func (p *program) studentCertificate(c *cli.Context) error {
 	first, file := c.Args().Get(0), c.Args().Get(1)
 	if first == verifyWord {
 		if file == "" {
-			return usagef("verify needs the FILE of a certificate")
+			return usagef("verify requires a certificate FILE")
 		}
 		return p.verifyCertificate(c, file)
 	}
 	if file != "" {
-		return usagef("unexpected argument %q; \"cohort student certificate verify FILE\" checks a certificate", file)
+		return usagef("unexpected argument %q; to check a certificate, run \"cohort student certificate verify FILE\"", file)
 	}
 	for _, name := range []string{"id", "data", "key"} {
 		if c.String(name) != "" {
-			return usagef("--%s is for \"cohort student certificate verify FILE\"", name)
+			return usagef("--%s applies only to \"cohort student certificate verify FILE\"", name)
 		}
 	}
 	api, err := p.client(c)
@@ -103,7 +103,7 @@ func (p *program) verifyCertificate(c *cli.Context, path string) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	if id := c.String("id"); id != "" && !checked.IsOf(id) {
-		return fmt.Errorf("%s is about another student than the one of --id", path)
+		return fmt.Errorf("%s is not a certificate for the student given with --id", path)
 	}
 	differs := error(nil)
 	if data := c.String("data"); data != "" {
@@ -134,10 +134,10 @@ func readCertificate(path string) (s wire.SignedErasure, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&s); err != nil {
-		return s, fmt.Errorf("%s is no certificate: %w", path, err)
+		return s, fmt.Errorf("%s is not a certificate: %w", path, err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) || len(s.Certificate) == 0 {
-		return s, fmt.Errorf("%s is no certificate, or has more than one", path)
+		return s, fmt.Errorf("%s does not contain exactly one certificate", path)
 	}
 	return s, nil
 }
@@ -151,7 +151,7 @@ func readBounded(path string, most int64) ([]byte, error) {
 	defer f.Close() //nolint:errcheck // read only
 	text, err := io.ReadAll(io.LimitReader(f, most+1))
 	if err == nil && int64(len(text)) > most {
-		err = fmt.Errorf("%s has more than %s", path, formatBytes(most))
+		err = fmt.Errorf("%s is larger than %s", path, formatBytes(most))
 	}
 	return text, err
 }
@@ -165,7 +165,7 @@ func (p *program) publicKey(c *cli.Context, id string) ([]byte, error) {
 			return nil, fmt.Errorf("--key: %w", err)
 		}
 		if err := json.Unmarshal(text, &keys); err != nil {
-			return nil, fmt.Errorf("--key: %s has no list of keys as GET /v1/keys answers it: %w", path, err)
+			return nil, fmt.Errorf("--key: %s is not a list of keys in the format of GET /v1/keys: %w", path, err)
 		}
 		from = path
 	} else if err := p.askKeys(c, &keys); err != nil {

@@ -54,20 +54,20 @@ func TestACertificateIsVerifiedWithoutACluster(t *testing.T) {
 		part string
 	}{
 		{file + " --id ada --key " + keys, 0, ""},
-		{file + " --id bob --key " + keys, 1, "about another student"},
+		{file + " --id bob --key " + keys, 1, "not a certificate for the student"},
 		{file + " --key " + otherKeys, 1, "does not know"},
 		{altered + " --key " + keys, 1, "was altered"},
-		{keys + " --key " + keys, 1, "is no certificate"},
-		{file + " --key " + file, 1, "has no list of keys"},
+		{keys + " --key " + keys, 1, "is not a certificate"},
+		{file + " --key " + file, 1, "is not a list of keys"},
 		{"nowhere.json --key " + keys, 4, "nowhere.json"},
-		{"", 2, "needs the FILE"},
+		{"", 2, "requires a certificate FILE"},
 	} {
 		o := cohort(t, "", nil, append([]string{"student", "certificate", "verify"}, strings.Fields(c.args)...)...)
 		if o.expect(t, c.code, c.part); c.code == 0 && !strings.Contains(o.out, "She is forgotten.") {
 			t.Errorf("%q", o.out)
 		}
 	}
-	cohort(t, "", nil, "student", "certificate", "ada", "--data", file).expect(t, 2, "--data is for")
+	cohort(t, "", nil, "student", "certificate", "ada", "--data", file).expect(t, 2, "--data applies only to")
 	cohort(t, "", nil, "student", "certificate", "ada", "bob").expect(t, 2, "unexpected argument")
 }
 
@@ -86,7 +86,7 @@ func TestACertificateIsVerifiedByTraining(t *testing.T) {
 	// Her answers are still in the file, and moved no weight, as she is held out for the test.
 	current.Students, current.Events = 59, 695
 	with, key := certificateOf(t, wire.CleanedModel{Model: "dkt", Current: &current})
-	cohort(t, "", nil, "student", "certificate", "verify", with, "--key", key, "--data", events).expect(t, 1, "the file has 707 events of 60 students, certified are 695 of 59")
+	cohort(t, "", nil, "student", "certificate", "verify", with, "--key", key, "--data", events).expect(t, 1, "the file has 707 events of 60 students, but the certificate has 695 events of 59")
 
 	text, err := os.ReadFile(events)
 	if err != nil {
@@ -98,7 +98,7 @@ func TestACertificateIsVerifiedByTraining(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := cohort(t, "", nil, "student", "certificate", "verify", file, "--key", keys, "--data", fewer)
-	o.expect(t, 1, "certified is sha256:"+hashOf(t, made))
+	o.expect(t, 1, "the certified weights are sha256:"+hashOf(t, made))
 }
 
 // A version whose weights are deleted is said to be forgotten.
@@ -128,7 +128,7 @@ func TestAForgottenVersionIsNoFault(t *testing.T) {
 	}{
 		{"verify dkt@1", 5, "", "dkt@1 is forgotten"},
 		{"export dkt@1 --file -", 5, "", "dkt@1 is forgotten"},
-		{"show dkt@1", 0, "forgotten since 2025-12-20T12:00:00Z", ""},
+		{"show dkt@1", 0, "erased since 2025-12-20T12:00:00Z", ""},
 		{"list dkt", 0, "archived, forgotten", ""},
 	} {
 		o := cohort(t, "", nil, append(append([]string{"model"}, strings.Fields(c.args)...), "--addr", s.URL)...)

@@ -36,7 +36,7 @@ func (p *program) trainCertified(ctx context.Context, c wire.ErasureCertificate,
 	}
 	dir, err := os.MkdirTemp("", "cohort-certificate-")
 	if err != nil {
-		return nil, nil, fmt.Errorf("make a folder for the training: %w", err)
+		return nil, nil, fmt.Errorf("create a directory for the training run: %w", err)
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // a left-over folder under the temporary one harms nobody
 	cluster, err := node.Start(ctx, node.Config{Workers: 1, DataDir: dir, Version: versionText(), Logger: slog.New(slog.DiscardHandler)})
@@ -62,7 +62,7 @@ func (p *program) trainCertified(ctx context.Context, c wire.ErasureCertificate,
 		all = append(all, t)
 	}
 	if len(all) == 0 {
-		p.talk("no model in production had learned from the student: there is nothing to train")
+		p.talk("no production model was trained on the student, so there is nothing to retrain")
 	}
 	return all, differs, nil
 }
@@ -79,7 +79,7 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	if err := canTrain(spec.Train); err != nil {
 		return t, err
 	}
-	p.talk("training %s@%d again from %s", m.Model, m.Current.Version, data)
+	p.talk("retraining %s@%d from %s", m.Model, m.Current.Version, data)
 	id, err := p.submit(ctx, api, spec, filepath.Dir(data))
 	if err != nil {
 		return t, err
@@ -102,7 +102,7 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	case t.Weights == t.Certified: // a student who is held out of the training moves no weight
 		t.Text = "the same weights, but not from the certified data" + why
 	default:
-		t.Text = fmt.Sprintf("the weights come to sha256:%s, certified is sha256:%s%s", t.Weights, t.Certified, why)
+		t.Text = fmt.Sprintf("the retrained weights are sha256:%s, but the certified weights are sha256:%s%s", t.Weights, t.Certified, why)
 	}
 	return t, err
 }
@@ -118,9 +118,9 @@ func howDataDiffer(ctx context.Context, api *client.Client, j wire.JobView, cert
 		case err != nil:
 			return "", err
 		case d.Mask != certified.Mask:
-			return "; another mask key was used: set the one that the job file names", nil
+			return "; a different mask key was used: set the key that the job file refers to", nil
 		case d.Events != certified.Events || d.Students != certified.Students:
-			return fmt.Sprintf("; the file has %d events of %d students, certified are %d of %d", d.Events, d.Students, certified.Events, certified.Students), nil
+			return fmt.Sprintf("; the file has %d events of %d students, but the certificate has %d events of %d students", d.Events, d.Students, certified.Events, certified.Students), nil
 		}
 	}
 	return "", nil

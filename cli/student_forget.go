@@ -72,7 +72,7 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		p.printf("nothing of %s is left\n", names)
 		return nil
 	}
-	p.printf("forgotten: %s. The data are being erased; \"cohort student forgotten\" says how far that is.\n", names)
+	p.printf("forgotten: %s. The data is being erased; run \"cohort student forgotten\" to see the progress.\n", names)
 	return nil
 }
 
@@ -88,20 +88,20 @@ func (p *program) confirmForgetting(c *cli.Context, api *client.Client, q wire.F
 	for _, s := range found.Students {
 		if s.Attempts == 0 && len(s.Datasets) == 0 && !s.Forgotten && !c.Bool("unseen") {
 			return &exitError{code: exitNotFound, text: fmt.Sprintf(
-				"nothing is known of a student %q; with --unseen the id is forgotten all the same, and later data leave it out", s.Student)}
+				"no data was found for student %q; pass --unseen to exclude this ID from future data anyway", s.Student)}
 		}
 	}
 	if c.Bool("yes") || !onTerminal(p.in) || !onTerminal(p.err.w) {
 		return nil
 	}
 	for _, s := range found.Students {
-		text := fmt.Sprintf("%s: %d attempts, and answers in %d data sets", s.Student, s.Attempts, len(s.Datasets))
+		text := fmt.Sprintf("%s: %d attempts, and answers in %d datasets", s.Student, s.Attempts, len(s.Datasets))
 		if s.Forgotten {
-			text = s.Student + " is forgotten already"
+			text = s.Student + " has already been erased"
 		}
 		p.err.printf("%s\n", text)
 	}
-	if !p.agrees(c.Context, "Erase this for good?") {
+	if !p.agrees(c.Context, "Erase this data permanently?") {
 		return &exitError{code: exitFailed, text: "nothing was erased"}
 	}
 	return nil
@@ -137,11 +137,11 @@ func remainsText(r wire.ForgottenReply) string {
 	case r.Blocked != "":
 		return "erasure is blocked: " + r.Blocked
 	case len(r.Waiting) > 0:
-		return "waits for the end of " + strings.Join(r.Waiting, ", ") + ", which began before"
+		return "waiting for " + strings.Join(r.Waiting, ", ") + ", which started before the erasure, to end"
 	case len(r.Disks) > 0:
-		return "not clean yet: the disks of " + strings.Join(r.Disks, ", ")
+		return "waiting for the data to be removed from the disks of " + strings.Join(r.Disks, ", ")
 	case r.MLflowUnsearched:
-		return "MLflow's runs are erased once their journal is restored; MLflow tracking is stopped until then"
+		return "MLflow runs will be erased after their journal is restored; MLflow tracking is unavailable until then"
 	}
 	return ""
 }

@@ -118,7 +118,7 @@ func TestWhatWasAlteredIsNotServed(t *testing.T) {
 	for _, blob := range []struct{ name, hash string }{{"weights", v.Weights}, {"manifest", v.Manifest}} {
 		undo := spoil(t, blobFile(dir, blob.hash))
 		o := cohort(t, "", nil, "model", "verify", "dkt", "--addr", url)
-		o.expect(t, 1, "dkt@1 does not match what was registered: "+blob.name+" "+blob.hash+": altered or broken off")
+		o.expect(t, 1, "dkt@1 does not match what was registered: "+blob.name+" "+blob.hash+" was altered or truncated")
 		o.oneLine(t)
 		start := func() outcome {
 			return cohort(t, "", nil, "deploy", "start", "dkt@1", "--replicas", "1", "-d", "--addr", url)

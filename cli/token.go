@@ -94,7 +94,7 @@ func (p *program) createToken(c *cli.Context, t wire.Token) error {
 		return p.printJSON(map[string]any{"id": id, "token": text, "expires_ms": t.Expires})
 	}
 	p.printf("%s\n", text)
-	p.talk("token %s: it is not shown again; \"cohort token revoke %s\" ends it", id, id)
+	p.talk("token %s will not be shown again; to revoke it, run \"cohort token revoke %s\"", id, id)
 	return nil
 }
 
@@ -122,7 +122,7 @@ func parseLife(s string) (time.Duration, error) {
 	} else if d, err := time.ParseDuration(s); err == nil && d >= 0 {
 		return d, nil
 	}
-	return 0, usagef("--ttl %q is no duration such as 8h or 90d", s)
+	return 0, usagef("--ttl %q is not a duration such as 8h or 90d", s)
 }
 
 func (p *program) tokenListCommand() *cli.Command {

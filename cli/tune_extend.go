@@ -33,7 +33,7 @@ func (p *program) tuneExtend(c *cli.Context) error {
 	}
 	n := int(c.Uint("trials"))
 	if n <= s.Trials {
-		return usagef("--trials %d: the study of %s has %d; give more", n, old, s.Trials)
+		return usagef("--trials %d is too low: the study of %s already has %d trials", n, old, s.Trials)
 	}
 	j, _, err := api.Job(c.Context, old, 0, 0)
 	if err != nil {
@@ -74,7 +74,7 @@ func (p *program) reportReused(c *cli.Context, api *client.Client, id string, er
 			taken++
 		}
 	}
-	p.talk("%d of %d trials were taken as they were", taken, len(s.Table))
+	p.talk("%d of %d trials were reused", taken, len(s.Table))
 	return err
 }
 

@@ -113,7 +113,7 @@ func TestAStudyRunsOnceAndIsExtended(t *testing.T) {
 		}
 	}
 	longer, o := run("tune", "extend", again.ID, "--trials", "7")
-	o.expect(t, 0, "4 of 7 trials were taken as they were")
+	o.expect(t, 0, "4 of 7 trials were reused")
 	more := studyAt(t, url, longer.ID)
 	if more.Ended != 7 || reused(longer) == all {
 		t.Errorf("%+v, reused %q", more, reused(longer))
@@ -123,7 +123,7 @@ func TestAStudyRunsOnceAndIsExtended(t *testing.T) {
 			t.Errorf("trial %d of the longer study: %s", k, d)
 		}
 	}
-	cohort(t, "", nil, "tune", "extend", longer.ID, "--trials", "7", "--addr", url).expect(t, 2, "specify more")
+	cohort(t, "", nil, "tune", "extend", longer.ID, "--trials", "7", "--addr", url).expect(t, 2, "is too low")
 	afresh, _ := run("job", "retry", longer.ID, "--from", "tune")
 	if got := studyAt(t, url, afresh.ID); searched(t, got) != searched(t, more) || got.Table[6].Reused == "" {
 		t.Errorf("run again from tune: %s", searched(t, got))

@@ -47,7 +47,7 @@ func (p *program) worker(c *cli.Context) error {
 	// Kernels keep as many threads busy as there are cores: without one more, Go looks
 	// after the network every 10 ms only.
 	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1)
-	p.talk("worker %s, members reach it at %s, data in %s", f.ID, n.Addr(), f.DataDir)
+	p.talk("worker %s, reachable by other workers at %s, data in %s", f.ID, n.Addr(), f.DataDir)
 	service := systemd.Report(c.Context, p.env, n, log.Logger)
 	for {
 		select {

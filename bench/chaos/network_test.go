@@ -148,7 +148,7 @@ func TestTheManualsClusterOnSeveralMachinesWorks(t *testing.T) {
 	}
 	s.poll("files that all name the others", func() bool {
 		text, _ := s.Command(ctx, "doctor") // it fails where it finds anything, such as a busy machine
-		return strings.Contains(text, "no coordinator that loses its disk begins another cluster")
+		return strings.Contains(text, "every coordinator will rejoin this cluster if it loses its disk")
 	})
 	s.simulate(5)
 	token := strings.TrimSpace(s.do("token", "create", "tutor", "--role", "app"))

@@ -77,7 +77,7 @@ func listFiles(path string) (paths []string, err error) {
 		return nil
 	})
 	if err == nil && len(paths) == 0 {
-		return nil, fmt.Errorf("%s has no file that ends in .yaml", path)
+		return nil, fmt.Errorf("%s contains no .yaml files", path)
 	}
 	return paths, err
 }
@@ -89,13 +89,13 @@ func (f *Folder) add(path string) error {
 		return err
 	}
 	if len(text) > jobfile.MaxSpecBytes {
-		return fmt.Errorf("is longer than %d bytes", jobfile.MaxSpecBytes)
+		return fmt.Errorf("the file is larger than %d bytes", jobfile.MaxSpecBytes)
 	}
 	keys := map[string]yaml.Node{}
 	_ = yaml.Unmarshal(text, &keys) // a parser below names the fault
 	if _, ok := keys["alerts"]; ok {
 		if f.alerts != nil {
-			return fmt.Errorf("%s has alerts, too", f.alerts.path)
+			return fmt.Errorf("only one file may have an alerts section, and %s already has one", f.alerts.path)
 		}
 		f.alerts = &alertsFile{path, string(text)}
 		_, err := jobfile.ParseAlerts(path, text)
@@ -106,7 +106,7 @@ func (f *Folder) add(path string) error {
 	}
 	spec, err := jobfile.ParseSpec(path, text)
 	if err == nil && spec.Schedule.Cron == "" {
-		err = errors.New("has no schedule: \"cohort job run\" runs a job once")
+		err = errors.New("the job has no schedule; add one, or run the job once with \"cohort job run\"")
 	}
 	f.schedules = append(f.schedules, scheduleFile{path, spec})
 	f.addWarnings(path, jobfile.Warnings(text, time.Now()))
@@ -143,7 +143,7 @@ func (f *Folder) findTwins() (faults []jobfile.Fault) {
 	first := map[string]string{}
 	check := func(what, path string) {
 		if other, ok := first[what]; ok {
-			faults = append(faults, jobfile.Fault{Where: path, Text: fmt.Sprintf("%s is in %s, too", what, other)})
+			faults = append(faults, jobfile.Fault{Where: path, Text: fmt.Sprintf("%s is also defined in %s", what, other)})
 			return
 		}
 		first[what] = path

@@ -81,7 +81,7 @@ func TestTheDemoLeavesNothingWhenNobodyReadsIt(t *testing.T) {
 	}{
 		{"terminal_at_the_start", true, "1", "starting a coordinator", 129},
 		{"terminal_while_it_trains", true, "500", "epoch ", 129},
-		{"terminal_while_it_serves", true, "1", "Ctrl-C ends it", 129},
+		{"terminal_while_it_serves", true, "1", "Press Ctrl-C to stop", 129},
 		{"pipe_while_it_trains", false, "500", "epoch ", 141},
 	} {
 		t.Run(c.name, func(t *testing.T) {

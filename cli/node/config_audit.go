@@ -22,11 +22,11 @@ const minAuditKeep = 24 * time.Hour
 
 func (a AuditSection) check(note jobfile.Noter) {
 	if d, err := time.ParseDuration(a.Keep); a.Keep != "" && (err != nil || d < minAuditKeep) {
-		note("audit.keep", "%q is no duration of a day or more, such as 8760h", a.Keep)
+		note("audit.keep", "%q is not a duration of at least one day, such as 8760h", a.Keep)
 	}
 	scheme, _, isURL := strings.Cut(a.To, "://")
 	if isURL && scheme != "file" && scheme != "s3" && scheme != "gs" && scheme != "azblob" {
-		note("audit.to", "%q is no folder, s3://, gs:// or azblob://", a.To)
+		note("audit.to", "%q is not a directory or an s3://, gs:// or azblob:// URL", a.To)
 	}
 }
 

@@ -29,10 +29,10 @@ func (b BackupSection) check(note jobfile.Noter) {
 		return
 	}
 	if b.To == "" {
-		note("backup", "has no to: a folder, s3://, gs:// or azblob://")
+		note("backup", "requires the key \"to\": a directory or an s3://, gs:// or azblob:// URL")
 	}
 	if d, err := time.ParseDuration(b.Every); err != nil || d < minBackupInterval {
-		note("backup.every", "%q is no duration of a minute or more, such as 24h", b.Every)
+		note("backup.every", "%q is not a duration of at least one minute, such as 24h", b.Every)
 	}
 	if _, err := ParseBackupKeep(b.Keep); b.Keep != "" && err != nil {
 		note("backup.keep", "%v", err)
@@ -43,7 +43,7 @@ func (b BackupSection) check(note jobfile.Noter) {
 func ParseBackupKeep(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < backup.LeastKeep {
-		return 0, fmt.Errorf("%q is no duration of 24h or more, such as 720h", text)
+		return 0, fmt.Errorf("%q is not a duration of at least 24h, such as 720h", text)
 	}
 	return d, nil
 }

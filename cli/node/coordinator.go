@@ -136,7 +136,7 @@ func (c Coordinator) checkAddresses() error {
 	}
 	for _, a := range c.Join {
 		if _, _, err := net.SplitHostPort(a); err != nil {
-			faults = append(faults, fmt.Errorf("join %q: want HOST:PORT of another coordinator's http", a))
+			faults = append(faults, fmt.Errorf("join %q: want the HTTP address of another coordinator, as HOST:PORT", a))
 		}
 	}
 	return errors.Join(faults...)

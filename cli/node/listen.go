@@ -17,7 +17,7 @@ func Listen(ctx context.Context, name, addr string, insecure bool) (net.Listener
 	var c net.ListenConfig
 	l, err := c.Listen(ctx, "tcp", addr)
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return nil, fmt.Errorf("%s %s: %w; end what listens there or choose another port", name, addr, syscall.EADDRINUSE)
+		return nil, fmt.Errorf("%s %s: %w; stop the process that uses the port, or choose another port", name, addr, syscall.EADDRINUSE)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -32,7 +32,7 @@ func checkAddress(name, addr string, insecure bool) error {
 	}
 	ip := net.ParseIP(host)
 	if !insecure && host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return fmt.Errorf("%s %s can be reached by others: use 127.0.0.1, name a join_token for TLS, or say insecure: true if the network is trusted", name, addr)
+		return fmt.Errorf("%s %s is reachable from other machines without TLS: use 127.0.0.1, set join_token to enable TLS, or set insecure: true if the network is trusted", name, addr)
 	}
 	return nil
 }

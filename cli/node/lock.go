@@ -17,9 +17,9 @@ import (
 // Errors of a data folder.
 var (
 	// ErrLocked says that another process uses the folder.
-	ErrLocked = errors.New("data folder is in use")
+	ErrLocked = errors.New("data directory is in use")
 	// ErrFolder says that the folder cannot be made or written to.
-	ErrFolder = errors.New("data folder cannot be used")
+	ErrFolder = errors.New("data directory cannot be used")
 )
 
 // Folder is a node's data folder that this process holds.
@@ -44,7 +44,7 @@ func Lock(dir string) (*Folder, error) {
 		holder, _ := io.ReadAll(io.LimitReader(f, 20))
 		f.Close() //nolint:errcheck // never held
 		if errors.Is(err, unix.EWOULDBLOCK) {
-			return nil, fmt.Errorf("%w: %s is held by process %s; end it or choose another folder", ErrLocked, dir, orUnknown(string(holder)))
+			return nil, fmt.Errorf("%w: %s is locked by process %s; stop that process or choose another directory", ErrLocked, dir, orUnknown(string(holder)))
 		}
 		return nil, unusableFolder(err)
 	}

@@ -24,7 +24,7 @@ func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 	s := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ErrorLog: panics.ServerLog(log)}
 	go func() { // ends with Close
 		if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("metrics are not served any more", "error", err)
+			log.Error("the metrics server stopped", "error", err)
 		}
 	}()
 	return s

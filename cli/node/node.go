@@ -57,7 +57,7 @@ func (c Config) Validate() error {
 		faults = append(faults, fmt.Errorf("workers is %d; want 1 to %d", c.Workers, mostWorkers))
 	}
 	if c.DataDir == "" {
-		faults = append(faults, errors.New("data folder is missing"))
+		faults = append(faults, errors.New("data directory is missing"))
 	}
 	if c.Logger == nil {
 		faults = append(faults, errors.New("logger is missing"))
@@ -203,7 +203,7 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	for _, n := range nodes {
 		if !here[n.ID] && n.Status == wire.NodeReady {
 			if err := c.api.Drain(ctx, n.ID); err != nil {
-				return fmt.Errorf("take out worker %s, which is gone: %w", n.ID, err)
+				return fmt.Errorf("drain worker %s, which no longer exists: %w", n.ID, err)
 			}
 		}
 	}
@@ -219,7 +219,7 @@ func (c *Cluster) Close() error {
 		select {
 		case c.closed = <-done:
 		case <-time.After(closeWait):
-			c.closed = fmt.Errorf("some parts had not ended after %v", closeWait)
+			c.closed = fmt.Errorf("some components had not stopped after %v", closeWait)
 		}
 	})
 	return c.closed

@@ -102,9 +102,9 @@ func TestWrongConfigurationsLeaveNothing(t *testing.T) {
 		config     node.Config
 	}{
 		{"no-workers", "workers is 0; want 1 to 256", node.Config{DataDir: dir, Logger: quiet()}},
-		{"no-folder", "data folder is missing", node.Config{Workers: 1, Logger: quiet()}},
+		{"no-folder", "data directory is missing", node.Config{Workers: 1, Logger: quiet()}},
 		{"no-logger", "logger is missing", node.Config{Workers: 1, DataDir: dir}},
-		{"not-loopback", "http 192.0.2.1:80 can be reached by others", node.Config{Workers: 1, DataDir: dir, Logger: quiet(), HTTP: "192.0.2.1:80"}},
+		{"not-loopback", "http 192.0.2.1:80 is reachable from other machines", node.Config{Workers: 1, DataDir: dir, Logger: quiet(), HTTP: "192.0.2.1:80"}},
 		{"no-port", `http "localhost": want HOST:PORT`, node.Config{Workers: 1, DataDir: dir, Logger: quiet(), HTTP: "localhost"}},
 		{"kernels", "sse", node.Config{Workers: 1, DataDir: filepath.Join(dir, "k"), Logger: quiet(), Kernels: "sse"}},
 	} {
@@ -121,8 +121,8 @@ func TestAWorkersReplicasHideAsItsListenerDoes(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "w")
 	for want, serve := range map[string]string{
-		"serve 0.0.0.0:0 can be reached by others": "0.0.0.0:0",
-		`serve "here": want HOST:PORT`:             "here",
+		"serve 0.0.0.0:0 is reachable from other machines": "0.0.0.0:0",
+		`serve "here": want HOST:PORT`:                     "here",
 	} {
 		c := node.Worker{ID: "w1", DataDir: dir, Listen: "127.0.0.1:0", Serve: serve, Logger: quiet()}
 		if _, err := node.StartWorker(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) {
@@ -155,7 +155,7 @@ func TestAPortInUseIsNamed(t *testing.T) {
 		c := node.Coordinator{ID: "c", DataDir: t.TempDir(), HTTP: free, Raft: free, Gossip: free, Stream: free, Logger: quiet()}
 		*map[string]*string{"http": &c.HTTP, "raft": &c.Raft, "gossip": &c.Gossip, "stream": &c.Stream}[name] = taken
 		_, err := node.StartCoordinator(t.Context(), c)
-		want := name + " " + taken + ": address already in use; end what listens there or choose another port"
+		want := name + " " + taken + ": address already in use; stop the process that uses the port, or choose another port"
 		if !errors.Is(err, syscall.EADDRINUSE) || err.Error() != want {
 			t.Errorf("%s: got %v", name, err)
 		}

@@ -25,7 +25,7 @@ type route struct {
 // findRoute asks the system for the way to the coordinators, one on another machine if there is any. Nothing
 // is sent. The error says why none of their addresses can be used now, as when a name can't be resolved.
 func findRoute(ctx context.Context, coordinators []string) (found route, err error) {
-	err = errors.New("no coordinators are named")
+	err = errors.New("no coordinator addresses are configured")
 	for _, addr := range nodeAddresses(coordinators) {
 		addr, _, _ = strings.Cut(addr, "/")
 		if _, _, err := net.SplitHostPort(addr); err != nil {
@@ -57,7 +57,7 @@ func awaitRoute(ctx context.Context, coordinators []string, log *slog.Logger) (r
 			return r, nil
 		}
 		if !logged {
-			log.Warn("no way to the coordinators yet", "error", err)
+			log.Warn("no route to the coordinators yet", "error", err)
 		}
 		if !sleep.For(ctx, time.Second) {
 			return r, ctx.Err()
@@ -103,11 +103,11 @@ func (c *Worker) useRoute(open bool) {
 	if !c.route.elsewhere || len(hidden) == 0 {
 		return
 	}
-	help := "leave these keys out of the worker's file, or name an address of this machine"
+	help := "remove these keys from the worker's configuration file, or set them to an address of this machine"
 	if !open {
-		help = "name a join_token for TLS, or say insecure: true if the network is trusted"
+		help = "set join_token to enable TLS, or set insecure: true if the network is trusted"
 	}
-	c.Logger.Warn("other machines can't reach this worker: it listens on loopback", "keys", hidden, "help", help)
+	c.Logger.Warn("other machines cannot reach this worker because it listens on loopback", "keys", hidden, "help", help)
 }
 
 // reachedAt returns the address at which others reach a listener. One at all addresses of the machine has

@@ -30,7 +30,7 @@ func (g *scrapeGuard) wrap(next http.Handler) http.Handler {
 		token, _ := access.BearerToken(r.Header)
 		if r.TLS != nil && len(r.TLS.PeerCertificates) == 0 && !g.allows(r.Context(), token) {
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			http.Error(w, "metrics are for the roles admin, operator and viewer: send a token", http.StatusUnauthorized)
+			http.Error(w, "metrics require a token with the role admin, operator or viewer", http.StatusUnauthorized)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -84,7 +84,7 @@ func (n *CoordinatorNode) reopen(ctx context.Context) bool {
 		}
 		if err.Error() != logged {
 			logged = err.Error()
-			n.config.Logger.Warn("the coordinator could not be started again yet", "coordinator", n.config.ID, "error", err)
+			n.config.Logger.Warn("the coordinator could not be restarted yet", "coordinator", n.config.ID, "error", err)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (t TLS) Validate() error {
 		faults = append(faults, fmt.Errorf("tls.mode is %q; want on, off or both", t.Mode))
 	}
 	if (t.Cert == "") != (t.Key == "") {
-		faults = append(faults, errors.New("tls.cert and tls.key belong together: one is missing"))
+		faults = append(faults, errors.New("tls.cert and tls.key must be set together"))
 	}
 	if t.Cert != "" && t.Key != "" {
 		if _, err := tls.LoadX509KeyPair(t.Cert, t.Key); err != nil {
@@ -106,7 +106,7 @@ func (p protection) obtainCertificate(ctx context.Context, t TLS, coordinators [
 	default:
 	}
 	if t.JoinToken == "" {
-		return errors.New("this node has no certificate yet: \"cohort operator join-token\" on the cluster makes a token for join_token")
+		return errors.New("this node has no certificate yet: create a token with \"cohort operator join-token\" and set join_token in the configuration file")
 	}
 	api := client.New(coordinators, client.Options{Token: t.JoinToken})
 	defer api.Close()
@@ -204,7 +204,7 @@ func ownCertificate(t TLS, log *slog.Logger) func() *tls.Certificate {
 		}
 		next, err := tls.LoadX509KeyPair(t.Cert, t.Key)
 		if err != nil { // the key's file may be written a moment later
-			log.Warn("the new certificate can't be used yet", "file", t.Cert, "error", err)
+			log.Warn("the new certificate cannot be used yet", "file", t.Cert, "error", err)
 			return current
 		}
 		current, read = &next, info.ModTime()

@@ -15,7 +15,7 @@ import (
 )
 
 // errNoDevice means that the provider does not let this client log people in on another device.
-var errNoDevice = errors.New("no login on another device")
+var errNoDevice = errors.New("device login is not supported")
 
 // DeviceGrant asks the provider for a login on another device.
 type DeviceGrant interface {

@@ -58,7 +58,7 @@ func (f *flow) inBrowser(ctx context.Context) (Result, error) {
 	f.config.RedirectURL = c.redirect
 	address := f.config.AuthCodeURL(c.state, oauth2.S256ChallengeOption(c.verifier), gooidc.Nonce(oidc.Nonce(secret)))
 	if u, err := url.Parse(address); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return Result{}, errors.New("the login provider names no address to log in at")
+		return Result{}, errors.New("the login provider does not publish an authorization endpoint")
 	}
 	if err := f.show(ctx, address, at); err != nil {
 		return Result{}, err
@@ -73,11 +73,11 @@ func (f *flow) inBrowser(ctx context.Context) (Result, error) {
 
 // show prints the address, since a browser may fail to open without a word.
 func (f *flow) show(ctx context.Context, address, listener string) error {
-	text := "Your browser opens so that you can log in. If it does not, open this address:\n\n  %s\n\n"
+	text := "Opening your browser to log in. If it does not open, visit this address:\n\n  %s\n\n"
 	if f.Browser == nil || f.Browser(ctx, address) != nil {
 		text = "To log in, open this address in a browser on this machine:\n\n  %s\n\n"
 		if _, port, err := net.SplitHostPort(listener); err == nil {
-			text += "From another one, forward the port first: ssh -L " + port + ":" + listener + " HOST\n"
+			text += "If your browser is on another machine, forward the port first: ssh -L " + port + ":" + listener + " HOST\n"
 		}
 	}
 	if _, err := fmt.Fprintf(f.Out, text, address); err != nil {
@@ -92,18 +92,18 @@ func (c *callback) handler(ctx context.Context) http.Handler {
 	mux.HandleFunc("GET /callback", func(w http.ResponseWriter, r *http.Request) {
 		query := r.URL.Query()
 		if subtle.ConstantTimeCompare([]byte(query.Get("state")), []byte(c.state)) != 1 {
-			writePage(w, http.StatusBadRequest, "Not this login", "This address is not of the login that waits in your terminal. Start again there.")
+			writePage(w, http.StatusBadRequest, "Unknown login request", "This link does not belong to the login that is waiting in your terminal. Start the login again there.")
 			return
 		}
 		if c.answered.Swap(true) {
-			writePage(w, http.StatusOK, "Already answered", "This login is over. Go back to your terminal.")
+			writePage(w, http.StatusOK, "Login already completed", "This login has already ended. Return to your terminal.")
 			return
 		}
 		idToken, err := c.redeem(ctx, query)
 		if err != nil {
 			writePage(w, http.StatusOK, "You are not logged in", err.Error())
 		} else {
-			writePage(w, http.StatusOK, "The login is done", "Close this page and go back to your terminal.")
+			writePage(w, http.StatusOK, "Login complete", "Close this page and go back to your terminal.")
 		}
 		c.done <- outcome{idToken, err}
 	})
@@ -113,13 +113,13 @@ func (c *callback) handler(ctx context.Context) http.Handler {
 // redeem gets the ID token for the provider's answer.
 func (c *callback) redeem(ctx context.Context, query url.Values) (idToken string, err error) {
 	if from := query.Get("iss"); from != "" && from != c.Issuer { // RFC 9207
-		return "", fmt.Errorf("another login provider has answered: %s", oidc.Plain(from))
+		return "", fmt.Errorf("the response came from a different login provider: %s", oidc.Plain(from))
 	}
 	if code := query.Get("error"); code != "" {
 		return "", oidc.ProviderError(&oauth2.RetrieveError{ErrorCode: code, ErrorDescription: query.Get("error_description")})
 	}
 	if query.Get("code") == "" {
-		return "", errors.New("the login provider has sent neither a code nor an error")
+		return "", errors.New("the login provider returned neither an authorization code nor an error")
 	}
 	code := oidc.Code{Code: query.Get("code"), Verifier: c.verifier, RedirectURI: c.redirect}
 	if c.Exchange != nil {

@@ -150,7 +150,7 @@ func TestInteropPeopleLogInThroughACertifiedProvider(t *testing.T) {
 		if err := errors.Join(err, <-visited); err != nil {
 			t.Fatalf("%s: %v\n%s", name, err, who.page)
 		}
-		if !strings.Contains(who.page, "The login is done") {
+		if !strings.Contains(who.page, "Login complete") {
 			t.Errorf("the browser of %s ends on %s", name, who.page)
 		}
 		p, err := v.Verify(t.Context(), got.IDToken, got.Secret)

@@ -47,7 +47,7 @@ type Result struct {
 const defaultLimit = 5 * time.Minute
 
 // errTime is the cause of a login that took too long.
-var errTime = errors.New("nobody logged in in time: start the login again")
+var errTime = errors.New("the login timed out: run \"cohort login\" again")
 
 // Run logs a person in. It ends at once when the context does.
 func Run(ctx context.Context, r Request) (Result, error) {
@@ -77,7 +77,7 @@ func (r Request) run(ctx context.Context) (Result, error) {
 	f := &flow{Request: r, client: client, config: oauth2.Config{ClientID: r.ClientID, Endpoint: provider.Endpoint(), Scopes: oidc.ChooseScopes(provider, r.Scopes)}}
 	offered := f.config.Endpoint.DeviceAuthURL != ""
 	if r.Device && !offered {
-		return Result{}, errors.New("the login provider offers no login on another device: log in without --device")
+		return Result{}, errors.New("the login provider does not support device login: log in without --device")
 	}
 	if r.Device || r.Browser == nil && offered {
 		result, err := f.onDevice(ctx)

@@ -101,7 +101,7 @@ func TestALoginThroughTheBrowser(t *testing.T) {
 	if who := identify(t, p, got); who.Name != "ann@example.org" || who.Role != wire.AccessOperator {
 		t.Errorf("%+v has logged in", who)
 	}
-	if b.status != http.StatusOK || !strings.Contains(b.page, "The login is done") || b.landed.Hostname() != "127.0.0.1" {
+	if b.status != http.StatusOK || !strings.Contains(b.page, "Login complete") || b.landed.Hostname() != "127.0.0.1" {
 		t.Errorf("the browser ends at %s with %d: %s", b.landed, b.status, b.page)
 	}
 	if !strings.Contains(out.String(), b.opened) || strings.Contains(b.opened, got.Secret) {
@@ -168,7 +168,7 @@ func TestAReloadedPageDoesNotUseTheCodeAgain(t *testing.T) {
 	exchanges := 0
 	r.Exchange = func(ctx context.Context, _ oidc.Code) (string, error) {
 		if exchanges++; exchanges == 1 {
-			if page, _, _ := get(ctx, back); !strings.Contains(page, "Already answered") {
+			if page, _, _ := get(ctx, back); !strings.Contains(page, "Login already completed") {
 				t.Errorf("the page loaded again is %s", page)
 			}
 		}
@@ -198,7 +198,7 @@ func TestErrorsOfTheProviderAreShownHereAndInTheBrowser(t *testing.T) {
 	p := oidctest.Start(t)
 	p.Announce("authorization_endpoint", "file:///etc/passwd")
 	_, err := signin.Run(t.Context(), requestTo(p, new(browser).open))
-	refused(t, err, "names no address to log in at")
+	refused(t, err, "does not publish an authorization endpoint")
 	p.Refuse("/.well-known/openid-configuration", "down")
 	_, err = signin.Run(t.Context(), requestTo(p, new(browser).open))
 	refused(t, err, "the login provider is not available", "400 Bad Request")
@@ -215,7 +215,7 @@ func TestOnlyTheAnswerToThisLoginCounts(t *testing.T) {
 		}
 		back := asked.Query().Get("redirect_uri")
 		for _, answer := range []string{"", "?code=stolen", "?code=stolen&state=guessed", "?error=access_denied&state=guessed"} {
-			if page, status, _ := get(ctx, back+answer); status != http.StatusBadRequest || !strings.Contains(page, "Not this login") {
+			if page, status, _ := get(ctx, back+answer); status != http.StatusBadRequest || !strings.Contains(page, "Unknown login request") {
 				t.Errorf("%s gets %d: %s", answer, status, page)
 			}
 		}
@@ -235,7 +235,7 @@ func TestOnlyTheAnswerToThisLoginCounts(t *testing.T) {
 		return b.open(ctx, asked.Query().Get("redirect_uri")+"?"+q.Encode())
 	}))
 	b.pending.Wait()
-	refused(t, err, "another login provider has answered: https://other.example.org")
+	refused(t, err, "a different login provider: https://other.example.org")
 }
 
 func TestALoginEndsByCtrlCAndByItsLimit(t *testing.T) {
@@ -252,7 +252,7 @@ func TestALoginEndsByCtrlCAndByItsLimit(t *testing.T) {
 		}
 		r.Out, r.Limit = io.Discard, 50*time.Millisecond
 		_, err := signin.Run(t.Context(), r)
-		refused(t, err, "nobody logged in in time")
+		refused(t, err, "the login timed out")
 	}
 }
 

@@ -248,7 +248,7 @@ class SecureTest(unittest.TestCase):
         process = self.enterContext(subprocess.Popen(command, stderr=subprocess.PIPE, text=True))
         self.addCleanup(process.terminate)
         assert process.stderr
-        addr = next(line.split()[-1] for line in process.stderr if "the first admin logs in" in line)
+        addr = next(line.split()[-1] for line in process.stderr if "to log in as the first admin" in line)
         wait_until("the token is there", (folder / "data" / "admin.token").exists)
         token = (folder / "data" / "admin.token").read_text().strip()
 
