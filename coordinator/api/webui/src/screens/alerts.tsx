@@ -94,7 +94,7 @@ export function Acknowledge({ alert: a }: { alert: Alert }) {
       label="Acknowledge"
       of={a.rule}
       title="Acknowledge this alert?"
-      text="Other users will see that you are handling the alert. Notifications stop unless the alert grows."
+      text="Other users will see that you are handling the alert. Notifications stop unless new problems are added to it."
       fields={[{ name: 'note', label: 'Note', optional: true }]}
       run={({ note }) => write(path('alerts', a.id, 'ack'), { note })}
     />
