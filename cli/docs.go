@@ -3,8 +3,10 @@ package cli
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"text/tabwriter"
+	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 
@@ -68,7 +70,7 @@ func (p *program) printTopic(topic string) error {
 		return p.printJSON(page)
 	}
 	if onTerminal(p.out.w) {
-		page.Text = formatPage(page.Text, p.color)
+		page.Text = formatPage(page.Text, p.color, terminalWidth(p.out.w))
 	}
 	p.printf("%s", page.Text)
 	return nil
@@ -110,7 +112,7 @@ var (
 
 // formatPage makes Markdown fit for a terminal: headings stand out, the columns of tables are in
 // line, and marks that are for other programs are left out. Code stays as it is.
-func formatPage(text string, color bool) string {
+func formatPage(text string, color bool, width int) string {
 	var b strings.Builder
 	var table [][]string
 	code := false
@@ -125,7 +127,7 @@ func formatPage(text string, color bool) string {
 			}
 			continue
 		}
-		writeColumns(&b, table)
+		writeTable(&b, table, width)
 		table = nil
 		switch {
 		case fence:
@@ -140,15 +142,39 @@ func formatPage(text string, color bool) string {
 		}
 		b.WriteString(line)
 	}
-	writeColumns(&b, table)
+	writeTable(&b, table, width)
 	return b.String()
 }
 
-// writeColumns writes rows with their columns in line.
-func writeColumns(b *strings.Builder, rows [][]string) {
-	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+// writeTable writes a header and rows with aligned columns. If these exceed a width other than 0, it writes a list instead.
+func writeTable(b *strings.Builder, rows [][]string, width int) {
+	var aligned strings.Builder
+	w := tabwriter.NewWriter(&aligned, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
-		_, _ = fmt.Fprintln(w, strings.ReplaceAll(strings.Join(row, "\t"), `\|`, "|")) // a builder takes everything
+		for k := range row {
+			row[k] = strings.ReplaceAll(row[k], `\|`, "|")
+		}
+		_, _ = fmt.Fprintln(w, strings.Join(row, "\t")) // writing to a builder cannot fail
 	}
 	_ = w.Flush()
+	tooWide := func(line string) bool { return utf8.RuneCountInString(line) > width }
+	if width == 0 || !slices.ContainsFunc(strings.Split(aligned.String(), "\n"), tooWide) {
+		b.WriteString(aligned.String())
+		return
+	}
+	const indent = "    "
+	header := rows[0]
+	for _, row := range rows[1:] {
+		b.WriteString(row[0] + "\n")
+		for k := 1; k < len(row); k++ {
+			text := row[k]
+			if text == "" || text == "–" {
+				continue
+			}
+			if len(header) == len(row) && len(header) > 2 && header[k] != "Description" {
+				text = header[k] + ": " + text
+			}
+			b.WriteString(indent + strings.Join(wrapWords(text, width-len(indent)), "\n"+indent) + "\n")
+		}
+	}
 }

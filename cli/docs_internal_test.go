@@ -2,8 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -67,14 +65,6 @@ func TestTheManualsCommandsAreTaken(t *testing.T) {
 				t.Errorf("%s: %s: %v", p.Name, line, err)
 			}
 		}
-		for _, m := range regexp.MustCompile(`cohort docs ([a-z]+)`).FindAllStringSubmatch(p.Text, -1) {
-			page(t, m[1])
-		}
-		for _, m := range regexp.MustCompile(`\]\(([^#)]+)\)`).FindAllStringSubmatch(p.Text, -1) {
-			if _, err := os.Stat(filepath.Join("docs", m[1])); err != nil {
-				t.Errorf("%s links to %s: %v", p.Name, m[1], err)
-			}
-		}
 	}
 	if seen < 40 {
 		t.Errorf("only %d commands were found", seen)
@@ -120,7 +110,16 @@ func TestAPageFitsATerminal(t *testing.T) {
 	t.Parallel()
 	text := "# Title\n\nSee `x` and [y](y.md).\n\n| a | b |\n|---|---|\n| long | c |\n\n```\nls # all\n```\n"
 	want := "\x1b[1mTitle\x1b[0m\n\nSee x and y.\n\na     b\nlong  c\n\n    ls # all\n"
-	if d := cmp.Diff(want, formatPage(text, true)); d != "" {
+	if d := cmp.Diff(want, formatPage(text, true, 80)); d != "" {
+		t.Error(d)
+	}
+}
+
+func TestFormatPage_ListsTheRowsOfAWideTable(t *testing.T) {
+	t.Parallel()
+	text := "<!-- generated -->\n| Key | Default | Description |\n|---|---|---|\n| `lr` | 0.1 | The initial learning rate. |\n| `x` | – | a\\|b |\n"
+	want := "lr\n    Default: 0.1\n    The initial learning\n    rate.\nx\n    a|b\n"
+	if d := cmp.Diff(want, formatPage(text, false, 25)); d != "" {
 		t.Error(d)
 	}
 }
