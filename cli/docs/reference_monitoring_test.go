@@ -29,7 +29,7 @@ default rule, so alerts need no configuration. [Monitoring](monitoring.md) expla
 `))
 	writeHeader(b, "Condition (`when`)", "Delay (`for`)", "Grouped by (`group`)", "Reminder interval (`again`)")
 	for _, r := range jobfile.DefaultAlertRules() {
-		writeRow(b, fmt.Sprintf("[`%s`](#%[1]s)", r.When), codeList(r.For), codeList(r.Group...), codeList(r.Again))
+		writeRow(b, fmt.Sprintf("[`%s`](#%[1]s)", r.When), cmp.Or(codeList(r.For), "none"), codeList(r.Group...), codeList(r.Again))
 	}
 	comments := commentsOf(t, "cohort/coordinator/jobfile")
 	for _, when := range jobfile.AlertConditions() {

@@ -1,6 +1,7 @@
 package docs_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -51,5 +52,19 @@ func TestSection_IncludesSubsections(t *testing.T) {
 	}
 	if _, ok := samplePages()[1].Section("no-heading"); ok {
 		t.Error("a comment in a code block was taken for a heading")
+	}
+}
+
+// Standard terms lead to the reference page that defines the setting.
+func TestSearch_FindsGeneratedPages(t *testing.T) {
+	pages := docs.Pages()
+	for query, want := range map[string]string{
+		"batch size": "jobs#training-hyperparameters-train", "gradient clipping": "jobs#training-hyperparameters-train",
+		"worker configuration": "configuration#worker-configuration-file", "disk full": "alerts#disk-full",
+	} {
+		matches := docs.Search(pages, query)
+		if k := slices.IndexFunc(matches, func(m docs.Match) bool { return m.Topic == want }); k < 0 || k >= 5 {
+			t.Errorf("%s: %s has the index %d, want it among the first 5 matches", query, want, k)
+		}
 	}
 }

@@ -1,0 +1,106 @@
+package docs_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"cohort/cli/docs"
+)
+
+var (
+	codeBlock    = regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]*`")
+	linkTarget   = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	topicMention = regexp.MustCompile(`cohort docs '?([a-z][a-z-]*)(#[\w-]+)?|cli/docs/([a-z-]+)\.md(#[\w-]+)?|man:cohort-([a-z-]+)\(7\)`)
+)
+
+func hasAnchor(markdown, anchor string) bool {
+	return anchor == "" || slices.ContainsFunc(docs.Page{Text: markdown}.Sections(), func(s docs.Section) bool { return s.Anchor == anchor })
+}
+
+func TestLinks_HaveTargets(t *testing.T) {
+	files := []string{"../../README.md"}
+	for _, p := range docs.Pages() {
+		files = append(files, p.Name+".md")
+	}
+	for _, file := range files {
+		for _, m := range linkTarget.FindAllStringSubmatch(codeBlock.ReplaceAllString(read(t, file), ""), -1) {
+			if strings.Contains(m[1], "://") {
+				continue
+			}
+			name, anchor, _ := strings.Cut(m[1], "#")
+			target := file
+			if name != "" {
+				target = filepath.Join(filepath.Dir(file), name)
+			}
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s links to %s: %v", file, m[1], err)
+			} else if anchor != "" && !hasAnchor(read(t, target), anchor) {
+				t.Errorf("%s links to %s, but that page has no such heading", file, m[1])
+			}
+		}
+	}
+}
+
+// Commands, file paths and man pages that the repository's source names exist in the manual.
+func TestMentions_NameTopics(t *testing.T) {
+	text := []string{".go", ".md", ".ts", ".tsx", ".py", ".yaml", ".yml", ".json", ".txt", ".tpl", ".toml", ".service"}
+	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && slices.Contains([]string{".git", ".venv", "bin", "node_modules", "testdata"}, entry.Name()):
+			return fs.SkipDir
+		case entry.Type().IsRegular() && slices.Contains(text, filepath.Ext(path)):
+			checkMentions(t, path)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func checkMentions(t *testing.T, path string) {
+	for line := range strings.Lines(read(t, path)) {
+		if !strings.Contains(line, "docs") && !strings.Contains(line, "man:") { // much faster than the regular expression
+			continue
+		}
+		for _, m := range topicMention.FindAllStringSubmatch(line, -1) {
+			topic, anchor := m[1]+m[3]+m[5], strings.TrimPrefix(m[2]+m[4], "#")
+			page, ok := docs.Find(topic)
+			ok = ok && (m[1] != "" || page.Name == topic) // only the command accepts former names
+			if m[1] != "search" && (!ok || !hasAnchor(page.Text, anchor)) {
+				t.Errorf("%s mentions %q, which is not in the manual", path, m[0])
+			}
+		}
+	}
+}
+
+func TestPages_StayWithinTheWordLimit(t *testing.T) {
+	const limit = 30_000
+	words := 0
+	for _, p := range docs.Pages() {
+		if !strings.HasPrefix(p.Text, "<!-- Generated ") {
+			words += len(strings.Fields(p.Text))
+		}
+	}
+	if words > limit {
+		t.Errorf("the pages that are not generated have %d words, want at most %d", words, limit)
+	}
+}
+
+func TestPages_AreInTheTableOfContents(t *testing.T) {
+	for _, p := range docs.Pages() {
+		if p.Part == "" {
+			t.Errorf("%s.md is not in the table of contents; add it to docs.go", p.Name)
+		}
+		if current, ok := docs.Aliases()[p.Name]; ok {
+			t.Errorf("%s.md has a former name of the topic %s", p.Name, current)
+		}
+	}
+}
