@@ -20,9 +20,9 @@ type Match struct {
 
 // Weights of a query term by where it occurs. Any number of occurrences in a section's text weighs less than 1.
 const (
-	headingWeight = 2
+	headingWeight = 3.5
 	titleWeight   = 0.5
-	passageWeight = 0.5 // in the passage that has the most terms
+	passageWeight = 1   // in the passage that has the most terms
 	phraseFactor  = 1.5 // multiplies the score if the terms occur in the order of the query
 )
 
@@ -84,7 +84,7 @@ func (s indexed) match(wanted []string, weights map[string]float64) Match {
 	}
 	for _, term := range wanted {
 		n := float64(count(s.text, term))
-		m.score += weights[term] * n / (n + 0.5 + float64(len(s.text))/200) // saturates, and sooner in a short section
+		m.score += weights[term] * n / (n + 0.5 + float64(min(len(s.text), 200))/200) // saturates, and sooner in a short section
 		if n > 0 || slices.Contains(s.title, term) {
 			found++
 		}
@@ -186,7 +186,10 @@ const functionWords = " a an and are at be by can do does for from how i if in i
 // termsOf returns the stems of a text's words, without function words.
 func termsOf(text string) (terms []string) {
 	for word := range strings.FieldsFuncSeq(strings.ToLower(text), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
-		if !strings.Contains(functionWords, " "+word+" ") {
+		switch last := len(terms) - 1; {
+		case last >= 0 && slices.Contains([]string{"rol back", "back up"}, terms[last]+" "+word): // the verbs match their nouns
+			terms[last] = map[string]string{"back": "rollback", "up": "backup"}[word]
+		case !strings.Contains(functionWords, " "+word+" "):
 			terms = append(terms, stem(word))
 		}
 	}

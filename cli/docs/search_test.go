@@ -12,7 +12,7 @@ import (
 func samplePages() []docs.Page {
 	return []docs.Page{
 		{Name: "keys", Title: "Keys", Text: "<!-- generated -->\n# Keys\n\n| key | meaning |\n|---|---|\n| `lr` | Learning rate. |\n" +
-			"| `patience` | Stops [early](guide.md). |\n\n## Policies\nA retry encrypts the configuration.\n"},
+			"| `patience` | Stops [early](guide.md). |\n\n## Policies\nA retry encrypts the configuration, or is rolled back.\n"},
 		{Name: "guide", Title: "Guide", Text: "# Guide\n\n## Early stopping\nSet it.\n\n```\n# no heading\n```\n\n### `min_delta` (AUC)\nA gain.\n\n" +
 			"## Early stopping\nAgain.\n"},
 	}
@@ -22,6 +22,7 @@ func TestSearch_RanksAndStems(t *testing.T) {
 	for query, want := range map[string][]string{
 		"How do I STOP early?":   {"guide#early-stopping-1", "guide#early-stopping", "keys"},
 		"policy":                 {"keys#policies"},
+		"rollbacks":              {"keys#policies"},
 		"retries":                {"keys#policies"},
 		"encryption configuring": {"keys#policies"},
 		"min_delta":              {"guide#min_delta-auc"},
@@ -63,8 +64,8 @@ func TestSearch_FindsGeneratedPages(t *testing.T) {
 		"worker configuration": "configuration#worker-configuration-file", "disk full": "alerts#disk-full",
 	} {
 		matches := docs.Search(pages, query)
-		if k := slices.IndexFunc(matches, func(m docs.Match) bool { return m.Topic == want }); k < 0 || k >= 5 {
-			t.Errorf("%s: %s has the index %d, want it among the first 5 matches", query, want, k)
+		if k := slices.IndexFunc(matches, func(m docs.Match) bool { return m.Topic == want }); k < 0 || k >= 8 {
+			t.Errorf("%s: %s has the index %d, want it among the 8 matches that the command lists", query, want, k)
 		}
 	}
 }
