@@ -110,7 +110,7 @@ func (h *history) selectNew(all []wire.Attempt) (chosen []wire.Attempt, err erro
 			chosen = append(chosen, a)
 		case slices.ContainsFunc(versions, func(e entry) bool { return e.isSame(&a) }): // it was sent again, maybe after a correction
 		case versions[0].isSameQuestion(&a):
-			return nil, apiError(wire.CodeConflict, "attempts[%d].id is already used by another attempt, with skill %q and correct %t: to correct that attempt, send a PUT request to /v1/students/{student}/attempts/{id}", k, versions[0].Skill, versions[0].Correct)
+			return nil, apiError(wire.CodeConflict, "attempts[%d].id is already used by another attempt, for skill %q with correct=%t: to correct that attempt, send a PUT request to /v1/students/{student}/attempts/{id}", k, versions[0].Skill, versions[0].Correct)
 		default:
 			return nil, conflictError(k, &versions[0])
 		}
