@@ -104,7 +104,7 @@ func TestEveryFaultOfAJobFileIsALine(t *testing.T) {
 	want := `standard input: name is missing
 standard input: data.events is missing: name a CSV file, dataset:ID or sha256:HASH
 standard input:1: unknown key "nam" at the top level; did you mean "name"?
-standard input:2: train.lr is 0; a learning rate is above 0
+standard input:2: train.lr is 0; the learning rate must be greater than 0
 `
 	if diff := cmp.Diff(want, o.err); diff != "" || o.code != 1 {
 		t.Errorf("code %d: %s", o.code, diff)

@@ -91,7 +91,7 @@ func TestAGraphOfCommandsRuns(t *testing.T) {
 	o.expect(t, 8, "stage s failed: stage s took longer than 200ms")
 	o = cohort(t, "name: bad\nkind: graph\nstages: [{name: s, kind: exec, exec: {command: [python3, x.py]}}]\n", nil,
 		"job", "run", "-", "-q", "--addr", addr)
-	o.expect(t, 8, `program "python3" is not among those that this worker allows: sh`)
+	o.expect(t, 8, `program "python3" is not allowed on this worker; allowed: sh`)
 }
 
 func TestACommandWaitsForAWorkerThatAllowsIt(t *testing.T) {
@@ -122,8 +122,8 @@ func TestInputsOfCommandsAreLookedFor(t *testing.T) {
 	}{
 		"no_file":   {graph("no/such.txt", ""), 4, "stages[0].exec.inputs[0].from: stat no/such.txt"},
 		"no_blob":   {graph("sha256:"+strings.Repeat("0", 64), ""), 4, "stages[0].exec.inputs[0].from: blob " + strings.Repeat("0", 64) + " does not exist"},
-		"no_output": {graph("a/x", "- {name: a, kind: noop}\n"), 1, `stages[0].exec.inputs[0].from "a/x": stage a has no outputs (a file would be ./a/x)`},
-		"circle":    {graph("a/x", "- {name: a, kind: exec, after: [s], exec: {command: [cat], outputs: [x]}}\n"), 1, `makes stage "s" wait for itself`},
+		"no_output": {graph("a/x", "- {name: a, kind: noop}\n"), 1, `stages[0].exec.inputs[0].from "a/x": stage a has no outputs (for a local file, write ./a/x)`},
+		"circle":    {graph("a/x", "- {name: a, kind: exec, after: [s], exec: {command: [cat], outputs: [x]}}\n"), 1, `creates a cycle: stage "s" would wait for itself`},
 	} {
 		began := time.Now()
 		o := cohort(t, c.text, nil, "job", "run", "-", "-q", "--addr", url)

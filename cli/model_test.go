@@ -427,7 +427,7 @@ func TestTheAdminTokenIsSentAndNeverSaid(t *testing.T) {
 	for _, given := range []string{token, "env:" + token, "file:https://" + token} {
 		config = write(t, "c.yaml", strings.Replace(text, "env:COHORT_ADMIN", given, 1))
 		o := cohort(t, "", nil, "coordinator", "--config", config)
-		o.expect(t, 1, "admin_token: a secret is named by env:NAME, file:PATH or vault:PATH#FIELD")
+		o.expect(t, 1, "admin_token: a secret must be a reference (env:NAME, file:PATH or vault:PATH#FIELD")
 		if strings.Contains(o.err, token) {
 			t.Errorf("it says the token: %s", o.err)
 		}

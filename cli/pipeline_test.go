@@ -101,7 +101,7 @@ func TestAGateStopsThePipelineAndSaysWhichNumber(t *testing.T) {
 		t.Errorf("%+v", j)
 	}
 	report := cohort(t, "", nil, "job", "report", j.ID, "--addr", url)
-	for _, part := range []string{"completeness", "failed", "not applicable", "the value is neither"} {
+	for _, part := range []string{"completeness", "failed", "not applicable", "the value is not"} {
 		if !strings.Contains(report.out, part) {
 			t.Errorf("the report lacks %q:\n%s", part, report.out)
 		}

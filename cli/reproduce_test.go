@@ -213,7 +213,7 @@ func TestAModelOfTheAttemptLogIsReproduced(t *testing.T) {
 		t.Fatalf("%v, %v", segments, err)
 	}
 	spoil(t, blobFile(dir, segments[0].Hash))
-	reproduce(t, url, "dkt@2", 8, fmt.Sprintf("stage extract failed: attempt log: attempts 1 to %d are not what they were: blob corrupt", segments[0].Last))
+	reproduce(t, url, "dkt@2", 8, fmt.Sprintf("stage extract failed: attempt log: attempts 1 to %d are corrupt: blob corrupt", segments[0].Last))
 }
 
 // edit changes a file's text, and gives up where that changes nothing.
@@ -289,7 +289,7 @@ func TestOneAlteredEventIsFoundAndNamed(t *testing.T) {
 		"no answer": {setTo("correct", func(string) string { return "maybe" }), []string{place + `, column "correct": the value is neither`, "; event", "is missing"}},
 	} {
 		undo := edit(t, day, c.change)
-		r, j := reproduce(t, url, "dkt", 1, "dkt@2 is not reproduced: model dkt: the events are not those that it learned from: ")
+		r, j := reproduce(t, url, "dkt", 1, "dkt@2 is not reproduced: model dkt: the events differ from the model's training data: ")
 		masked := mask.New([]byte(mask.DefaultKey)).Mask(student)
 		for _, part := range append(c.want, masked) {
 			if !strings.Contains(r.Why, part) {
@@ -314,9 +314,9 @@ func TestOneAlteredEventIsFoundAndNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	reproduce(t, url, "dkt@2", 8, "cannot reproduce dkt@2: job reproduce-dkt-v2-")
-	reproduce(t, url, "dkt@2", 8, "stage extract failed: day=2026-01-02/a.csv: is gone since this extraction was planned")
+	reproduce(t, url, "dkt@2", 8, "stage extract failed: day=2026-01-02/a.csv: was deleted after this extraction was planned")
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	reproduce(t, url, "dkt@1", 8, dir+": no such file or folder")
+	reproduce(t, url, "dkt@1", 8, dir+": no such file or directory")
 }

@@ -184,8 +184,8 @@ func TestWrongScheduleLines(t *testing.T) {
 		{"schedule backfill s", 2, "needs --from"},
 		{"schedule backfill s --from 2026-01-01", 2, "needs --to"},
 		{"schedule backfill none --from 2026-01-01 --to 2026-01-02", 4, `no schedule "none"`},
-		{"schedule backfill s --from then --to 2026-01-02", 1, `from: "then" is no time`},
-		{"schedule backfill s --from 2026-01-01 --to 2026-01-32", 1, `to: "2026-01-32" is no time`},
+		{"schedule backfill s --from then --to 2026-01-02", 1, `from: "then" is not a time`},
+		{"schedule backfill s --from 2026-01-01 --to 2026-01-32", 1, `to: "2026-01-32" is not a time`},
 		{"schedule backfill s --from 2026-01-02 --to 2026-01-01", 1, "to (2026-01-01) must be later than from (2026-01-02)"},
 		{"schedule backfill s --from 2026-01-02 --to 2999-01-01", 1, "is in the future"},
 		{"schedule backfill s --from 2026-01-02 --to 2026-01-03", 1, "has no runs"},
@@ -199,7 +199,7 @@ func TestWrongScheduleLines(t *testing.T) {
 		o.expect(t, c.code, c.want)
 		o.oneLine(t)
 	}
-	cohort(t, scheduled("bad", "'0 25 * * *'"), nil, "job", "validate", "-").expect(t, 1, `schedule.cron hour "25" is not understood`)
+	cohort(t, scheduled("bad", "'0 25 * * *'"), nil, "job", "validate", "-").expect(t, 1, `schedule.cron hour "25" is not valid`)
 	plain := "name: g\nkind: graph\nstages: [{name: a, kind: noop}]\n"
 	cohort(t, plain, nil, "job", "run", "-", "--check-index", "3", "--addr", url).expect(t, 2, "only to job files with a schedule")
 }

@@ -217,13 +217,13 @@ func TestAModelThatCannotServeIsRefusedEarly(t *testing.T) {
 		t.Errorf("the register stage does not say so: %+v", logs)
 	}
 	o = cohort(t, "", nil, "deploy", "start", "dkt@1", "--addr", url)
-	o.expect(t, 1, "version 1 of model dkt cannot be deployed: replicas serve models of engine kernels, not graph")
+	o.expect(t, 1, "version 1 of model dkt cannot be deployed: replicas can serve only models of engine kernels, not graph")
 	o = cohort(t, "", nil, "model", "promote", "dkt@1", "--addr", url)
-	o.expect(t, 1, "version 1 of model dkt cannot be promoted to production: replicas serve models of engine kernels, not graph")
+	o.expect(t, 1, "version 1 of model dkt cannot be promoted to production: replicas can serve only models of engine kernels, not graph")
 	cohort(t, "", nil, "deploy", "status", "dkt", "--addr", url).expect(t, 4, "dkt")
 	deploys := strings.Replace(gru, "register: {model: dkt}", "register: {model: dkt, promote: true}\ndeploy: {replicas: 1}", 1)
 	o = cohort(t, deploys, nil, "job", "validate", "-")
-	if o.code == 0 || !strings.Contains(o.err+o.out, "deploy cannot be: replicas serve models of engine kernels, not graph") {
+	if o.code == 0 || !strings.Contains(o.err+o.out, "deploy is not possible: replicas can serve only models of engine kernels, not graph") {
 		t.Errorf("%+v", o)
 	}
 }

@@ -221,7 +221,7 @@ func TestAWrongSignatureIsRefused(t *testing.T) {
 		o.expect(t, 1, "dkt@1 does not match what was registered: the signature was not made by key "+v.Key+" for manifest "+is.Manifest)
 		o.oneLine(t)
 		export.expect(t, 1, "dkt@1 does not match what was registered")
-		if loaded == nil || !strings.Contains(loaded.Error(), "model dkt, version 1: its signature is not by the coordinator's key: it is not served") {
+		if loaded == nil || !strings.Contains(loaded.Error(), "model dkt, version 1: it is not signed with the coordinator's key, so it is not served") {
 			t.Errorf("%s: a replica says %v", name, loaded)
 		}
 		t.Logf("| %s | %d | %s |", name, o.code, strings.TrimSpace(o.err))

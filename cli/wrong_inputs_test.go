@@ -150,26 +150,26 @@ func (w *wrongs) files() []wrongInput {
 		{"key_twice", with(data + "kind: train\n"), 1, "kind is given twice"},
 		{"unknown_kind", strings.Replace(with(data), "pipeline", "pipline", 1), 1, `kind "pipline" is unknown`},
 		{"text_for_number", strings.Replace(with(data), "epochs: 2", "epochs: two", 1), 1, `train.epochs: want a whole number, got "two"`},
-		{"source_and_events", with(data + "source: {kind: lake, lake: {url: /x}}\n"), 1, "data.events and source are both given"},
-		{"neither", with(""), 1, "data.events is missing: name a CSV file, or write a source"},
-		{"secret_url", with("source: {kind: postgres, postgres: {url: 'postgres://joe:" + hidden + "@h/d', table: a}}\n"), 1, "source.postgres.url must be env:NAME, file:PATH or vault:PATH#FIELD, never the secret itself"},
+		{"source_and_events", with(data + "source: {kind: lake, lake: {url: /x}}\n"), 1, "data.events and source are both set"},
+		{"neither", with(""), 1, "data.events is missing: name a CSV file, or configure a source"},
+		{"secret_url", with("source: {kind: postgres, postgres: {url: 'postgres://joe:" + hidden + "@h/d', table: a}}\n"), 1, "source.postgres.url must be a reference (env:NAME, file:PATH or vault:PATH#FIELD), not the secret itself"},
 		{"secret_password", with("source: {kind: kafka, kafka: {brokers: ['h:9'], topics: [a], sasl: {mechanism: plain, user: 'env:U', password: " + hidden + "}}}\n"), 1, "source.kafka.sasl.password must be env:NAME"},
 		{"secret_key", with(data + "mask: {key: " + hidden + "}\n"), 1, "mask.key must be env:NAME, file:PATH or vault:PATH#FIELD"},
-		{"secret_parameter", with("source: {kind: lake, lake: {url: 's3://b/x?secret=" + hidden + "'}}\n"), 1, "source.lake.url has a parameter that is unknown"},
-		{"from_after_to", with("source: {kind: lake, from: 2026-02-01, to: 2026-01-01, lake: {url: /x}}\n"), 1, "source.to is 2026-01-01, not after from 2026-02-01"},
-		{"from_no_span", with("source: {kind: lake, from: run-4w, lake: {url: /x}}\n"), 1, `source.from "run-4w" is no time before the run such as run-672h`},
+		{"secret_parameter", with("source: {kind: lake, lake: {url: 's3://b/x?secret=" + hidden + "'}}\n"), 1, "source.lake.url has an unknown parameter"},
+		{"from_after_to", with("source: {kind: lake, from: 2026-02-01, to: 2026-01-01, lake: {url: /x}}\n"), 1, "source.to is 2026-01-01; it must be later than source.from, 2026-02-01"},
+		{"from_no_span", with("source: {kind: lake, from: run-4w, lake: {url: /x}}\n"), 1, `source.from "run-4w" is not a time relative to the run, such as run-672h`},
 		{"to_before_run", with("source: {kind: lake, to: run-24h, lake: {url: /x}}\n"), 1, `source.to "run-24h" is no time`},
 		{"no_duration", with(data + "validate: {freshness: 3 days}\n"), 1, `validate.freshness "3 days" is no duration`},
-		{"percent_for_share", with(data + "validate: {completeness: 95}\n"), 1, "validate.completeness is 95; a share lies between 0 and 1"},
+		{"percent_for_share", with(data + "validate: {completeness: 95}\n"), 1, "validate.completeness is 95; it must be a fraction between 0 and 1"},
 		{"bad_cron", when("'0 25 * * 1'"), 1, `schedule.cron hour "25" is not understood`},
-		{"bad_zone", when("{cron: '0 3 * * 1', zone: Mars/Base}"), 1, `schedule.zone "Mars/Base" is no IANA time zone`},
+		{"bad_zone", when("{cron: '0 3 * * 1', zone: Mars/Base}"), 1, `schedule.zone "Mars/Base" is not an IANA time zone`},
 		{"bad_catchup", when("{cron: '0 3 * * 1', catchup: some}"), 1, `schedule.catchup "some" is unknown`},
 		{"bad_overlap", when("{cron: '0 3 * * 1', overlap: kill}"), 1, `schedule.overlap "kill" is unknown`},
-		{"cycle", graph + "- {name: a, kind: noop, after: [b]}\n- {name: b, kind: noop, after: [a]}\n", 1, `makes stage "a" wait for itself`},
+		{"cycle", graph + "- {name: a, kind: noop, after: [b]}\n- {name: b, kind: noop, after: [a]}\n", 1, `creates a cycle: stage "a" would wait for itself`},
 		{"unknown_stage", graph + "- {name: a, kind: noop, after: [z]}\n", 1, `stages[0].after[0] "z" is unknown; known: a`},
-		{"stage_twice", graph + "- {name: a, kind: noop}\n- {name: a, kind: noop}\n", 1, `"a" is taken by an earlier stage`},
-		{"name_of_builtin", with(data + "stages: [{name: train, kind: exec, exec: {command: [sh]}}]\n"), 1, `"train" is taken by an earlier stage`},
-		{"output_outside", graph + "- {name: s, kind: exec, exec: {command: [sh], outputs: [../o]}}\n", 1, "is no file name below the stage's folder"},
+		{"stage_twice", graph + "- {name: a, kind: noop}\n- {name: a, kind: noop}\n", 1, `"a" is already the name of an earlier stage`},
+		{"name_of_builtin", with(data + "stages: [{name: train, kind: exec, exec: {command: [sh]}}]\n"), 1, `"train" is already the name of an earlier stage`},
+		{"output_outside", graph + "- {name: s, kind: exec, exec: {command: [sh], outputs: [../o]}}\n", 1, "is not a relative path inside the stage's directory"},
 	}
 }
 
@@ -199,7 +199,7 @@ func (w *wrongs) gates(t *testing.T) []wrongInput {
 		{"no_bytes", with(w.named(t, "c3.csv", "")), 8, "c3.csv: the file is empty"},
 		{"cut_gzip", with(w.named(t, "c4.csv.gz", zip.String()[:zip.Len()-40])), 8, "c4.csv.gz, row"},
 		{"not_utf8", with(w.events(t, "c5.csv", func(_ int, row []string) { row[1] = "é\xef" + row[1] })), 8, `column "user_id": the text is not UTF-8`},
-		{"no_time", with(w.events(t, "c6.csv", func(_ int, row []string) { row[0] = "soon" })), 8, `the value is no time`},
+		{"no_time", with(w.events(t, "c6.csv", func(_ int, row []string) { row[0] = "soon" })), 8, `the value is not a time`},
 		{"no_events_file", with("data: {events: " + filepath.Join(w.dir, "gone.csv") + "}\n"), 4, "gone.csv: no such file or directory"},
 		{"no_mask_variable", with(w.named(t, "c7.csv", right) + "mask: {key: 'env:COHORT_NOT_SET'}\n"), 8, "the environment of this worker has no COHORT_NOT_SET"},
 		{"no_mask_file", with(w.named(t, "c8.csv", right) + "mask: {key: 'file:/no/such/key'}\n"), 8, "mask key: file:/no/such/key: no such file"},
@@ -243,14 +243,14 @@ func (w *wrongs) sources(t *testing.T) []wrongInput {
 		return with("source: {kind: postgres, postgres: {url: '" + ref + "', table: attempts}}\n")
 	}
 	return []wrongInput{
-		{"no_folder", with("source: {kind: lake, lake: {url: /no/such/folder}}\n"), 8, "/no/such/folder: no such file or folder"},
-		{"empty_folder", with(w.lake(t, "l1", "README", nil)), 8, "holds no file that matches"},
+		{"no_folder", with("source: {kind: lake, lake: {url: /no/such/folder}}\n"), 8, "/no/such/folder: no such file or directory"},
+		{"empty_folder", with(w.lake(t, "l1", "README", nil)), 8, "contains no file that matches"},
 		{"cut_parquet", with(w.lake(t, "l2", "a.parquet", whole[:len(whole)*2/3])), 8, "a.parquet"},
 		{"zero_rows", with(w.lake(t, "l3", "a.parquet", w.parquetOf(t, 0))), 8, "no events"},
 		{"text_as_parquet", with(w.lake(t, "l4", "a.parquet", []byte(w.text(keep)))), 8, "a.parquet"},
 		{"no_column_in_parquet", strings.Replace(with(w.lake(t, "l5", "a.parquet", whole)), "split:", "data: {columns: {student: user_id, item: problem_id, skill: skil_id, correct: correct, time: order_id}}\nsplit:", 1), 8, `did you mean "skill_id"?`},
 		{"no_url_variable", postgres("env:COHORT_NOT_SET"), 8, "source.postgres.url: env:COHORT_NOT_SET: the environment of this worker has no COHORT_NOT_SET"},
-		{"odd_url", postgres("file:" + odd), 8, "it is no URL of a PostgreSQL server"},
+		{"odd_url", postgres("file:" + odd), 8, "it is not a PostgreSQL URL"},
 		{"wrong_password", postgres("file:" + url), 8, "the password is wrong (SQLSTATE 28P01)"},
 		{"no_topic", kafka(broker, "atempts"), 8, `kafka atempts: there is no such topic; did you mean "attempts"?`},
 		{"topic_changes", kafka(changed, "attempts"), 3, "completeness 0.4"},
@@ -262,8 +262,8 @@ func (w *wrongs) outages(t *testing.T) []wrongInput {
 	t.Helper()
 	url := w.file(t, "closed-url", "postgres://joe:"+hidden+"@"+freePort(t)+"/d")
 	return []wrongInput{
-		{"no_broker", pipelineWith(fmt.Sprintf("source: {kind: kafka, kafka: {brokers: [%q], topics: [a]}}\n", freePort(t))), 0, "no broker of source.kafka.brokers answers (connection refused)"},
-		{"no_server", pipelineWith("source: {kind: postgres, postgres: {url: 'file:" + url + "', table: a}}\n"), 0, "the server can't be reached: connection refused"},
+		{"no_broker", pipelineWith(fmt.Sprintf("source: {kind: kafka, kafka: {brokers: [%q], topics: [a]}}\n", freePort(t))), 0, "no broker in source.kafka.brokers responds (connection refused)"},
+		{"no_server", pipelineWith("source: {kind: postgres, postgres: {url: 'file:" + url + "', table: a}}\n"), 0, "the server cannot be reached: connection refused"},
 	}
 }
 
@@ -275,14 +275,14 @@ func commands(t *testing.T, w *wrongs) []wrongInput {
 	}
 	token := fmt.Sprintf(", env: ['TOKEN=file:%s']", w.file(t, "token", hidden))
 	return []wrongInput{
-		{"not_allowed", "kind: graph\nstages: [{name: s, kind: exec, exec: {command: [python3, x]}}]\n", 8, `program "python3" is not among those that this worker allows: sh`},
+		{"not_allowed", "kind: graph\nstages: [{name: s, kind: exec, exec: {command: [python3, x]}}]\n", 8, `program "python3" is not allowed on this worker; allowed: sh`},
 		{"fails", exec("echo no luck >&2; exit 7", "", ""), 8, "exit code 7: no luck"},
 		{"tells_its_secret", exec("echo $TOKEN >&2; exit 3", token, ""), 8, "exit code 3: ***"},
 		{"no_secret", exec("true", ", env: ['TOKEN=env:COHORT_NOT_SET']", ""), 8, "has no COHORT_NOT_SET"},
 		{"forks_and_hangs", exec("(sleep 300 &); setsid sleep 300 & sleep 300", "", ", timeout: 500ms"), 8, "stage s took longer than 500ms"},
-		{"too_much_memory", exec("exec tail -n 1 /dev/zero", ", memory_mb: 256", ""), 8, "over the 256 MB that exec.memory_mb allows"},
-		{"no_output", exec("true", ", outputs: [o]", ""), 8, "output o: the command ended well without leaving this file"},
-		{"link_outside", exec("ln -s /etc/passwd o", ", outputs: [o]", ""), 8, "the command left a link that leads out of its folder"},
+		{"too_much_memory", exec("exec tail -n 1 /dev/zero", ", memory_mb: 256", ""), 8, "the command exceeded the 256 MB that exec.memory_mb allows"},
+		{"no_output", exec("true", ", outputs: [o]", ""), 8, "output o: the command exited with status 0 but did not create this output file"},
+		{"link_outside", exec("ln -s /etc/passwd o", ", outputs: [o]", ""), 8, "the output is a link that points outside the command's directory"},
 		{"binary_garbage", exec(`printf 'red \033[31m \377\001 ink' >&2; exit 1`, "", ""), 8, "exit code 1: red"},
 		{"killed", exec("kill -9 $$", "", ""), 8, "ended by signal 9 (killed)"},
 	}

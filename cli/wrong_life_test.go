@@ -21,20 +21,20 @@ func (w *wrongs) life(t *testing.T) []wrongInput {
 		return pipelineWith(w.named(t, "life.csv", w.text(keep)) + "register: {model: dkt, promote: true}\n" + more)
 	}
 	return []wrongInput{
-		{"gates_without_name", of("gates: {auc: 0.7}\n"), 1, "gates needs register.model: a model that has no name is not promoted"},
-		{"gate_in_per_cent", named("gates: {auc: 75}\n"), 1, "gates.auc is 75; want 0 (off) or more and below 1"},
-		{"gate_nan", named("gates: {improvement: .nan}\n"), 1, `gates.improvement: want a number, got ".nan"`},
+		{"gates_without_name", of("gates: {auc: 0.7}\n"), 1, "gates needs register.model: only a registered model can be promoted"},
+		{"gate_in_per_cent", named("gates: {auc: 75}\n"), 1, "gates.auc is 75; it must be at least 0 and less than 1 (0 disables the gate)"},
+		{"gate_nan", named("gates: {improvement: .nan}\n"), 1, `gates.improvement: expected a number, got ".nan"`},
 		{"gate_misspelt", named("gates: {auk: 0.7}\n"), 1, `unknown key "auk" in gates; did you mean "auc"?`},
-		{"no_gate_left", named("gates: {auc: 0, accuracy: 0, improvement: 0, fold_spread: 0, quality: false}\n"), 1, "gates are all off"},
+		{"no_gate_left", named("gates: {auc: 0, accuracy: 0, improvement: 0, fold_spread: 0, quality: false}\n"), 1, "gates are all disabled"},
 		{"gate_not_passed", real("gates: {auc: 0.99, improvement: 0}\n"), 3, "below 0.99"},
-		{"register_without_name", of("register: {promote: true}\n"), 1, "register.model is missing: under which name is the model registered?"},
+		{"register_without_name", of("register: {promote: true}\n"), 1, "register.model is missing: set the name to register the model under"},
 		{"register_a_path", of("register: {model: ../dkt}\n"), 1, `register.model "../dkt"`},
-		{"register_of_a_train_job", data + "register: {model: dkt}\n", 1, "register is for kind pipeline"},
+		{"register_of_a_train_job", data + "register: {model: dkt}\n", 1, "register applies only to kind pipeline"},
 		{"deploy_without_promote", of("register: {model: dkt}\ndeploy: {replicas: 1}\n"), 1, "deploy needs register.promote: true"},
-		{"deploy_nothing", named("deploy: {replicas: 0}\n"), 1, "deploy.replicas is 0; want 1 to 100"},
-		{"deploy_big_bang", named("deploy: {strategy: bigbang}\n"), 1, `deploy.strategy is "bigbang"; want blue-green or canary`},
-		{"deploy_falling", named("deploy: {strategy: canary, canary: [50, 10]}\n"), 1, "deploy.canary is [50 10]; want rising per cent from 1 to 99"},
-		{"deploy_no_time", named("deploy: {for: soon}\n"), 1, `deploy.for "soon" is no duration`},
+		{"deploy_nothing", named("deploy: {replicas: 0}\n"), 1, "deploy.replicas is 0; it must be from 1 to 100"},
+		{"deploy_big_bang", named("deploy: {strategy: bigbang}\n"), 1, `deploy.strategy is "bigbang"; it must be blue-green or canary`},
+		{"deploy_falling", named("deploy: {strategy: canary, canary: [50, 10]}\n"), 1, "deploy.canary is [50 10]; the percentages must increase and be from 1 to 99"},
+		{"deploy_no_time", named("deploy: {for: soon}\n"), 1, `deploy.for "soon" is not a duration`},
 	}
 }
 
@@ -127,17 +127,17 @@ func attemptsOf(student string) string { return "/v1/students/" + student + "/at
 func invocations() []ask {
 	const at, as = "/invocations", "application/json"
 	return []ask{
-		{"invocations_empty", at, as, "", 400, "the request is no JSON object"},
-		{"invocations_no_json", at, as, `{"inputs": [[1, 2`, 400, "the request is no JSON: unexpected end"},
-		{"invocations_bare_list", at, as, `[[1, 2, 3]]`, 400, "the request is no JSON object"},
+		{"invocations_empty", at, as, "", 400, "the request is not a JSON object"},
+		{"invocations_no_json", at, as, `{"inputs": [[1, 2`, 400, "the request is not valid JSON: unexpected end"},
+		{"invocations_bare_list", at, as, `[[1, 2, 3]]`, 400, "the request is not a JSON object"},
 		{"invocations_two_forms", at, as, `{"inputs": [[1]], "instances": [[1]]}`, 400, "the request has both inputs and instances"},
 		{"invocations_no_form", at, as, `{"params": {}}`, 400, "the request has none of inputs"},
-		{"invocations_flat", at, as, `{"inputs": [1, 2, 3]}`, 400, "inputs[0] is 1, want a list of interaction codes"},
+		{"invocations_flat", at, as, `{"inputs": [1, 2, 3]}`, 400, "inputs[0] is 1; expected a list of interaction codes"},
 		{"invocations_nan", at, as, `{"inputs": [[1, NaN]]}`, 400, "inputs[0][1] is null"},
 		{"invocations_code_too_high", at, as, `{"inputs": [[1], [2, 10]]}`, 400, "inputs[1][1]: code 10 is not from 0 to 9"},
-		{"invocations_half_a_code", at, as, `{"inputs": [[1.5]]}`, 400, "inputs[0][0] is 1.5, want an interaction code"},
+		{"invocations_half_a_code", at, as, `{"inputs": [[1.5]]}`, 400, "inputs[0][0] is 1.5; expected an interaction code"},
 		{"invocations_no_column", at, as, `{"dataframe_split": {"columns": ["student", "skill"], "data": [["x", "2"]]}}`, 400, `dataframe_split.columns: column "correct" is missing`},
-		{"invocations_short_row", at, as, `{"dataframe_split": {"columns": ["student", "skill", "correct"], "data": [["x", "2", 1], ["x", "2"]]}}`, 400, "dataframe_split.data[1] has 2 values, there are 3 columns"},
+		{"invocations_short_row", at, as, `{"dataframe_split": {"columns": ["student", "skill", "correct"], "data": [["x", "2", 1], ["x", "2"]]}}`, 400, "dataframe_split.data[1] has 2 values, but there are 3 columns"},
 		{"invocations_unknown_skill", at, as, `{"dataframe_records": [{"student": "` + hidden + `", "skill": "algebra", "correct": 1}]}`, 400, `dataframe_records[0], column skill: skill "algebra"`},
 		{"invocations_csv_not_right_or_wrong", at, "text/csv", "student,skill,correct\n" + hidden + ",2,maybe\n", 400, "row 2 of the CSV, column correct is maybe"},
 		{"invocations_parameter", at, as, `{"inputs": [[1]], "params": {"top": 3}}`, 400, "params.top is unknown"},

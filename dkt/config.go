@@ -47,7 +47,7 @@ func (c Config) Validate() error {
 		}
 	}
 	faults = append(faults, c.Shape.Check())
-	need(c.Dropout >= 0 && c.Dropout < 1, "dropout is %g, want 0 to below 1", c.Dropout)
+	need(c.Dropout >= 0 && c.Dropout < 1, "dropout is %g; it must be at least 0 and less than 1", c.Dropout)
 	need(c.Batch >= 1, "batch is %d, want at least 1", c.Batch)
 	need(c.Accumulate >= 1, "accumulate is %d, want at least 1", c.Accumulate)
 	need(c.Epochs >= 1, "epochs is %d, want at least 1", c.Epochs)
@@ -85,7 +85,7 @@ func (r Rate) Validate() error {
 		faults = append(faults, errors.New("restarts require a falling learning rate"))
 	}
 	if r.Cosine && (r.Cycle < 1 || r.Mult < 0 || !(r.Min >= 0) || r.Min > r.Base) {
-		faults = append(faults, fmt.Errorf("cosine schedule: cycle %d, multiplier %d, least rate %g", r.Cycle, r.Mult, r.Min))
+		faults = append(faults, fmt.Errorf("cosine schedule: cycle %d, multiplier %d, minimum rate %g", r.Cycle, r.Mult, r.Min))
 	}
 	return errors.Join(faults...)
 }

@@ -45,7 +45,7 @@ func Define(name string, a Architecture) string {
 func (s Shape) Check() error {
 	a, known := architectures[s.Architecture]
 	if !known {
-		return fmt.Errorf("this program does not know models of the architecture %q", s.Architecture)
+		return fmt.Errorf("this binary does not support the model architecture %q", s.Architecture)
 	}
 	return a.Check(s)
 }

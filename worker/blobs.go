@@ -49,7 +49,7 @@ func (p *retryingBlobs) retry(ctx context.Context, what string, f func() error) 
 			}
 		}
 		if ctx.Err() == nil {
-			p.log.Warn("blob store not reached yet", "doing", what, "error", err)
+			p.log.Warn("cannot reach the blob store yet", "doing", what, "error", err)
 		}
 		if !b.wait(ctx) {
 			return fmt.Errorf("%w (%w)", err, context.Cause(ctx))
@@ -146,7 +146,7 @@ func (r *retryingReader) isLasting(err error) bool { return isLasting(err) || r.
 // reopen connects again, and skips what has been read already.
 func (r *retryingReader) reopen(err error) error {
 	for !r.isLasting(err) && sleep.For(r.ctx, firstPause) {
-		r.store.log.Warn("blob store lost while reading", "at", r.offset, "error", err)
+		r.store.log.Warn("lost the connection to the blob store while reading", "at", r.offset, "error", err)
 		_ = r.rc.Close()
 		var rc io.ReadCloser
 		if rc, err = r.store.open(r.ctx, r.hash); err != nil {
@@ -160,7 +160,7 @@ func (r *retryingReader) reopen(err error) error {
 			continue
 		}
 		if skipped.Sum64() != r.sum.Sum64() {
-			return fmt.Errorf("%w: %s began with other bytes before the connection was lost", lake.ErrCorrupt, r.hash)
+			return fmt.Errorf("%w: the first bytes of %s changed after reconnecting", lake.ErrCorrupt, r.hash)
 		}
 		return nil
 	}

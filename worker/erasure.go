@@ -85,7 +85,7 @@ func (n *Node) followErasure(ctx context.Context, erasure uint64, lost []*task) 
 		err := n.eraser.clear(erasure)
 		n.eraser.end(erasure, err)
 		if err != nil && ctx.Err() == nil {
-			n.log.Warn("the cache may have data of forgotten students; this is tried again", "error", err)
+			n.log.Warn("the cache may still contain data of erased students; retrying", "error", err)
 		}
 	})
 }

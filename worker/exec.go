@@ -14,7 +14,7 @@ import (
 func clearExec(dataDir string) (string, error) {
 	data, err := filepath.Abs(dataDir)
 	if err != nil {
-		return "", fmt.Errorf("worker: data folder: %w", err)
+		return "", fmt.Errorf("worker: data directory: %w", err)
 	}
 	dir := filepath.Join(data, "exec")
 	if _, err := os.Lstat(dir); err != nil {
@@ -22,7 +22,7 @@ func clearExec(dataDir string) (string, error) {
 	}
 	supervise.Sweep(dir)
 	if err := os.RemoveAll(dir); err != nil {
-		return "", fmt.Errorf("worker: clear folder of exec stages: %w", err)
+		return "", fmt.Errorf("worker: clear directory of exec stages: %w", err)
 	}
 	return dir, nil
 }

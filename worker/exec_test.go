@@ -111,7 +111,7 @@ func TestACommandRunsOnAWorkerThatAllowsIt(t *testing.T) {
 	}
 	c.execTask(t, 0, wire.ExecSettings{Command: []string{"cat"}})
 	c.await(t, "a refusal", func() bool { return len(c.results) == 3 })
-	if r := c.results[2]; r.Cause != wire.CauseFatal || !strings.Contains(r.Error, `program "cat" is not among those that this worker allows: sh`) {
+	if r := c.results[2]; r.Cause != wire.CauseFatal || !strings.Contains(r.Error, `program "cat" is not allowed on this worker; allowed: sh`) {
 		t.Errorf("result %+v", r)
 	}
 }
@@ -144,7 +144,7 @@ func TestAWorkerAllowsNoCommandsByItself(t *testing.T) {
 	defer closeNode(t, c, n)
 	c.execTask(t, 0, wire.ExecSettings{Command: []string{"sh"}})
 	c.await(t, "a refusal", func() bool { return len(c.results) == 1 })
-	if r := c.results[0]; r.Cause != wire.CauseFatal || !strings.Contains(r.Error, "this worker runs no commands") || c.nodes[0].Exec {
+	if r := c.results[0]; r.Cause != wire.CauseFatal || !strings.Contains(r.Error, "this worker allows no commands") || c.nodes[0].Exec {
 		t.Errorf("result %+v of %+v", r, c.nodes)
 	}
 	cfg := testConfig(t, c)

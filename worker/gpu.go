@@ -72,7 +72,7 @@ func (n *Node) recordGPUUse(use gpuUse, err error) {
 	withdrawn := n.gpus.record(use, err)
 	n.mu.Unlock()
 	if withdrawn {
-		n.log.Error("a GPU is no longer offered, after faults in a row: start the worker again to use it", "gpu", use.ordinal, "error", err)
+		n.log.Error("a GPU was disabled after repeated faults: restart the worker to use it again", "gpu", use.ordinal, "error", err)
 		n.renewSoon()
 	}
 }

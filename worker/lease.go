@@ -87,7 +87,7 @@ func (n *Node) renewLeases(ctx context.Context, session string) {
 		gone, err := n.renewOnce(ctx, session)
 		switch {
 		case gone:
-			n.log.Warn("written off by the coordinator: registering again", "session", session)
+			n.log.Warn("the coordinator declared this worker lost: registering again", "session", session)
 			return
 		case err != nil:
 			if !b.wait(ctx) {

@@ -67,7 +67,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		return nil, err
 	}
 	if err := os.MkdirAll(c.cacheDir(), 0o755); err != nil {
-		return nil, fmt.Errorf("worker: make data folder: %w", err)
+		return nil, fmt.Errorf("worker: make data directory: %w", err)
 	}
 	exec, err := clearExec(c.DataDir)
 	if err != nil {
@@ -108,7 +108,7 @@ func (n *Node) encryptOldCache(ctx context.Context) {
 		_, err = cache.WithKeys(n.cfg.Keys).EncryptAll(ctx)
 	}
 	if err != nil && ctx.Err() == nil {
-		n.log.Warn("some cached shards are not encrypted: remove the folder", "folder", n.cfg.cacheDir(), "error", err)
+		n.log.Warn("some cached shards are not encrypted: remove the directory", "folder", n.cfg.cacheDir(), "error", err)
 	}
 }
 
@@ -279,7 +279,7 @@ func (n *Node) dialStream(ctx context.Context, url string) *stream.Conn {
 	defer cancel()
 	conn, err := stream.Dial(call, url, n.cfg.StreamTLS, n.log)
 	if err != nil {
-		n.log.Warn("no stream: shards come from the lake", "url", url, "error", err)
+		n.log.Warn("no stream is available: reading shards from the lake", "url", url, "error", err)
 		return nil
 	}
 	n.mu.Lock()

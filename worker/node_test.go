@@ -304,7 +304,7 @@ func TestStartNamesEveryFault(t *testing.T) {
 	if err == nil {
 		t.Fatal("started")
 	}
-	for _, what := range []string{"id", "data folder", "coordinator", "listener", "logger", `"abacus"`} {
+	for _, what := range []string{"id", "data directory", "coordinator", "listener", "logger", `"abacus"`} {
 		if !strings.Contains(err.Error(), what) {
 			t.Errorf("%q does not name %s", err, what)
 		}

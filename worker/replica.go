@@ -61,7 +61,7 @@ func (n *Node) serveReplica(
 	ctx context.Context, t *task, log *slog.Logger, report func(wire.Progress),
 ) (res wire.TaskResult, err error) {
 	if n.cfg.Serve == nil {
-		return res, &dataplane.InputError{File: "stage " + t.a.Stage.Name, Text: "this worker serves no models: it has no address for them"}
+		return res, &dataplane.InputError{File: "stage " + t.a.Stage.Name, Text: "this worker cannot serve models: it has no serving address"}
 	}
 	report(wire.Progress{Message: "loading the model"})
 	server, err := n.replicaServer.acquire(ctx, n.cfg.Serve, n.log)
@@ -108,7 +108,7 @@ func (n *Node) reportUnready(ctx context.Context, t *task, log *slog.Logger) {
 	call, cancel := context.WithTimeout(context.WithoutCancel(ctx), unreadyWait)
 	defer cancel()
 	if err := n.reportReady(call, t, ""); err != nil {
-		log.Warn("could not tell that the replica ends", "error", err)
+		log.Warn("could not report that the replica is stopping", "error", err)
 		return
 	}
 	sleep.For(call, unreadyGrace)

@@ -197,9 +197,9 @@ func TestADrainedReplicaSaysSoFirst(t *testing.T) {
 
 func TestAReplicaThatCannotServeSaysWhy(t *testing.T) {
 	for want, spoil := range map[string]func(c *Config, s *wire.ServeSettings){
-		"this worker serves no models":        func(c *Config, _ *wire.ServeSettings) { c.Serve = nil },
-		"model m, version 1: its signature":   func(_ *Config, s *wire.ServeSettings) { s.Signature[0] ^= 1 },
-		"model x, version 1: its manifest is": func(_ *Config, s *wire.ServeSettings) { s.Model = "x" },
+		"this worker cannot serve models":          func(c *Config, _ *wire.ServeSettings) { c.Serve = nil },
+		"model m, version 1: it is not signed":     func(_ *Config, s *wire.ServeSettings) { s.Signature[0] ^= 1 },
+		"model x, version 1: its manifest belongs": func(_ *Config, s *wire.ServeSettings) { s.Model = "x" },
 	} {
 		c, n := startServing(t, spoil)
 		c.await(t, "a result", func() bool { return len(c.results) == 1 })

@@ -84,8 +84,8 @@ type Listen func(ctx context.Context) (l net.Listener, addr string, err error)
 // Causes with which a task's context ends.
 var (
 	errRevoked = errors.New("the assignment is no longer this worker's")
-	errDrained = errors.New("the worker drains")
-	errClosed  = errors.New("the worker closes")
+	errDrained = errors.New("the worker is draining")
+	errClosed  = errors.New("the worker is shutting down")
 )
 
 // Time limits and periods of the node.
@@ -109,7 +109,7 @@ func (c *Config) validate() error {
 		}
 	}
 	need(c.ID != "", "id")
-	need(c.DataDir != "", "data folder")
+	need(c.DataDir != "", "data directory")
 	need(c.API != nil && c.Blobs != nil, "coordinator")
 	need(c.Listener != nil && c.Dial != nil, "member listener or dialer")
 	need(c.Logger != nil, "logger")
@@ -163,7 +163,7 @@ func kernelPath(name string) (cpu.Path, error) {
 			return p, nil
 		}
 	}
-	return "", fmt.Errorf("kernels %q: not auto, avx512, avx2 or portable", name)
+	return "", fmt.Errorf("kernels %q: must be auto, avx512, avx2 or portable", name)
 }
 
 // isFinal reports whether an error is the coordinator's final answer, so that another try would not

@@ -49,14 +49,14 @@ func Parse(line string, zone *time.Location) (Line, error) {
 	parsed, err := cron.NewParser(options).Parse(line)
 	var ok bool
 	if l.fields, ok = parsed.(*cron.SpecSchedule); err != nil || !ok {
-		return Line{}, fmt.Errorf("%q is unknown; known: @yearly, @monthly, @weekly, @daily, @hourly and five fields such as \"*/30 * * * *\"", line)
+		return Line{}, fmt.Errorf(`%q is not a known schedule; use @yearly, @monthly, @weekly, @daily, @hourly or five fields such as "*/30 * * * *"`, line)
 	}
 	l.fields.Location = time.UTC
 	if len(fields) > 0 {
 		keepStars(l.fields, fields[2], fields[4])
 	}
 	if l.Next(0) == 0 {
-		return Line{}, fmt.Errorf("%q names a day that no year has", line)
+		return Line{}, fmt.Errorf("%q specifies a date that never occurs", line)
 	}
 	return l, nil
 }
@@ -85,7 +85,7 @@ func keepStars(s *cron.SpecSchedule, dayOfMonth, dayOfWeek string) {
 func checkFields(fields []string) error {
 	names := fieldNames()
 	if len(fields) != len(names) {
-		return fmt.Errorf("%q has %d fields; want five: minute, hour, day of month, month, day of week", strings.Join(fields, " "), len(fields))
+		return fmt.Errorf("%q has %d fields; expected five: minute, hour, day of month, month, day of week", strings.Join(fields, " "), len(fields))
 	}
 	for k, f := range fields {
 		try := []string{"*", "*", "*", "*", "*"}
@@ -96,7 +96,7 @@ func checkFields(fields []string) error {
 			bad = err != nil
 		}
 		if bad {
-			return fmt.Errorf("%s %q is not understood; want %s, lists, ranges, steps or *", names[k][0], f, names[k][1])
+			return fmt.Errorf("%s %q is not valid; use %s, lists, ranges, steps or *", names[k][0], f, names[k][1])
 		}
 	}
 	return nil
@@ -105,11 +105,11 @@ func checkFields(fields []string) error {
 // Zone finds a time zone by its IANA name; empty is UTC.
 func Zone(name string) (*time.Location, error) {
 	if name == "Local" {
-		return nil, errors.New("\"Local\" is no zone of its own: name one such as Europe/Berlin")
+		return nil, errors.New(`"Local" depends on the machine: use an IANA time zone such as Europe/Berlin`)
 	}
 	zone, err := time.LoadLocation(name)
 	if err != nil {
-		return nil, fmt.Errorf("%q is no IANA time zone such as Europe/Berlin", name)
+		return nil, fmt.Errorf("%q is not an IANA time zone such as Europe/Berlin", name)
 	}
 	return zone, nil
 }

@@ -234,14 +234,14 @@ func TestAFixedTimeFiresOnceADayAndTimesOnlyRise(t *testing.T) {
 func TestAWrongLineNamesItsField(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"":                          `"" has 0 fields; want five`,
+		"":                          `"" has 0 fields; expected five`,
 		"0 3 * *":                   "has 4 fields",
 		"0 0 3 * * 1":               "has 6 fields",
-		"60 3 * * *":                `minute "60" is not understood; want 0-59`,
+		"60 3 * * *":                `minute "60" is not valid; use 0-59`,
 		"0 24 * * *":                `hour "24"`,
 		"0 3 0 * *":                 `day of month "0"`,
 		"0 3 * 13 *":                `month "13"`,
-		"0 3 * * 7":                 `day of week "7" is not understood; want 0-6 or SUN-SAT, where Sunday is 0`,
+		"0 3 * * 7":                 `day of week "7" is not valid; use 0-6 or SUN-SAT, where Sunday is 0`,
 		"0 3 * * mon-":              `day of week "mon-"`,
 		"0 3 * FOO *":               `month "FOO"`,
 		"*/0 3 * * *":               `minute "*/0"`,
@@ -250,10 +250,10 @@ func TestAWrongLineNamesItsField(t *testing.T) {
 		"0 1,,2 * * *":              `hour "1,,2"`,
 		"TZ=Europe/Berlin 3 * * *":  `minute "TZ=Europe/Berlin"`,
 		"CRON_TZ=UTC 0 3 * *":       `minute "CRON_TZ=UTC"`,
-		"@every 1h":                 `"@every 1h" is unknown`,
-		"@reboot":                   "known: @yearly",
-		"0 3 31 2 *":                "names a day that no year has",
-		"0 3 30 FEB *":              "names a day that no year has",
+		"@every 1h":                 `"@every 1h" is not a known schedule`,
+		"@reboot":                   "use @yearly",
+		"0 3 31 2 *":                "specifies a date that never occurs",
+		"0 3 30 FEB *":              "specifies a date that never occurs",
 		"TZ=":                       "has 1 fields",
 		"0 3 * * 1-99999999999999":  "day of week",
 		"0 3 * * 9223372036854775":  "day of week",
@@ -268,7 +268,7 @@ func TestAWrongLineNamesItsField(t *testing.T) {
 			t.Errorf("%q: %v; want %q", text, err, want)
 		}
 	}
-	for name, want := range map[string]string{"Local": "no zone of its own", "Europe/Bonn": "no IANA time zone", "../etc/passwd": "no IANA"} {
+	for name, want := range map[string]string{"Local": "depends on the machine", "Europe/Bonn": "not an IANA time zone", "../etc/passwd": "not an IANA"} {
 		if _, err := cron.Zone(name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v; want %q", name, err, want)
 		}

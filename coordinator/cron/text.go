@@ -32,7 +32,7 @@ func Moment(text string, zone *time.Location) (int64, error) {
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no time such as 2006-01-02 or 2006-01-02T15:04:05Z", text)
+		return 0, fmt.Errorf("%q is not a time such as 2006-01-02 or 2006-01-02T15:04:05Z", text)
 	}
 	return t.UnixMilli(), nil
 }

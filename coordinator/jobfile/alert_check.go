@@ -201,7 +201,7 @@ func checkEntryName(at, name string, seen map[string]bool, note Noter) {
 	case strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == 0x7f }):
 		note(at+".name", "%q has blanks", name)
 	case seen[name]:
-		note(at+".name", "%q is taken by another", name)
+		note(at+".name", "%q is already in use", name)
 	}
 	seen[name] = true
 }
@@ -215,7 +215,7 @@ func (r AlertRule) check(at string, receivers map[string]bool, note Noter) {
 	}
 	for k, to := range r.To {
 		if !receivers[to] {
-			note(fmt.Sprintf("%s.to[%d]", at, k), "%q is no receiver", to)
+			note(fmt.Sprintf("%s.to[%d]", at, k), "%q is not a defined receiver", to)
 		}
 	}
 }
@@ -237,7 +237,7 @@ func checkDuration(at, text string, note Noter) {
 		return
 	}
 	if d, err := time.ParseDuration(text); err != nil || d <= 0 {
-		note(at, "%q is no duration above zero, such as 2m", text)
+		note(at, "%q is not a positive duration such as 2m", text)
 	}
 }
 
@@ -253,7 +253,7 @@ func (r AlertReceiver) check(at string, note Noter) {
 	}
 	for _, key := range []string{"url", "server", "from", "to", "user", "password"} {
 		if unwanted[key] != "" {
-			note(at+"."+key, "does not go with kind %s", r.Kind)
+			note(at+"."+key, "does not apply to kind %s", r.Kind)
 		}
 	}
 }
@@ -272,11 +272,11 @@ func (r AlertReceiver) checkURL(at string, note Noter) {
 		note(at, "has no url")
 	case secret.IsReference(r.URL):
 	case r.Kind == "slack":
-		note(at+".url", "is a secret: name it by reference, "+secret.Forms)
+		note(at+".url", "is a secret: use a reference ("+secret.Forms+")")
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-		note(at+".url", "is no http or https URL, nor a reference "+secret.Forms)
+		note(at+".url", "is neither an http or https URL nor a reference ("+secret.Forms+")")
 	case u.User != nil:
-		note(at+".url", "holds a password: name the URL by reference, "+secret.Forms)
+		note(at+".url", "contains a password: use a reference to the URL instead ("+secret.Forms+")")
 	}
 }
 
@@ -285,24 +285,24 @@ func (r AlertReceiver) checkEmail(at string, note Noter) {
 		note(at+".server", "%q is not HOST:PORT", r.Server)
 	}
 	if _, err := mail.ParseAddress(r.From); err != nil {
-		note(at+".from", "%q is no mail address", r.From)
+		note(at+".from", "%q is not an email address", r.From)
 	}
 	if len(r.To) == 0 {
-		note(at, "has no to: who gets the mail?")
+		note(at, `has no recipients: list their email addresses in the key "to"`)
 	}
 	for k, to := range r.To {
 		if _, err := mail.ParseAddress(to); err != nil {
-			note(fmt.Sprintf("%s.to[%d]", at, k), "%q is no mail address", to)
+			note(fmt.Sprintf("%s.to[%d]", at, k), "%q is not an email address", to)
 		}
 	}
 	if (r.User == "") != (r.Secret == "") {
-		note(at, "has one of user and password; give both or none")
+		note(at, "has only one of user and password; set both or neither")
 	}
 	if r.Secret != "" && !secret.IsReference(r.Secret) {
-		note(at+".password", "is a secret: name it by reference, "+secret.Forms)
+		note(at+".password", "is a secret: use a reference ("+secret.Forms+")")
 	}
 	if r.NoTLS && r.Secret != "" {
-		note(at+".insecure", "would send the password in the clear")
+		note(at+".insecure", "would send the password unencrypted")
 	}
 }
 

@@ -54,14 +54,14 @@ func (d *decoder) checkForms(s *DataSpec) {
 	}
 	if c.TimeZone != "" {
 		if _, err := time.LoadLocation(c.TimeZone); err != nil || c.TimeZone == "Local" {
-			d.at("data.columns.time_zone", "%q is no zone such as Europe/Berlin", c.TimeZone)
+			d.at("data.columns.time_zone", "%q is not a time zone such as Europe/Berlin", c.TimeZone)
 		}
 	}
 	if c.SkillSeparator != "" && c.SkillSeparator != settings.OneSkill && c.Item == "" && c.ID == "" {
-		d.at("data.columns.skill_separator", "needs data.columns.item or id: which skills are one answer?")
+		d.at("data.columns.skill_separator", "needs data.columns.item or data.columns.id to tell which skills belong to the same answer")
 	}
 	if s.Encoding != "" && !csv.KnownEncoding(s.Encoding) {
-		d.at("data.encoding", "%q is no encoding such as windows-1251", s.Encoding)
+		d.at("data.encoding", "%q is not a known encoding such as windows-1251", s.Encoding)
 	}
 	if s.Layout != "" {
 		d.oneOf("data.layout", s.Layout, Sequences, Wide)

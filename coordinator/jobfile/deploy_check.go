@@ -22,18 +22,18 @@ func (s DeploySpec) Check(path string) error {
 // check calls at for each fault with the key of its field.
 func (s DeploySpec) check(at func(key, format string, args ...any)) {
 	if s.Replicas < 1 || s.Replicas > mostReplicas {
-		at("replicas", "is %d; want 1 to %d", s.Replicas, mostReplicas)
+		at("replicas", "is %d; it must be from 1 to %d", s.Replicas, mostReplicas)
 	}
 	if s.Strategy != "blue-green" && s.Strategy != "canary" {
-		at("strategy", "is %q; want blue-green or canary", s.Strategy)
+		at("strategy", "is %q; it must be blue-green or canary", s.Strategy)
 	}
 	if s.Strategy == "canary" && len(s.Canary) == 0 {
-		at("canary", "is empty: name the per cent of each step, such as [10, 50]")
+		at("canary", "is empty: list the traffic percentage of each step, such as [10, 50]")
 	}
 	last := 0
 	for _, percent := range s.Canary {
 		if percent <= last || percent > 99 {
-			at("canary", "is %v; want rising per cent from 1 to 99", s.Canary)
+			at("canary", "is %v; the percentages must increase and be from 1 to 99", s.Canary)
 			break
 		}
 		last = percent
@@ -44,7 +44,7 @@ func (s DeploySpec) check(at func(key, format string, args ...any)) {
 func (s DeploySpec) checkBounds(at func(key, format string, args ...any)) {
 	for _, d := range []struct{ key, value string }{{"hold", s.Hold}, {"for", s.For}} {
 		if t, err := time.ParseDuration(d.value); d.value != "" && (err != nil || t <= 0) {
-			at(d.key, "%q is no duration such as 30s or 5m", d.value)
+			at(d.key, "%q is not a duration such as 30s or 5m", d.value)
 		}
 	}
 	for _, b := range []struct {
@@ -53,9 +53,9 @@ func (s DeploySpec) checkBounds(at func(key, format string, args ...any)) {
 	}{{"error_rate", s.ErrorRate, 1}, {"p99_ms", s.P99MS, math.MaxFloat64}, {"calibration", s.Calibration, 1}} {
 		switch {
 		case !(b.value >= 0): // and not NaN
-			at(b.key, "is %v; want 0, which is off, or more", b.value)
+			at(b.key, "is %v; it must be positive, or 0 to disable the check", b.value)
 		case b.value > b.most:
-			at(b.key, "is %v; want %v at most", b.value, b.most)
+			at(b.key, "is %v; the maximum is %v", b.value, b.most)
 		}
 	}
 }

@@ -13,7 +13,7 @@ func TestWrongCommandsAreNamed(t *testing.T) {
 	for name, c := range map[string]struct{ stages, want string }{
 		"no_outputs": {
 			"- {name: a, kind: noop}\n- {name: b, kind: exec, exec: {command: [x], inputs: [{name: i, from: a/o}]}}\n",
-			`job.yaml:5: stages[1].exec.inputs[0].from "a/o": stage a has no outputs (a file would be ./a/o)`,
+			`job.yaml:5: stages[1].exec.inputs[0].from "a/o": stage a has no outputs (for a local file, write ./a/o)`,
 		},
 		"no_such_output": {
 			"- {name: a, kind: exec, exec: {command: [x], outputs: [p, q/r]}}\n- {name: b, kind: exec, exec: {command: [x], inputs: [{name: i, from: a/q}]}}\n",
@@ -21,17 +21,17 @@ func TestWrongCommandsAreNamed(t *testing.T) {
 		},
 		"circle_of_files": {
 			"- {name: a, kind: exec, exec: {command: [x], inputs: [{name: i, from: b/o}], outputs: [o]}}\n- {name: b, kind: exec, exec: {command: [x], inputs: [{name: i, from: a/o}], outputs: [o]}}\n",
-			`makes stage "a" wait for itself`,
+			`creates a cycle: stage "a" would wait for itself`,
 		},
 		"own_file": {
 			"- {name: a, kind: exec, exec: {command: [x], inputs: [{name: i, from: a/o}], outputs: [o]}}\n",
-			`makes stage "a" wait for itself`,
+			`creates a cycle: stage "a" would wait for itself`,
 		},
-		"dots":      {"- {name: a, kind: exec, exec: {command: [x], outputs: [../o]}}\n", `"../o" is no file name below the stage's folder`},
-		"dot":       {"- {name: a, kind: exec, exec: {command: [x], outputs: [./o]}}\n", `"./o" is no file name`},
-		"temporary": {"- {name: a, kind: exec, exec: {command: [x], outputs: [.tmp/o]}}\n", `".tmp/o" is no file name`},
-		"absolute":  {"- {name: a, kind: exec, exec: {command: [x], inputs: [{name: /etc/x, from: f}]}}\n", `"/etc/x" is no file name`},
-		"timeout":   {"- {name: a, kind: exec, timeout: soon, exec: {command: [x]}}\n", `"soon" is no duration`},
+		"dots":      {"- {name: a, kind: exec, exec: {command: [x], outputs: [../o]}}\n", `"../o" is not a relative path inside the stage's directory`},
+		"dot":       {"- {name: a, kind: exec, exec: {command: [x], outputs: [./o]}}\n", `"./o" is not a relative path`},
+		"temporary": {"- {name: a, kind: exec, exec: {command: [x], outputs: [.tmp/o]}}\n", `".tmp/o" is not a relative path`},
+		"absolute":  {"- {name: a, kind: exec, exec: {command: [x], inputs: [{name: /etc/x, from: f}]}}\n", `"/etc/x" is not a relative path`},
+		"timeout":   {"- {name: a, kind: exec, timeout: soon, exec: {command: [x]}}\n", `"soon" is not a duration`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -57,11 +57,11 @@ func TestStagesOfAModelsLifeAreNamed(t *testing.T) {
 	parse(t, pipeline+own)
 	parse(t, pipeline+"register: {model: m}\n"+own)
 	_, err := jobfile.ParseSpec("job.yaml", []byte(pipeline+"register: {model: m, promote: true}\n"+own))
-	if err == nil || !strings.Contains(err.Error(), `"promote" is taken`) || strings.Contains(err.Error(), `"deploy" is taken`) {
+	if err == nil || !strings.Contains(err.Error(), `"promote" is already the name`) || strings.Contains(err.Error(), `"deploy" is already the name`) {
 		t.Error(err)
 	}
 	_, err = jobfile.ParseSpec("job.yaml", []byte(pipeline+"register: {model: m, promote: true}\ndeploy: {}\n"+own))
-	if err == nil || !strings.Contains(err.Error(), `"deploy" is taken`) || strings.Contains(err.Error(), `"promote" is taken`) {
+	if err == nil || !strings.Contains(err.Error(), `"deploy" is already the name`) || strings.Contains(err.Error(), `"promote" is already the name`) {
 		t.Error(err)
 	}
 	s := parse(t, pipeline+"register: {model: m}\n")

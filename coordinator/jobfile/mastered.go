@@ -13,10 +13,10 @@ func (d *decoder) checkMastered(s *Spec) {
 	switch right := s.Mastered.Right; {
 	case !d.has("mastered") || d.bad["model.kind"] || d.bad["mastered.right"]:
 	case !s.Model.kind().mastery:
-		d.at("mastered", "can't be promised: a model of kind %s says nothing of the mastery of a skill; one of kind rekt does", DKT)
+		d.at("mastered", "is not supported by model kind %s, which does not estimate skill mastery; use kind rekt", DKT)
 	case !d.has("mastered.right"):
-		d.at("mastered.right", "is missing: which share of the next answers is promised, such as 0.85?")
+		d.at("mastered.right", "is missing: set the fraction of correct answers that counts as mastery, such as 0.85")
 	case right < 0.5 || right >= 1:
-		d.at("mastered.right", "is %v; want a share of right answers from 0.5 to below 1", right)
+		d.at("mastered.right", "is %v; it must be a fraction that is at least 0.5 and less than 1", right)
 	}
 }

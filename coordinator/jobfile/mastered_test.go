@@ -14,12 +14,12 @@ func TestAPromiseOfMasteryIsChecked(t *testing.T) {
 	for _, c := range []struct{ file, set, want string }{
 		{repetitive, "mastered.right=0.5", ""},
 		{repetitive, "mastered.right=0.999", ""},
-		{repetitive, "mastered.right=1", "mastered.right is 1; want a share"},
-		{repetitive, "mastered.right=0.49", "mastered.right is 0.49; want a share"},
+		{repetitive, "mastered.right=1", "mastered.right is 1; it must be a fraction"},
+		{repetitive, "mastered.right=0.49", "mastered.right is 0.49; it must be a fraction"},
 		{repetitive, "mastered.right=85", "mastered.right is 85"},
 		{repetitive, "mastered={}", "mastered.right is missing"},
 		{repetitive, "mastered.rihgt=0.8", `did you mean "right"?`},
-		{small, "mastered.right=0.85", "a model of kind dkt says nothing of the mastery of a skill"},
+		{small, "mastered.right=0.85", "kind dkt, which does not estimate skill mastery"},
 	} {
 		s, err := jobfile.ParseSpec("job.yaml", []byte(c.file), c.set)
 		if c.want != "" {

@@ -13,7 +13,7 @@ var _ = defineModel(modelKind{
 	size:          sizeOfDKT,
 	unserved: func(m ModelSpec) string {
 		if m.Engine == "graph" {
-			return "replicas serve models of engine kernels, not graph"
+			return "replicas can serve only models of engine kernels, not graph"
 		}
 		return ""
 	},
@@ -36,9 +36,9 @@ func checkDKT(d *decoder, s *ModelSpec) {
 	}
 	switch d.oneOf("model.cell", s.Cell, "lstm", "gru", "rnn"); {
 	case s.Engine == "graph" && len(s.Inputs) > 0:
-		d.at("model.inputs", "need the kernels: with engine graph a model takes skill and correctness alone")
+		d.at("model.inputs", "requires engine: kernels; the graph engine uses only skill and correctness")
 	case s.Engine != "graph" && (s.Cell == "gru" || s.Cell == "rnn"):
-		d.at("model.cell", "%s has no kernels: write engine: graph, which is slower and another hash class", s.Cell)
+		d.at("model.cell", "%s is not supported by the kernels engine: set engine: graph, which is slower and has a different hash class", s.Cell)
 	}
 	if s.Embed != Direct {
 		d.between("model.embed", float64(s.Embed), 1, 4096)

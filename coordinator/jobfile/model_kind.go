@@ -74,7 +74,9 @@ func unknownKind() modelKind {
 		defaults: func(*Spec) {},
 		check:    func(*decoder, *ModelSpec) {},
 		size:     func(ModelSpec, int64) ModelSize { return ModelSize{} },
-		unserved: func(m ModelSpec) string { return fmt.Sprintf("models of kind %q are unknown to this release", m.Kind) },
+		unserved: func(m ModelSpec) string {
+			return fmt.Sprintf("this release does not support models of kind %q", m.Kind)
+		},
 	}
 }
 
@@ -146,7 +148,7 @@ func (d *decoder) checkModel(m *ModelSpec) {
 		d.bad["model.kind"] = !slices.Contains(ModelKinds(), m.Kind) // what else the file says depends on it
 	}
 	if m.Dropout < 0 || m.Dropout >= 1 {
-		d.at("model.dropout", "is %v; want 0 or more and below 1", m.Dropout)
+		d.at("model.dropout", "is %v; it must be at least 0 and less than 1", m.Dropout)
 	}
 	m.kind().check(d, m)
 }

@@ -18,7 +18,7 @@ var _ = defineModel(modelKind{
 
 func checkReKT(d *decoder, m *ModelSpec) {
 	if m.Hidden < 32 || m.Hidden > 1024 || m.Hidden%32 != 0 {
-		d.at("model.hidden", "is %d; a model of kind rekt has 32 units, 64, or another multiple of 32 up to 1024", m.Hidden)
+		d.at("model.hidden", "is %d; for model kind rekt it must be a multiple of 32, from 32 to 1024", m.Hidden)
 	}
 	for _, f := range []struct {
 		path string
@@ -31,16 +31,16 @@ func checkReKT(d *decoder, m *ModelSpec) {
 		{"model.inputs", len(m.Inputs) > 0},
 	} {
 		if f.set {
-			d.at(f.path, "is for kind dkt; a model of kind rekt has hidden and dropout alone")
+			d.at(f.path, "applies only to model kind dkt; kind rekt accepts only hidden and dropout")
 		}
 	}
 }
 
 func checkReKTTraining(d *decoder, t *TrainSpec) {
 	if t.Precision == "bf16" {
-		d.at("train.precision", "bf16 is for kind dkt: a model of kind rekt trains in fp32")
+		d.at("train.precision", "bf16 applies only to model kind dkt; kind rekt trains in fp32")
 	}
 	if t.Lazy {
-		d.at("train.lazy", "is for kind dkt: a model of kind rekt leaves out items that do not occur in any case")
+		d.at("train.lazy", "applies only to model kind dkt; kind rekt always skips items that do not occur")
 	}
 }

@@ -23,7 +23,7 @@ func Overlay(m ModelSpec, t TrainSpec, chosen map[string]json.RawMessage) (Model
 	known := Tunable()
 	for _, path := range slices.Sorted(maps.Keys(chosen)) {
 		if !slices.Contains(known, path) {
-			return m, t, fmt.Errorf("%q is no setting that a study chooses", path)
+			return m, t, fmt.Errorf("%q is not a tunable hyperparameter", path)
 		}
 		section, key, _ := strings.Cut(path, ".")
 		into := any(&t)
@@ -35,7 +35,7 @@ func Overlay(m ModelSpec, t TrainSpec, chosen map[string]json.RawMessage) (Model
 			err = json.Unmarshal(text, into)
 		}
 		if err != nil || string(chosen[path]) == "null" {
-			return m, t, fmt.Errorf("%s can't be %s", path, chosen[path])
+			return m, t, fmt.Errorf("%s cannot be %s", path, chosen[path])
 		}
 	}
 	if t.Schedule != Falling {

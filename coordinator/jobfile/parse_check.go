@@ -28,7 +28,7 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.refusePipelineSections(s)
 	}
 	if s.Kind == "import" && d.has("schedule") {
-		d.at("schedule", "is for kinds pipeline, train and graph, this job is of kind import")
+		d.at("schedule", "applies only to kinds pipeline, train and graph, but this job is of kind import")
 	}
 	d.checkSchedule(s.Schedule)
 	switch s.Kind {
@@ -46,13 +46,13 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.checkMastered(s)
 		d.checkRules(s)
 		if len(s.Stages) > 0 {
-			d.at("stages", "are for kind graph, this job is of kind train")
+			d.at("stages", "apply only to kind graph, but this job is of kind train")
 		}
 	case "import":
 		d.checkData(&s.Data)
 		d.checkMask(s.Mask)
 		if strings.HasPrefix(s.Data.Events, "dataset:") {
-			d.at("data.events", "is imported already")
+			d.at("data.events", "is a dataset that is already imported")
 		}
 	case "graph":
 		d.checkGraph(s.Stages)
@@ -67,7 +67,7 @@ func (d *decoder) checkName(path, name string) {
 	case len(name) > 64:
 		d.at(path, "has %d bytes; at most 64 are allowed", len(name))
 	case !plainName.MatchString(name):
-		d.at(path, "%q: want letters, digits, dots, dashes and underscores, a letter or digit first", name)
+		d.at(path, "%q must start with a letter or digit and contain only letters, digits, dots, dashes and underscores", name)
 	}
 }
 
@@ -112,15 +112,16 @@ func (d *decoder) checkSource(path, value, prefix string) {
 	for _, p := range []string{"sha256:", prefix} {
 		hash, ok := strings.CutPrefix(value, p)
 		if ok && hash == Erased {
-			d.at(path, "was a file with a student who is forgotten, and is gone: submit this with a file without the student")
+			d.at(path, "referred to a file that was deleted because it contained an erased student: submit the job with a "+
+				"file that does not contain the student")
 			continue
 		}
 		if ok && p != "" && !contentHash.MatchString(hash) {
-			d.at(path, "is %s with %q; want 64 hex digits", p, hash)
+			d.at(path, "is %s with %q; the hash must have 64 hex digits", p, hash)
 		}
 	}
 	if m := scheme.FindStringSubmatch(value); m != nil {
-		d.at(path, "is a %s URL, which is not read yet: download the file and name its path", m[1])
+		d.at(path, "is a %s URL, which is not supported here: download the file and use its path", m[1])
 	}
 }
 
@@ -128,17 +129,17 @@ func (d *decoder) checkCorrect(c Correct) {
 	const path = "data.columns.correct"
 	switch {
 	case (c.Right == "") != (c.Wrong == ""):
-		d.at(path, "needs both right and wrong, or neither where the column holds 0 and 1")
+		d.at(path, "needs both right and wrong; omit both if the column contains 0 and 1")
 	case c.Right != "" && c.Equals != "":
-		d.at(path, "has both right and equals; one of them says which answers are correct")
+		d.at(path, "has both right and equals; set only one of them")
 	case c.Threshold < 0:
-		d.at(path, "has threshold %v; want the least credit that is right, above 0", c.Threshold)
+		d.at(path, "has threshold %v; it is the minimum credit for a correct answer and must be greater than 0", c.Threshold)
 	case c.Right != "" && c.Right == c.Wrong:
-		d.at(path, "has right and wrong both %q", c.Right)
+		d.at(path, "uses %q for both right and wrong", c.Right)
 	}
 	for _, v := range c.Drop {
 		if v != "" && (v == c.Right || v == c.Wrong) {
-			d.at(path, "drops %q, which is also right or wrong", v)
+			d.at(path, "drops %q, which is also the value of right or wrong", v)
 		}
 	}
 }
@@ -152,9 +153,9 @@ func (d *decoder) checkMask(m MaskSpec) {
 	kind, name, ok := strings.Cut(m.Key, ":")
 	switch {
 	case !ok || kind != "env" && kind != "file" && !secret.IsReference(m.Key):
-		d.at("mask.key", "must be "+secret.Forms+", never the key itself")
+		d.at("mask.key", "must be a reference ("+secret.Forms+"), not the key itself")
 	case name == "":
-		d.at("mask.key", "names nothing after %q", kind+":")
+		d.at("mask.key", "has no name or path after %q", kind+":")
 	}
 }
 
@@ -168,7 +169,7 @@ func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
 		d.at("split.file", "needs data.events to be a file: folds are masked when events are imported")
 	}
 	if s.Column == "" {
-		d.at("split.column", "is missing: name the column of the fold number")
+		d.at("split.column", "is missing: name the column that contains the fold number")
 	}
 	if s.Student == "" {
 		s.Student = data.Columns.Student
@@ -179,13 +180,13 @@ func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
 	}{{"split.test", s.Test}, {"split.valid", s.Valid}} {
 		switch {
 		case !d.has(f.path):
-			d.at(f.path, "is missing: which fold of split.file?")
+			d.at(f.path, "is missing: choose a fold of split.file")
 		case f.fold != math.Trunc(f.fold) || math.Abs(f.fold) > maxFold:
-			d.at(f.path, "is %v; with split.file it is the value of a fold", f.fold)
+			d.at(f.path, "is %v; with split.file it must be a fold number", f.fold)
 		}
 	}
 	if s.Test == s.Valid && d.has("split.test") {
-		d.at("split.valid", "is fold %v, as split.test; they must differ", s.Valid)
+		d.at("split.valid", "is fold %v, the same as split.test; they must differ", s.Valid)
 	}
 }
 
@@ -197,12 +198,12 @@ func (d *decoder) checkShares(s *SplitSpec) {
 		share float64
 	}{{"split.test", s.Test}, {"split.valid", s.Valid}} {
 		if f.share <= 0 || f.share >= 1 {
-			d.at(f.path, "is %v; a share of the students lies between 0 and 1 (folds need split.file)", f.share)
+			d.at(f.path, "is %v; it must be a fraction of the students between 0 and 1 (fold numbers need split.file)", f.share)
 			valid = false
 		}
 	}
 	if valid && s.Test+s.Valid >= 1 {
-		d.at("split", "leaves nobody to train on: test %v + valid %v is not below 1", s.Test, s.Valid)
+		d.at("split", "leaves no students for training: test %v + valid %v must be less than 1", s.Test, s.Valid)
 	}
 	if s.Column != "" {
 		d.at("split.column", "needs split.file")
@@ -240,11 +241,11 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 	d.oneOf("train.schedule", s.Schedule, "constant", "cosine", Falling)
 	d.oneOf("train.kernels", s.Kernels, "auto", "avx512", "avx2", "portable")
 	if _, _, ok := s.GPUShare(); !ok {
-		d.at("train.gpu", "is %q; it is auto, a share of a GPU's memory above 0 and up to 1, or none", s.GPU)
+		d.at("train.gpu", "is %q; it must be auto, none, or a fraction of GPU memory greater than 0 and at most 1", s.GPU)
 	}
 	d.oneOf("train.precision", s.Precision, "fp32", "bf16")
 	if s.LR < 0 || s.LR == 0 && s.Schedule != Falling {
-		d.at("train.lr", "is %v; a learning rate is above 0", s.LR)
+		d.at("train.lr", "is %v; the learning rate must be greater than 0", s.LR)
 	}
 	d.between("train.cycle", float64(s.Cycle), 0, 1<<20)
 	d.between("train.cycle_mult", float64(s.CycleMult), 1, 1<<10)
@@ -259,7 +260,7 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 		{"train.min_delta", s.MinDelta},
 	} {
 		if f.value < 0 {
-			d.at(f.path, "is %v; want 0 or more", f.value)
+			d.at(f.path, "is %v; it must be 0 or more", f.value)
 		}
 	}
 	d.checkRates(s)
@@ -275,7 +276,7 @@ func (d *decoder) checkWorkers(w Workers) {
 	d.between("train.workers.min", float64(w.Min), 1, mostWorkers)
 	d.between("train.workers.max", float64(w.Max), 1, mostWorkers)
 	if w.Min > w.Max {
-		d.at("train.workers", "has min %d above max %d", w.Min, w.Max)
+		d.at("train.workers", "has min %d, which is greater than max %d", w.Min, w.Max)
 	}
 }
 
@@ -285,7 +286,7 @@ func (d *decoder) checkRates(s *TrainSpec) {
 		d.at("train.weight_decay", "needs optimizer: adamw")
 	}
 	if s.Schedule == "cosine" && s.LR > 0 && s.MinLR > s.LR {
-		d.at("train.min_lr", "is %v, above lr %v", s.MinLR, s.LR)
+		d.at("train.min_lr", "is %v, which is greater than lr %v", s.MinLR, s.LR)
 	}
 	if s.Schedule == "constant" || s.Schedule == Falling {
 		for _, path := range []string{"train.min_lr", "train.cycle", "train.cycle_mult"} {
@@ -311,7 +312,7 @@ func (d *decoder) checkContributions(s *Spec) {
 	}
 	answers, most := float64(s.Train.Batch)*float64(s.Train.Accumulate)*float64(s.Data.Window-1), s.Model.MaxAnswers()
 	if answers > float64(most) {
-		d.at("train.batch", "%d × accumulate %d × (window − 1) %d is %.0f answers a step; exact sums allow %d",
+		d.at("train.batch", "%d × accumulate %d × (window − 1) %d is %.0f answers per step, but the maximum for exact gradient sums is %d: use a smaller batch",
 			s.Train.Batch, s.Train.Accumulate, s.Data.Window-1, answers, most)
 	}
 }
@@ -335,7 +336,7 @@ func hintFor(value string, known []string) string {
 // between checks that a number is from low to high.
 func (d *decoder) between(path string, value, low, high float64) {
 	if value < low || value > high {
-		d.at(path, "is %v; want %v to %v", value, low, int64(high))
+		d.at(path, "is %v; it must be from %v to %v", value, low, int64(high))
 	}
 }
 
@@ -344,8 +345,8 @@ func (d *decoder) between(path string, value, low, high float64) {
 func (d *decoder) checkReference(path, ref string) {
 	switch {
 	case ref == "":
-		d.at(path, "is missing: "+secret.Forms)
+		d.at(path, "is missing: use "+secret.Forms)
 	case !secret.IsReference(ref):
-		d.at(path, "must be "+secret.Forms+", never the secret itself")
+		d.at(path, "must be a reference ("+secret.Forms+"), not the secret itself")
 	}
 }

@@ -62,7 +62,7 @@ func (d *decoder) checkExecInputs(stages []GraphNode, names StageNames) {
 			}
 			path := fmt.Sprintf("stages[%d].exec.inputs[%d].from", k, j)
 			if outputs := stages[names[stage]].Exec.Outputs; len(outputs) == 0 {
-				d.at(path, "%q: stage %s has no outputs (a file would be ./%s)", in.From, stage, in.From)
+				d.at(path, "%q: stage %s has no outputs (for a local file, write ./%s)", in.From, stage, in.From)
 			} else if !slices.Contains(outputs, output) {
 				d.at(path, "%q: stage %s has no such output; it has %s", in.From, stage, strings.Join(outputs, ", "))
 			}
@@ -77,7 +77,7 @@ func (g *GraphNode) LimitMS() (int64, error) {
 	}
 	t, err := time.ParseDuration(g.Timeout)
 	if err != nil || t <= 0 {
-		return 0, fmt.Errorf("stage %s: timeout %q is no duration such as 10m", g.Name, g.Timeout)
+		return 0, fmt.Errorf("stage %s: timeout %q is not a duration such as 10m", g.Name, g.Timeout)
 	}
 	return max(1, t.Milliseconds()), nil
 }

@@ -11,7 +11,7 @@ import (
 // checkGraph checks the stages of a job of kind graph and fills in their defaults.
 func (d *decoder) checkGraph(stages []GraphNode) {
 	if len(stages) == 0 {
-		d.at("stages", "is missing: a job of kind graph lists its stages")
+		d.at("stages", "is missing: a job of kind graph must list its stages")
 	}
 	d.checkNodes("graph", stages, nil)
 }
@@ -33,7 +33,7 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 		g.fillDefaults(d.has(path + ".tasks"))
 		d.checkName(path+".name", g.Name)
 		if taken[g.Name] {
-			d.at(path+".name", "%q is taken by an earlier stage", g.Name)
+			d.at(path+".name", "%q is already the name of an earlier stage", g.Name)
 		}
 		taken[g.Name] = true
 		names = append(names, g.Name)
@@ -84,12 +84,12 @@ func (d *decoder) checkKind(path string, g *GraphNode) {
 	d.checkSettings(path+".settings", g.Kind)
 	if g.Kind != stagekind.Exec {
 		if d.has(path + ".exec") {
-			d.at(path+".exec", "is for kind exec, this stage is of kind %s", g.Kind)
+			d.at(path+".exec", "applies only to kind exec, but this stage is of kind %s", g.Kind)
 		}
 		return
 	}
 	if g.Run != Batch || g.Tasks != 1 {
-		d.at(path+".run", "of an exec stage is batch, with one task")
+		d.at(path+".run", "must be batch, with one task, for an exec stage")
 	}
 	d.checkExec(path+".exec", &g.Exec)
 }
@@ -99,7 +99,7 @@ func (d *decoder) checkSettings(path string, kind stagekind.Kind) {
 	written, settings := d.settings[path], stagekind.Of(kind).Settings
 	if settings == nil {
 		if written != nil {
-			d.at(path, "are not for kind %s", kind)
+			d.at(path, "do not apply to kind %s", kind)
 		}
 		return
 	}
@@ -121,6 +121,6 @@ func (d *decoder) checkCycle(stages []GraphNode, names StageNames) {
 		}
 	}
 	if _, k := Order(waits); k >= 0 {
-		d.at(fmt.Sprintf("stages[%d].after", k), "makes stage %q wait for itself", stages[k].Name)
+		d.at(fmt.Sprintf("stages[%d].after", k), "creates a cycle: stage %q would wait for itself", stages[k].Name)
 	}
 }

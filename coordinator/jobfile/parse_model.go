@@ -22,11 +22,11 @@ func (d *decoder) checkModelStages(s *Spec) {
 		d.checkName("register.model", s.Register.Model)
 	}
 	if d.has("register") && !registers {
-		d.at("register.model", "is missing: under which name is the model registered?")
+		d.at("register.model", "is missing: set the name to register the model under")
 	}
 	for _, section := range []string{"gates", "deploy"} {
 		if d.has(section) && !registers {
-			d.at(section, "needs register.model: a model that has no name is not promoted")
+			d.at(section, "needs register.model: only a registered model can be promoted")
 		}
 	}
 	if !registers {
@@ -55,13 +55,13 @@ func (d *decoder) checkServable(s *Spec) {
 		}
 	}
 	if why != "" {
-		d.at("deploy", "cannot be: %s; leave deploy out, and the model is registered", why)
+		d.at("deploy", "is not possible: %s; remove deploy to register the model without deploying it", why)
 	}
 }
 
 func (d *decoder) checkGates(g GatesSpec) {
 	if g == (GatesSpec{}) {
-		d.at("gates", "are all off, and any model would go into production: leave one on")
+		d.at("gates", "are all disabled, so any model would be promoted to production: enable at least one gate")
 	}
 	for _, f := range []struct {
 		path  string
@@ -73,7 +73,7 @@ func (d *decoder) checkGates(g GatesSpec) {
 		{"gates.fold_spread", g.FoldSpread},
 	} {
 		if !(f.value >= 0 && f.value < 1) { // and not NaN
-			d.at(f.path, "is %v; want 0 (off) or more and below 1", f.value)
+			d.at(f.path, "is %v; it must be at least 0 and less than 1 (0 disables the gate)", f.value)
 		}
 	}
 }

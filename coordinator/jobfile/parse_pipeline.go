@@ -32,7 +32,7 @@ func (d *decoder) checkPipeline(s *Spec) {
 func (d *decoder) refusePipelineSections(s *Spec) {
 	for _, path := range []string{"source", "tune", "cross_validate", "gates", "register", "deploy", "course", "keep_history"} {
 		if d.has(path) {
-			d.at(path, "is for kind pipeline, this job is of kind %s", s.Kind)
+			d.at(path, "applies only to kind pipeline, but this job is of kind %s", s.Kind)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func (d *decoder) checkValidate(v ValidateSpec) {
 		{"validate.min_class", v.MinClass},
 	} {
 		if f.value < 0 || f.value > 1 {
-			d.at(f.path, "is %v; a share lies between 0 and 1", f.value)
+			d.at(f.path, "is %v; it must be a fraction between 0 and 1", f.value)
 		}
 	}
 	d.checkDuration("validate.freshness", v.Freshness)
@@ -61,7 +61,7 @@ func (d *decoder) checkDuration(path, value string) {
 		return
 	}
 	if t, err := time.ParseDuration(value); err != nil || t <= 0 {
-		d.at(path, "%q is no duration such as 90m or 48h", value)
+		d.at(path, "%q is not a duration such as 90m or 48h", value)
 	}
 }
 
@@ -89,14 +89,14 @@ func (d *decoder) checkStages(s *Spec) {
 // checkExec checks the command of an exec stage.
 func (d *decoder) checkExec(path string, e *ExecSpec) {
 	if len(e.Command) == 0 || e.Command[0] == "" {
-		d.at(path+".command", "is missing: the program and its arguments, as a list")
+		d.at(path+".command", "is missing: list the program and its arguments")
 	}
 	var names []string
 	take := func(at, name string) {
 		if !LocalFile(name) {
-			d.at(at, "%q is no file name below the stage's folder", name)
+			d.at(at, "%q is not a relative path inside the stage's directory", name)
 		} else if slices.Contains(names, name) {
-			d.at(at, "%q is taken by another input or output", name)
+			d.at(at, "%q is already the name of another input or output", name)
 		}
 		names = append(names, name)
 	}
@@ -104,7 +104,7 @@ func (d *decoder) checkExec(path string, e *ExecSpec) {
 		at := fmt.Sprintf("%s.inputs[%d]", path, k)
 		take(at+".name", in.Name)
 		if in.From == "" {
-			d.at(at+".from", "is missing: STAGE/OUTPUT, or a file")
+			d.at(at+".from", "is missing: name STAGE/OUTPUT or a file")
 		}
 	}
 	for k, out := range e.Outputs {
@@ -112,7 +112,7 @@ func (d *decoder) checkExec(path string, e *ExecSpec) {
 	}
 	for k, v := range e.Env {
 		if name, _, ok := strings.Cut(v, "="); !ok || name == "" {
-			d.at(fmt.Sprintf("%s.env[%d]", path, k), "want NAME=VALUE, or NAME=env:NAME for a secret")
+			d.at(fmt.Sprintf("%s.env[%d]", path, k), "must be NAME=VALUE, or NAME=env:NAME for a secret")
 		}
 	}
 	d.between(path+".memory_mb", float64(e.MemoryMB), 0, 1<<24)

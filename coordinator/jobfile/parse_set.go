@@ -13,7 +13,7 @@ func (d *decoder) applyOverrides(root *yaml.Node) {
 		line := -k - 1
 		path, value, ok := strings.Cut(s, "=")
 		if !ok || path == "" {
-			d.addFault(line, "want key=value, such as train.epochs=2")
+			d.addFault(line, "expected key=value, such as train.epochs=2")
 			continue
 		}
 		var doc yaml.Node

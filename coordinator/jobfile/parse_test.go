@@ -106,7 +106,7 @@ func TestEmbedMayBeDirect(t *testing.T) {
 		}
 	}
 	_, err = jobfile.ParseSpec("job.yaml", []byte(small+"model: {embed: folded}\n"))
-	if want := "model.embed: want a whole number or direct"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "model.embed: expected a whole number or direct"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 	var e jobfile.Embed
@@ -167,13 +167,13 @@ func TestSetLaysValuesOverTheFile(t *testing.T) {
 func TestAWrongSetNamesItself(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, set, want string }{
-		{"no-value", "train.epochs", "--set train.epochs: want key=value, such as train.epochs=2"},
-		{"bad-value", "train.epochs=many", `--set train.epochs=many: train.epochs: want a whole number, got "many"`},
-		{"out-of-range", "train.workers=0", "--set train.workers=0: train.workers is 0; want 1 to 1024"},
+		{"no-value", "train.epochs", "--set train.epochs: expected key=value, such as train.epochs=2"},
+		{"bad-value", "train.epochs=many", `--set train.epochs=many: train.epochs: expected a whole number, got "many"`},
+		{"out-of-range", "train.workers=0", "--set train.workers=0: train.workers is 0; it must be from 1 to 1024"},
 		{"unknown-key", "train.epoch=1", `--set train.epoch=1: unknown key "epoch" in train; did you mean "epochs"?`},
 		{"unknown-section", "trian.epochs=1", `--set trian.epochs=1: unknown key "trian" at the top level; did you mean "train"?`},
 		{"not-yaml", "train.epochs=[", "--set train.epochs=[: value is not YAML: yaml: line 1: did not find expected node content"},
-		{"below-a-value", "name.x=1", "--set name.x=1: name: want text, got keys and values"},
+		{"below-a-value", "name.x=1", "--set name.x=1: name: expected text, got keys and values"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -215,7 +215,7 @@ func TestParseStrictKeepsWhatIsAbsent(t *testing.T) {
 		t.Errorf("got %+v", v)
 	}
 	err := jobfile.ParseStrict("f.yaml", []byte("\nb: 3\nd: 1\n"), &v)
-	want := "f.yaml:2: b: want true or false, got \"3\"\nf.yaml:3: unknown key \"d\" at the top level; known: a, b, c"
+	want := "f.yaml:2: b: expected true or false, got \"3\"\nf.yaml:3: unknown key \"d\" at the top level; known: a, b, c"
 	if err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}

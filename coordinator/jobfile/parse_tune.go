@@ -26,7 +26,7 @@ const (
 // decodeMap decodes a mapping with free keys into a map.
 func (d *decoder) decodeMap(n *yaml.Node, v reflect.Value, path string) {
 	if n.Kind != yaml.MappingNode {
-		d.addFault(n.Line, "%s: want keys and values, got %s", path, describeNode(n))
+		d.addFault(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
@@ -49,14 +49,14 @@ func (d *decoder) decodeMap(n *yaml.Node, v reflect.Value, path string) {
 func (d *decoder) decodeAny(n *yaml.Node, v reflect.Value, path string) {
 	var x any
 	if n.Kind != yaml.ScalarNode || n.Decode(&x) != nil {
-		d.addFault(n.Line, "%s: want a number, true, false or text, got %s", path, describeNode(n))
+		d.addFault(n.Line, "%s: expected a number, true, false or text, got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
 	switch f := x.(type) {
 	case float64:
 		if math.IsNaN(f) || math.IsInf(f, 0) {
-			d.addFault(n.Line, "%s: want a number, got %s", path, describeNode(n))
+			d.addFault(n.Line, "%s: expected a number, got %s", path, describeNode(n))
 			d.bad[path] = true
 			return
 		}
@@ -83,7 +83,7 @@ func (d *decoder) checkTune(s *Spec) {
 	d.between("tune.epochs", float64(t.Epochs), 0, 1<<20)
 	d.checkRungs(t, cmp.Or(t.Epochs, s.Train.Epochs))
 	if len(t.Space) == 0 {
-		d.at("tune.space", "is missing: name settings and what each may be, such as train.lr: {low: 0.0001, high: 0.01, log: true}")
+		d.at("tune.space", "is missing: list the hyperparameters and their ranges, such as train.lr: {low: 0.0001, high: 0.01, log: true}")
 		return
 	}
 	before := len(d.faults)
@@ -109,9 +109,9 @@ func (d *decoder) checkRungs(t *TuneSpec, epochs int) {
 		path := fmt.Sprintf("tune.rungs[%d]", k)
 		switch {
 		case r < 1 || r >= epochs:
-			d.at(path, "is %d; a rung lies from 1 to below the %d epochs of a trial", r, epochs)
+			d.at(path, "is %d; a rung must be at least 1 and less than the %d epochs of a trial", r, epochs)
 		case k > 0 && r <= t.Rungs[k-1]:
-			d.at(path, "is %d, not above the rung before it, %d", r, t.Rungs[k-1])
+			d.at(path, "is %d; it must be greater than the previous rung, %d", r, t.Rungs[k-1])
 		}
 	}
 }
@@ -121,7 +121,7 @@ func (d *decoder) checkRungs(t *TuneSpec, epochs int) {
 func (d *decoder) checkDomain(name string, t *TuneDomain, sampler string) {
 	path := "tune.space." + name
 	if !slices.Contains(Tunable(), name) {
-		d.at(path, "is no setting that a study chooses; %s", hintFor(name, Tunable()))
+		d.at(path, "is not a tunable hyperparameter; %s", hintFor(name, Tunable()))
 		return
 	}
 	if len(t.Values) > 0 {
@@ -163,23 +163,23 @@ func (d *decoder) checkRange(path string, t *TuneDomain, sampler string) {
 	low, high := *t.Low, *t.High
 	switch {
 	case low >= high:
-		d.at(path, "has low %v, not below high %v", low, high)
+		d.at(path, "has low %v, which must be less than high %v", low, high)
 	case t.Log && low <= 0:
-		d.at(path, "has low %v; with log it is above 0", low)
+		d.at(path, "has low %v, which must be greater than 0 with log", low)
 	case t.Log && t.Step != 0:
 		d.at(path, "has both log and step: choose one")
 	case t.Step < 0 || t.Step > high-low:
-		d.at(path, "has step %v, which is not within %v to %v", t.Step, low, high)
+		d.at(path, "has step %v, which does not fit in the range %v to %v", t.Step, low, high)
 	case t.Step > 0 && (high-low)/t.Step > 1<<31:
-		d.at(path, "has step %v, of which too many lie from %v to %v: make it longer, or leave it out", t.Step, low, high)
+		d.at(path, "has step %v, which gives too many values from %v to %v: increase the step or remove it", t.Step, low, high)
 	case t.Int && (low != math.Trunc(low) || high != math.Trunc(high) || t.Step != math.Trunc(t.Step)):
-		d.at(path, "is of whole numbers; low %v, high %v or step %v is none", low, high, t.Step)
+		d.at(path, "is an integer range, so low %v, high %v and step %v must all be whole numbers", low, high, t.Step)
 	case t.Int && math.Max(math.Abs(low), math.Abs(high)) > 1<<31:
-		d.at(path, "goes from %v to %v, which is too far", low, high)
+		d.at(path, "has the range %v to %v, which is too wide", low, high)
 	case sampler == "grid" && t.Step == 0 && !t.Int:
-		d.at(path, "has no end of values: with sampler grid give values or a step")
+		d.at(path, "is a continuous range, but the grid sampler needs values or a step")
 	case sampler == "grid" && (high-low)/max(t.Step, minStep(t)) > mostValues:
-		d.at(path, "has more than %d values from %v to %v: make the step longer", mostValues, low, high)
+		d.at(path, "has more than %d values from %v to %v: increase the step", mostValues, low, high)
 	}
 }
 
@@ -238,7 +238,7 @@ func (d *decoder) checkCombinations(s *Spec) {
 	case total <= mostCombinations:
 		tryCombinations(ends, at, try)
 	case countPairs(ends) > mostPairs:
-		d.at("tune.space", "lists too many values to hold each to the others: give ranges (low, high) instead")
+		d.at("tune.space", "lists too many values to validate their combinations: use ranges (low, high) instead")
 	default:
 		tryPairs(ends, at, try)
 	}
@@ -316,7 +316,7 @@ func (d *decoder) tryCombination(s *Spec, names []string, ends [][]json.RawMessa
 		if _, ok := s.Tune.Space[path]; ok {
 			noteFault(found, "tune.space."+path, text)
 		} else if !slices.ContainsFunc(d.faults, func(g Fault) bool { return g.Text == f.Text }) {
-			noteFault(found, "tune.space", fmt.Sprintf("comes to a fault with %s: %s", strings.Join(words, ", "), f.Text))
+			noteFault(found, "tune.space", fmt.Sprintf("allows the invalid combination %s: %s", strings.Join(words, ", "), f.Text))
 		}
 	}
 }
@@ -330,7 +330,7 @@ func noteFault(found map[string]string, path, text string) {
 
 func (d *decoder) checkCrossValidate(s *Spec) {
 	if k := s.CrossValidate.Folds; k != 0 && (k < 2 || k > mostFolds) {
-		d.at("cross_validate.folds", "is %d; want 2 to %d, or 0 for none", k, mostFolds)
+		d.at("cross_validate.folds", "is %d; it must be from 2 to %d, or 0 to disable cross-validation", k, mostFolds)
 	}
 }
 
@@ -368,7 +368,7 @@ func (d *decoder) checkReserved(s *Spec) {
 	for k, g := range s.Stages {
 		for prefix, on := range map[string]bool{StudyStage + ".": s.Tune.Trials > 0, "fold-": s.CrossValidate.Folds > 0} {
 			if on && strings.HasPrefix(g.Name, prefix) {
-				d.at(fmt.Sprintf("stages[%d].name", k), "%q: names that begin with %q are taken by this job's own stages", g.Name, prefix)
+				d.at(fmt.Sprintf("stages[%d].name", k), "%q: names that begin with %q are reserved for this job's built-in stages", g.Name, prefix)
 			}
 		}
 	}

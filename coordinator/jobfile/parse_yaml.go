@@ -72,7 +72,7 @@ func (d *decoder) has(path string) bool { _, ok := d.lines[path]; return ok }
 // parseDocument returns the top-level mapping of a YAML text, or nil after a fault.
 func (d *decoder) parseDocument(text []byte) *yaml.Node {
 	if len(text) > MaxSpecBytes {
-		d.addFault(0, "is %d bytes; at most %d are read", len(text), MaxSpecBytes)
+		d.addFault(0, "is %d bytes; the maximum is %d", len(text), MaxSpecBytes)
 		return nil
 	}
 	var doc yaml.Node
@@ -87,14 +87,14 @@ func (d *decoder) parseDocument(text []byte) *yaml.Node {
 	}
 	var more yaml.Node
 	if err := r.Decode(&more); err == nil {
-		d.addFault(more.Line, "a second document begins here; a file holds one")
+		d.addFault(more.Line, "a second YAML document begins here; the file must contain only one")
 		return nil
 	} else if !errors.Is(err, io.EOF) {
 		d.addSyntaxError(err)
 		return nil
 	}
 	if len(doc.Content) != 1 || doc.Content[0].Kind != yaml.MappingNode {
-		d.addFault(doc.Line, "want keys and values, such as \"name: my-job\"")
+		d.addFault(doc.Line, `expected keys and values, such as "name: my-job"`)
 		return nil
 	}
 	if isTooLarge(doc.Content[0]) {
@@ -179,7 +179,7 @@ func (d *decoder) decodeValue(n *yaml.Node, v reflect.Value, path string) {
 // keepSettings keeps the settings of a stage as YAML for checkSettings.
 func (d *decoder) keepSettings(n *yaml.Node, v reflect.Value, path string) {
 	if n.Kind != yaml.MappingNode {
-		d.addFault(n.Line, "%s: want keys and values, got %s", path, describeNode(n))
+		d.addFault(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
@@ -194,7 +194,7 @@ func (d *decoder) keepSettings(n *yaml.Node, v reflect.Value, path string) {
 // decodeStruct decodes a mapping into a struct.
 func (d *decoder) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
 	if n.Kind != yaml.MappingNode {
-		d.addFault(n.Line, "%s: want keys and values, got %s", path, describeNode(n))
+		d.addFault(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
@@ -236,7 +236,7 @@ func (d *decoder) addUnknownKey(key *yaml.Node, t reflect.Type, path string) {
 // decodeList decodes a list into a slice.
 func (d *decoder) decodeList(n *yaml.Node, v reflect.Value, path string) {
 	if n.Kind != yaml.SequenceNode {
-		d.addFault(n.Line, "%s: want a list such as [a, b], got %s", path, describeNode(n))
+		d.addFault(n.Line, "%s: expected a list such as [a, b], got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
@@ -282,7 +282,7 @@ func (d *decoder) decodeScalar(n *yaml.Node, v reflect.Value, path string) {
 			return
 		}
 	}
-	d.addFault(n.Line, "%s: want %s, got %s", path, want, describeNode(n))
+	d.addFault(n.Line, "%s: expected %s, got %s", path, want, describeNode(n))
 	d.bad[path] = true
 }
 

@@ -43,15 +43,15 @@ func TestAScheduleIsALineOrASection(t *testing.T) {
 func TestAWrongScheduleNamesItsFieldAndLine(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"schedule: '0 25 * * 1'":                           `job.yaml:4: schedule.cron hour "25" is not understood; want 0-23, lists, ranges, steps or *`,
+		"schedule: '0 25 * * 1'":                           `job.yaml:4: schedule.cron hour "25" is not valid; use 0-23, lists, ranges, steps or *`,
 		"schedule: 'every monday'":                         `job.yaml:4: schedule.cron "every monday" has 2 fields`,
-		"schedule: '@every 5m'":                            `job.yaml:4: schedule.cron "@every 5m" is unknown`,
-		"schedule: '0 0 30 2 *'":                           "names a day that no year has",
+		"schedule: '@every 5m'":                            `job.yaml:4: schedule.cron "@every 5m" is not a known schedule`,
+		"schedule: '0 0 30 2 *'":                           "specifies a date that never occurs",
 		"schedule: {zone: UTC}":                            "schedule.cron is missing",
-		"schedule:\n  cron: '@daily'\n  zone: Europe/Bonn": `job.yaml:6: schedule.zone "Europe/Bonn" is no IANA time zone`,
+		"schedule:\n  cron: '@daily'\n  zone: Europe/Bonn": `job.yaml:6: schedule.zone "Europe/Bonn" is not an IANA time zone`,
 		"schedule: {cron: '@daily', overlap: skp}":         `schedule.overlap "skp" is unknown; did you mean skip?`,
 		"schedule: {cron: '@daily', catchup: first}":       `schedule.catchup "first" is unknown`,
-		"schedule: {cron: '@daily', finish_by: soon}":      `schedule.finish_by "soon" is no duration`,
+		"schedule: {cron: '@daily', finish_by: soon}":      `schedule.finish_by "soon" is not a duration`,
 	} {
 		_, err := jobfile.ParseSpec("job.yaml", []byte(graphFile+text+"\n"))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
@@ -59,7 +59,7 @@ func TestAWrongScheduleNamesItsFieldAndLine(t *testing.T) {
 		}
 	}
 	_, err := jobfile.ParseSpec("job.yaml", []byte("name: i\nkind: import\ndata: {events: e.csv}\nschedule: '@daily'\n"))
-	if err == nil || !strings.Contains(err.Error(), "schedule is for kinds pipeline, train and graph") {
+	if err == nil || !strings.Contains(err.Error(), "schedule applies only to kinds pipeline, train and graph") {
 		t.Error(err)
 	}
 }

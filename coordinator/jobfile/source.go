@@ -44,18 +44,18 @@ func (d *decoder) checkEvents(s *Spec) {
 	if src.Kind == "" && s.Data.Events == "" {
 		kinds := sourceNames()
 		last := len(kinds) - 1
-		d.at("data.events", "is missing: name a CSV file, or write a source: %s or %s", strings.Join(kinds[:last], ", "), kinds[last])
+		d.at("data.events", "is missing: name a CSV file, or configure a source: %s or %s", strings.Join(kinds[:last], ", "), kinds[last])
 		return
 	}
 	if src.Kind == "" {
 		d.checkData(&s.Data)
 		if strings.HasPrefix(s.Data.Events, "dataset:") {
-			d.at("data.events", "is a dataset already; a pipeline extracts one")
+			d.at("data.events", "is already a dataset, but a pipeline extracts its own: name a file or configure a source")
 		}
 		return
 	}
 	if s.Data.Events != "" {
-		d.at("data.events", "and source are both given; events come from one of them")
+		d.at("data.events", "and source are both set; remove one of them")
 	}
 	d.setAttemptColumns(s)
 	d.checkColumns(&s.Data)
@@ -77,7 +77,7 @@ func ParseBound(s string) (time.Time, error) {
 	}
 	t, err := time.Parse(time.RFC3339, s)
 	if err != nil {
-		return t, fmt.Errorf("%q is no time such as 2006-01-02 or 2006-01-02T15:04:05Z", s)
+		return t, fmt.Errorf("%q is not a time such as 2006-01-02 or 2006-01-02T15:04:05Z", s)
 	}
 	return t.UTC(), nil
 }
@@ -93,7 +93,7 @@ func (d *decoder) checkBounds(s *SourceSpec) {
 		}
 		if w, ok := ParseWindow(b.value); ok && k == 0 {
 			if w == (Window{}) {
-				d.at(b.path, "%q is no time before the run such as run-672h, or run-28d by the calendar", b.value)
+				d.at(b.path, "%q is not a time relative to the run, such as run-672h or run-28d (calendar days)", b.value)
 			}
 			continue
 		}
@@ -103,6 +103,6 @@ func (d *decoder) checkBounds(s *SourceSpec) {
 		}
 	}
 	if !bounds[0].IsZero() && !bounds[1].IsZero() && !bounds[0].Before(bounds[1]) {
-		d.at("source.to", "is %s, not after from %s", s.To, s.From)
+		d.at("source.to", "is %s; it must be later than source.from, %s", s.To, s.From)
 	}
 }

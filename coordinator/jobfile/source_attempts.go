@@ -21,7 +21,7 @@ func (d *decoder) setAttemptColumns(s *Spec) {
 		{"data.columns.elapsed_unit", s.Data.Columns.ElapsedUnit, fixed.ElapsedUnit},
 	} {
 		if d.has(c.path) && c.value != c.want {
-			d.at(c.path, "is %q; the attempt log's is %s: leave data.columns out", c.value, c.want)
+			d.at(c.path, "is %q, but the attempt log always uses %s: remove data.columns", c.value, c.want)
 		}
 	}
 	s.Data.Columns = fixed

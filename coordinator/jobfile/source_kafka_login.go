@@ -31,7 +31,7 @@ func checkSASL(d *decoder, s *settings.SASL) {
 		if full := path + "." + key.name; needs[key.name] {
 			d.checkReference(full, key.value)
 		} else if key.value != "" {
-			d.at(full, "has no meaning for the mechanism %s: leave it out", s.Mechanism)
+			d.at(full, "does not apply to the mechanism %s: remove it", s.Mechanism)
 		}
 	}
 }

@@ -15,13 +15,13 @@ func checkRegistry(d *decoder, r *RegistrySpec) {
 	u, err := url.Parse(r.URL)
 	switch {
 	case r.URL == "":
-		d.at(path+".url", "is missing: http://HOST:PORT or https://HOST:PORT")
+		d.at(path+".url", "is missing: use http://HOST:PORT or https://HOST:PORT")
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "":
-		d.at(path+".url", "is no URL such as https://registry.example.org:8081")
+		d.at(path+".url", "is not a URL such as https://registry.example.org:8081")
 	case u.User != nil:
-		d.at(path+".url", "holds a login: name it in source.kafka.registry.user and password")
+		d.at(path+".url", "contains credentials: move them to source.kafka.registry.user and password")
 	case u.RawQuery != "" || u.Fragment != "":
-		d.at(path+".url", "has parameters; a registry's URL has none")
+		d.at(path+".url", "must not have query parameters")
 	}
 	if r.User != "" || r.Password != "" {
 		d.checkReference(path+".user", r.User)
@@ -34,13 +34,13 @@ func checkTopicColumns(d *decoder, k *KafkaSpec, all Columns) {
 	for _, topic := range slices.Sorted(maps.Keys(k.Columns)) {
 		c, path := k.Columns[topic], "source.kafka.columns."+topic
 		if !slices.Contains(k.Topics, topic) {
-			d.at(path, "is no topic of source.kafka.topics")
+			d.at(path, "is not listed in source.kafka.topics")
 		}
 		for _, f := range []struct{ name, here, all string }{
 			{"item", c.Item, all.Item}, {"id", c.ID, all.ID}, {"elapsed", c.Elapsed, all.Elapsed}, {"order", c.Order, all.Order},
 		} {
 			if f.here != "" && f.all == "" {
-				d.at(path+"."+f.name, "replaces data.columns.%s, which is missing: name the column of the other topics there", f.name)
+				d.at(path+"."+f.name, "overrides data.columns.%s, which is not set: set it to the column that the other topics use", f.name)
 			}
 		}
 	}

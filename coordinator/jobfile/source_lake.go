@@ -35,10 +35,10 @@ func checkLake(d *decoder, s *Spec) {
 	m := scheme.FindStringSubmatch(l.URL)
 	switch {
 	case l.URL == "":
-		d.at(path, "is missing: a folder, s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or azblob://CONTAINER/PREFIX")
+		d.at(path, "is missing: name a directory, s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or azblob://CONTAINER/PREFIX")
 		return
 	case strings.Contains(l.URL, "@"):
-		d.at(path, "holds an @: a URL names no login; the worker's environment does")
+		d.at(path, "contains an @: put credentials in the worker's environment, not in the URL")
 	}
 	if m == nil {
 		return
@@ -47,13 +47,13 @@ func checkLake(d *decoder, s *Spec) {
 	_, query, _ := strings.Cut(l.URL, "?")
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		d.at(path, "is no URL: its parameters are not well formed")
+		d.at(path, "is not a valid URL: its query parameters are malformed")
 		return
 	}
 	known := lakeParameters(m[1])
 	for name := range values {
 		if !slices.Contains(known, name) {
-			d.at(path, "has a parameter that is unknown; known: %s (a login is the worker's environment's)", cmp.Or(strings.Join(known, ", "), "none"))
+			d.at(path, "has an unknown parameter; known: %s (credentials come from the worker's environment)", cmp.Or(strings.Join(known, ", "), "none"))
 			return
 		}
 	}

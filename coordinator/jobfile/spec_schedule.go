@@ -53,7 +53,7 @@ func (d *decoder) checkSchedule(s ScheduleSpec) {
 		s.Zone = ""
 	}
 	if s.Cron == "" {
-		d.at("schedule.cron", "is missing: five fields such as \"0 3 * * 1\"")
+		d.at("schedule.cron", `is missing: set five fields such as "0 3 * * 1"`)
 	} else if _, err := s.Line(); err != nil {
 		d.at("schedule.cron", "%v", err)
 	}

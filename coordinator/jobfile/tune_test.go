@@ -71,7 +71,7 @@ func TestAListOfTooManyPairsIsRefusedAtOnce(t *testing.T) {
 		text += "    " + name + ": [" + list.String() + "]\n"
 	}
 	_, err := jobfile.ParseSpec("job.yaml", []byte(text))
-	if err == nil || err.Error() != "job.yaml:6: tune.space lists too many values to hold each to the others: give ranges (low, high) instead" {
+	if err == nil || err.Error() != "job.yaml:6: tune.space lists too many values to validate their combinations: use ranges (low, high) instead" {
 		t.Errorf("got %v", err)
 	}
 }

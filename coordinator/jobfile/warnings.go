@@ -49,11 +49,12 @@ func (s Spec) scheduleWarnings(now time.Time) []string {
 	}
 	var all []string
 	if s.Data.Events != "" && !Stored(s.Data.Events) {
-		all = append(all, fmt.Sprintf("data.events: %s is uploaded once, so all runs of the schedule read what is in it now; a source reads what is new (cohort docs data)", s.Data.Events))
+		all = append(all, fmt.Sprintf("data.events: %s is uploaded only once, so every scheduled run reads its current content; to read "+
+			"new data, configure a source (cohort docs data)", s.Data.Events))
 	}
 	w, _ := ParseWindow(s.Source.From)
 	if w.Span > 0 && line.LosesTime(now.UnixMilli(), w.Span) {
-		all = append(all, fmt.Sprintf("source.from: %s is too short where the clock of %s is set back, and those answers are in no run: write run-%dd, by the calendar",
+		all = append(all, fmt.Sprintf("source.from: %s misses answers when the clock in %s is set back; use run-%dd, which counts calendar days",
 			s.Source.From, s.Schedule.Zone, (w.Span+day-1)/day))
 	}
 	return all

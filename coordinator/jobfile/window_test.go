@@ -19,7 +19,7 @@ func TestAWindowIsHoursOrCalendarDays(t *testing.T) {
 		}
 		file := "name: a\nkind: pipeline\nsource: {kind: lake, from: '" + text + "', lake: {url: /x}}\n"
 		_, err := jobfile.ParseSpec("a.yaml", []byte(file))
-		if valid := want != (jobfile.Window{}); (err == nil) != valid || !valid && !strings.Contains(err.Error(), `source.from "`+text+`" is no time before the run`) {
+		if valid := want != (jobfile.Window{}); (err == nil) != valid || !valid && !strings.Contains(err.Error(), `source.from "`+text+`" is not a time relative to the run`) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
@@ -40,12 +40,12 @@ func TestWarningsOfASchedule(t *testing.T) {
 		schedule, events string
 		want             string // a part of the only warning; empty: there is none
 	}{
-		"a week of hours":      {"{cron: '0 3 * * 1', zone: Europe/Berlin}", strings.Replace(lake, "%", "run-168h", 1), "source.from: run-168h is too short where the clock of Europe/Berlin is set back, and those answers are in no run: write run-7d"},
-		"half a day":           {"{cron: '0 0,12 * * *', zone: Europe/Berlin}", strings.Replace(lake, "%", "run-12h", 1), "write run-1d"},
+		"a week of hours":      {"{cron: '0 3 * * 1', zone: Europe/Berlin}", strings.Replace(lake, "%", "run-168h", 1), "source.from: run-168h misses answers when the clock in Europe/Berlin is set back; use run-7d"},
+		"half a day":           {"{cron: '0 0,12 * * *', zone: Europe/Berlin}", strings.Replace(lake, "%", "run-12h", 1), "use run-1d"},
 		"a week by the clock":  {"{cron: '0 3 * * 1', zone: Europe/Berlin}", strings.Replace(lake, "%", "run-7d", 1), ""},
 		"an even clock":        {"{cron: '0 3 * * 1'}", strings.Replace(lake, "%", "run-168h", 1), ""},
 		"weeks that overlap":   {"{cron: '0 3 * * 1', zone: Europe/Berlin}", strings.Replace(lake, "%", "run-672h", 1), ""},
-		"a folder":             {"{cron: '0 3 * * 1'}", "data: {events: answers/}\n", "data.events: answers/ is uploaded once"},
+		"a folder":             {"{cron: '0 3 * * 1'}", "data: {events: answers/}\n", "data.events: answers/ is uploaded only once"},
 		"a file that is there": {"{cron: '0 3 * * 1'}", "data: {events: 'sha256:" + strings.Repeat("ab", 32) + "'}\n", ""},
 		"no schedule":          {"", "data: {events: answers/}\n", ""},
 	} {

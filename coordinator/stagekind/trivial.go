@@ -19,6 +19,6 @@ type NoopSettings struct {
 // Check implements Settings.
 func (s *NoopSettings) Check(report func(key, format string, args ...any)) {
 	if s.FailAttempts < 0 {
-		report("fail_attempts", "is %d; want 0 or more", s.FailAttempts)
+		report("fail_attempts", "is %d; it must be 0 or more", s.FailAttempts)
 	}
 }

@@ -55,7 +55,7 @@ func (s Setting) Open(dir, process string, log *slog.Logger) (*Keyring, error) {
 	r := &Keyring{path: filepath.Join(dir, keysFile), ref: s.Key, process: process, log: log}
 	if s.Key == "" {
 		if _, err := os.Stat(r.path); err == nil {
-			return nil, fmt.Errorf("%s is encrypted, and no secret is named for the keys in %s", dir, r.path)
+			return nil, fmt.Errorf("%s is encrypted, but no secret is configured to unlock the keys in %s", dir, r.path)
 		}
 		return nil, nil //nolint:nilnil // no keyring is one that encrypts nothing
 	}
@@ -70,7 +70,7 @@ func (s Setting) Open(dir, process string, log *slog.Logger) (*Keyring, error) {
 			return nil, err
 		}
 	case errors.Is(err, ErrUnknownKey):
-		return nil, fmt.Errorf("%s lacks the key %s, which wraps those in %s: add its line again", s.Key, wrapID, r.path)
+		return nil, fmt.Errorf("%s does not contain the key %s, which wraps the keys in %s: add that key's line again", s.Key, wrapID, r.path)
 	case err != nil:
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func (r *Keyring) Run(ctx context.Context) {
 		}
 		err := r.Refresh()
 		if err != nil && err.Error() != lastError {
-			r.log.Warn("the keys of the data folder stay wrapped as they are", "error", err)
+			r.log.Warn("cannot rewrap the keys of the data directory", "error", err)
 		}
 		if lastError = ""; err != nil {
 			lastError = err.Error()
@@ -141,7 +141,7 @@ func (r *Keyring) Refresh() error {
 		return err
 	}
 	if _, err := secrets.find(r.wrapID); err != nil {
-		return fmt.Errorf("%s lacks the key %s, which wraps those in %s: add its line again", r.ref, r.wrapID, r.path)
+		return fmt.Errorf("%s does not contain the key %s, which wraps the keys in %s: add that key's line again", r.ref, r.wrapID, r.path)
 	}
 	return r.wrap(secrets)
 }
@@ -161,6 +161,6 @@ func (r *Keyring) wrap(secrets Keys) error {
 	}
 	r.data.Store(&data)
 	r.wrapID = secrets[0].id
-	r.log.Info("the keys of the data folder are wrapped", "key", r.wrapID, "file", r.path)
+	r.log.Info("the keys of the data directory are wrapped", "key", r.wrapID, "file", r.path)
 	return nil
 }

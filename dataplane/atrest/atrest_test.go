@@ -259,7 +259,7 @@ func TestLostKeysAreNotReplaced(t *testing.T) {
 	if err := os.Remove(keys); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.open(); err == nil || !strings.Contains(err.Error(), "bring "+keys+" back") {
+	if _, err := f.open(); err == nil || !strings.Contains(err.Error(), "restore "+keys) {
 		t.Errorf("%v", err)
 	}
 	if _, err := os.Stat(keys); !errors.Is(err, os.ErrNotExist) {

@@ -20,9 +20,9 @@ import (
 // Errors of what was encrypted.
 var (
 	// ErrUnknownKey means that the key is not there with which something was encrypted.
-	ErrUnknownKey = errors.New("encrypted with a key that is not there")
+	ErrUnknownKey = errors.New("encrypted with a key that is not available")
 	// ErrDamaged means that encrypted bytes were altered or cut off.
-	ErrDamaged = errors.New("encrypted data are damaged")
+	ErrDamaged = errors.New("encrypted data is corrupt")
 )
 
 // Keys are keys of 32 bytes: the first one encrypts, all of them decrypt. Without a key everything
@@ -61,7 +61,7 @@ func ParseKeys(text string) (keys Keys, err error) {
 	for k, word := range strings.Fields(text) {
 		raw, err := base64.StdEncoding.DecodeString(word)
 		if err != nil || len(raw) != keyBytes {
-			return nil, fmt.Errorf("line %d is no key of %d bytes in base64; \"openssl rand -base64 %d\" makes one", k+1, keyBytes, keyBytes)
+			return nil, fmt.Errorf(`line %d is not a base64 key of %d bytes; create a key with "openssl rand -base64 %d"`, k+1, keyBytes, keyBytes)
 		}
 		id, err := hkdf.Key(sha256.New, raw, nil, "cohort id of a key", len(keyID{}))
 		if err != nil {

@@ -31,7 +31,7 @@ type wrappedKey struct {
 func parseID(text string) (id keyID, err error) {
 	raw, err := hex.DecodeString(text)
 	if err != nil || len(raw) != len(id) {
-		return id, fmt.Errorf("%q is no id of a key", text)
+		return id, fmt.Errorf("%q is not a key ID", text)
 	}
 	return keyID(raw), nil
 }
@@ -56,7 +56,7 @@ func unwrapKeys(text []byte, secrets Keys) (data Keys, wrapID keyID, err error) 
 		return nil, wrapID, err
 	}
 	if file.Format != keysFormat {
-		return nil, wrapID, fmt.Errorf("format %d, this binary reads %d: use a newer one", file.Format, keysFormat)
+		return nil, wrapID, fmt.Errorf("the file has format %d, but this binary reads format %d: upgrade cohort", file.Format, keysFormat)
 	}
 	if wrapID, err = parseID(file.Wrap); err != nil {
 		return nil, wrapID, err
@@ -105,7 +105,7 @@ func checkNew(dir string) error {
 			return err
 		}
 		if encrypted {
-			return fmt.Errorf("%s is encrypted, and the keys are missing: bring %s back", path, filepath.Join(dir, keysFile))
+			return fmt.Errorf("%s is encrypted, but the keys are missing: restore %s", path, filepath.Join(dir, keysFile))
 		}
 	}
 	return nil

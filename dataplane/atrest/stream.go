@@ -111,7 +111,7 @@ func (r *damageReader) Read(p []byte) (int, error) {
 func PlainSize(size int64) (int64, error) {
 	n, err := sio.DecryptedSize(uint64(max(0, size-int64(headerSize))))
 	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%w: no encrypted file has %d bytes", ErrDamaged, size)
+		return 0, fmt.Errorf("%w: %d bytes is not a valid size for an encrypted file", ErrDamaged, size)
 	}
 	return int64(n) - 1, nil
 }

@@ -47,7 +47,7 @@ func TestASegmentHoldsWhatWasPutIntoIt(t *testing.T) {
 	for _, wrong := range []dataplane.Segment{
 		{First: 8, Last: 1006, Hash: s.Hash}, {First: 7, Last: 1005, Hash: s.Hash}, {First: 7, Last: 1007, Hash: s.Hash},
 	} {
-		if _, err := read(wrong); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "damaged") {
+		if _, err := read(wrong); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "corrupt") {
 			t.Errorf("%+v: %v", wrong, err)
 		}
 	}

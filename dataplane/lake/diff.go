@@ -72,7 +72,7 @@ type columnPair struct {
 // diffTable compares two tables, part by part. They must have the same keys.
 func diffTable(ctx context.Context, b Blobs, x, y *FeatureTable) (TableDiff, error) {
 	if fmt.Sprint(x.Keys) != fmt.Sprint(y.Keys) || len(x.Parts) != len(y.Parts) {
-		return TableDiff{}, fmt.Errorf("table %s has other keys in the two sets: %v and %v", x.Name, x.Keys, y.Keys)
+		return TableDiff{}, fmt.Errorf("table %s has different keys in the two sets: %v and %v", x.Name, x.Keys, y.Keys)
 	}
 	f := &tableComparer{d: TableDiff{Name: x.Name, Columns: []ColumnDiff{}}, keys: len(x.Keys)}
 	f.match(x, y)

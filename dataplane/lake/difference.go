@@ -18,7 +18,7 @@ type Difference struct {
 func (d *Difference) String() string {
 	switch {
 	case d.Was == nil && d.Is == nil:
-		return fmt.Sprintf("the mask key or the order of skills is another; all %d events are the same", d.Events)
+		return fmt.Sprintf("the mask key or the order of skills differs; all %d events are the same", d.Events)
 	case d.Is == nil && d.Events == 0:
 		return fmt.Sprintf("event %s is missing", describeEvent(d.Was))
 	case d.Is == nil:

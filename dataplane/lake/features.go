@@ -87,7 +87,7 @@ func (s *FeatureSet) Table(name string) *FeatureTable {
 // Write stores rows as the next part of the table.
 func (t *FeatureTable) Write(ctx context.Context, b Blobs, rows *dataplane.Table) error {
 	if !rows.SameColumns(emptyTable(t.Columns)) {
-		return fmt.Errorf("table %s: the columns of part %d are others", t.Name, len(t.Parts))
+		return fmt.Errorf("table %s: part %d has different columns", t.Name, len(t.Parts))
 	}
 	p, err := writeTable(ctx, b, rows)
 	if err != nil {
@@ -156,7 +156,7 @@ func (s *FeatureSet) check() error {
 		}
 		for k, name := range t.Keys {
 			if c := t.Columns[k]; c.Name != name || c.Type != dataplane.KindText {
-				return fmt.Errorf("table %s: its column %d is no key %s", t.Name, k, name)
+				return fmt.Errorf("table %s: column %d is not the key %s", t.Name, k, name)
 			}
 		}
 	}

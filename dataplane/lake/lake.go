@@ -64,7 +64,7 @@ func readSized(ctx context.Context, b Blobs, hash string, size int64) (data []by
 		return data, nil
 	}
 	if got := Hash(data); got != hash {
-		return nil, fmt.Errorf("%w: %s has the bytes of %s", ErrCorrupt, hash, got)
+		return nil, fmt.Errorf("%w: the content of %s hashes to %s", ErrCorrupt, hash, got)
 	}
 	return data, nil
 }
@@ -133,7 +133,7 @@ func (v *verified) Read(p []byte) (int, error) {
 	v.sum.Write(p[:n])
 	if errors.Is(err, io.EOF) {
 		if got := hex.EncodeToString(v.sum.Sum(nil)); got != v.want {
-			return n, fmt.Errorf("%w: %s has the bytes of %s", ErrCorrupt, v.want, got)
+			return n, fmt.Errorf("%w: the content of %s hashes to %s", ErrCorrupt, v.want, got)
 		}
 	}
 	return n, err
@@ -171,7 +171,7 @@ func decodeJSON[T any](text []byte, version func(*T) int) (*T, error) {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if got := version(v); got != manifestVersion {
-		return nil, fmt.Errorf("%w: version %d, this binary reads %d", ErrCorrupt, got, manifestVersion)
+		return nil, fmt.Errorf("%w: version %d, but this binary reads version %d", ErrCorrupt, got, manifestVersion)
 	}
 	return v, nil
 }

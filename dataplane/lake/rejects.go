@@ -153,7 +153,7 @@ func decodeRejects(r io.Reader, visit func(Reject) error) error {
 		return err
 	}
 	if header.Version != manifestVersion {
-		return fmt.Errorf("%w: version %d, this binary reads %d", ErrCorrupt, header.Version, manifestVersion)
+		return fmt.Errorf("%w: version %d, but this binary reads version %d", ErrCorrupt, header.Version, manifestVersion)
 	}
 	for range header.Rejects {
 		var reject Reject

@@ -125,7 +125,7 @@ func (c *contextReader) Read(b []byte) (int, error) {
 // Get implements Blobs.
 func (f *Folder) Get(_ context.Context, hash string) (io.ReadCloser, error) {
 	if !ValidHash(hash) {
-		return nil, fmt.Errorf("%w: %q is no hash", ErrNotFound, hash)
+		return nil, fmt.Errorf("%w: %q is not a hash", ErrNotFound, hash)
 	}
 	r, err := os.Open(f.path(hash))
 	if errors.Is(err, fs.ErrNotExist) {

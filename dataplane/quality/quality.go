@@ -134,7 +134,7 @@ const (
 
 func newLimits(at int64, s settings.Validate) (limits, error) {
 	if at < 0 || at > latest {
-		return limits{}, fmt.Errorf("validate: the run's time %d is no Unix time in milliseconds", at)
+		return limits{}, fmt.Errorf("validate: the run's time %d is not a Unix time in milliseconds", at)
 	}
 	l := limits{at: at * millisecond, early: earliest, late: at*millisecond + ahead}
 	for _, d := range []struct {
@@ -146,7 +146,7 @@ func newLimits(at int64, s settings.Validate) (limits, error) {
 		}
 		v, err := time.ParseDuration(d.text)
 		if err != nil || v <= 0 {
-			return limits{}, fmt.Errorf("validate.%s: %q is no duration such as 90m or 48h", d.key, d.text)
+			return limits{}, fmt.Errorf("validate.%s: %q is not a duration such as 90m or 48h", d.key, d.text)
 		}
 		*d.to = max(v.Microseconds(), 1)
 	}

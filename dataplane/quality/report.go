@@ -108,7 +108,7 @@ func DecodeReport(data []byte) (*Report, error) {
 		return nil, fmt.Errorf("%w: %w", ErrReport, err)
 	}
 	if r.Version != reportVersion {
-		return nil, fmt.Errorf("%w: version %d, this binary reads %d", ErrReport, r.Version, reportVersion)
+		return nil, fmt.Errorf("%w: version %d, but this binary reads version %d", ErrReport, r.Version, reportVersion)
 	}
 	return r, nil
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"cohort/dataplane/support/reword"
 )
 
 // width is the length of a line, in characters.
@@ -34,7 +36,7 @@ func (r *Report) WriteText(w io.Writer) error {
 		}
 	}
 	if d := r.Drift; d != nil && d.Compared != "" {
-		p.paragraph("  ", "    ", fmt.Sprintf("drift compares %s; bounds by %d bootstrap samples of students, seed %d", d.Compared, d.Replicates, d.Seed))
+		p.paragraph("  ", "    ", fmt.Sprintf("drift compares %s; thresholds from %d bootstrap samples of students, seed %d", d.Compared, d.Replicates, d.Seed))
 	}
 	if err := p.w.Flush(); err != nil {
 		return fmt.Errorf("write report: %w", err)
@@ -66,7 +68,7 @@ type textWriter struct{ w *bufio.Writer }
 // paragraph writes a paragraph. first is the indent of its first line, next that of the others.
 func (p *textWriter) paragraph(first, next, text string) {
 	out, empty := first, true
-	for word := range strings.FieldsSeq(strings.Map(printableRune, text)) {
+	for word := range strings.FieldsSeq(strings.Map(printableRune, reword.Stored(text))) {
 		if !empty && utf8.RuneCountInString(out)+1+utf8.RuneCountInString(word) > width {
 			p.writeLine(out)
 			out, empty = next, true

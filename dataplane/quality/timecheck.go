@@ -53,7 +53,7 @@ func (c *TimeCheck) Wrong(time int64) string {
 // nothing to warn of.
 func (c *TimeCheck) Warning() string {
 	if clock := c.clock.decide(c.limits); !clock.Is && c.clock.within > 0 {
-		return fmt.Sprintf("%s. The others count as earlier or later answers", clock.Why)
+		return fmt.Sprintf("%s. The other times are treated as earlier or later answers", clock.Why)
 	}
 	return ""
 }

@@ -56,14 +56,14 @@ func parseAttemptPlan(plan json.RawMessage) (p attemptPlan, err error) {
 	d := json.NewDecoder(bytes.NewReader(plan))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&p); err != nil {
-		return p, attemptFault("this is no plan of the attempt log")
+		return p, attemptFault("the plan is not for the attempt log")
 	}
 	if p.Version != attemptPlanVersion {
-		return p, attemptFault("a plan of version %d; this cohort reads version %d", p.Version, attemptPlanVersion)
+		return p, attemptFault("the plan has version %d, but this binary reads version %d", p.Version, attemptPlanVersion)
 	}
 	for k, s := range p.Segments {
 		if s.First == 0 || s.Last < s.First || !lake.ValidHash(s.Hash) || k > 0 && s.First != p.Segments[k-1].Last+1 {
-			return p, attemptFault("the plan is damaged: segment %d", k)
+			return p, attemptFault("the plan is corrupt: segment %d", k)
 		}
 	}
 	return p, nil
@@ -91,7 +91,7 @@ func (a *attemptLog) Plan(ctx context.Context, last json.RawMessage) (json.RawMe
 	next := attemptPlan{Version: attemptPlanVersion, Segments: []attemptSegment{}}
 	for _, s := range segments {
 		if s.First != after+1 {
-			return nil, false, attemptFault("attempts up to %d were extracted, and the log goes on at %d: it is another one, or parts of it are lost", after, s.First)
+			return nil, false, attemptFault("attempts up to %d were extracted, but the log continues at %d: the log was replaced, or part of it is lost", after, s.First)
 		}
 		after = s.Last
 		next.Segments = append(next.Segments, attemptSegment{s.First, s.Last, s.Hash})
@@ -120,10 +120,10 @@ func (a *attemptLog) Read(ctx context.Context, plan json.RawMessage, r *table.Re
 			return r.Row(func() string { return fmt.Sprintf("%s, attempt %d", attemptsName, t.Seq) }, attemptValues(t))
 		})
 		if errors.Is(err, lake.ErrNotFound) {
-			return attemptFault("attempts %d to %d are gone: no blob %s", s.First, s.Last, s.Hash)
+			return attemptFault("attempts %d to %d are lost: blob %s is missing", s.First, s.Last, s.Hash)
 		}
 		if errors.Is(err, lake.ErrCorrupt) {
-			return attemptFault("attempts %d to %d are not what they were: %v", s.First, s.Last, err)
+			return attemptFault("attempts %d to %d are corrupt: %v", s.First, s.Last, err)
 		}
 		if err != nil {
 			return err

@@ -65,7 +65,7 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 		return opened(l, err)
 	case settings.Attempts:
 		if c.Attempts == nil {
-			return nil, attemptFault("this worker does not reach it")
+			return nil, attemptFault("this worker cannot reach it")
 		}
 		return OpenAttempts(c.Blobs, c.Attempts, c.Course), nil
 	}

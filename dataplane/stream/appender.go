@@ -133,10 +133,10 @@ func (a *Appender) writeOldest(ctx context.Context) bool {
 		if a.conn.publish(ctx, gap) != nil {
 			return false
 		}
-		a.log.Warn("lines of logs were lost: the stream could not take them", "lines", lost)
+		a.log.Warn("log lines were lost: the stream could not accept them", "lines", lost)
 	}
 	if err := a.conn.publish(ctx, m); err != nil {
-		a.log.Debug("a line of a log waits", "error", err)
+		a.log.Debug("a log line is waiting for the stream", "error", err)
 		a.removeWritten(nil, lost)
 		return false
 	}

@@ -31,7 +31,7 @@ func (s *Server) stopIfDiskFull() error {
 	if room < minFreeBytes {
 		return fmt.Errorf("stream server: the disk of %s is full: %d MiB are free, %d are needed", s.c.Dir, room>>20, minFreeBytes>>20)
 	}
-	s.c.Logger.Warn("the stream's disk was full: its server starts anew", "free_mib", room>>20)
+	s.c.Logger.Warn("the stream's disk was full: restarting its server", "free_mib", room>>20)
 	s.stop()
 	return nil
 }

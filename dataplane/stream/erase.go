@@ -80,7 +80,7 @@ func (s *Server) checkErased(erasure uint64) error {
 		for _, stream := range account.Streams {
 			groups[stream.RaftGroup] = true
 			if stream.Name == dataplane.StreamShards && (stream.Config == nil || erasureOf(stream.Config.Metadata) < erasure) {
-				return errors.New("erase shards: this server has yet to follow the others")
+				return errors.New("erase shards: this server has not caught up with the others yet")
 			}
 		}
 	}
@@ -93,7 +93,7 @@ func (s *Server) checkErased(erasure uint64) error {
 		}
 	}
 	if len(deleted) > 0 {
-		return fmt.Errorf("erase shards: %s is of a stream that was deleted: if it stays, stop this coordinator and remove it", deleted[0])
+		return fmt.Errorf("erase shards: %s belongs to a deleted stream; if this error persists, stop this coordinator and remove that path", deleted[0])
 	}
 	return errors.Join(err1, err2)
 }

@@ -68,7 +68,7 @@ func NewServer(c ServerConfig) (*Server, error) {
 		c.Name = "cohort"
 	}
 	if err := os.MkdirAll(c.Dir, 0o755); err != nil { // the server would only log it
-		return nil, fmt.Errorf("make stream folder: %w", err)
+		return nil, fmt.Errorf("make stream directory: %w", err)
 	}
 	s := &Server{c: c, secret: rand.Text(), port: c.Port, routes: map[string]string{}}
 	if c.Routes != nil {
@@ -153,9 +153,9 @@ func startServer(o *server.Options, log debugLogger) (*server.Server, error) {
 	}
 	stopServer(s)
 	if !ready {
-		return nil, fmt.Errorf("stream server: not ready after %v: is a port in use, or %s not writable?", startTimeout, o.StoreDir)
+		return nil, fmt.Errorf("stream server: not ready after %v: check that its ports are free and that %s is writable", startTimeout, o.StoreDir)
 	}
-	return nil, fmt.Errorf("stream server: no JetStream: is %s writable?", o.StoreDir)
+	return nil, fmt.Errorf("stream server: JetStream did not start: check that %s is writable", o.StoreDir)
 }
 
 func stopServer(s *server.Server) {
@@ -221,7 +221,7 @@ func (s *Server) Connect(_ context.Context) (*Conn, error) {
 	return connectNATS("", s.c.Logger, nats.InProcessServer(s), nats.RetryOnFailedConnect(true))
 }
 
-var errNotRunning = errors.New("the stream server is not there now")
+var errNotRunning = errors.New("the stream server is not running")
 
 // InProcessConn implements nats.InProcessConnProvider. A connection from Connect calls it whenever
 // it has to reconnect, and so finds the server that runs at that time.

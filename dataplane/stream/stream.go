@@ -84,7 +84,7 @@ func (c *Conn) PublishShard(ctx context.Context, set string, shard int, messages
 	}
 	for _, m := range messages {
 		if len(m) > dataplane.MaxMessage {
-			return fmt.Errorf("publish shard %d: a message of %d bytes, at most %d fit", shard, len(m), dataplane.MaxMessage)
+			return fmt.Errorf("publish shard %d: a message has %d bytes, but the maximum is %d", shard, len(m), dataplane.MaxMessage)
 		}
 		if err := c.publish(ctx, &nats.Msg{Subject: subject, Data: m}); err != nil {
 			return fmt.Errorf("publish shard %d: %w", shard, err)

@@ -11,6 +11,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/reword"
 )
 
 // File is a file with rows: one that a client has sent, or an object of a lake. Its format,
@@ -79,7 +80,7 @@ func (f *File) scan(ctx context.Context, names [NumFields]string, visit func(row
 		var v Values
 		for k := range b.n {
 			if fault := b.faults[k]; fault != nil {
-				return &dataplane.InputError{File: f.Name, Row: b.number(k), Column: fault.Column, Text: fault.Text}
+				return &dataplane.InputError{File: f.Name, Row: b.number(k), Column: fault.Column, Text: reword.Stored(fault.Text)}
 			}
 			if b.left[k] != "" {
 				continue
@@ -162,7 +163,7 @@ func (f *File) decodeFormat(s *sender, in *bufio.Reader) error {
 	case startsWith(in, magicZip):
 		return f.decodeStored(s, in, f.decodeZip)
 	case startsWith(in, magicOldExcel):
-		return f.fault("an old Excel workbook, or one with a password: save it as .xlsx or CSV")
+		return f.fault("the file is an old Excel workbook or is password-protected: save it as .xlsx or CSV")
 	}
 	return f.decodeText(s, in)
 }
@@ -195,7 +196,7 @@ func (f *File) readError(err error) error {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return f.fault("ends too early: the file is cut off")
+		return f.fault("ends too early: the file is truncated")
 	case errors.Is(err, errPacked):
 		return f.fault("%v", err)
 	}

@@ -72,7 +72,8 @@ func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
 	}
 	if k < 0 && !areNames(header) && wideHint(header) == "" {
 		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: fmt.Sprintf(
-			"no such column, for %s. The first row has %d fields; are they the names of the columns? If the file has no header, name each column by its position, 1 to %[2]d", key, len(header))}
+			"no such column, for %s. The first row has %d fields, which do not look like column names. If the "+
+				"file has no header, name each column by its position, 1 to %[2]d", key, len(header))}
 	}
 	return nil, err
 }
@@ -154,7 +155,7 @@ func findColumn(file, field, name string, all []string) (int, error) {
 		return k, noColumn(file, field, name, all)
 	}
 	if countColumns(all[k], all) > 1 {
-		return k, &dataplane.InputError{File: file, Column: name, Text: "more than one column has this name, for " + field}
+		return k, &dataplane.InputError{File: file, Column: name, Text: "more than one column has this name, so it cannot be used for " + field}
 	}
 	return k, nil
 }

@@ -70,7 +70,7 @@ func TestTheJobFileSaysWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	text := header + "1,u,i,NA,1,1\n2,Null,i,k,1,2\n3,u,i,-,0,3\n"
 	_, _, err := read(t, text, columns())
-	if err == nil || !strings.Contains(err.Error(), `row 3, column "user": the student is empty: "Null" stands for a missing value, and data.columns.missing: [""]`) {
+	if err == nil || !strings.Contains(err.Error(), `row 3, column "user": the student is empty: "Null" is read as a missing value; to read it as a name, set data.columns.missing: [""]`) {
 		t.Errorf("%v", err)
 	}
 	for missing, want := range map[string]string{"": `"NA""k""-"`, "-": `"NA""k"`} {

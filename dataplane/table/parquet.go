@@ -64,7 +64,7 @@ func (f *File) parquetColumn(p *parquet.File, field Field, name string) (int, er
 	if k < 0 {
 		for _, n := range names {
 			if strings.HasPrefix(n, name+".") {
-				return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "is no single value, for " + key + ". The file has " + strings.Join(names, ", ")}
+				return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "is a nested value, but " + key + " needs a single value. The file has " + strings.Join(names, ", ")}
 			}
 		}
 	}
@@ -72,7 +72,7 @@ func (f *File) parquetColumn(p *parquet.File, field Field, name string) (int, er
 		return 0, err
 	}
 	if depth := p.ListDepth(k); depth > 1 || depth == 1 && field != FieldSkill {
-		return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "is a list, for " + key}
+		return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "is a list, but " + key + " needs a single value"}
 	}
 	return k, nil
 }

@@ -33,7 +33,7 @@ func TestStructsAndOtherListsAreNoValues(t *testing.T) {
 	}
 	data := logtest.RecordBytes(t, array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "l", Type: list.DataType()}}, nil), []arrow.Array{list}, 1))
 	err = columnError(t, data, settings.Columns{Item: "l"})
-	logtest.MustFail(t, err, "log", `"l"`, "no single value", "l.list.element")
+	logtest.MustFail(t, err, "log", `"l"`, "is a nested value", "l.list.element")
 	err = columnError(t, data, settings.Columns{Item: "l.list.element"})
 	logtest.MustFail(t, err, "log", "is a list")
 	pair := arrow.StructOf(arrow.Field{Name: "id", Type: arrow.PrimitiveTypes.Int64}, arrow.Field{Name: "weight", Type: arrow.PrimitiveTypes.Int64})
@@ -43,12 +43,12 @@ func TestStructsAndOtherListsAreNoValues(t *testing.T) {
 	}
 	data = logtest.RecordBytes(t, array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "p", Type: pairs.DataType()}}, nil), []arrow.Array{pairs}, 1))
 	err = columnError(t, data, settings.Columns{Skill: "p"})
-	logtest.MustFail(t, err, "no single value", "p.list.element.id")
+	logtest.MustFail(t, err, "is a nested value", "p.list.element.id")
 	err = columnError(t, logtest.RecordBytes(t, logtest.TypedRecord(t)), settings.Columns{Skill: "struct"})
-	logtest.MustFail(t, err, "no single value", "struct.x")
+	logtest.MustFail(t, err, "is a nested value", "struct.x")
 	variant, err := os.ReadFile("../format/parquet/testdata/variant.parquet")
 	if err != nil {
 		t.Fatal(err)
 	}
-	logtest.MustFail(t, columnError(t, variant, settings.Columns{Skill: "v"}), "log", `"v"`, "no single value")
+	logtest.MustFail(t, columnError(t, variant, settings.Columns{Skill: "v"}), "log", `"v"`, "is a nested value")
 }

@@ -3,6 +3,7 @@ package table
 import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/reword"
 )
 
 // A Reader takes the rows of a source. It converts them to events, counts them and passes the
@@ -84,7 +85,7 @@ func (r *Reader) countRow() {
 // reject passes a row that is not a valid event to Reject, or returns it as an *InputError. See Fault.Stops.
 func (r *Reader) reject(at string, fault *Fault) error {
 	if r.Reject == nil || fault.Stops {
-		return &dataplane.InputError{File: at, Column: fault.Column, Text: fault.Text}
+		return &dataplane.InputError{File: at, Column: fault.Column, Text: reword.Stored(fault.Text)}
 	}
 	r.Stats.Rejected++
 	return r.Reject(lake.Reject{At: at, Column: fault.Column, Reason: fault.Text})

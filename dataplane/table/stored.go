@@ -29,13 +29,13 @@ func (f *File) decodeStored(s *sender, in io.Reader, decode func(*sender, *spool
 func (f *File) decodeZip(s *sender, c *spooled) error {
 	all, err := zip.NewReader(c, c.size)
 	if err != nil {
-		return f.fault("the archive is damaged (%v)", err)
+		return f.fault("the archive is corrupt (%v)", err)
 	}
 	if _, err := all.Open("[Content_Types].xml"); err == nil {
 		return f.decodeExcel(s, c)
 	}
 	if f.packed {
-		return f.fault("an archive in an archive: unpack it first")
+		return f.fault("nested archives are not supported: unpack the outer archive first")
 	}
 	return f.decodeArchive(s, all)
 }
@@ -69,7 +69,7 @@ func (f *File) decodeArchive(s *sender, all *zip.Reader) error {
 		}
 	}
 	if len(files) == 0 {
-		return f.fault("the archive holds no file")
+		return f.fault("the archive contains no files")
 	}
 	slices.SortFunc(files, func(a, b *zip.File) int { return strings.Compare(a.Name, b.Name) })
 	others := []string{}
@@ -161,9 +161,9 @@ func decodeEntry(s *sender, part *File, z *zip.File) error {
 func (f *File) zipError(err error) error {
 	switch {
 	case errors.Is(err, zip.ErrAlgorithm):
-		return f.fault("the archive is encrypted, or packed in a way that is not known: save it as an ordinary zip file")
+		return f.fault("the archive is encrypted or uses an unsupported compression method: save it as an ordinary zip file")
 	case errors.Is(err, zip.ErrChecksum), errors.Is(err, zip.ErrFormat):
-		return f.fault("the archive is damaged (%v)", err)
+		return f.fault("the archive is corrupt (%v)", err)
 	}
 	return err
 }

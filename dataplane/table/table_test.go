@@ -103,16 +103,16 @@ func TestFaultsNameFileRowAndColumn(t *testing.T) {
 	}{
 		"empty":        {"", []string{"log.csv: the file is empty"}},
 		"missing":      {"id,user,item,skil,right,at\n" + row, []string{`column "skill"`, `did you mean "skil"`, "user"}},
-		"answer":       {header + row + "2,u,i,k,maybe,2\n", []string{"row 3", `column "right"`, "neither 1 nor 0", "right: …, wrong: …"}},
+		"answer":       {header + row + "2,u,i,k,maybe,2\n", []string{"row 3", `column "right"`, "not 1, 0", "right: …, wrong: …"}},
 		"student":      {header + "1, ,i,k,1,1\n", []string{"row 2", `column "user"`, "empty"}},
-		"time":         {header + "1,u,i,k,1,noon\n", []string{"row 2", `column "at"`, "no time"}},
+		"time":         {header + "1,u,i,k,1,noon\n", []string{"row 2", `column "at"`, "not a time"}},
 		"fields":       {header + "1,u,i,k,1\n", []string{"row 2", "fields"}},
 		"quote":        {header + "1,\"u,i,k,1,1\n", []string{"row 2"}},
 		"long-line":    {header + long, []string{"row 2", "line"}},
 		"nul":          {header + "1,u\x00,i,k,1,1\n", []string{"row 2", "NUL"}},
 		"utf8":         {header + "1,é\xff,i,k,1,1\n", []string{"row 2", "UTF-8"}},
-		"truncated":    {cut.String()[:cut.Len()-30], []string{"cut off"}},
-		"damaged":      {"\x1f\x8bnot gzip at all", []string{"gzip"}},
+		"truncated":    {cut.String()[:cut.Len()-30], []string{"truncated"}},
+		"corrupt":      {"\x1f\x8bnot gzip at all", []string{"gzip"}},
 		"time-too-big": {header + "1,u,i,k,1,99999999999999999\n", []string{"row 2"}},
 	} {
 		t.Run(name, func(t *testing.T) {

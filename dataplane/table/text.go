@@ -95,7 +95,7 @@ func (f *File) textError(row int64, err error) error {
 		return &dataplane.InputError{File: f.Name, Row: row, Text: rowErrorText(err)}
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return &dataplane.InputError{File: f.Name, Row: row, Text: "the file ends too early: it is cut off"}
+		return &dataplane.InputError{File: f.Name, Row: row, Text: "the file ends too early: it is truncated"}
 	}
 	if errors.Is(err, csv.ErrEncoding) {
 		return f.fault("%v in data.encoding, such as windows-1251", err)

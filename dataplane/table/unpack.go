@@ -14,7 +14,7 @@ import (
 )
 
 // errPacked means that compressed data are damaged.
-var errPacked = errors.New("the compressed data are damaged")
+var errPacked = errors.New("the compressed data is corrupt")
 
 // compression is one compression that is recognised by the first bytes of a file.
 type compression struct {

@@ -55,7 +55,7 @@ func wideHint(header []string) string {
 	if len(findQuestions(header)) == 0 {
 		return ""
 	}
-	return "a row of this file seems to have all answers of a student, with a column for each question: say data.layout: wide"
+	return "this file seems to have one row per student and one column per question: set data.layout: wide"
 }
 
 // checkRowIsAnswer returns an error if the column of answers is one question of several.
@@ -65,7 +65,7 @@ func (f *File) checkRowIsAnswer(header []string, names [NumFields]string, at [Nu
 	}
 	for _, q := range findQuestions(header) {
 		if q.score == at[FieldCorrect][0] {
-			return &dataplane.InputError{File: f.Name, Column: names[FieldCorrect], Text: "is one question of several: " + wideHint(header)}
+			return &dataplane.InputError{File: f.Name, Column: names[FieldCorrect], Text: "is only one of several questions: " + wideHint(header)}
 		}
 	}
 	return nil
@@ -74,7 +74,7 @@ func (f *File) checkRowIsAnswer(header []string, names [NumFields]string, at [Nu
 // refuseWide returns an error if the columns are those of the layout "wide", and the file has no table.
 func (f *File) refuseWide(names [NumFields]string) error {
 	if isWide(names) {
-		return f.fault("data.layout: wide is for tables: save the file as CSV or Excel")
+		return f.fault("data.layout: wide applies only to tables: save the file as CSV or Excel")
 	}
 	return nil
 }
@@ -89,8 +89,7 @@ func (f *File) questionsOf(header []string, names [NumFields]string, at [NumFiel
 		return all, nil
 	}
 	if all = findQuestions(header); len(all) == 0 {
-		err = &dataplane.InputError{File: f.Name, Text: "no column is named like the points for a question, such as Q1: " +
-			"name those columns, as in data.columns.correct: A + B + C. The file has " + strings.Join(header, ", ")}
+		err = &dataplane.InputError{File: f.Name, Text: "no column name looks like a question score, such as Q1: list the score columns, as in data.columns.correct: A + B + C. The file has " + strings.Join(header, ", ")}
 	}
 	return all, err
 }

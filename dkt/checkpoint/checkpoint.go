@@ -126,7 +126,7 @@ func ReadState(r io.Reader) (*dkt.State, error) {
 		}
 	}
 	if st.Best != nil && kernels.HashWeights(st.Best) != st.BestHash {
-		return nil, fmt.Errorf("%w: the best weights are not those of their hash", ErrCorrupt)
+		return nil, fmt.Errorf("%w: the best weights do not match their hash", ErrCorrupt)
 	}
 	return &st, nil
 }

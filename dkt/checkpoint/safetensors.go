@@ -69,7 +69,7 @@ func headerOf(tensors []tensor, meta map[string]string) ([]byte, error) {
 		text = append(text, ' ')
 	}
 	if len(text) > maxHeader {
-		return nil, fmt.Errorf("the names of skills and items take %d bytes of a checkpoint, which may have %d", len(text), maxHeader)
+		return nil, fmt.Errorf("the names of skills and items take %d bytes, but the maximum in a checkpoint is %d", len(text), maxHeader)
 	}
 	return append(binary.LittleEndian.AppendUint64(nil, uint64(len(text))), text...), nil
 }

@@ -57,7 +57,7 @@ func buildDistinct(build func(salt int) (*model, error)) (*model, error) {
 		}
 		most = max(most, len(nodes))
 	}
-	return nil, errors.New("the model has too many layers for Gorgonia to tell its nodes apart")
+	return nil, errors.New("the model has too many layers for the graph engine (Gorgonia)")
 }
 
 func (m *machine) close() {

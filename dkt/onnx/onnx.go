@@ -30,9 +30,9 @@ const maxFile = 1<<31 - 1
 
 // Errors of Write and WriteModel.
 var (
-	ErrInputs = errors.New("onnx: a model that takes difficulty or elapsed time cannot be exported: its answers depend on tables outside of it")
-	ErrKind   = errors.New("onnx: there is no graph for this kind of model")
-	ErrLarge  = errors.New("onnx: the model is larger than an ONNX file can be, 2 GiB")
+	ErrInputs = errors.New("onnx: a model that takes difficulty or elapsed time cannot be exported: its predictions depend on tables outside the model")
+	ErrKind   = errors.New("onnx: this kind of model cannot be exported")
+	ErrLarge  = errors.New("onnx: the model exceeds the 2 GiB limit of an ONNX file")
 )
 
 // Write is WriteModel for a model of kind dkt, which needs nothing but the names of its skills by id.
@@ -117,7 +117,7 @@ func addMetadata(file *message, own map[string]any, meta map[string]string) erro
 	maps.Copy(all, meta)
 	for _, key := range slices.Sorted(maps.Keys(own)) {
 		if _, taken := all[key]; taken {
-			return fmt.Errorf("onnx: metadata has the key %q, which is the file's own", key)
+			return fmt.Errorf("onnx: the metadata key %q is reserved", key)
 		}
 		text, err := json.Marshal(own[key])
 		if err != nil {

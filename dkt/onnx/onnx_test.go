@@ -63,7 +63,7 @@ func TestModelsThatCannotBeExportedAreRefused(t *testing.T) {
 	short.Data = short.Data[1:]
 	for want, write := range map[string]func() error{
 		"1 names of 2 skills": func() error { return onnx.Write(io.Discard, kernels.NewParams(plain), skills(1), nil) },
-		`has the key "skills"`: func() error {
+		`key "skills"`: func() error {
 			return onnx.Write(io.Discard, kernels.NewParams(plain), skills(2), map[string]string{"skills": ""})
 		},
 		"weights of a shape with": func() error { return onnx.Write(io.Discard, short, skills(2), nil) },

@@ -35,13 +35,13 @@ func (d Drift) check(c Config, week int) error {
 		value, most float64
 	}{{"skill drift", d.Skill, hardness}, {"item drift", d.Item, itemSpread}, {"gain drift", d.Gain, gainSpread}} {
 		if !(f.value >= 0 && f.value <= f.most) {
-			faults = append(faults, fmt.Errorf("%s is %g, want 0 to %g", f.name, f.value, f.most))
+			faults = append(faults, fmt.Errorf("%s is %g; it must be from 0 to %g", f.name, f.value, f.most))
 		}
 	}
 	if week < 0 || week >= maxWeeks {
-		faults = append(faults, fmt.Errorf("week is %d, want 0 to %d", week, maxWeeks-1))
+		faults = append(faults, fmt.Errorf("week is %d; it must be from 0 to %d", week, maxWeeks-1))
 	} else if c.Students > math.MaxUint32/(week+1) {
-		faults = append(faults, fmt.Errorf("%d students a week are too many by week %d", c.Students, week))
+		faults = append(faults, fmt.Errorf("%d students per week add up to too many students by week %d", c.Students, week))
 	}
 	return errors.Join(faults...)
 }

@@ -39,7 +39,7 @@ func (c Config) Validate() error {
 		{"answers", c.Answers, 2, 1 << 20},
 	} {
 		if f.value < f.low || f.value > f.high {
-			faults = append(faults, fmt.Errorf("%s is %d, want %d to %d", f.name, f.value, f.low, f.high))
+			faults = append(faults, fmt.Errorf("%s is %d; it must be from %d to %d", f.name, f.value, f.low, f.high))
 		}
 	}
 	return errors.Join(faults...)

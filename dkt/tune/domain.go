@@ -19,18 +19,18 @@ func (p Param) Check() error {
 		}
 	}
 	if len(p.Values) > 0 {
-		need(p.Low == 0 && p.High == 0 && p.Step == 0 && !p.Log && !p.Int, "values, and a range beside them")
+		need(p.Low == 0 && p.High == 0 && p.Step == 0 && !p.Log && !p.Int, "both values and a range are set")
 		return errors.Join(faults...)
 	}
 	finite := math.Abs(p.Low) <= 0x1p53 && math.Abs(p.High) <= 0x1p53 // false of NaN
-	need(finite && p.Low <= p.High, "a range from %g to %g", p.Low, p.High)
+	need(finite && p.Low <= p.High, "the range from %g to %g is not valid", p.Low, p.High)
 	need(p.Step >= 0 && p.Step <= 0x1p53, "a step of %g", p.Step)
 	need(p.Step == 0 || (p.High-p.Low)/p.Step <= 1<<31, "more than 2^31 steps of %g", p.Step)
-	need(!p.Log || p.Low > 0, "a logarithm of a range from %g", p.Low)
-	need(!p.Log || p.Step == 0 || p.Int && p.Step == 1, "a step in a logarithm")
+	need(!p.Log || p.Low > 0, "a logarithmic range cannot start at %g", p.Low)
+	need(!p.Log || p.Step == 0 || p.Int && p.Step == 1, "a logarithmic range cannot have a step")
 	if p.Int {
 		need(math.Floor(p.Low) == p.Low && math.Floor(p.High) == p.High && math.Floor(p.Step) == p.Step,
-			"whole numbers from %g to %g by %g", p.Low, p.High, p.Step)
+			"the integer range from %g to %g with step %g is not valid", p.Low, p.High, p.Step)
 	}
 	return errors.Join(faults...)
 }

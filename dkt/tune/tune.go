@@ -80,7 +80,7 @@ func (s Study) Check() error {
 	need(len(s.Space) > 0, "the space is empty: there is nothing to search")
 	before := 0
 	for _, to := range append(slices.Clone(s.Rungs), s.Epochs) {
-		need(to > before, "rungs: %d epochs after %d, want ascending numbers from 1 to below epochs", to, before)
+		need(to > before, "rungs: %d epochs after %d; rungs must increase and be from 1 to less than epochs", to, before)
 		before = to
 	}
 	return errors.Join(append(faults, s.checkSpace())...)
@@ -97,11 +97,11 @@ func (s Study) checkSpace() error {
 		if err := p.Check(); err != nil {
 			faults = append(faults, err)
 		} else if s.Sampler == Grid && newDomain(p).count() == 0 {
-			faults = append(faults, fmt.Errorf("space: %s: a grid wants values or a step", p.Name))
+			faults = append(faults, fmt.Errorf("space: %s: a grid needs values or a step", p.Name))
 		}
 	}
 	if len(faults) == 0 && s.Sampler == Grid && gridSize(s.domains()) > maxGrid {
-		faults = append(faults, fmt.Errorf("space: a grid of more than %d points", maxGrid))
+		faults = append(faults, fmt.Errorf("space: the grid has more than %d points", maxGrid))
 	}
 	return errors.Join(faults...)
 }

@@ -84,7 +84,7 @@ func (p *Predictor) Check(r *Run) error {
 	case r.From != nil && len(r.From) != p.StateLen(), r.To != nil && len(r.To) != p.StateLen():
 		return fmt.Errorf("a state of %d and %d, want %d", len(r.From), len(r.To), p.StateLen())
 	case len(r.In) == 0 && r.From == nil && r.To != nil:
-		return fmt.Errorf("no state is after nothing")
+		return fmt.Errorf("an output state requires an input state or at least one interaction")
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 
 var (
 	errShape     = errors.New("cpu: parameters or sums have another shape")
-	errNotLoaded = errors.New("cpu: Load comes first")
+	errNotLoaded = errors.New("cpu: Load must be called first")
 )
 
 // thread is the memory that one goroutine of an engine computes in. It grows to the largest wave.

@@ -52,7 +52,7 @@ func countGPUs() (int, error) {
 		return 0, nil
 	}
 	if version := cu.Version(); newestISA(version) == 0 {
-		return 0, fmt.Errorf("the driver knows CUDA %d.%d only: %s", version/1000, version%1000/10, neededDriver(oldestISA))
+		return 0, fmt.Errorf("the driver supports only CUDA %d.%d: %s", version/1000, version%1000/10, neededDriver(oldestISA))
 	}
 	return n, nil
 }
@@ -61,7 +61,7 @@ func countGPUs() (int, error) {
 func checkOrdinal(ordinal int) error {
 	n, err := countGPUs()
 	if err == nil && ordinal >= n {
-		return fmt.Errorf("there is no GPU %d: the driver knows %d", ordinal, n)
+		return fmt.Errorf("there is no GPU %d: the driver reports %d", ordinal, n)
 	}
 	return err
 }
@@ -183,7 +183,7 @@ func (g *gpu) Alloc(n int) (p Pointer, err error) {
 		at, err := cu.MemAlloc(int64(n))
 		if err != nil {
 			free, total, _ := cu.MemInfo()
-			return fmt.Errorf("the GPU has no room for %d MiB more: %d of its %d MiB are free: %w",
+			return fmt.Errorf("the GPU cannot allocate another %d MiB: %d of its %d MiB are free: %w",
 				n>>20, free>>20, total>>20, err)
 		}
 		p = Pointer(at)

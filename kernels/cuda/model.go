@@ -9,8 +9,8 @@ import (
 
 var (
 	errShape     = errors.New("cuda: parameters or sums have another shape")
-	errNotLoaded = errors.New("cuda: Load comes first")
-	errUnsettled = errors.New("cuda: Settle comes before other parameters")
+	errNotLoaded = errors.New("cuda: Load must be called first")
+	errUnsettled = errors.New("cuda: Settle must be called before other parameters are loaded")
 )
 
 // Model is the parameters of a model on a device, with their moments and their mean gradient, each in the order of

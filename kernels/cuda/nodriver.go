@@ -4,7 +4,7 @@ package cuda
 
 import "errors"
 
-var errNoCode = errors.New("this binary has no code for GPUs: make build-gpu makes one that has")
+var errNoCode = errors.New("this binary was built without GPU support: build it with make build-gpu")
 
 // GPUs returns the GPUs that this process may use: none without the build tag gpu.
 func GPUs() ([]GPU, error) { return nil, nil }

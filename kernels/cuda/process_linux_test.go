@@ -53,7 +53,7 @@ func (d *memoryDevice) Limits() Limits {
 
 func (d *memoryDevice) Alloc(n int) (Pointer, error) {
 	if n > 1<<30 {
-		return 0, errors.New("no room")
+		return 0, errors.New("cannot allocate")
 	}
 	d.memory = append(d.memory, make([]byte, n)...)
 	return Pointer(len(d.memory) - n), nil

@@ -100,7 +100,7 @@ func TestTheGPUWorksWithWhatADriverHas(t *testing.T) {
 	}{
 		{name: "EMULATED_CUDA", value: "12010", compiled: "8.1", clusters: all},
 		{name: "EMULATED_CUDA", value: "12000", compiled: "7.8", clusters: all},
-		{name: "EMULATED_CUDA", value: "11040", err: "knows CUDA 11.4 only: NVIDIA's driver 520 (CUDA 11.8) or later is needed"},
+		{name: "EMULATED_CUDA", value: "11040", err: "supports only CUDA 11.4: NVIDIA's driver 520 (CUDA 11.8) or later is needed"},
 		{name: "COHORT_GPU_ASYNC", value: "0", compiled: "7.8", clusters: all},
 		{name: "EMULATED_COMPILER", value: "11080", compiled: "7.8", clusters: all},
 		{name: "EMULATED_COMPILER", value: "11040", err: "compiler is too old: NVIDIA's driver 520"},

@@ -31,7 +31,7 @@ type Engine struct {
 
 var (
 	errShape     = errors.New("rekt: parameters or moments have another shape")
-	errNotLoaded = errors.New("rekt: Load comes first")
+	errNotLoaded = errors.New("rekt: Load must be called first")
 )
 
 // New returns an engine for models of shape s. Close must be called to end its goroutines.

@@ -42,7 +42,7 @@ func OpsOf(p Path) (Ops, error) {
 	case !known:
 		return nil, fmt.Errorf("unknown kernel path %q, want avx512, avx2 or portable", p)
 	case !slices.Contains(Paths(), p):
-		return nil, fmt.Errorf("this processor does not run the kernels %s: it has %v", p, Paths())
+		return nil, fmt.Errorf("this CPU cannot run the %s kernels: it supports %v", p, Paths())
 	}
 	return o, nil
 }

@@ -130,7 +130,7 @@ func (g *Group) missingMember(ctx context.Context, conns []net.Conn) error {
 	}
 	for rank, m := range g.members {
 		if rank != g.rank && conns[rank] == nil {
-			return &PeerLostError{Rank: rank, Task: m.Task, Err: fmt.Errorf("not there after %s", g.timings.Join)}
+			return &PeerLostError{Rank: rank, Task: m.Task, Err: fmt.Errorf("did not join within %s", g.timings.Join)}
 		}
 	}
 	return ctx.Err()

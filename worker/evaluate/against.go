@@ -58,7 +58,7 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 		return nil, err
 	}
 	if want := t.vocabulary.Shape(p.Shape); p.Shape != want || len(m.Items) != p.Shape.Items {
-		return nil, inputf("weights in production %s are of shape %+v, their vocabulary says %+v", c.a.Stage.Inputs["production"], p.Shape, want)
+		return nil, inputf("the production weights %s have shape %+v, but their vocabulary implies %+v", c.a.Stage.Inputs["production"], p.Shape, want)
 	}
 	e, err := train.NewEngine(c.env, c.a, p.Shape, engineSpec(m), c.s.Train)
 	if err != nil {
@@ -73,7 +73,7 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 		z[position] = logits[k]
 	}
 	if left := len(z) - len(t.positions); left > 0 {
-		c.env.Logger.Info("the model in production does not know all skills: the per-skill mean stands in",
+		c.env.Logger.Info("the production model does not know all skills: using the per-skill mean for the unknown skills",
 			"answers", left, "of", len(z))
 	}
 	return z, nil
@@ -118,7 +118,7 @@ func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model) (*tr
 	ids := value.NewVocabulary(m.Skills)
 	known := make([]int32, len(c.data.Skills))
 	if !slices.ContainsFunc(c.data.Skills, func(name string) bool { _, ok := ids.Find(name); return ok }) {
-		return nil, inputf("the model in production knows none of the data's %d skills, such as %q: register under another name", len(known), c.data.Skills[0])
+		return nil, inputf("the production model knows none of the data's %d skills, such as %q: register the model under another name", len(known), c.data.Skills[0])
 	}
 	for k, name := range c.data.Skills {
 		id, ok := ids.Find(name)
@@ -256,7 +256,7 @@ func (c *comparison) addFromEvents(
 		w := &windows[k]
 		h, n := byStudent[w.student], len(w.skill)
 		if h == nil || len(h.Skill) < w.first+n {
-			return nil, fmt.Errorf("the dataset's answers are not those of its shards: student %s", w.student)
+			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", w.student)
 		}
 		copy(w.item, h.Item[w.first:])
 		for i := 0; i < n && in != nil; i++ {

@@ -220,7 +220,7 @@ func (c *comparison) predict(ctx context.Context) error {
 	if c.bySkill, err = measureBySkill(ctx, e, p, c.test); err != nil {
 		return err
 	}
-	c.env.Progress(wire.Progress{Message: "testing what it is compared with"})
+	c.env.Progress(wire.Progress{Message: "testing the models to compare with"})
 	c.paired.Baseline, err = c.baselineLogits(ctx)
 	return err
 }

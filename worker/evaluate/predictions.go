@@ -74,7 +74,7 @@ func (p *prediction) knownAnswers() (known map[string]*dataplane.History, items 
 	for _, h := range p.data.Tested {
 		a := byStudent[h.Student]
 		if a == nil || len(a.Skill) != len(h.Skill) {
-			return nil, nil, fmt.Errorf("the dataset's answers are not those of its shards: student %s", h.Student)
+			return nil, nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", h.Student)
 		}
 		known[h.Student] = &a.History
 	}

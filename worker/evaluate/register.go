@@ -56,7 +56,7 @@ func Register(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	}
 	env.Logger.Info("registered", "model", s.Name, "manifest", hash, "weights_sha256", m.Hash, "engine", made.Engine)
 	if why := s.Model.Unserved(); why != "" {
-		env.Logger.Warn("the model can be exported, not deployed or promoted to production", "why", why)
+		env.Logger.Warn("the model can be exported, but not deployed or promoted to production", "why", why)
 	}
 	return r, nil
 }

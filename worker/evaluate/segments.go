@@ -33,7 +33,7 @@ func (c *comparison) measure(e *wire.Evaluation) (metric.Binary, error) {
 	gain, err := p.Bootstrap(c.s.Train.Seed, resamples)
 	switch {
 	case errors.Is(err, metric.ErrFewResamples):
-		c.env.Logger.Warn("the gain has no bounds, so that it may be chance", "reason", err)
+		c.env.Logger.Warn("cannot compute a confidence interval for the gain, so the gain may be due to chance", "reason", err)
 	case err != nil:
 		return candidate, fmt.Errorf("compare: %w", err)
 	}

@@ -110,7 +110,7 @@ func loadWeights(ctx context.Context, env train.Env, hash string, c *train.Corpu
 		return nil, m, inputf("weights %s know %d skills, the data has %d", hash, p.Shape.Skills, len(c.Skills))
 	}
 	if want := input.Vocabulary(len(c.Skills), c.Inputs).Shape(p.Shape); p.Shape != want {
-		return nil, m, inputf("weights %s take other inputs than the data has: %+v, %+v", hash, p.Shape, want)
+		return nil, m, inputf("weights %s expect different inputs than the data has: %+v, %+v", hash, p.Shape, want)
 	}
 	if !slices.Equal(m.Items, c.Items) {
 		return nil, m, inputf("weights %s know %d items, the training part of the data has %d others", hash, len(m.Items), len(c.Items))

@@ -11,8 +11,8 @@ import (
 
 // Errors of the batcher.
 var (
-	errBusy   = errors.New("too many sequences wait already: try again")
-	errClosed = errors.New("the replica closes")
+	errBusy   = errors.New("too many sequences are queued: try again")
+	errClosed = errors.New("the replica is shutting down")
 )
 
 // Lanes returns how many lanes to run on a number of cores. One processor is left for requests: a

@@ -45,7 +45,7 @@ func (m *model) newFrame() *frame { return &frame{m: m, index: map[string]int{}}
 func (f *frame) add(where func() string, student, skill, correct, item any, t timeCells) error {
 	name, ok := asWritten(student)
 	if !ok || name == "" {
-		return badRequest("%s, column student: want the student's id", where())
+		return badRequest("%s, column student: expected the student's id", where())
 	}
 	place := func(field string) string { return where() + ", column " + field }
 	a, err := f.m.answer(place, skill, correct, item)
@@ -81,7 +81,7 @@ func (f *frame) sequences(field string) ([]history, error) {
 func (m *model) parseSplit(text []byte) ([]history, error) {
 	columns, data := scoring.SplitFrame(text)
 	if !jsonscan.IsObject(text) || !isList(columns) || !isList(data) {
-		return nil, badRequest("dataframe_split: want {\"columns\": [names], \"data\": [[values], …]}")
+		return nil, badRequest(`dataframe_split: expected {"columns": [names], "data": [[values], …]}`)
 	}
 	places, err := locateColumns("dataframe_split.columns", func(want string) int {
 		for k, name := range jsonscan.Elements(columns) {
@@ -105,7 +105,7 @@ func (m *model) parseSplit(text []byte) ([]history, error) {
 			count++
 		}
 		if count != width {
-			return nil, badRequest("%s has %d values, there are %d columns", where(), count, width)
+			return nil, badRequest("%s has %d values, but there are %d columns", where(), count, width)
 		}
 		if err := f.addJSON(where, row); err != nil {
 			return nil, err
@@ -118,7 +118,7 @@ func (m *model) parseSplit(text []byte) ([]history, error) {
 func locateColumns(what string, indexOf func(column string) int) (places [len(jsonRow{})]int, err error) {
 	for k, want := range frameColumns() {
 		if places[k] = indexOf(want); places[k] < 0 && k < len(requiredColumns()) {
-			return places, badRequest("%s: column %q is missing, want %s", what, want, strings.Join(requiredColumns(), ", "))
+			return places, badRequest("%s: column %q is missing; the required columns are %s", what, want, strings.Join(requiredColumns(), ", "))
 		}
 	}
 	return places, nil
@@ -145,7 +145,7 @@ func isRecord(object []byte) bool {
 // parseRecords reads [{"student": …, "skill": …, "correct": …}, …].
 func (m *model) parseRecords(field string, text []byte) ([]history, error) {
 	notRecords := func() error {
-		return badRequest("%s: want a list of objects with %s", field, strings.Join(requiredColumns(), ", "))
+		return badRequest("%s: expected a list of objects with %s", field, strings.Join(requiredColumns(), ", "))
 	}
 	if !isList(text) {
 		return nil, notRecords()
@@ -171,7 +171,7 @@ func (m *model) parseRecords(field string, text []byte) ([]history, error) {
 func (m *model) parseColumns(field string, text []byte) ([]history, error) {
 	for _, column := range jsonscan.Fields(text) {
 		if !isList(column) {
-			return nil, badRequest("%s: want a list of sequences, or an object with lists of %s", field, strings.Join(requiredColumns(), ", "))
+			return nil, badRequest("%s: expected a list of sequences, or an object with lists of %s", field, strings.Join(requiredColumns(), ", "))
 		}
 	}
 	columns, err := lookupColumns(func() string { return field }, text)
@@ -219,7 +219,7 @@ func (m *model) parseCSV(text []byte) ([]history, error) {
 	r.ReuseRecord = true
 	header, err := r.Read()
 	if err != nil {
-		return nil, badRequest("the CSV has no header, want %s", strings.Join(requiredColumns(), ","))
+		return nil, badRequest("the CSV has no header; the required columns are %s", strings.Join(requiredColumns(), ","))
 	}
 	if len(header) == 1 && strings.ContainsAny(header[0], ";\t") {
 		return nil, badRequest("the CSV's header has no comma: separate the columns with commas")

@@ -69,7 +69,7 @@ func (r *Replica) writeFailure(w http.ResponseWriter, err error) {
 		w.Header().Set("Retry-After", "1")
 		writeError(w, http.StatusServiceUnavailable, "TEMPORARILY_UNAVAILABLE", err.Error())
 	case errors.Is(err, context.Canceled):
-		writeError(w, http.StatusServiceUnavailable, "CANCELLED", "the request was given up")
+		writeError(w, http.StatusServiceUnavailable, "CANCELLED", "the request was cancelled")
 	default:
 		r.log.Error("request failed", "error", err)
 		writeError(w, http.StatusInternalServerError, "INTERNAL_ERROR", err.Error())
@@ -109,7 +109,7 @@ func readBody(w http.ResponseWriter, req *http.Request) ([]byte, error) {
 		return nil, &requestError{http.StatusRequestEntityTooLarge, fmt.Sprintf("the body is longer than %d bytes", tooLong.Limit)}
 	}
 	if err != nil {
-		return nil, badRequest("the body can't be read: %v", err)
+		return nil, badRequest("the body cannot be read: %v", err)
 	}
 	return b, nil
 }

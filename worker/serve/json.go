@@ -14,14 +14,14 @@ import (
 // place of NaN and Infinity.
 func checkObject(text []byte) ([]byte, error) {
 	if !jsonscan.IsObject(bytes.TrimLeft(text, " \t\r\n")) {
-		return nil, badRequest("the request is no JSON object: want {\"inputs\": …} or another of %s",
+		return nil, badRequest(`the request is not a JSON object: send {"inputs": …} or another of the formats %s`,
 			strings.Join(scoring.Formats(), ", "))
 	}
 	if json.Valid(text) {
 		return text, nil
 	}
 	if text = replaceNaN(text); !json.Valid(text) {
-		return nil, badRequest("the request is no JSON: %v", json.Unmarshal(text, new(struct{})))
+		return nil, badRequest("the request is not valid JSON: %v", json.Unmarshal(text, new(struct{})))
 	}
 	return text, nil
 }

@@ -113,7 +113,7 @@ func (l *learnedQuestions) begin(hash string) *learnedLoad {
 		found, err := checkpoint.ReadLearned(l.ctx, l.blobs, hash)
 		if err != nil {
 			if !errors.Is(err, context.Canceled) {
-				l.log.Warn("questions are answered as the model was trained: what they have learnt since could not be loaded", "error", err)
+				l.log.Warn("could not load the online updates of item difficulty: using the difficulties from training", "error", err)
 			}
 			return
 		}

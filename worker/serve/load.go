@@ -49,7 +49,7 @@ func loadModel(ctx context.Context, c Config, s wire.ServeSettings, observe func
 	}
 	manifest := c.Stage.Inputs["manifest"]
 	if len(s.Public) != ed25519.PublicKeySize || !ed25519.Verify(s.Public, wire.SignedText(manifest), s.Signature) {
-		return nil, refuse("its signature is not by the coordinator's key: it is not served")
+		return nil, refuse("it is not signed with the coordinator's key, so it is not served")
 	}
 	m, err := readManifest(ctx, c.Blobs, manifest)
 	if err != nil {
@@ -57,13 +57,13 @@ func loadModel(ctx context.Context, c Config, s wire.ServeSettings, observe func
 	}
 	switch {
 	case m.FormatVersion != manifestV1:
-		return nil, refuse("its manifest is of format %d, this worker knows %d", m.FormatVersion, manifestV1)
+		return nil, refuse("its manifest has format %d, but this worker reads format %d", m.FormatVersion, manifestV1)
 	case m.Model != s.Model:
-		return nil, refuse("its manifest is of model %s", m.Model)
+		return nil, refuse("its manifest belongs to model %s", m.Model)
 	case m.Engine != "" && m.Engine != "kernels":
-		return nil, refuse("it is of engine %s: replicas serve models of engine kernels", m.Engine)
+		return nil, refuse("it uses engine %s, but replicas can serve only models of engine kernels", m.Engine)
 	case m.Weights != c.Stage.Inputs["weights"]:
-		return nil, refuse("its weights are not those of its manifest")
+		return nil, refuse("its weights do not match its manifest")
 	}
 	return readModel(ctx, c, s, m, observe, refuse)
 }
@@ -92,7 +92,7 @@ func readModel(
 	case info.Hash != m.WeightsHash:
 		return nil, refuse("its weights hash to %s, not %s as its manifest says", info.Hash, m.WeightsHash)
 	case !slices.Equal(info.Skills, m.Skills) || p.Shape.Skills != len(m.Skills):
-		return nil, refuse("its weights know other skills than its manifest")
+		return nil, refuse("its weights and its manifest list different skills")
 	}
 	items, err := lake.ReadDifficulties(ctx, c.Blobs, info.Inputs)
 	if err != nil {

@@ -22,7 +22,7 @@ func TestAFullQueueRefusesAndATimeIsKept(t *testing.T) {
 	c := k.config(t)
 	c.Queue = 10
 	a := post(t, startReplica(t, c), "/invocations", "application/json", heavyRequest(11))
-	if a.status != http.StatusServiceUnavailable || !strings.Contains(a.body, "too many sequences wait") {
+	if a.status != http.StatusServiceUnavailable || !strings.Contains(a.body, "too many sequences are queued") {
 		t.Errorf("%+v", a)
 	}
 	c = k.config(t)

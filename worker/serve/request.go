@@ -27,7 +27,7 @@ func (m *model) parseJSON(text []byte) (q query, err error) {
 	found, data := "", []byte(nil)
 	for k, name := range formats {
 		if values[k] != nil && found != "" {
-			return q, badRequest("the request has both %s and %s, want exactly one of %s", found, name, strings.Join(formats, ", "))
+			return q, badRequest("the request has both %s and %s; send exactly one of %s", found, name, strings.Join(formats, ", "))
 		} else if values[k] != nil {
 			found, data = name, values[k]
 		}
@@ -54,7 +54,7 @@ func (m *model) parseRows(field string, text []byte) (all []history, err error) 
 		return m.parseColumns(field, text)
 	}
 	if !isList(text) {
-		return nil, badRequest("%s is no list of sequences", field)
+		return nil, badRequest("%s is not a list of sequences", field)
 	}
 	for k, row := range jsonscan.Elements(text) {
 		if k == 0 && isRecord(row) {
@@ -69,7 +69,7 @@ func (m *model) parseRows(field string, text []byte) (all []history, err error) 
 			return nil, err
 		}
 		if len(h.answers) == 0 {
-			return nil, badRequest("%s is empty: a sequence has one answer at least", at)
+			return nil, badRequest("%s is empty: a sequence needs at least one answer", at)
 		}
 		all = append(all, h)
 	}
@@ -87,17 +87,17 @@ func checkNotEmpty(field string, rows []history) error {
 // parseCodes reads a list of interaction codes, which may be written as 3.0.
 func (m *model) parseCodes(at string, text []byte) (history, error) {
 	if !jsonscan.IsArray(text) {
-		return history{}, badRequest("%s is %s, want a list of interaction codes", at, shortenValue(text))
+		return history{}, badRequest("%s is %s; expected a list of interaction codes", at, shortenValue(text))
 	}
 	answers := make([]answer, jsonscan.Len(text))
 	for k, v := range jsonscan.Elements(text) {
 		f, err := strconv.ParseFloat(string(v), 64)
 		c := int32(f)
 		if err != nil || f != float64(c) {
-			return history{}, badRequest("%s[%d] is %s, want an interaction code, a whole number", at, k, shortenValue(v))
+			return history{}, badRequest("%s[%d] is %s; expected an interaction code (a whole number)", at, k, shortenValue(v))
 		}
 		if c < 0 || int(c) >= 2*len(m.skills) {
-			return history{}, badRequest("%s[%d]: code %d is not from 0 to %d: skill k of %d is 2k wrong, 2k+1 right", at, k, c,
+			return history{}, badRequest("%s[%d]: code %d is not from 0 to %d: for skill k of %d, the code is 2k for a wrong answer and 2k+1 for a correct answer", at, k, c,
 				2*len(m.skills)-1, len(m.skills))
 		}
 		answers[k] = answer{skill: int64(c / 2), right: c%2 == 1}
@@ -141,11 +141,11 @@ func namedLists(at string, text []byte) (lists jsonRow, err error) {
 	names := append(append([]string{"together", "skills", "correct", "items"}, timeColumns()...), "times")
 	for name, list := range jsonscan.Fields(text) {
 		if !isList(list) {
-			return lists, badRequest("%s is %s, want {\"skills\": [names], \"correct\": [0 or 1]}", at, shortenValue(text))
+			return lists, badRequest(`%s is %s; expected {"skills": [names], "correct": [0 or 1]}`, at, shortenValue(text))
 		}
 		switch k := slices.Index(names, string(name)); {
 		case k < 0:
-			return lists, badRequest("%s: field %.40q is unknown, want skills and correct, and optionally items, times, elapsed, order and together", at, name)
+			return lists, badRequest("%s: field %.40q is unknown; expected skills and correct, and optionally items, times, elapsed, order and together", at, name)
 		case names[k] == "times":
 			lists[answerColumns] = list
 		case names[k] != "together":
@@ -154,14 +154,14 @@ func namedLists(at string, text []byte) (lists jsonRow, err error) {
 	}
 	count := jsonscan.Len(lists[1])
 	if n := jsonscan.Len(lists[2]); n != count {
-		return lists, badRequest("%s has %d skills and %d of correct", at, count, n)
+		return lists, badRequest("%s has %d skills but %d values of correct", at, count, n)
 	}
 	if n := jsonscan.Len(lists[3]); !isAbsent(lists[3]) && n != count {
 		return lists, badRequest("%s has %d skills and %d items; write null for an item that is not known", at, count, n)
 	}
 	for c, list := range lists[answerColumns:] {
 		if n := jsonscan.Len(list); !isAbsent(list) && n != count {
-			return lists, badRequest("%s has %d skills and %d values of %s, want one for each skill", at, count, n, timeColumns()[c])
+			return lists, badRequest("%s has %d skills and %d values of %s; expected one for each skill", at, count, n, timeColumns()[c])
 		}
 	}
 	return lists, nil
@@ -172,7 +172,7 @@ func namedLists(at string, text []byte) (lists jsonRow, err error) {
 func (m *model) answer(place func(field string) string, skill, correct, item any) (a answer, err error) {
 	names, ok := asSkill(skill)
 	if !ok || names == "" {
-		return a, badRequest("%s is %s, want the name of a skill, or a list of names", place("skill"), showValue(skill))
+		return a, badRequest("%s is %s; expected the name of a skill, or a list of names", place("skill"), showValue(skill))
 	}
 	if a = m.answerOn(names, ""); a.skill < 0 && m.unknownAt != nil && *m.unknownAt == "" {
 		*m.unknownAt = place("skill")
@@ -182,7 +182,7 @@ func (m *model) answer(place func(field string) string, skill, correct, item any
 	}
 	name, ok := asName(item)
 	if !ok {
-		return a, badRequest("%s is %.60v, want the name of an item", place("item"), item)
+		return a, badRequest("%s is %.60v; expected the name of an item", place("item"), item)
 	}
 	a.item = name
 	return a, nil
@@ -235,7 +235,7 @@ func readCorrect(at func() string, v any) (bool, error) {
 	text, _ := asWritten(v)
 	right, known := value.Answer(text)
 	if !known {
-		return false, badRequest("%s is %s, want 0 or 1", at(), showValue(v))
+		return false, badRequest("%s is %s; expected 0 or 1", at(), showValue(v))
 	}
 	return right, nil
 }
@@ -243,7 +243,7 @@ func readCorrect(at func() string, v any) (bool, error) {
 // parseParams reads {"skills": [names], "output": "list" or "named", "at": date, "zone": name}.
 func (m *model) parseParams(text []byte, q *query) error {
 	if !jsonscan.IsObject(text) {
-		return badRequest("params is no object")
+		return badRequest("params is not an object")
 	}
 	var skills []byte
 	for name, v := range jsonscan.Fields(text) {
@@ -253,14 +253,14 @@ func (m *model) parseParams(text []byte, q *query) error {
 		case "output":
 			output := jsonscan.Text(v)
 			if q.named = string(output) == "named"; !q.named && string(output) != "list" {
-				return badRequest("params.output is %s, want \"list\" or \"named\"", shortenValue(output))
+				return badRequest(`params.output is %s; expected "list" or "named"`, shortenValue(output))
 			}
 		case "at":
 			q.date = textOrEmpty(v)
 		case "zone":
 			q.zone = textOrEmpty(v)
 		default:
-			return badRequest("params.%.40s is unknown, want skills, output, at or zone", name)
+			return badRequest("params.%.40s is unknown; expected skills, output, at or zone", name)
 		}
 	}
 	if skills == nil {
@@ -273,7 +273,7 @@ func (m *model) parseParams(text []byte, q *query) error {
 func (m *model) parsePicked(names []byte, q *query) error {
 	count := jsonscan.Len(names)
 	if count == 0 || count > len(m.skills) {
-		return badRequest("params.skills: want a list of 1 to %d names of skills", len(m.skills))
+		return badRequest("params.skills: expected a list of 1 to %d skill names", len(m.skills))
 	}
 	seen := make([]bool, len(m.skills))
 	for k, text := range jsonscan.Elements(names) {
@@ -283,7 +283,7 @@ func (m *model) parsePicked(names []byte, q *query) error {
 		}
 		name, ok := asSkill(n)
 		if !ok {
-			return badRequest("params.skills[%d] is %s, want the name of a skill", k, showValue(n))
+			return badRequest("params.skills[%d] is %s; expected the name of a skill", k, showValue(n))
 		}
 		id, known := m.findSkill(name)
 		if !known {
@@ -291,7 +291,7 @@ func (m *model) parsePicked(names []byte, q *query) error {
 			continue
 		}
 		if seen[id] {
-			return badRequest("params.skills[%d]: skill %q is there twice", k, m.skills[id])
+			return badRequest("params.skills[%d]: skill %q is listed twice", k, m.skills[id])
 		}
 		seen[id], q.skills = true, append(q.skills, id)
 	}

@@ -266,49 +266,49 @@ func TestAnUnknownSkillIsNamedAndLeftOut(t *testing.T) {
 func TestWrongRequestsAreNamed(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	for text, want := range map[string]string{
-		`[[1, 2]]`:                              "the request is no JSON object",
-		``:                                      "the request is no JSON object",
-		`{"inputs": [[1]`:                       "the request is no JSON: unexpected end",
+		`[[1, 2]]`:                              "the request is not a JSON object",
+		``:                                      "the request is not a JSON object",
+		`{"inputs": [[1]`:                       "the request is not valid JSON: unexpected end",
 		`{}`:                                    "the request has none of inputs, instances",
 		`{"inputs": [[1]], "instances": [[1]]}`: "both inputs and instances",
 		`{"input": [[1]]}`:                      "the request has none of inputs, instances",
-		`{"inputs": 3}`:                         "inputs is no list",
+		`{"inputs": 3}`:                         "inputs is not a list",
 		`{"inputs": []}`:                        "inputs is empty",
-		`{"inputs": [1, 2]}`:                    "inputs[0] is 1, want a list",
-		`{"inputs": [null]}`:                    "inputs[0] is null, want a list",
+		`{"inputs": [1, 2]}`:                    "inputs[0] is 1; expected a list",
+		`{"inputs": [null]}`:                    "inputs[0] is null; expected a list",
 		`{"inputs": [[1], []]}`:                 "inputs[1] is empty",
 		`{"inputs": [[1, 8]]}`:                  "inputs[0][1]: code 8 is not from 0 to 7",
 		`{"inputs": [[-1]]}`:                    "inputs[0][0]: code -1",
-		`{"inputs": [[1.5]]}`:                   "inputs[0][0] is 1.5, want an interaction code",
-		`{"inputs": [[1, "a"]]}`:                `inputs[0][1] is "a", want`,
-		`{"inputs": [[1, null]]}`:               "inputs[0][1] is null, want",
+		`{"inputs": [[1.5]]}`:                   "inputs[0][0] is 1.5; expected an interaction code",
+		`{"inputs": [[1, "a"]]}`:                `inputs[0][1] is "a"; expected`,
+		`{"inputs": [[1, null]]}`:               "inputs[0][1] is null; expected",
 		`{"inputs": [[99999999999]]}`:           "inputs[0][0] is 99999999999",
 		`{"inputs": [{"skills": []}]}`:          "inputs[0] is empty",
-		`{"inputs": [[NaN]]}`:                   "inputs[0][0] is null, want",
+		`{"inputs": [[NaN]]}`:                   "inputs[0][0] is null; expected",
 		`{"inputs": {"student": ["x"], "skill": ["7"]}}`:                                                           `inputs: column "correct" is missing`,
 		`{"inputs": {"student": ["x"], "skill": ["7"], "correct": []}}`:                                            "inputs: the columns are not of the same length",
-		`{"inputs": {"student": ["secret"], "skill": ["7"], "correct": [null]}}`:                                   "inputs, row 0, column correct is empty, want 0 or 1",
+		`{"inputs": {"student": ["secret"], "skill": ["7"], "correct": [null]}}`:                                   "inputs, row 0, column correct is empty; expected 0 or 1",
 		`{"instances": [{"skills": ["b"], "correct": [1]}]}`:                                                       `instances[0].skills[0]: skill "b" is not one of the 4`,
-		`{"instances": [[1], {"skills": ["7"], "correct": []}]}`:                                                   "instances[1] has 1 skills and 0 of correct",
-		`{"instances": [{"skills": ["7"], "correct": [2]}]}`:                                                       "instances[0].correct[0] is 2, want 0 or 1",
-		`{"instances": [{"skills": [[]], "correct": [1]}]}`:                                                        "instances[0].skills[0] is [], want the name",
+		`{"instances": [[1], {"skills": ["7"], "correct": []}]}`:                                                   "instances[1] has 1 skills but 0 values of correct",
+		`{"instances": [{"skills": ["7"], "correct": [2]}]}`:                                                       "instances[0].correct[0] is 2; expected 0 or 1",
+		`{"instances": [{"skills": [[]], "correct": [1]}]}`:                                                        "instances[0].skills[0] is []; expected the name",
 		`{"instances": [{"skill": ["7"], "correct": [1]}]}`:                                                        `instances[0]: field "skill" is unknown`,
-		`{"instances": [{"skills": "7", "correct": [1]}]}`:                                                         `instances[0] is {"skills": "7", "correct": [1]}, want`,
+		`{"instances": [{"skills": "7", "correct": [1]}]}`:                                                         `instances[0] is {"skills": "7", "correct": [1]}; expected`,
 		`{"dataframe_split": {"columns": ["student", "skill"], "data": []}}`:                                       `column "correct" is missing`,
 		`{"dataframe_split": {"columns": ["student", "skill", "correct"], "data": []}}`:                            "dataframe_split.data is empty",
 		`{"dataframe_split": {"columns": ["student", "skill", "correct"], "data": [["s", "7"]]}}`:                  "dataframe_split.data[0] has 2 values",
 		`{"dataframe_split": {"columns": ["student", "skill", "correct"], "data": [["s", "7", 1], ["s", "", 1]]}}`: `dataframe_split.data[1], column skill is empty`,
-		`{"dataframe_split": [1]}`:                                                                                 "dataframe_split: want",
+		`{"dataframe_split": [1]}`:                                                                                 "dataframe_split: expected",
 		`{"dataframe_records": [{"skill": "7", "correct": 1}]}`:                                                    `dataframe_records[0]: column "student" is missing`,
-		`{"dataframe_records": [{"student": null, "skill": "7", "correct": 1}]}`:                                   "dataframe_records[0], column student: want",
-		`{"dataframe_records": [{"student": "secret", "skill": "7", "correct": ""}]}`:                              "dataframe_records[0], column correct is empty, want 0 or 1",
-		`{"dataframe_records": {}}`:                                                                                "dataframe_records: want a list",
-		`{"inputs": [[1]], "params": []}`:                                                                          "params is no object",
+		`{"dataframe_records": [{"student": null, "skill": "7", "correct": 1}]}`:                                   "dataframe_records[0], column student: expected",
+		`{"dataframe_records": [{"student": "secret", "skill": "7", "correct": ""}]}`:                              "dataframe_records[0], column correct is empty; expected 0 or 1",
+		`{"dataframe_records": {}}`:                                                                                "dataframe_records: expected a list",
+		`{"inputs": [[1]], "params": []}`:                                                                          "params is not an object",
 		`{"inputs": [[1]], "params": {"top": 3}}`:                                                                  "params.top is unknown",
-		`{"inputs": [[1]], "params": {"skills": []}}`:                                                              "params.skills: want a list of 1 to 4",
+		`{"inputs": [[1]], "params": {"skills": []}}`:                                                              "params.skills: expected a list of 1 to 4",
 		`{"inputs": [[1]], "params": {"skills": ["y", "x"]}}`:                                                      `params.skills[0]: skill "y"`,
 		`{"inputs": [[1]], "params": {"skills": ["7", null]}}`:                                                     `params.skills[1] is empty`,
-		`{"inputs": [[1]], "params": {"skills": ["7", 7]}}`:                                                        `params.skills[1]: skill "7" is there twice`,
+		`{"inputs": [[1]], "params": {"skills": ["7", 7]}}`:                                                        `params.skills[1]: skill "7" is listed twice`,
 		`{"inputs": [[1]], "params": {"output": "xml"}}`:                                                           "params.output is xml",
 		`{"inputs": [` + strings.Repeat("[1],", 10_000) + `[1]]}`:                                                  "inputs has 10001 sequences, at most 10000",
 	} {
@@ -357,27 +357,27 @@ func TestAModelThatIsNotAsItWasSignedIsNotServed(t *testing.T) {
 		make func(t *testing.T) *storedModel
 		want string
 	}{
-		"signature": {other(func(k *storedModel) { k.settings.Signature = make([]byte, 64) }), "its signature is not by"},
-		"key":       {other(func(k *storedModel) { k.settings.Public = k.settings.Public[1:] }), "its signature is not by"},
+		"signature": {other(func(k *storedModel) { k.settings.Signature = make([]byte, 64) }), "it is not signed with"},
+		"key":       {other(func(k *storedModel) { k.settings.Public = k.settings.Public[1:] }), "it is not signed with"},
 		"another manifest": {func(t *testing.T) *storedModel {
 			k := storeModel(t, unchanged)
 			hash, _, err := k.blobs.Put(t.Context(), strings.NewReader(`{"format_version": 1, "model": "m"}`))
 			noError(t, err)
 			k.stage.Inputs["manifest"] = hash
 			return k
-		}, "its signature is not by"},
-		"another model":   {other(func(k *storedModel) { k.manifest.Model = "n" }), "its manifest is of model n"},
+		}, "it is not signed with"},
+		"another model":   {other(func(k *storedModel) { k.manifest.Model = "n" }), "its manifest belongs to model n"},
 		"format":          {other(func(k *storedModel) { k.manifest.FormatVersion = 2 }), "format 2"},
 		"engine":          {other(func(k *storedModel) { k.manifest.Engine = "graph" }), "engine graph"},
-		"another weights": {other(func(k *storedModel) { k.manifest.Weights = strings.Repeat("0", 64) }), "its weights are not those of its manifest"},
+		"another weights": {other(func(k *storedModel) { k.manifest.Weights = strings.Repeat("0", 64) }), "its weights do not match its manifest"},
 		"other numbers":   {other(func(k *storedModel) { k.manifest.WeightsHash = "abc" }), "its weights hash to"},
-		"other skills":    {other(func(k *storedModel) { k.manifest.Skills = []string{"1", "2", "3", "4"} }), "other skills"},
+		"other skills":    {other(func(k *storedModel) { k.manifest.Skills = []string{"1", "2", "3", "4"} }), "different skills"},
 		"window":          {other(func(k *storedModel) { k.manifest.Window = 0 }), "window is 0"},
 		"inputs": {other(func(k *storedModel) {
 			s := shape()
 			s.Kinds = 4
 			k.params, k.inputs = kernels.InitParams(s, 1), &dataplane.Inputs{Names: []string{"elapsed"}, Paces: []int32{5}}
-		}), "not that of its skills and inputs"},
+		}), "does not match its skills and inputs"},
 		"items": {other(func(k *storedModel) {
 			ofReKT(k)
 			k.items = k.items[1:]

@@ -112,7 +112,7 @@ func (s *Server) remove(m *mount) error {
 	case <-answered:
 		return nil
 	case <-timer.C:
-		return errors.New("the replica did not answer its last requests in time")
+		return errors.New("the replica did not finish its last requests in time")
 	}
 }
 

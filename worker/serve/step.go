@@ -43,7 +43,7 @@ func (r *Replica) runStep(
 	ctx context.Context, w http.ResponseWriter, req *http.Request, room []byte,
 ) (out []byte, status int, err error) {
 	if kind, err := contentType(req); err != nil || kind != "application/json" {
-		return nil, 0, &requestError{http.StatusUnsupportedMediaType, "a step is application/json"}
+		return nil, 0, &requestError{http.StatusUnsupportedMediaType, "a step must have the content type application/json"}
 	}
 	text, err := readBody(w, req)
 	if err != nil {
@@ -54,7 +54,7 @@ func (r *Replica) runStep(
 	}
 	q, err := decodeStep(text)
 	if err != nil {
-		return nil, 0, badRequest("the step is not as it should be: %v", err)
+		return nil, 0, badRequest("the step is not valid: %v", err)
 	}
 	answers, err := r.model.readAttempts(q)
 	if err != nil {
@@ -103,7 +103,7 @@ func checkStepSize(text []byte) error {
 			limit = scoring.MaxSequences
 		}
 		if n := jsonscan.Len(list); n > limit {
-			return badRequest("%.40s: %d, at most %d at once", name, n, limit)
+			return badRequest("%.40s has %d entries, but the maximum per request is %d", name, n, limit)
 		}
 	}
 	return nil
@@ -131,9 +131,9 @@ func decodeStep(text []byte) (wire.StepRequest, error) {
 func (m *model) readAttempts(q wire.StepRequest) ([]answer, error) {
 	switch {
 	case q.Student == "" || len(q.Student) > maxStudent:
-		return nil, badRequest("student: want an id of 1 to %d bytes", maxStudent)
+		return nil, badRequest("student: expected an id of 1 to %d bytes", maxStudent)
 	case q.From > 1<<60:
-		return nil, badRequest("from: %d is no position in a log", q.From)
+		return nil, badRequest("from: %d is not a position in a log", q.From)
 	case q.Recall > q.From:
 		return nil, badRequest("recall: %d, but only %d answers come before from", q.Recall, q.From)
 	}

@@ -163,14 +163,14 @@ func TestAStepSaysWhatIsAdvised(t *testing.T) {
 		t.Error(d)
 	}
 	for text, want := range map[string]string{
-		`{"attempts": []}`:                              "student: want",
+		`{"attempts": []}`:                              "student: expected",
 		`{"student": "s", "from": 1, "recall": 2}`:      "recall: 2, but only 1",
-		`{"student": "s", "ask": [{"skill": true}]}`:    "the step is not as it should be",
-		`{"student": 3}`:                                "the step is not as it should be",
+		`{"student": "s", "ask": [{"skill": true}]}`:    "the step is not valid",
+		`{"student": 3}`:                                "the step is not valid",
 		`{"student": "s", "from": 9e18}`:                "the step is not",
-		`{"student": "s", "from": 2305843009213693952}`: "from: 2305843009213693952 is no position",
+		`{"student": "s", "from": 2305843009213693952}`: "from: 2305843009213693952 is not a position",
 
-		`{"student": "s", "attempts": [` + strings.Repeat("{},", 1_000_000) + `{}]}`: "attempts: 1000001, at most",
+		`{"student": "s", "attempts": [` + strings.Repeat("{},", 1_000_000) + `{}]}`: "attempts has 1000001 entries, but the maximum",
 	} {
 		checkRefused(t, post(t, r, "/v1/step", "application/json", text), text, want)
 	}

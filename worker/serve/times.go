@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cohort/coordinator/serving/scoring"
+	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/value"
 )
@@ -144,7 +145,7 @@ func (r *timeReader) read(k int, h history) (answers []answer, timed bool) {
 		}
 		v, fault := with(text)
 		if fault != nil {
-			reason, _, _ := strings.Cut(fault.Text, ": ") // the rest is advice on job files
+			reason, _, _ := strings.Cut(reword.Stored(fault.Text), ": ") // the rest is advice on job files
 			r.warnings.add(k, ignored+" ("+reason+"): "+advice)
 		}
 		return v, fault == nil

@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table"
 )
 
@@ -79,7 +80,7 @@ func (x *extractor) describeNewReject(ctx context.Context, fault *dataplane.Inpu
 	}
 	for _, j := range x.rejects {
 		if !were[j] {
-			fault.File, fault.Column, fault.Text = j.At, j.Column, j.Reason+"; "
+			fault.File, fault.Column, fault.Text = j.At, j.Column, reword.Stored(j.Reason)+"; "
 			return nil
 		}
 	}
@@ -116,7 +117,7 @@ func (x *extractor) locateFirst(
 	case err != nil:
 		return "", nil, err
 	}
-	return "", nil, fmt.Errorf("%s changes while it is read", x.name())
+	return "", nil, fmt.Errorf("%s changed while it was being read", x.name())
 }
 
 // changedColumn returns the column of the first value that differs; empty if an event is missing or

@@ -48,10 +48,10 @@ func runCompare(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 			if err != nil {
 				return r, fmt.Errorf("difference: %w", err)
 			}
-			return r, differs("the events are not those that it learned from: %s", text)
+			return r, differs("the events differ from the model's training data: %s", text)
 		}
 		if d != nil {
-			return r, differs("the events are not those that it learned from: %s", d)
+			return r, differs("the events differ from the model's training data: %s", d)
 		}
 	}
 	if hash := a.Stage.Inputs["weights"]; hash != "" {
@@ -60,7 +60,7 @@ func runCompare(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 			return r, err
 		}
 		if same.Weights = made.Hash; same.Weights != m.WeightsHash {
-			return r, differs("the weights come to %s, not %s", same.Weights, m.WeightsHash)
+			return r, differs("the weights hash to %s, not %s", same.Weights, m.WeightsHash)
 		}
 	}
 	env.Logger.Info("reproduced", "model", m.Model, "dataset", same.Dataset, "weights_sha256", same.Weights)
@@ -81,8 +81,8 @@ func comparisonErrors(
 			return nil, fmt.Errorf("extraction of the model: %w", err)
 		}
 		if err == nil && e.Rules < orderedRules {
-			corrected = "its log was read by a rule that was corrected since: rows of one answer, answers of one time and " +
-				"repeated records were told apart by whether the answers agree; "
+			corrected = "its log was read by a rule that has since been corrected (the old rule used correctness to tell " +
+				"apart rows of one answer, simultaneous answers and repeated records); "
 		}
 	}
 	return func(format string, args ...any) error {

@@ -107,7 +107,7 @@ func TestWhatWasMadeAgainIsHeldToTheManifest(t *testing.T) {
 	for name, c := range map[string]struct{ dataset, weights, want string }{
 		"same":    {was, file, ""},
 		"data":    {was, "", ""},
-		"events":  {dataset(strings.Replace(events, "cy,p1,s1,0,1", "cy,p1,s1,1,1", 1)), "", "model dkt: the events are not those that it learned from: event \"\" at 1000000 µs of the student masked as " + cy},
+		"events":  {dataset(strings.Replace(events, "cy,p1,s1,0,1", "cy,p1,s1,1,1", 1)), "", "model dkt: the events differ from the model's training data: event \"\" at 1000000 µs of the student masked as " + cy},
 		"weights": {"", other, "not " + hash},
 		"none":    {"", manifest, "read weights"},
 		"away":    {strings.Repeat("0", 64), "", "compare datasets"},
@@ -134,7 +134,7 @@ func TestWhatWasMadeAgainIsHeldToTheManifest(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = b.run(stagekind.Compare, nil, map[string]string{"manifest": b.put(string(text)), "weights": other})
-	if err == nil || !strings.Contains(err.Error(), "read by a rule that was corrected since") {
+	if err == nil || !strings.Contains(err.Error(), "read by a rule that has since been corrected") {
 		t.Errorf("an earlier rule: %v", err)
 	}
 	if _, err := b.run(stagekind.Compare, nil, map[string]string{"manifest": b.put("[")}); err == nil || !strings.Contains(err.Error(), "model manifest") {

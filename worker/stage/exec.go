@@ -98,11 +98,11 @@ func commandError(o supervise.Outcome, s wire.ExecSettings, c *console) error {
 	var text string
 	switch {
 	case o.Error != "":
-		return fmt.Errorf("can't be started: %s", o.Error)
+		return fmt.Errorf("cannot be started: %s", o.Error)
 	case o.Memory:
-		text = fmt.Sprintf("out of memory: over the %d MB that exec.memory_mb allows", s.MemoryMB)
+		text = fmt.Sprintf("out of memory: the command exceeded the %d MB that exec.memory_mb allows", s.MemoryMB)
 	case o.Stuck > 0:
-		text = fmt.Sprintf("%d of its processes can't be killed", o.Stuck)
+		text = fmt.Sprintf("%d of its processes cannot be killed", o.Stuck)
 	case o.Signal != 0:
 		text = fmt.Sprintf("ended by signal %d (%v)", o.Signal, syscall.Signal(o.Signal))
 	case o.Exit != 0:

@@ -20,7 +20,7 @@ func CheckExec(list []string) error {
 	for _, p := range list {
 		switch _, err := path.Match(p, "/"); {
 		case err != nil:
-			faults = append(faults, fmt.Errorf("exec: %q is no pattern", p))
+			faults = append(faults, fmt.Errorf("exec: %q is not a valid pattern", p))
 		case path.IsAbs(p):
 		case p == "" || strings.ContainsAny(p, "/*?["):
 			faults = append(faults, fmt.Errorf("exec: %q is neither a program's name nor a pattern of absolute paths", p))
@@ -37,9 +37,10 @@ func findAllowed(list, command []string) (program string, err error) {
 	}
 	name := command[0]
 	if len(list) == 0 {
-		return "", inputf("exec: this worker runs no commands, so not %q: its configuration allows programs by exec: [NAME, /PATH/*]", name)
+		return "", inputf("exec: cannot run %q, because this worker allows no commands: list the allowed programs in its "+
+			"configuration file as exec: [NAME, /PATH/*]", name)
 	}
-	refused := inputf("exec: program %q is not among those that this worker allows: %s", name, strings.Join(list, ", "))
+	refused := inputf("exec: program %q is not allowed on this worker; allowed: %s", name, strings.Join(list, ", "))
 	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
 		return "", refused
 	}
@@ -47,7 +48,7 @@ func findAllowed(list, command []string) (program string, err error) {
 	if err != nil {
 		for _, p := range list {
 			if entryMatches(p, name) {
-				return "", fmt.Errorf("exec: program %s can't be run on this worker: %w", name, lookPathCause(err))
+				return "", fmt.Errorf("exec: program %s cannot be run on this worker: %w", name, lookPathCause(err))
 			}
 		}
 		return "", refused

@@ -18,9 +18,9 @@ func resolveVariables(declared []string) (vars []string, secrets [][]byte, err e
 		name, value, ok := strings.Cut(v, "=")
 		switch {
 		case !ok || !variableName.MatchString(name):
-			return nil, nil, inputf("exec.env: want NAME=VALUE, NAME of letters, digits and underscores")
+			return nil, nil, inputf("exec.env: expected NAME=VALUE, where NAME has only letters, digits and underscores")
 		case isReserved(name):
-			return nil, nil, inputf("exec.env: %s is the worker's to set", name)
+			return nil, nil, inputf("exec.env: %s is reserved: the worker sets it", name)
 		}
 		if strings.HasPrefix(value, "env:") || strings.HasPrefix(value, "file:") || secret.IsReference(value) {
 			if value, err = secret.Resolve(value, "worker"); err != nil {
@@ -29,7 +29,7 @@ func resolveVariables(declared []string) (vars []string, secrets [][]byte, err e
 			secrets = append(secrets, secretLines([]byte(value))...)
 		}
 		if strings.ContainsRune(value, 0) {
-			return nil, nil, inputf("exec.env: %s holds a zero byte", name)
+			return nil, nil, inputf("exec.env: %s contains a zero byte", name)
 		}
 		vars = append(vars, name+"="+value)
 	}

@@ -30,21 +30,21 @@ type workFolder struct {
 // newWorkFolder makes a folder below under. The caller calls remove.
 func newWorkFolder(under, stage string) (*workFolder, error) {
 	if under == "" {
-		return nil, errors.New("exec: this worker has no folder for commands")
+		return nil, errors.New("exec: this worker has no directory for commands")
 	}
 	if err := os.MkdirAll(under, 0o700); err != nil {
-		return nil, fmt.Errorf("exec: make folder: %w", err)
+		return nil, fmt.Errorf("exec: make directory: %w", err)
 	}
 	dir, err := os.MkdirTemp(under, strings.Map(plainRune, stage)+"-")
 	if err != nil {
-		return nil, fmt.Errorf("exec: make folder: %w", err)
+		return nil, fmt.Errorf("exec: make directory: %w", err)
 	}
 	w := &workFolder{dir: dir}
 	if err := os.Mkdir(filepath.Join(dir, jobfile.TemporaryFolder), 0o700); err != nil {
-		return nil, errors.Join(fmt.Errorf("exec: make folder: %w", err), os.RemoveAll(dir))
+		return nil, errors.Join(fmt.Errorf("exec: make directory: %w", err), os.RemoveAll(dir))
 	}
 	if w.root, err = os.OpenRoot(dir); err != nil {
-		return nil, errors.Join(fmt.Errorf("exec: open folder: %w", err), os.RemoveAll(dir))
+		return nil, errors.Join(fmt.Errorf("exec: open directory: %w", err), os.RemoveAll(dir))
 	}
 	return w, nil
 }
@@ -110,7 +110,7 @@ func (w *workFolder) fetchOne(ctx context.Context, blobs lake.Blobs, name, hash 
 // checkFile returns an error unless name is that of a file below the stage's folder.
 func checkFile(name string) error {
 	if !jobfile.LocalFile(name) {
-		return inputf("exec: %q is no file name below the stage's folder", name)
+		return inputf("exec: %q is not a relative path inside the stage's directory", name)
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (w *workFolder) storeOne(ctx context.Context, blobs lake.Blobs, name string
 		return "", err
 	}
 	if !info.Mode().IsRegular() {
-		return "", errors.New("the command left no regular file there")
+		return "", errors.New("the command's output is not a regular file")
 	}
 	hash, _, err = blobs.Put(ctx, f)
 	return hash, err
@@ -154,11 +154,11 @@ func explainOutputError(err error) error {
 	e, ok := errors.AsType[*fs.PathError](err)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return errors.New("the command ended well without leaving this file")
+		return errors.New("the command exited with status 0 but did not create this output file")
 	case ok && strings.Contains(e.Err.Error(), "escapes"):
-		return errors.New("the command left a link that leads out of its folder")
+		return errors.New("the output is a link that points outside the command's directory")
 	case errors.Is(err, syscall.ENXIO):
-		return errors.New("the command left no regular file there")
+		return errors.New("the command's output is not a regular file")
 	}
 	return err
 }
@@ -178,6 +178,6 @@ func (w *workFolder) remove(log *slog.Logger) {
 		err = os.RemoveAll(w.dir)
 	}
 	if err != nil {
-		log.Warn("the command's folder is left behind", "dir", w.dir, "error", err)
+		log.Warn("could not remove the command's directory", "dir", w.dir, "error", err)
 	}
 }

@@ -93,25 +93,25 @@ func TestWhatIsWrongWithACommandIsSaid(t *testing.T) {
 	}{
 		"exit_code":    {script("echo one >&2; echo; echo two >&2; exit 3"), nil, false, `exec: sh -c "echo one >&2; echo; echo two >&2; exit 3": exit code 3: one / two`},
 		"signal":       {script("kill -9 $$"), nil, false, "ended by signal 9 (killed)"},
-		"no_output":    {script("echo x > other", "out"), nil, false, "output out: the command ended well without leaving this file"},
-		"folder":       {script("mkdir out", "out"), nil, false, "output out: the command left no regular file there"},
-		"pipe":         {script("mkfifo out", "out"), nil, false, "output out: the command left no regular file there"},
-		"escape":       {script("ln -s /etc/hostname out", "out"), nil, false, "output out: the command left a link that leads out of its folder"},
-		"escape_above": {script("ln -s .. up", "up/x"), nil, false, "output up/x: the command left a link that leads out of its folder"},
-		"output_name":  {script("true", "../out"), nil, true, `"../out" is no file name`},
-		"input_name":   {script("true"), map[string]string{"/etc/x": ""}, true, `"/etc/x" is no file name`},
-		"input_tmp":    {script("true"), map[string]string{".tmp/x": ""}, true, `".tmp/x" is no file name`},
+		"no_output":    {script("echo x > other", "out"), nil, false, "output out: the command exited with status 0 but did not create this output file"},
+		"folder":       {script("mkdir out", "out"), nil, false, "output out: the command's output is not a regular file"},
+		"pipe":         {script("mkfifo out", "out"), nil, false, "output out: the command's output is not a regular file"},
+		"escape":       {script("ln -s /etc/hostname out", "out"), nil, false, "output out: the output is a link that points outside the command's directory"},
+		"escape_above": {script("ln -s .. up", "up/x"), nil, false, "output up/x: the output is a link that points outside the command's directory"},
+		"output_name":  {script("true", "../out"), nil, true, `"../out" is not a relative path`},
+		"input_name":   {script("true"), map[string]string{"/etc/x": ""}, true, `"/etc/x" is not a relative path`},
+		"input_tmp":    {script("true"), map[string]string{".tmp/x": ""}, true, `".tmp/x" is not a relative path`},
 		"input_clash":  {script("true"), map[string]string{"a": "", "a/b": ""}, false, "exec: input a/b: "},
-		"not_allowed":  {wire.ExecSettings{Command: []string{"ls", "/"}}, nil, true, `program "ls" is not among those that this worker allows: sh, cat`},
-		"own_program":  {wire.ExecSettings{Command: []string{"./sh"}}, map[string]string{"sh": "#!/bin/sh\n"}, true, `program "./sh" is not among`},
+		"not_allowed":  {wire.ExecSettings{Command: []string{"ls", "/"}}, nil, true, `program "ls" is not allowed on this worker; allowed: sh, cat`},
+		"own_program":  {wire.ExecSettings{Command: []string{"./sh"}}, map[string]string{"sh": "#!/bin/sh\n"}, true, `program "./sh" is not allowed`},
 		"no_command":   {wire.ExecSettings{}, nil, true, "no command is given"},
-		"env_name":     {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"A-B=1"}}, nil, true, "exec.env: want NAME=VALUE"},
-		"env_load":     {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"LD_PRELOAD=x.so"}}, nil, true, "LD_PRELOAD is the worker's to set"},
-		"env_path":     {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"PATH=."}}, nil, true, "PATH is the worker's to set"},
+		"env_name":     {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"A-B=1"}}, nil, true, "exec.env: expected NAME=VALUE"},
+		"env_load":     {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"LD_PRELOAD=x.so"}}, nil, true, "LD_PRELOAD is reserved"},
+		"env_path":     {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"PATH=."}}, nil, true, "PATH is reserved"},
 		"env_missing":  {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"KEY=env:COHORT_TEST_NONE"}}, nil, true, "exec.env: KEY: env:COHORT_TEST_NONE: the environment of this worker has no"},
 		"env_vault":    {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"KEY=vault:secret/app#key"}}, nil, true, "exec.env: KEY: vault:secret/app#key: the environment of this worker has no VAULT_ADDR"},
 		"env_file":     {wire.ExecSettings{Command: []string{"sh"}, Env: []string{"KEY=file:/no/such"}}, nil, true, "exec.env: KEY: file:/no/such: "},
-		"memory":       {wire.ExecSettings{Command: []string{"sh", "-c", "exec tail -n 1 /dev/zero"}, MemoryMB: 256}, nil, false, "out of memory: over the 256 MB that exec.memory_mb allows"},
+		"memory":       {wire.ExecSettings{Command: []string{"sh", "-c", "exec tail -n 1 /dev/zero"}, MemoryMB: 256}, nil, false, "out of memory: the command exceeded the 256 MB that exec.memory_mb allows"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -150,7 +150,7 @@ func TestInputsThatAreNotThereAreNamed(t *testing.T) {
 	}
 	b.env.Exec = nil
 	_, err = b.run(stagekind.Exec, script("true"), nil)
-	if _, ok := errors.AsType[*dataplane.InputError](err); !ok || !strings.Contains(err.Error(), "this worker runs no commands") {
+	if _, ok := errors.AsType[*dataplane.InputError](err); !ok || !strings.Contains(err.Error(), "this worker allows no commands") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -178,13 +178,13 @@ func TestTheListSaysWhichProgramsRun(t *testing.T) {
 		{"sh", sh, ""},
 		{dir + "/*", dir + "/etl", ""},
 		{dir + "/e*", dir + "/../" + filepath.Base(dir) + "/etl", ""},
-		{dir + "/*", dir + "/../../bin/sh", "not among"},
-		{dir + "/*", dir + "/none", "can't be run on this worker: no such file"},
-		{dir + "/*", dir + "/plain", "can't be run on this worker: permission denied"},
-		{dir + "/*", "etl", "not among"},
-		{"etl", dir + "/etl", "not among"},
-		{"etl", "./etl", "not among"},
-		{"no-such-program", "no-such-program", "can't be run on this worker: executable file not found"},
+		{dir + "/*", dir + "/../../bin/sh", "is not allowed"},
+		{dir + "/*", dir + "/none", "cannot be run on this worker: no such file"},
+		{dir + "/*", dir + "/plain", "cannot be run on this worker: permission denied"},
+		{dir + "/*", "etl", "is not allowed"},
+		{"etl", dir + "/etl", "is not allowed"},
+		{"etl", "./etl", "is not allowed"},
+		{"no-such-program", "no-such-program", "cannot be run on this worker: executable file not found"},
 	} {
 		_, err := findAllowed([]string{"cat", c.list}, []string{c.program})
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
@@ -206,7 +206,7 @@ func TestTheWorkersFolderIsNotLookedIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"./sh", "../" + filepath.Base(t.TempDir()) + "/sh", ".//sh"} {
-		if program, err := findAllowed([]string{"sh"}, []string{name}); err == nil || !strings.Contains(err.Error(), "not among") {
+		if program, err := findAllowed([]string{"sh"}, []string{name}); err == nil || !strings.Contains(err.Error(), "is not allowed") {
 			t.Errorf("%s gave %q, %v", name, program, err)
 		}
 	}

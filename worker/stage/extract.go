@@ -192,7 +192,7 @@ func (x *extractor) readFile(ctx context.Context) error {
 
 // ErrReused says that an earlier extraction has read the same already. The coordinator has ended
 // the stage with that one's result.
-var ErrReused = errors.New("nothing new: the earlier result stands")
+var ErrReused = errors.New("no new data: reusing the earlier result")
 
 // committedPlan returns the plan that the coordinator has stored for the stage: that of an earlier
 // attempt, or one made now.
@@ -253,9 +253,9 @@ func (x *extractor) continueFrom(ctx context.Context, base string) error {
 		return err
 	}
 	if m.Mask != x.mask.Fingerprint() {
-		return inputf("mask key %s is another than the one that earlier students are masked with: extract it in full again (fresh: true)", cmp.Or(x.s.MaskKey, "(none)"))
+		return inputf("mask key %s differs from the key that earlier students were masked with: extract it in full again (fresh: true)", cmp.Or(x.s.MaskKey, "(none)"))
 	}
-	x.env.Progress(wire.Progress{Message: "taking over what is extracted already"})
+	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
 	x.made.Rows, x.made.Kept, x.made.Rejected = b.Rows, b.Kept, b.Rejected
 	x.made.Dropped, x.made.Rejects = b.Dropped, b.Rejects
 	return lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(b.Written, b.Dataset), x.addEarlierEvent)

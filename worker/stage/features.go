@@ -118,7 +118,7 @@ func settingsFrom(spec jobfile.FeaturesSpec) (feature.Settings, error) {
 	if spec.Gap != "" {
 		gap, err := time.ParseDuration(spec.Gap)
 		if err != nil {
-			return settings, inputf("features.gap is %q, want a duration such as 30m", spec.Gap)
+			return settings, inputf("features.gap is %q; expected a duration such as 30m", spec.Gap)
 		}
 		settings.Gap = gap.Microseconds()
 	}
@@ -205,7 +205,7 @@ func (f *featureBuilder) fitItems(ctx context.Context) error {
 		return err
 	}
 	if !fit.Converged && fit.Items > 0 {
-		f.env.Logger.Warn("item difficulties still moved when the fit ended", "iterations", fit.Iterations)
+		f.env.Logger.Warn("item difficulties had not converged when the fit ended", "iterations", fit.Iterations)
 	}
 	f.set.Fit = lake.ItemFit(fit)
 	table := feature.ItemTable(rows)

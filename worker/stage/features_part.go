@@ -22,7 +22,7 @@ func (f *featureBuilder) buildStudentTables(ctx context.Context) error {
 		}
 	}
 	if f.unknown > 0 {
-		return inputf("split: %d of %d students have no fold in the fold file, among them the one masked as %s", f.unknown,
+		return inputf("split: %d of %d students have no fold in the fold file, including the student masked as %s", f.unknown,
 			f.set.Students, f.example)
 	}
 	return nil
@@ -89,7 +89,7 @@ func (f *featureBuilder) visitStudents(
 	}
 	err := f.manifest.ReadPart(ctx, f.env.Blobs, k, func(e dataplane.Event) error {
 		if f.read%reportRows == 0 {
-			f.env.Progress(wire.Progress{Message: "making features", Done: f.read, Total: f.manifest.Events})
+			f.env.Progress(wire.Progress{Message: "computing features", Done: f.read, Total: f.manifest.Events})
 		}
 		f.read++
 		if !f.isSeen(&e) {

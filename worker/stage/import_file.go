@@ -164,6 +164,6 @@ func (i *importer) unknownStudents(ctx context.Context, missing map[string]bool)
 	}
 	return &dataplane.InputError{
 		File: place, Column: i.s.Columns.Student,
-		Text: fmt.Sprintf("%d students have no fold in %s, the first of them here", len(missing), i.s.FoldFile),
+		Text: fmt.Sprintf("%d students have no fold in %s; this row has the first of them", len(missing), i.s.FoldFile),
 	}
 }

@@ -118,7 +118,7 @@ func TestInputsThatTheEventsLackAreNamed(t *testing.T) {
 	for want, settings := range map[string]wire.ShardSettings{
 		"data.columns.elapsed": {Inputs: []string{"elapsed"}, Split: split},
 		"data.columns.item":    {Inputs: []string{"difficulty"}, Split: split},
-		"who trains?":          {Inputs: []string{"difficulty"}},
+		"need a split":         {Inputs: []string{"difficulty"}},
 	} {
 		settings.MultiSkill, settings.Shards = "repeat", 2
 		_, err := b.run(stagekind.Shard, settings, map[string]string{"dataset": data.Outputs["dataset"]})

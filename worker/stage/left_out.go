@@ -72,20 +72,23 @@ const doubtful = 0.05
 // datasetWarnings returns warnings about answers that were corrected, or whose order or number is uncertain.
 func datasetWarnings(f lake.Found) (all []string) {
 	if f.Corrected > 0 {
-		all = append(all, fmt.Sprintf("%d records say that an answer was right or wrong, and another record the opposite: the newest one counts, or with data.columns.updated: $first the first", f.Corrected))
+		all = append(all, fmt.Sprintf("%d records contradict another record about whether an answer was correct: the newest record is "+
+			"used; to use the first, set data.columns.updated: $first", f.Corrected))
 	}
 	most := int64(doubtful * float64(f.Answers))
 	if f.Unordered > most {
-		all = append(all, fmt.Sprintf("%d of %d answers share their time with others of the student, and were put in order by lot: "+
-			"map data.columns.order, or a finer time", f.Unordered, f.Answers))
+		all = append(all, fmt.Sprintf("%d of %d answers have the same time as another answer of the student, so they were ordered "+
+			"pseudo-randomly: set data.columns.order, or use more precise times", f.Unordered, f.Answers))
 	}
 	if f.Together > most {
-		all = append(all, fmt.Sprintf("%d of %d answers have the same time as the one before, and count as given together: none of them helps to "+
-			"predict the others; if they were given one after the other, map data.columns.together to what tells them apart, such as their id", f.Together, f.Answers))
+		all = append(all, fmt.Sprintf("%d of %d answers have the same time as the one before, so they count as given together and are not "+
+			"used to predict each other. If they were given one after the other, set data.columns.together to a "+
+			"column that tells them apart, such as their id", f.Together, f.Answers))
 	}
 	if f.Loose > most {
-		all = append(all, fmt.Sprintf("%d of %d answers share their time with others of the student and have neither id nor item: one answer "+
-			"under several skills, or sent twice (%d are alike), can't be told from several; map data.columns.id or item", f.Loose, f.Answers, f.Alike))
+		all = append(all, fmt.Sprintf("%d of %d answers have the same time as another answer of the student and have neither id nor item. "+
+			"Separate answers cannot be distinguished from one answer that has several skills or was sent twice "+
+			"(%d are identical): set data.columns.id or item", f.Loose, f.Answers, f.Alike))
 	}
 	return all
 }

@@ -52,12 +52,12 @@ func TestWhatIsTakenForMissingIsSaid(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out struct{ Dataset imported }
-	if err := json.Unmarshal(r.Result, &out); err != nil || len(out.Dataset.Warnings) != 1 || !strings.Contains(out.Dataset.Warnings[0], `"NA" stands for a missing value, and data.columns.missing: [""]`) {
+	if err := json.Unmarshal(r.Result, &out); err != nil || len(out.Dataset.Warnings) != 1 || !strings.Contains(out.Dataset.Warnings[0], `"NA" is read as a missing value; to read it as a name, set data.columns.missing: [""]`) {
 		t.Errorf("%s, %v", r.Result, err)
 	}
 	for rows, want := range map[string]string{
-		"ann,p1,,1,1\nann,p2,,0,2\n":     "events.csv: no events: in all 2 rows skill is empty",
-		"ann,p1,NA,1,1\nann,p2,NA,0,2\n": `in all 2 rows skill is empty; "NA" stands for`,
+		"ann,p1,,1,1\nann,p2,,0,2\n":     "events.csv: no events: all 2 rows were left out: skill is empty",
+		"ann,p1,NA,1,1\nann,p2,NA,0,2\n": `all 2 rows were left out: skill is empty; "NA" is read as`,
 		"":                               "events.csv: no events",
 	} {
 		if _, err := b.run(stagekind.Import, importSettings(), map[string]string{"events": b.put(namesHeader + rows)}); err == nil || !strings.Contains(err.Error(), want) {

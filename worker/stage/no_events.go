@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table"
 )
 
@@ -12,16 +13,16 @@ func explainNoEvents(read *table.Reader, first *lake.Reject) string {
 	rows, dropped := read.Stats.Rows, read.Stats.Dropped
 	switch {
 	case first != nil:
-		return fmt.Sprintf("none of %d rows is an event; the first fault: %s: %s", rows, first.Place(), first.Reason)
+		return fmt.Sprintf("none of the %d rows is a valid event; the first error: %s: %s", rows, first.Place(), reword.Stored(first.Reason))
 	case len(dropped) == 0:
 		return "no events"
 	}
-	text := fmt.Sprintf("no events: none of %d rows is left: of %d, %s", rows, dropped[0].Rows, dropped[0].Reason)
+	text := fmt.Sprintf("no events: all %d rows were left out, %d of them for this reason: %s", rows, dropped[0].Rows, dropped[0].Reason)
 	if dropped[0].Rows == rows {
-		text = fmt.Sprintf("no events: in all %d rows %s", rows, dropped[0].Reason)
+		text = fmt.Sprintf("no events: all %d rows were left out: %s", rows, dropped[0].Reason)
 	}
 	if why := read.ExplainUnskilled(); why != "" {
-		text += "; " + why
+		text += "; " + reword.Stored(why)
 	}
 	return text
 }

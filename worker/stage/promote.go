@@ -48,7 +48,7 @@ func runPromote(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 		return r, err
 	}
 	if unserved != "" {
-		return promotionResult(env, s.Name, promoted{Version: version, Why: "it could not answer in production: " + unserved})
+		return promotionResult(env, s.Name, promoted{Version: version, Why: "it could not be served in production: " + unserved})
 	}
 	env.Progress(wire.Progress{Message: fmt.Sprintf("promoting version %d of %s", version, s.Name)})
 	why := "the gates of job " + a.Stage.Job + " are passed"
@@ -118,7 +118,7 @@ func findRegistered(ctx context.Context, env Env, model, manifest string) (int, 
 			return v.Version, nil
 		}
 	}
-	return 0, fmt.Errorf("model %s has no version of manifest %s yet", model, manifest)
+	return 0, fmt.Errorf("model %s has no version with manifest %s yet", model, manifest)
 }
 
 // promoteVersion moves the version into production at once or, if the job file describes a

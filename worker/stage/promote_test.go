@@ -110,7 +110,7 @@ func TestAPromotionNeedsItsVersionAndItsEvaluation(t *testing.T) {
 	b.env.Registry = o
 	s := wire.PromoteSettings{Name: "m", Gates: jobfile.DefaultGates()}
 	in := map[string]string{"manifest": b.put("{}"), "evaluation": b.put("{}")}
-	if _, err := b.run(stagekind.Promote, s, in); err == nil || !strings.Contains(err.Error(), "no version of manifest "+in["manifest"]+" yet") || len(o.promoted) > 0 {
+	if _, err := b.run(stagekind.Promote, s, in); err == nil || !strings.Contains(err.Error(), "no version with manifest "+in["manifest"]+" yet") || len(o.promoted) > 0 {
 		t.Errorf("%v, %+v", err, o.promoted)
 	}
 	o.err = errors.New("away")
@@ -134,7 +134,7 @@ func TestWhatCannotAnswerIsNotPromoted(t *testing.T) {
 	o := &fakeRegistry{versions: []wire.ModelVersion{{Version: 1, Manifest: manifest}}}
 	b.env.Registry = o
 	r, err := b.run(stagekind.Promote, wire.PromoteSettings{Name: "m", Gates: jobfile.DefaultGates()}, map[string]string{"manifest": manifest})
-	if err != nil || !strings.Contains(string(r.Result), `"promoted":false,"version":1,"why":"it could not answer in production: replicas serve`) || len(o.promoted) > 0 {
+	if err != nil || !strings.Contains(string(r.Result), `"promoted":false,"version":1,"why":"it could not be served in production: replicas can serve`) || len(o.promoted) > 0 {
 		t.Errorf("%s, %v, %+v", r.Result, err, o.promoted)
 	}
 }

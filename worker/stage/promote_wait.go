@@ -38,7 +38,7 @@ func awaitServing(ctx context.Context, env Env, model string, version int, start
 			}
 			if failure != "" {
 				return &dataplane.InputError{
-					File: fmt.Sprintf("%s@%d does not serve", model, version),
+					File: fmt.Sprintf("%s@%d is not serving", model, version),
 					Text: fmt.Sprintf(`%s; see "cohort deploy status %s"`, failure, model),
 				}
 			}
@@ -62,7 +62,7 @@ func servingState(d wire.DeploymentView, version int) (serves bool, waiting, fai
 	case v.Percent > 0 && v.Ready > 0:
 		return true, "", ""
 	case v.Percent == 0 && !d.Auto:
-		return false, "", fmt.Sprintf(`it was started with --manual, so it gets no traffic until a person runs "cohort deploy promote %s"`, d.Model)
+		return false, "", fmt.Sprintf(`it was started with --manual, so it gets no traffic until you run "cohort deploy promote %s"`, d.Model)
 	}
 	waiting = fmt.Sprintf("%d of %d replicas are ready", v.Ready, v.Wanted)
 	if v.Reason != "" {

@@ -7,6 +7,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table"
 )
 
@@ -28,7 +29,7 @@ func (i *importer) checkSkillLists(from string, names []string) error {
 // warnOfNames returns warnings about names of skills that may not be meant so.
 func (i *importer) warnOfNames(read *table.Reader, names []string) (all []string) {
 	if why := read.ExplainUnskilled(); why != "" {
-		all = append(all, "rows were left out without a skill: "+why)
+		all = append(all, "rows without a skill were left out: "+reword.Stored(why))
 	}
 	if why := i.warnOfSkillLists(names); why != "" {
 		all = append(all, why)

@@ -170,7 +170,7 @@ func TestWrongFilesAreNamed(t *testing.T) {
 		"no_rows":     {"user,problem,skill,correct,time\n", "", nil, []string{"events.csv", "no "}},
 		"empty":       {"", "", nil, []string{"events.csv", "empty"}},
 		"no_column":   {"user,problem,correct,time\nann,p,1,1\n", "", nil, []string{"events.csv", "skill"}},
-		"text":        {events + "dan,p1,s1,maybe,4\n", "", nil, []string{"events.csv", "row 8", "correct", "neither"}},
+		"text":        {events + "dan,p1,s1,maybe,4\n", "", nil, []string{"events.csv", "row 8", "correct", "not 1, 0"}},
 		"bad_fold":    {events, "user,fold\nann,\n", nil, []string{"folds.csv", "row 2", "the fold is empty"}},
 		"no_key":      {events, "", func(s *wire.ImportSettings) { s.MaskKey = "env:COHORT_TEST_NO_SUCH" }, []string{"COHORT_TEST_NO_SUCH"}},
 		"strange_key": {events, "", func(s *wire.ImportSettings) { s.MaskKey = "magic" }, []string{"job file: mask key", "env:NAME"}},

@@ -74,12 +74,12 @@ func tunedResult(study tune.Study, trials map[string]wire.Trial) (result wire.Tu
 			}
 		}
 		if len(failed) == before {
-			return result, inputf("tune: the trials are none of this study's")
+			return result, inputf("tune: the trials do not belong to this study")
 		}
 	}
 	number, value, ok := study.Best(results)
 	if !ok {
-		return result, inputf("tune: all of the study's %d trials failed; \"tune trials\" says why, \"job retry --from tune\" runs them again", len(failed))
+		return result, inputf(`tune: all of the study's %d trials failed; "tune trials" shows why, and "job retry --from tune" runs them again`, len(failed))
 	}
 	result.Number, result.Value, result.Failed, result.Importance = number, value, len(failed), study.Importance(results)
 	result.Best = byRung[[2]int{number, 0}].Params

@@ -11,6 +11,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
+	"cohort/dataplane/support/reword"
 )
 
 // GateError says that a dataset or a model is not good enough. Nothing is broken, and no retry
@@ -84,7 +85,7 @@ func runValidate(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRe
 		return r, err
 	}
 	if err := report.Err(); err != nil {
-		return r, &GateError{err.Error()}
+		return r, &GateError{reword.Stored(err.Error())}
 	}
 	return r, nil
 }
@@ -205,7 +206,7 @@ func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (
 	clean.SpillTo(v.env.TempDir)
 	defer clean.Close()
 	clean.Unplaced, clean.Uncorrected = v.unplaced, true // the dataset has the newest records already
-	err := v.visitEvents(ctx, "parting what is quarantined", func(e dataplane.Event) error {
+	err := v.visitEvents(ctx, "separating quarantined events", func(e dataplane.Event) error {
 		if keep, _ := filter.Event(e); keep {
 			return clean.Add(e)
 		}
@@ -215,7 +216,7 @@ func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (
 		return nil, err
 	}
 	if clean.Len() == 0 {
-		return nil, &GateError{"no event is left to learn from"}
+		return nil, &GateError{"no events are left to train on"}
 	}
 	old, err := lake.ReadManifest(ctx, v.env.Blobs, v.extraction.Dataset)
 	if err != nil {
@@ -237,7 +238,7 @@ func (v *validator) quarantine(ctx context.Context) error {
 		return err
 	}
 	filter := v.check.Filter()
-	err := v.visitEvents(ctx, "parting what is quarantined", func(e dataplane.Event) error {
+	err := v.visitEvents(ctx, "separating quarantined events", func(e dataplane.Event) error {
 		if keep, why := filter.Event(e); !keep {
 			all = append(all, why)
 		}

@@ -82,11 +82,11 @@ func LoadCorpus(
 			return nil, fmt.Errorf("cut windows: %w", err)
 		}
 		if len(c.Parts[part].Seqs) == 0 && slices.ContainsFunc(parts[part], func(h dataplane.History) bool { return slices.Contains(h.Together, 1) }) {
-			return nil, inputf("split: the %s part has no answer to predict: all answers of each student count as given together, since they "+
-				"have the same time, or came in one request without times: data.columns.together, or times, tell them apart", sequence.Part(part))
+			return nil, inputf("split: the %s part has no answer to predict. All answers of each student count as given together, "+
+				"because they have the same time or came in one request without times. Add times, or set data.columns.together", sequence.Part(part))
 		}
 		if len(c.Parts[part].Seqs) == 0 {
-			return nil, inputf("split: the %s part (%s) has no student with two answers or more: %d students of %d are in it",
+			return nil, inputf("split: the %s part (%s) has no student with two or more answers: it contains %d of %d students",
 				sequence.Part(part), describePart(sequence.Part(part), in["folds"] != "", split), len(parts[part]), len(histories))
 		}
 	}
@@ -119,21 +119,21 @@ func clocksOf(histories []dataplane.History) int {
 // describePart names a part of the split in the terms of the job file.
 func describePart(p sequence.Part, byFold bool, s wire.Split) string {
 	if s.Folds > 0 {
-		return fmt.Sprintf("of fold %d of the %d of cross_validate", s.Fold, s.Folds)
+		return fmt.Sprintf("cross_validate fold %d of %d", s.Fold, s.Folds)
 	}
 	name, value := "test", s.Test
 	switch {
 	case p == sequence.Train && byFold:
 		return fmt.Sprintf("all folds but test %v and valid %v of column %s", s.Test, s.Valid, s.Column)
 	case p == sequence.Train:
-		return fmt.Sprintf("what test %v and valid %v leave", s.Test, s.Valid)
+		return fmt.Sprintf("the remainder after test %v and valid %v", s.Test, s.Valid)
 	case p == sequence.Valid:
 		name, value = "valid", s.Valid
 	}
 	if byFold {
 		return fmt.Sprintf("%s: fold %v of column %s", name, value, s.Column)
 	}
-	return fmt.Sprintf("%s: a share of %v of the students", name, value)
+	return fmt.Sprintf("%s: a fraction of %v of the students", name, value)
 }
 
 // PartByStudent returns a function from a student to his part of the split. It uses the fold table
@@ -185,7 +185,7 @@ func splitHistories(
 		return p, nil
 	})
 	if missing > 0 {
-		return parts, inputf("split: %d of %d students have no fold in the fold file, among them the one masked as %s",
+		return parts, inputf("split: %d of %d students have no fold in the fold file, including the student masked as %s",
 			missing, len(histories), example)
 	}
 	return parts, err

@@ -72,7 +72,7 @@ func (m *member) restoreCheckpoint(ctx context.Context, r wire.Round) (err error
 		if !errors.Is(err, checkpoint.ErrCorrupt) && !errors.Is(err, lake.ErrCorrupt) && !errors.Is(err, lake.ErrNotFound) {
 			return err
 		}
-		m.env.Logger.Warn("a checkpoint can't be read: the one before it is used", "epoch", c.Epoch, "step", c.Step,
+		m.env.Logger.Warn("cannot read a checkpoint: using the previous checkpoint", "epoch", c.Epoch, "step", c.Step,
 			"error", err)
 	}
 	m.st, err = m.j.Restore(ctx, "")
@@ -100,7 +100,7 @@ func (m *member) shareNewestState(
 	if st != nil {
 		m.st = st
 		m.monitor.noteTakeover()
-		m.env.Logger.Info("took over where the others stand", "epoch", st.Epoch, "step", st.Step,
+		m.env.Logger.Info("received the training state from the other members", "epoch", st.Epoch, "step", st.Step,
 			"from", r.Members[from].Task)
 	}
 	return err

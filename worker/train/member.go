@@ -102,7 +102,7 @@ func (m *member) awaitRound(ctx context.Context) (wire.Round, error) {
 		case seated && r.Number > m.lastRound:
 			return r, nil
 		case m.gang:
-			return r, fmt.Errorf("task %s is no member of round %d", m.task.ID, r.Number)
+			return r, fmt.Errorf("task %s is not a member of round %d", m.task.ID, r.Number)
 		case !seated && recalled != "":
 			return r, m.leave(ctx, r, recalled)
 		}
@@ -124,7 +124,7 @@ func (m *member) awaitRound(ctx context.Context) (wire.Round, error) {
 func (m *member) leave(ctx context.Context, r wire.Round, reason string) error {
 	if len(r.Members) == 0 && m.st != nil {
 		if _, err := m.saver.save(ctx, m.st, r.Number); err != nil {
-			m.env.Logger.Warn("where training stands could not be saved: it goes on from the last checkpoint", "error", err)
+			m.env.Logger.Warn("could not save the training state: training resumes from the last checkpoint", "error", err)
 		}
 	}
 	return &RecalledError{reason}

@@ -137,7 +137,7 @@ func TestATornCheckpointGivesWayToTheOneBefore(t *testing.T) {
 			})
 		}
 		wait.Wait()
-		if got := l.countLogs("the one before it is used"); got != c.warnings {
+		if got := l.countLogs("using the previous checkpoint"); got != c.warnings {
 			t.Errorf("%s: %d warnings, want %d", name, got, c.warnings)
 		}
 	}

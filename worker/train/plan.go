@@ -24,10 +24,10 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		return dkt.Config{}, err
 	}
 	if m.Cell != "" && m.Cell != "lstm" && m.Engine != EngineGraph {
-		return dkt.Config{}, inputf("model.cell %q: the kernels know lstm; model.engine: graph knows it", m.Cell)
+		return dkt.Config{}, inputf("model.cell %q: the kernels engine supports only lstm; set model.engine: graph", m.Cell)
 	}
 	if m.Engine == EngineGraph && t.Precision == string(cuda.BF16) {
-		return dkt.Config{}, inputf("train.precision bf16: model.engine graph knows fp32")
+		return dkt.Config{}, inputf("train.precision bf16: model.engine graph supports only fp32")
 	}
 	c := dkt.Config{
 		Shape:   kind.shape(m, data),
@@ -51,7 +51,7 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		c.Decay = t.WeightDecay
 	}
 	if n := c.Batch * c.Accumulate * (s.Window - 1); n > m.MaxAnswers() {
-		return c, inputf("train: batch × accumulate × (window − 1) is %d, at most %d is exact: make the batch smaller", n,
+		return c, inputf("train: batch × accumulate × (window − 1) is %d, but the maximum for exact gradient sums is %d: use a smaller batch", n,
 			m.MaxAnswers())
 	}
 	if err := c.Validate(); err != nil {
@@ -110,7 +110,7 @@ func openGPUEngine(env Env, a wire.Assignment, newEngine func(cuda.Device) (Engi
 	if !a.Stage.OrCPU {
 		return nil, fmt.Errorf("train.gpu: %w", err)
 	}
-	env.Logger.Warn("the processor trains: the GPU can't", "err", err)
+	env.Logger.Warn("cannot train on the GPU: using the CPU", "err", err)
 	return nil, nil
 }
 

@@ -79,7 +79,7 @@ func openJob(ctx context.Context, env Env, a wire.Assignment, s wire.TrainSettin
 		return nil, err
 	}
 	if e.Path() != pathGPU && s.Train.Precision == string(cuda.BF16) && !s.Train.BF16OnCPU() {
-		return nil, errors.Join(inputf("train.precision bf16 is a GPU's, and this worker has none free"), e.Close())
+		return nil, errors.Join(inputf("train.precision bf16 requires a GPU, but this worker has no free GPU"), e.Close())
 	}
 	env.Logger.Info("loaded", "skills", len(data.Skills), "train_sequences", len(data.Parts[sequence.Train].Seqs),
 		"train_answers", data.Parts[sequence.Train].Answers(), "valid_answers", data.Parts[sequence.Valid].Answers(),
@@ -106,7 +106,7 @@ func (j *Job) Restore(ctx context.Context, from string) (*dkt.State, error) {
 		return nil, fmt.Errorf("read checkpoint %s: %w", from, err)
 	}
 	if st.Params.Shape != j.config.Shape {
-		return nil, inputf("checkpoint %s is of shape %+v, the job of %+v", from, st.Params.Shape, j.config.Shape)
+		return nil, inputf("checkpoint %s has shape %+v, but the job needs %+v", from, st.Params.Shape, j.config.Shape)
 	}
 	j.env.Logger.Info("resumed", "epoch", st.Epoch, "step", st.Step, "checkpoint", from)
 	return st, nil
@@ -131,7 +131,7 @@ func agreeOnHash(ctx context.Context, g dkt.Reducer, seat dkt.Member, hash strin
 	for rank := range seat.Size {
 		for k, b := range sum {
 			if all[rank*len(sum)+k] != int64(b) {
-				return fmt.Errorf("%w: member %d has other weights than member %d", collective.ErrDiverged, rank, seat.Rank)
+				return fmt.Errorf("%w: member %d has different weights from member %d", collective.ErrDiverged, rank, seat.Rank)
 			}
 		}
 	}

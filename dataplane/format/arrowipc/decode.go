@@ -138,7 +138,7 @@ type boundedAllocator struct {
 
 func (b *boundedAllocator) take(n int) {
 	if n < 0 || n > b.left {
-		panic("a message unpacks to too much")
+		panic("a decompressed message is too large")
 	}
 	b.left -= n
 }

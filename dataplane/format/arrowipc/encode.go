@@ -88,7 +88,7 @@ func (e optionalColumns) check(v *dataplane.History) error {
 		return fmt.Errorf("student %s: %d skills, %d answers", v.Student, len(v.Skill), len(v.Correct))
 	}
 	if optionalColumnsOf(*v) != e {
-		return fmt.Errorf("student %s has other columns than the one before", v.Student)
+		return fmt.Errorf("student %s has different columns from the previous student", v.Student)
 	}
 	for k, extra := range e.pointers(v) {
 		if len(*extra) != len(v.Skill) {
@@ -149,7 +149,7 @@ func (c *Encoder) endMessage() error {
 	}
 	message := slices.Concat(c.schema, c.out.Bytes(), []byte(endOfStream))
 	if len(message) > dataplane.MaxMessage {
-		return fmt.Errorf("message of %d bytes passes the limit of %d", len(message), dataplane.MaxMessage)
+		return fmt.Errorf("message of %d bytes exceeds the limit of %d", len(message), dataplane.MaxMessage)
 	}
 	c.messages, c.group, c.used = append(c.messages, message), c.group[:0], 0
 	return nil

@@ -39,7 +39,7 @@ func newFrames(message []byte) (*frames, error) {
 			return &frames{rest: message}, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: another schema", ErrFormat)
+	return nil, fmt.Errorf("%w: unexpected schema", ErrFormat)
 }
 
 // Message returns the next frame, or io.EOF at the end-of-stream marker.
@@ -68,7 +68,7 @@ func (f *frames) Message() (*ipc.Message, error) {
 // take removes the next n bytes of the message and returns them.
 func (f *frames) take(n uint64) ([]byte, error) {
 	if n > uint64(len(f.rest)) {
-		return nil, fmt.Errorf("%w: ends early", ErrFormat)
+		return nil, fmt.Errorf("%w: unexpected end of data", ErrFormat)
 	}
 	part := f.rest[:n:n]
 	f.rest = f.rest[n:]

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrEncoding means that text is in an encoding that cannot be recognised.
-var ErrEncoding = errors.New("the text is neither all in UTF-8 nor in Windows-1252: name its encoding")
+var ErrEncoding = errors.New("the text is neither valid UTF-8 nor Windows-1252: set its encoding")
 
 // KnownEncoding reports whether a name such as windows-1251 is that of a known encoding.
 func KnownEncoding(name string) bool {

@@ -23,10 +23,10 @@ const (
 )
 
 var (
-	errDamaged   = errors.New("the Excel workbook is damaged")
+	errDamaged   = errors.New("the Excel workbook is corrupt")
 	errEncrypted = errors.New("the Excel workbook is encrypted: save it without a password")
 	errOld       = errors.New("is an old .xls workbook: save it as .xlsx or CSV")
-	errForeign   = errors.New("is no .xlsx workbook: save it as .xlsx or CSV")
+	errForeign   = errors.New("is not an .xlsx workbook: save it as .xlsx or CSV")
 	errTooLarge  = errors.New("the Excel workbook is too large: save it as CSV")
 )
 

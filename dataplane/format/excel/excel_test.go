@@ -184,16 +184,16 @@ func TestAFileThatCannotBeReadIsExplained(t *testing.T) {
 		data []byte
 		want string
 	}{
-		"cut":        {whole[:len(whole)/2], "damaged"},
-		"flipped":    {flipped, "damaged"},
-		"checksum":   {inDirectory(whole, 16, "\x01\x02\x03\x04"), "damaged"},
+		"cut":        {whole[:len(whole)/2], "corrupt"},
+		"flipped":    {flipped, "corrupt"},
+		"checksum":   {inDirectory(whole, 16, "\x01\x02\x03\x04"), "corrupt"},
 		"bad row":    {byHand(t, `<row r="2"><c><v>1</v></c></row><row r="1"/>`), "row 1 follows row 2"},
-		"bad text":   {byHand(t, `<row><c t="s"><v>3</v></c></row>`), "no text 3"},
-		"not closed": {byHand(t, `<row><c><v>1</v></c>`), "damaged"},
+		"bad text":   {byHand(t, `<row><c t="s"><v>3</v></c></row>`), "shared string 3 is missing"},
+		"not closed": {byHand(t, `<row><c><v>1</v></c>`), "corrupt"},
 		"encrypted":  {written(t, fill, excelize.Options{Password: "open sesame"}), "encrypted"},
 		"old":        {append([]byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"), make([]byte, 4096)...), "save it as .xlsx or CSV"},
-		"CSV":        {[]byte("student,item\n"), "is no .xlsx workbook"},
-		"other ZIP":  {[]byte("PK\x05\x06" + strings.Repeat("\x00", 18)), "is no .xlsx workbook"},
+		"CSV":        {[]byte("student,item\n"), "is not an .xlsx workbook"},
+		"other ZIP":  {[]byte("PK\x05\x06" + strings.Repeat("\x00", 18)), "is not an .xlsx workbook"},
 		"huge":       {inDirectory(whole, 24, "\xfe\xff\xff\xff"), "too large"},
 	} {
 		if _, err := rows(c.data); err == nil || !strings.Contains(err.Error(), c.want) {

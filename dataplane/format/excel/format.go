@@ -20,7 +20,7 @@ func explainNoZip(r io.ReaderAt, err error) error {
 	}
 	switch {
 	case bytes.HasPrefix(head[:], []byte("PK\x03\x04")):
-		return damaged("it ends too early")
+		return damaged("the file is truncated")
 	case !bytes.HasPrefix(head[:], []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")):
 		return errForeign
 	}

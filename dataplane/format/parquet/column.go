@@ -110,7 +110,7 @@ func (c *columnReader) nextPage() error {
 	if err := c.pages.Err(); err != nil {
 		return fmt.Errorf("%w: %w", errDamaged, err)
 	}
-	return fmt.Errorf("%w: a column ends too early", errDamaged)
+	return fmt.Errorf("%w: a column is truncated", errDamaged)
 }
 
 // startV1 begins a data page of version 1, in which the levels follow their length.

@@ -71,7 +71,7 @@ func (f *File) openColumn(meta *metadata.RowGroupMetaData, leaf int) (textReader
 		start = at
 	}
 	if start < 0 || size < 0 || start > f.src.size-size {
-		return nil, fmt.Errorf("%w: a column lies outside of it", errDamaged)
+		return nil, fmt.Errorf("%w: a column lies outside the file", errDamaged)
 	}
 	bytes := &chunkReader{src: f.src, at: start, end: start + size}
 	pages, err := file.NewPageReader(bytes, n, chunk.Compression(), &boundedAllocator{}, nil)

@@ -75,8 +75,8 @@ func recoverPanic(do func() error) (err error) {
 }
 
 var (
-	errDamaged   = errors.New("the Parquet file is damaged")
-	errRowCounts = fmt.Errorf("%w: its numbers of rows do not agree", errDamaged)
+	errDamaged   = errors.New("the Parquet file is corrupt")
+	errRowCounts = fmt.Errorf("%w: its row counts are inconsistent", errDamaged)
 )
 
 // checkMagic returns an error unless the file ends in Parquet's magic bytes. The error says whether
@@ -85,7 +85,7 @@ func (f *File) checkMagic() error {
 	const magic = "PAR1"
 	var first, last [len(magic)]byte
 	if f.src.size < int64(len(first)+len(last)) {
-		return errors.New("is too short for a Parquet file: half-written")
+		return errors.New("is too short to be a Parquet file; it may be only partly written")
 	}
 	if _, err := f.src.ReadAt(last[:], f.src.size-int64(len(last))); err != nil {
 		return err
@@ -100,9 +100,9 @@ func (f *File) checkMagic() error {
 		return err
 	}
 	if string(first[:]) != magic {
-		return errors.New("is no Parquet file")
+		return errors.New("is not a Parquet file")
 	}
-	return errors.New("ends without a Parquet footer: half-written")
+	return errors.New("has no Parquet footer; it may be only partly written")
 }
 
 // maxRowsPerByte is the most rows per byte of the file that are accepted. A damaged footer may have

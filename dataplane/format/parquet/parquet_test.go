@@ -244,9 +244,9 @@ func TestACutParquetFileIsToldAndGivesNoRowTwice(t *testing.T) {
 	}
 	// A footer of its own and nothing, or too little, before it.
 	_, err := column(t, append([]byte("PAR1"), data[footer:]...), "skill")
-	logtest.MustFail(t, err, "f.parquet", "damaged")
+	logtest.MustFail(t, err, "f.parquet", "corrupt")
 	_, err = column(t, append(append([]byte{}, data[:footer/2]...), data[footer:]...), "skill")
-	logtest.MustFail(t, err, "f.parquet", "damaged")
+	logtest.MustFail(t, err, "f.parquet", "corrupt")
 }
 
 func TestRowsBeyondBeliefAreRefused(t *testing.T) {
@@ -260,7 +260,7 @@ func TestRowsBeyondBeliefAreRefused(t *testing.T) {
 		t.Fatalf("%d bytes are too many", len(data))
 	}
 	_, err := column(t, data, "v")
-	logtest.MustFail(t, err, "f.parquet", "numbers of rows do not agree")
+	logtest.MustFail(t, err, "f.parquet", "row counts are inconsistent")
 }
 
 func TestDamageInAPageIsToldNotRead(t *testing.T) {

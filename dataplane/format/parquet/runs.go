@@ -86,7 +86,7 @@ func (r *Runs) next() error {
 	return nil
 }
 
-var errShortPage = fmt.Errorf("%w: a page holds fewer values than it says", errDamaged)
+var errShortPage = fmt.Errorf("%w: a page holds fewer values than its header declares", errDamaged)
 
 // unpackBits fills out with values of width bits, at most 32. The first one begins at bit at of
 // data, which must contain them all. It returns the position after the last one.

@@ -36,7 +36,7 @@ func Convert(w io.Writer, r io.Reader, format string) (count int64, err error) {
 	case JSON:
 		e = newJSONEncoder(w)
 	default:
-		err = fmt.Errorf("predictions can't be written as %q", format)
+		err = fmt.Errorf("predictions cannot be written as %q", format)
 	}
 	if err != nil {
 		return 0, err

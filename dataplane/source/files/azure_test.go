@@ -136,7 +136,7 @@ func TestAzureIsReadByETag(t *testing.T) {
 	_, _, err := l.Plan(t.Context(), second)
 	logtest.MustFail(t, err, "day=2/b.csv.gz", "has changed since; extract it in full again")
 	delete(a.blobs, "logs/day=2/b.csv.gz")
-	logtest.MustFail(t, l.Read(t.Context(), second, tabletest.Collect(&got)), "day=2/b.csv.gz", "is gone since this extraction was planned")
+	logtest.MustFail(t, l.Read(t.Context(), second, tabletest.Collect(&got)), "day=2/b.csv.gz", "was deleted after this extraction was planned")
 }
 
 func TestALargeObjectInAzureIsReadInRangesOfOneVersion(t *testing.T) {
@@ -170,7 +170,7 @@ func TestWhatAzureRefusesIsToldInOneLine(t *testing.T) {
 		says   string // empty: an outage
 	}{
 		"ContainerNotFound":              {404, "azblob://lake/logs: no such container"},
-		"AuthenticationFailed":           {403, "azblob://lake/logs: access is denied to the credentials of this worker's environment (403: AuthenticationFailed)"},
+		"AuthenticationFailed":           {403, "azblob://lake/logs: access is denied with the credentials in this worker's environment (403: AuthenticationFailed)"},
 		"AuthorizationPermissionMissing": {403, "access is denied"},
 		"ServerBusy":                     {503, ""},
 	} {
@@ -194,13 +194,13 @@ func TestALoginForAzureIsSentWhereTheWorkerSays(t *testing.T) {
 		"azblob://lake":                                {token, ""},
 		"azblob://lake/?storage_account=account":       {token, ""},
 		"azblob://lake/?domain=127.0.0.1":              {key, ""},
-		"azblob://lake/x?domain=127.0.0.1":             {token, "azblob://lake/x: the URL takes only storage_account"},
+		"azblob://lake/x?domain=127.0.0.1":             {token, "azblob://lake/x: the URL accepts only storage_account"},
 		"azblob://lake/x?storage_account=a&cdn=true":   {nil, "3 to 24 lower-case letters"},
 		"azblob://lake/x?storage_account=host.org/":    {nil, "3 to 24 lower-case letters"},
 		"azblob://lake/x?storage_account=other":        {token, "for another storage account"},
 		"azblob://lake/x":                              {nil, "the storage account is not known"},
 		"azblob:///x":                                  {key, "names no container"},
-		"azblob://lake/x?domain=127.0.0.1&protocol=s3": {key, "protocol is http or https"},
+		"azblob://lake/x?domain=127.0.0.1&protocol=s3": {key, "protocol must be http or https"},
 	} {
 		setAzureLogin(t, c.login)
 		l, err := Open(t.Context(), settings.Lake{URL: url})
@@ -218,5 +218,5 @@ func TestALoginForAzureIsSentWhereTheWorkerSays(t *testing.T) {
 	}
 	setAzureLogin(t, nil)
 	_, _, err := openLake(t, "azblob://lake/x?storage_account=account", "").Plan(t.Context(), nil)
-	logtest.MustFail(t, err, "azblob://lake/x", "holds no credentials")
+	logtest.MustFail(t, err, "azblob://lake/x", "has no credentials")
 }

@@ -46,11 +46,11 @@ func (b *bucketStore) explain(name string, err error) error {
 	case objectstore.Busy:
 		return &dataplane.Outage{Text: "read " + name + ": " + e.Text}
 	case objectstore.NoLogin:
-		text = "this worker's environment holds no credentials"
+		text = "this worker's environment has no credentials"
 	case objectstore.Denied:
-		text = "access is denied to the credentials of this worker's environment (" + e.Text + ")"
+		text = "access is denied with the credentials in this worker's environment (" + e.Text + ")"
 	case objectstore.OtherRegion:
-		text = "the bucket is of another region: the URL takes ?region=… (" + e.Text + ")"
+		text = "the bucket is in another region: add ?region=… to the URL (" + e.Text + ")"
 	case objectstore.NoBucket:
 		text = "no such bucket"
 		if strings.HasPrefix(b.String(), "azblob:") {

@@ -45,7 +45,7 @@ func TestABucketIsReadAsAFolderIs(t *testing.T) {
 	logtest.MustFail(t, err, "day=2/b.csv", "changed since")
 	logtest.MustFail(t, l.Read(t.Context(), plan, tabletest.Collect(&got)), "day=2/b.csv", "has changed")
 	s.Remove("logs/day=2/b.csv")
-	logtest.MustFail(t, l.Read(t.Context(), plan, tabletest.Collect(&got)), "day=2/b.csv", "is gone")
+	logtest.MustFail(t, l.Read(t.Context(), plan, tabletest.Collect(&got)), "day=2/b.csv", "was deleted")
 }
 
 // s3Answers is a server that gives every request one answer.
@@ -86,8 +86,8 @@ func TestWhatS3RefusesIsToldInOneLine(t *testing.T) {
 		"InvalidAccessKeyId":           {403, "access is denied", false},
 		"SignatureDoesNotMatch":        {403, "access is denied", false},
 		"ExpiredToken":                 {400, "access is denied", false},
-		"PermanentRedirect":            {301, "of another region", false},
-		"AuthorizationHeaderMalformed": {400, "of another region", false},
+		"PermanentRedirect":            {301, "in another region", false},
+		"AuthorizationHeaderMalformed": {400, "in another region", false},
 		"SlowDown":                     {503, "SlowDown", true},
 	} {
 		l := s3Answers(t, c.status, s3Error(code, "it is so,\n"+strings.Repeat("and long ", 99)))

@@ -77,7 +77,7 @@ func openStore(ctx context.Context, location string) (store, error) {
 	}
 	u, err := url.Parse(location)
 	if err != nil || u.Host != "" && u.Host != "localhost" {
-		return nil, &dataplane.InputError{File: location, Text: "a file URL has three slashes before its path"}
+		return nil, &dataplane.InputError{File: location, Text: "a file URL must have three slashes before its path"}
 	}
 	return openFolder(u.Path)
 }
@@ -139,7 +139,7 @@ func (l *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 
 // noFilesError returns the error for a folder without any file to read. It lists the skipped files.
 func (l *Source) noFilesError(skipped []lake.SkippedFiles) error {
-	text := []string{"holds no file that matches " + l.pattern.String()}
+	text := []string{"contains no file that matches " + l.pattern.String()}
 	for _, s := range skipped {
 		text = append(text, s.String())
 	}

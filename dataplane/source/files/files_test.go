@@ -167,7 +167,7 @@ func TestPatternsChooseBySegments(t *testing.T) {
 	}
 	for _, bad := range []string{"a[", "a//b", "/a", "a/"} {
 		_, err := parsePattern(bad)
-		logtest.MustFail(t, err, bad, "no pattern")
+		logtest.MustFail(t, err, bad, "not a file name pattern")
 	}
 }
 
@@ -270,7 +270,7 @@ func TestAPlanIsReadAsItWasMadeOrNotAtAll(t *testing.T) {
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}
-		logtest.MustFail(t, l.Read(t.Context(), plan, tabletest.Collect(new([]dataplane.Event))), "b."+format, "is gone since this extraction was planned")
+		logtest.MustFail(t, l.Read(t.Context(), plan, tabletest.Collect(new([]dataplane.Event))), "b."+format, "was deleted after this extraction was planned")
 	}
 }
 
@@ -317,7 +317,7 @@ func TestAPlanIsReadAgainOverWhatHasChanged(t *testing.T) {
 		if err := os.Remove(dir + "/b." + ending); err != nil {
 			t.Fatal(err)
 		}
-		logtest.MustFail(t, l.Read(t.Context(), plan, r), "b."+ending, "is gone since this extraction was planned")
+		logtest.MustFail(t, l.Read(t.Context(), plan, r), "b."+ending, "was deleted after this extraction was planned")
 	}
 }
 
@@ -404,15 +404,15 @@ func TestWrongLakesAreToldInOneLine(t *testing.T) {
 	logtest.Put(t, dir, "x.txt", nil)
 	for url, parts := range map[string][]string{
 		dir + "/none":               {"none", "no such"},
-		dir + "/x.txt":              {"x.txt", "no folder"},
+		dir + "/x.txt":              {"x.txt", "not a directory"},
 		"file://" + dir + "/none":   {"none", "no such"},
 		"file://host" + dir:         {"three slashes"},
 		"ftp://host/x":              {"ftp://host/x", "s3://"},
-		"s3://user:secret@bucket/x": {"s3://bucket/x", "no login"},
+		"s3://user:secret@bucket/x": {"s3://bucket/x", "must not contain credentials"},
 		"s3://bucket/x?regoin=e":    {"s3://bucket/x", "regoin"},
 		"s3://b\x01ucket":           {"cannot be read"},
 		"gs://bucket/x":             {"gs://bucket/x", "no Google credentials"},
-		"s3://b/x?accelerate=often": {"s3://b/x", "accelerate is true or false"},
+		"s3://b/x?accelerate=often": {"s3://b/x", "accelerate must be true or false"},
 	} {
 		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", dir+"/none.json")
 		_, err := Open(t.Context(), settings.Lake{URL: url})
@@ -422,8 +422,8 @@ func TestWrongLakesAreToldInOneLine(t *testing.T) {
 		}
 	}
 	for pattern, parts := range map[string][]string{
-		"":      {dir, "holds no file that matches *.parquet"},
-		"*.txt": {"x.txt", "neither in .parquet"},
+		"":      {dir, "contains no file that matches *.parquet"},
+		"*.txt": {"x.txt", "does not end in .parquet"},
 		"day=*": {"day=*"},
 	} {
 		_, _, err := openLake(t, dir, pattern).Plan(t.Context(), nil)

@@ -24,7 +24,7 @@ func openFolder(dir string) (store, error) {
 		return nil, folderError(dir, err)
 	}
 	if !info.IsDir() {
-		return nil, &dataplane.InputError{File: dir, Text: "is no folder"}
+		return nil, &dataplane.InputError{File: dir, Text: "is not a directory"}
 	}
 	return &folder{dir}, nil
 }
@@ -33,9 +33,9 @@ func openFolder(dir string) (store, error) {
 func folderError(name string, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return &dataplane.InputError{File: name, Text: "no such file or folder"}
+		return &dataplane.InputError{File: name, Text: "no such file or directory"}
 	case errors.Is(err, fs.ErrPermission):
-		return &dataplane.InputError{File: name, Text: "this worker may not read it"}
+		return &dataplane.InputError{File: name, Text: "this worker does not have permission to read it"}
 	}
 	return fmt.Errorf("read %s: %w", name, err)
 }
@@ -147,5 +147,5 @@ func changedError(o object) error {
 }
 
 func vanishedError(o object) error {
-	return &dataplane.InputError{File: o.Name, Text: "is gone since this extraction was planned"}
+	return &dataplane.InputError{File: o.Name, Text: "was deleted after this extraction was planned"}
 }

@@ -155,7 +155,7 @@ func TestGCSIsReadByGeneration(t *testing.T) {
 		t.Error(d)
 	}
 	g.put("logs/day=2/b.csv", logtest.CSVBytes(t, rows[60:]))
-	logtest.MustFail(t, l.Read(t.Context(), second, tabletest.Collect(&got)), "day=2/b.csv", "since this extraction was planned")
+	logtest.MustFail(t, l.Read(t.Context(), second, tabletest.Collect(&got)), "day=2/b.csv", "this extraction was planned")
 	_, _, err := l.Plan(t.Context(), second)
 	logtest.MustFail(t, err, "day=2/b.csv", "changed since")
 	g.fail(http.StatusForbidden)
@@ -211,7 +211,7 @@ func TestWhatGCSStoresCompressedIsReadWhole(t *testing.T) {
 				t.Errorf("%d events of %d rows, or others", len(got), len(c.rows))
 			}
 			g.cutShort()
-			toldAs(t, l.Read(t.Context(), plan, tabletest.Collect(new([]dataplane.Event))), true, "ends too early")
+			toldAs(t, l.Read(t.Context(), plan, tabletest.Collect(new([]dataplane.Event))), true, "the response is truncated")
 		})
 	}
 }

@@ -128,7 +128,7 @@ func TestInteropS3ChangedAndGoneObjectsAreNamed(t *testing.T) {
 	if err := os.Remove(filepath.Join(s.Dir, "lake", "log", name)); err != nil {
 		t.Fatal(err)
 	}
-	refusal(t, l.Read(t.Context(), plan, r), name, "is gone since this extraction was planned")
+	refusal(t, l.Read(t.Context(), plan, r), name, "was deleted after this extraction was planned")
 	if _, more, err := l.Plan(t.Context(), plan); more || err != nil {
 		t.Errorf("after a file has been removed, more is %v: %v", more, err)
 	}
@@ -175,7 +175,7 @@ func TestInteropS3RefusalsAreToldInOneLine(t *testing.T) {
 	_, _, err := openDays(t, s.URL("none", "log")).Plan(t.Context(), nil)
 	refusal(t, err, "s3://none/log", "no such bucket")
 	_, _, err = openDays(t, s.URL("lake", "empty")).Plan(t.Context(), nil)
-	refusal(t, err, "s3://lake/empty", "holds no file that matches day=*/*")
+	refusal(t, err, "s3://lake/empty", "contains no file that matches day=*/*")
 	_, _, err = openDays(t, strings.Replace(s.URL("lake", "log"), "us-east-1", "eu-central-1", 1)).Plan(t.Context(), nil)
 	refusal(t, err, "s3://lake/log", "region")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "wrong")

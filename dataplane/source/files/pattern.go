@@ -21,7 +21,7 @@ func parsePattern(s string) (*pattern, error) {
 	p := &pattern{strings.Split(s, "/")}
 	for _, segment := range p.segments {
 		if _, err := path.Match(segment, ""); err != nil || segment == "" {
-			return nil, &dataplane.InputError{File: "source.lake.pattern", Text: "\"" + s + "\" is no pattern of names such as day=*/*.parquet"}
+			return nil, &dataplane.InputError{File: "source.lake.pattern", Text: `"` + s + `" is not a file name pattern such as day=*/*.parquet`}
 		}
 	}
 	return p, nil

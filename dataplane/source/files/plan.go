@@ -28,7 +28,7 @@ func (o object) validate() error {
 		return &dataplane.InputError{File: fmt.Sprintf("%q", o.Name), Text: "the file's name is not UTF-8"}
 	}
 	if o.kind() == "" {
-		return &dataplane.InputError{File: o.Name, Text: "the name ends neither in .parquet nor in .csv or .csv.gz"}
+		return &dataplane.InputError{File: o.Name, Text: "the name does not end in .parquet, .csv or .csv.gz"}
 	}
 	return nil
 }
@@ -82,10 +82,10 @@ func parseLakePlan(plan json.RawMessage) (p lakePlan, err error) {
 	d := json.NewDecoder(bytes.NewReader(plan))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&p); err != nil {
-		return p, &dataplane.InputError{File: "plan", Text: "this is no plan of a lake"}
+		return p, &dataplane.InputError{File: "plan", Text: "the plan is not for a lake source"}
 	}
 	if p.Version != lakePlanVersion {
-		return p, &dataplane.InputError{File: "plan", Text: fmt.Sprintf("a plan of version %d; this cohort reads version %d", p.Version, lakePlanVersion)}
+		return p, &dataplane.InputError{File: "plan", Text: fmt.Sprintf("the plan has version %d, but this binary reads version %d", p.Version, lakePlanVersion)}
 	}
 	return p, nil
 }

@@ -89,7 +89,7 @@ func (l *Source) resolveNames(ctx context.Context, planned []object, skipGone bo
 		if o.Name != "" {
 			all = append(all, o)
 		} else if !skipGone {
-			return nil, &dataplane.InputError{File: l.store.String(), Text: "a file of an erased student is gone since this extraction was planned; run the job again"}
+			return nil, &dataplane.InputError{File: l.store.String(), Text: "a file of an erased student was deleted after this extraction was planned; run the job again"}
 		}
 	}
 	return all, nil

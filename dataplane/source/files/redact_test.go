@@ -44,7 +44,7 @@ func TestRedactPlan_KeepsRecognisingTheFile(t *testing.T) {
 	}
 	got = nil
 	r := tabletest.Collect(&got)
-	logtest.MustFail(t, l.Read(t.Context(), redacted, r), "is gone")
+	logtest.MustFail(t, l.Read(t.Context(), redacted, r), "was deleted")
 	r.Again = true
 	if err := l.Read(t.Context(), redacted, r); err != nil || len(got) != 3 {
 		t.Errorf("reproducing without the student's file: %d events, %v; want 3", len(got), err)

@@ -110,9 +110,9 @@ func (b *responseBody) Read(p []byte) (int, error) {
 	case err != nil && !errors.Is(err, io.EOF):
 		return n, b.of.explain(err)
 	case b.left < 0:
-		return n, &dataplane.InputError{File: b.of.planned.Name, Text: "the server gives more bytes than it lists for the object: it may decompress it on the way"}
+		return n, &dataplane.InputError{File: b.of.planned.Name, Text: "the server sent more bytes than the object's listed size; it may be decompressing the object"}
 	case err != nil && b.left > 0:
-		return n, &dataplane.Outage{Text: "read " + b.of.planned.Name + ": the answer ends too early"}
+		return n, &dataplane.Outage{Text: "read " + b.of.planned.Name + ": the response is truncated"}
 	}
 	return n, err
 }

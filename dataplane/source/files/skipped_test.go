@@ -26,7 +26,7 @@ func TestFilesWithoutAKnownEndingAreCounted(t *testing.T) {
 	}
 	l := openLake(t, dir, "")
 	_, _, err := l.Plan(t.Context(), nil)
-	logtest.MustFail(t, err, dir, "holds no file that matches *.parquet, *.csv or *.csv.gz", "left out: 2 files, no format that is read ends in .csv.zst (day=1/A.CSV.ZST)",
+	logtest.MustFail(t, err, dir, "contains no file that matches *.parquet, *.csv or *.csv.gz", "left out: 2 files, no format that is read ends in .csv.zst (day=1/A.CSV.ZST)",
 		"left out: 1 file, no ending tells the format (day=1/events)", ".json.gz", ".tsv")
 
 	logtest.Put(t, dir, "day=1/a.csv", logtest.CSVBytes(t, logtest.Answers(3)))
@@ -90,10 +90,10 @@ func TestATableIsRefusedByName(t *testing.T) {
 			{"", ""}, {"/tables/t", ""}, {"/tables/t/day=1", ""}, {"/tables", "t/day=1/*"}, {"", "tables/t/day=*/*.parquet"}, {"", "tables/*/day=1/*"}, {"", "**/*.parquet"},
 		} {
 			_, _, err := openLake(t, dir+c.below, c.pattern).Plan(t.Context(), nil)
-			logtest.MustFail(t, err, "tables/t: is a table of "+format, "export a snapshot")
+			logtest.MustFail(t, err, "tables/t: is a table in "+format, "Export a snapshot")
 
 			_, _, err = openLake(t, s.URL("logs"+c.below), c.pattern).Plan(t.Context(), nil)
-			logtest.MustFail(t, err, "s3://lake/logs/tables/t: is a table of "+format)
+			logtest.MustFail(t, err, "s3://lake/logs/tables/t: is a table in "+format)
 		}
 		var got []dataplane.Event
 		if extract(t, openLake(t, dir, "plain/*"), nil, &got); len(got) != 3 {

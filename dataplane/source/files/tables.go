@@ -63,7 +63,8 @@ func (t tables) refuse(in store, p lakePlan) error {
 
 func tableFault(in store, root, format string) error {
 	return &dataplane.InputError{File: strings.TrimSuffix(in.String()+"/"+root, "/"), Text: fmt.Sprintf(
-		"is a table of %s, whose files still hold deleted rows: export a snapshot as Parquet or CSV to another folder, in a stage of kind exec for example, and read that; or read the table through PostgreSQL", format)}
+		"is a table in %s format, whose files still contain deleted rows. Export a snapshot as Parquet or "+
+			"CSV to another directory (for example in an exec stage) and read the export, or read the table through PostgreSQL", format)}
 }
 
 // refuseTablesAbove returns an error if the folder that contains all objects of the pattern, or any

@@ -96,8 +96,7 @@ func checkNotCut(ctx context.Context, from kmsg.Requestor, current int32, spans 
 			}
 			delete(unanswered, s.place())
 			if p.EndOffset >= 0 && p.EndOffset < s.End { // negative: the leader does not know the epoch
-				return s.fault("the log was cut at offset %d by an unclean leader election, though offsets up to %d were there; "+
-					"from there on it has other records now: extract it in full again", p.EndOffset, s.End)
+				return s.fault("an unclean leader election truncated the log at offset %d and replaced the offsets from there up to %d: extract it in full again", p.EndOffset, s.End)
 			}
 		}
 	}

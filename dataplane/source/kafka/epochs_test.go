@@ -84,12 +84,12 @@ func TestKafkaNamesALogThatWasCut(t *testing.T) {
 	p := kafkatest.Plan(t, s, nil)
 	e.elect(t, 4)
 	var k kafkatest.Taken
-	kafkatest.Refused(t, s.Read(t.Context(), p, k.Reader(kafkatest.Columns())), "kafka a/0", "cut at offset 4", "up to 6", "in full again")
+	kafkatest.Refused(t, s.Read(t.Context(), p, k.Reader(kafkatest.Columns())), "kafka a/0", "truncated the log at offset 4", "up to 6", "in full again")
 	if len(k.Events) != 0 {
 		t.Errorf("%d events before the fault was seen", len(k.Events))
 	}
 	_, _, err := s.Plan(t.Context(), p)
-	kafkatest.Refused(t, err, "kafka a/0", "cut at offset 4")
+	kafkatest.Refused(t, err, "kafka a/0", "truncated the log at offset 4")
 	if d := cmp.Diff(kafkatest.Answers(0, 6), kafkatest.Read(t, s, withoutEpochs(t, p)).Events); d != "" {
 		t.Error("a plan without epochs: " + d)
 	}
@@ -118,7 +118,7 @@ func TestKafkaNamesALogThatIsCutDuringRead(t *testing.T) {
 		if err := s.Read(t.Context(), change(t, kafkatest.Plan(t, s, nil)), r); err == nil || r.Stats.Kept == kafkatest.Much {
 			t.Errorf("%s: %d events, %v", name, r.Stats.Kept, err)
 		} else {
-			kafkatest.Refused(t, err, "kafka a/0", "cut at offset 1")
+			kafkatest.Refused(t, err, "kafka a/0", "truncated the log at offset 1")
 		}
 	}
 }

@@ -51,10 +51,10 @@ func (k *Source) explainError(err error) error {
 			return reason
 		}
 		if err = refused; k.login.Mechanism != "" && errors.Is(err, io.EOF) {
-			return errors.New("kafka: the broker hangs up at the login: it may not like source.kafka.sasl" + k.missingTLS())
+			return errors.New("kafka: the broker closed the connection during login: check source.kafka.sasl" + k.missingTLS())
 		}
 	}
-	return fmt.Errorf("kafka: no broker of source.kafka.brokers answers (%s)", noAnswerReason(err))
+	return fmt.Errorf("kafka: no broker in source.kafka.brokers responds (%s)", noAnswerReason(err))
 }
 
 // brokerRefusal returns the error for an error code of a broker.
@@ -63,21 +63,21 @@ func (k *Source) brokerRefusal(err *kerr.Error) error {
 	case kerr.SaslAuthenticationFailed.Code:
 		return k.loginRefusal()
 	case kerr.UnsupportedSaslMechanism.Code, kerr.IllegalSaslState.Code:
-		return &dataplane.InputError{File: "kafka", Text: "login refused (SASL): the brokers do not take source.kafka.sasl.mechanism" + k.missingTLS()}
+		return &dataplane.InputError{File: "kafka", Text: "login refused (SASL): the brokers do not accept source.kafka.sasl.mechanism" + k.missingTLS()}
 	case kerr.TopicAuthorizationFailed.Code, kerr.ClusterAuthorizationFailed.Code:
-		return &dataplane.InputError{File: "kafka", Text: "the login may not read a topic of source.kafka.topics (" + err.Message + ")"}
+		return &dataplane.InputError{File: "kafka", Text: "the user is not authorized to read a topic in source.kafka.topics (" + err.Message + ")"}
 	}
-	return fmt.Errorf("kafka: the broker says %w", err)
+	return fmt.Errorf("kafka: the broker returned %w", err)
 }
 
 // loginRefusal returns the error for a login that the brokers know, but refuse.
 func (k *Source) loginRefusal() error {
-	text := "source.kafka.sasl gives a wrong user or password"
+	text := "the user or password in source.kafka.sasl is wrong"
 	switch k.login.Mechanism {
 	case settings.SASLOAuth:
 		text = "the token of source.kafka.sasl.token is not valid, or has expired"
 	case settings.SASLAWS:
-		text = "the AWS credentials of this worker have expired, or may not connect to this cluster (kafka-cluster:Connect)"
+		text = "the AWS credentials of this worker have expired, or are not authorized to connect to this cluster (kafka-cluster:Connect)"
 	}
 	text = "login refused (SASL): " + text + k.missingTLS()
 	if t := k.login.Token; strings.HasPrefix(t, "file:") || strings.HasPrefix(t, "vault:") {
@@ -92,7 +92,7 @@ func (k *Source) missingTLS() string {
 	if m := k.login.Mechanism; k.overTLS || m != settings.SASLOAuth && m != settings.SASLAWS {
 		return ""
 	}
-	return "; brokers usually take " + k.login.Mechanism + " over TLS only: see source.kafka.tls.enabled"
+	return "; brokers usually accept " + k.login.Mechanism + " over TLS only: see source.kafka.tls.enabled"
 }
 
 // badConnection returns the error for a connection that was made but does not work, for example
@@ -111,19 +111,19 @@ func badConnection(err error) error {
 	case errors.As(err, &host):
 		return tlsFault("the broker's certificate is for another host; see source.kafka.tls.server_name")
 	case errors.As(err, &authority):
-		return tlsFault("the broker's certificate is signed by none of source.kafka.tls.ca")
+		return tlsFault("the broker's certificate is not signed by a CA in source.kafka.tls.ca")
 	case errors.As(err, &certificate):
 		return tlsFault(certificate.Err.Error())
 	case errors.As(err, &remote) && remote.Op == "remote error": // this is how crypto/tls reports an alert
-		return tlsFault("the broker refuses: " + remote.Err.Error())
+		return tlsFault("the broker refused the connection: " + remote.Err.Error())
 	case errors.As(err, &record):
-		return tlsFault("the broker does not speak TLS there")
+		return tlsFault("the broker does not use TLS on this port")
 	case strings.Contains(err.Error(), "tls alert record"): // the client has no type for this error
-		return tlsFault("the broker wants it; see source.kafka.tls.enabled")
+		return tlsFault("the broker requires TLS; see source.kafka.tls.enabled")
 	case strings.Contains(err.Error(), "HTTP response"):
-		return &dataplane.InputError{File: "kafka", Text: "a web server answers at source.kafka.brokers, not a broker"}
+		return &dataplane.InputError{File: "kafka", Text: "source.kafka.brokers points to a web server, not a broker"}
 	case errors.As(err, &first):
-		return errors.New("kafka: the broker hangs up at once: it may want TLS, none, or a login (source.kafka.tls, source.kafka.sasl)")
+		return errors.New("kafka: the broker closed the connection immediately: check the TLS and login settings (source.kafka.tls, source.kafka.sasl)")
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func noAnswerReason(err error) string {
 	case errors.As(err, &name):
 		return "no such host"
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &netErr) && netErr.Timeout():
-		return "time is up"
+		return "timed out"
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed):
 		return "the connection was closed"
 	}

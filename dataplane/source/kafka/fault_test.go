@@ -88,10 +88,10 @@ func TestKafkaGivesUpOnBrokersThatGiveNothing(t *testing.T) {
 	h.Remove()
 	kafka.Limit(s, time.Minute)
 	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "a", Err: kerr.TopicAuthorizationFailed, Count: -1})
-	kafkatest.Refused(t, s.Read(t.Context(), p, k.Reader(kafkatest.Columns())), "may not read a topic of source.kafka.topics")
+	kafkatest.Refused(t, s.Read(t.Context(), p, k.Reader(kafkatest.Columns())), "not authorized to read a topic in source.kafka.topics")
 	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Metadata}, Topic: "a", Err: kerr.TopicAuthorizationFailed, Count: -1})
 	_, _, err = s.Plan(t.Context(), nil)
-	kafkatest.Refused(t, err, "may not read a topic of source.kafka.topics")
+	kafkatest.Refused(t, err, "not authorized to read a topic in source.kafka.topics")
 }
 
 // An answer without records does not end a partition, whatever it says.

@@ -69,7 +69,7 @@ func (f *fetcher) fetch(ctx context.Context) ([]*kgo.Record, error) {
 	case next > f.next:
 		f.next, f.failingSince = next, time.Time{}
 	case got.Err != nil:
-		return nil, f.retry(ctx, fmt.Errorf("kafka: what the broker gives is damaged: %w", got.Err))
+		return nil, f.retry(ctx, fmt.Errorf("kafka: the broker sent corrupt data: %w", got.Err))
 	case stableOffset(part) < f.End:
 		return nil, f.retry(ctx, kerr.OffsetOutOfRange) // the partition ends before the plan does
 	default:
@@ -95,7 +95,7 @@ func (f *fetcher) checkEnd(ctx context.Context, part *kmsg.FetchResponseTopicPar
 		f.next = f.End
 		return nil
 	}
-	return f.retry(ctx, fmt.Errorf("kafka: the broker keeps offsets %d to %d back", f.next, f.End))
+	return f.retry(ctx, fmt.Errorf("kafka: the broker does not return offsets %d to %d", f.next, f.End))
 }
 
 // request sends one fetch request to the partition's leader.

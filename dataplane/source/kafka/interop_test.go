@@ -97,7 +97,7 @@ func kafkaRetention(t *testing.T, server *servers.Kafka) {
 	first := kafkatest.Plan(t, s, nil)
 	b.Retain(t, "old", 1, 5)
 	var k kafkatest.Taken
-	kafkatest.Refused(t, s.Read(t.Context(), first, k.Reader(kafkatest.Columns())), "kafka old/1", "offset 0 is wanted", "retention has deleted those below 5")
+	kafkatest.Refused(t, s.Read(t.Context(), first, k.Reader(kafkatest.Columns())), "kafka old/1", "offset 0 is needed", "retention has deleted the offsets below 5")
 	b.Retain(t, "old", 1, 10)
 	if p, more, err := s.Plan(t.Context(), first); more || err != nil || string(p) != string(first) {
 		t.Errorf("what was read may go: %v, %v", more, err)
@@ -108,7 +108,7 @@ func kafkaRetention(t *testing.T, server *servers.Kafka) {
 	}
 	b.Retain(t, "old", 1, 15)
 	_, _, err := s.Plan(t.Context(), first)
-	kafkatest.Refused(t, err, "kafka old/1", "offset 10 is wanted", "below 15")
+	kafkatest.Refused(t, err, "kafka old/1", "offset 10 is needed", "below 15")
 
 	// While it is read.
 	b.Create(t, "going", 1)
@@ -121,7 +121,7 @@ func kafkaRetention(t *testing.T, server *servers.Kafka) {
 		}
 		return nil
 	}
-	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, nil), r), "kafka going/0", "is wanted", fmt.Sprint("below ", kafkatest.Much-1))
+	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, nil), r), "kafka going/0", "is needed", fmt.Sprint("below ", kafkatest.Much-1))
 }
 
 func kafkaAnew(t *testing.T, server *servers.Kafka) {
@@ -139,9 +139,9 @@ func kafkaAnew(t *testing.T, server *servers.Kafka) {
 	again.Create(t, "anew", 1)
 	again.Send(t, "anew", 0, kafkatest.Attempts(5, 10)...)
 	_, _, err = s.Plan(t.Context(), first)
-	kafkatest.Refused(t, err, "kafka anew/0", "made anew")
+	kafkatest.Refused(t, err, "kafka anew/0", "recreated")
 	var k kafkatest.Taken
-	kafkatest.Refused(t, s.Read(t.Context(), first, k.Reader(kafkatest.Columns())), "kafka anew/0", "made anew")
+	kafkatest.Refused(t, s.Read(t.Context(), first, k.Reader(kafkatest.Columns())), "kafka anew/0", "recreated")
 }
 
 // kafkaCompaction reads a plan again when part of it is compacted away.
@@ -287,8 +287,8 @@ func loadTLS(t *testing.T, server *servers.Kafka) {
 		_, _, err := kafka.Limit(kafkatest.Open(t, other), 3*time.Second).Plan(t.Context(), nil)
 		kafkatest.Says(t, err, "kafka: ", want)
 	}
-	fails(func(s *settings.Kafka) { s.TLS.CA = kafkatest.NewIdentity(t).CA }, "TLS failed: the broker's certificate is signed by none")
-	fails(func(s *settings.Kafka) { s.TLS.Cert, s.TLS.Key = "", "" }, "TLS failed: the broker refuses")
+	fails(func(s *settings.Kafka) { s.TLS.CA = kafkatest.NewIdentity(t).CA }, "TLS failed: the broker's certificate is not signed by a CA")
+	fails(func(s *settings.Kafka) { s.TLS.Cert, s.TLS.Key = "", "" }, "TLS failed: the broker refused")
 	fails(func(s *settings.Kafka) { s.TLS.ServerName = "" }, "TLS failed: the broker's certificate is for another host")
 	fails(func(s *settings.Kafka) { s.TLS = settings.TLS{} }, "TLS failed: the broker wants it")
 	fails(func(s *settings.Kafka) { s.Brokers = []string{server.Plain} }, "TLS")

@@ -153,7 +153,7 @@ func TestKafkaNamesWhatRetentionTook(t *testing.T) {
 	b.Retain(t, "a", 1, 1)
 	var k kafkatest.Taken
 	err := s.Read(t.Context(), first, k.Reader(kafkatest.Columns()))
-	kafkatest.Refused(t, err, "kafka a/1", "offset 0 is wanted", "retention has deleted those below 1")
+	kafkatest.Refused(t, err, "kafka a/1", "offset 0 is needed", "retention has deleted the offsets below 1")
 	if len(k.Events) != 0 {
 		t.Errorf("%d events before the fault was seen", len(k.Events))
 	}
@@ -166,7 +166,7 @@ func TestKafkaNamesWhatRetentionTook(t *testing.T) {
 	}
 	b.Retain(t, "a", 1, 6)
 	_, _, err = s.Plan(t.Context(), first)
-	kafkatest.Refused(t, err, "kafka a/1", "offset 4 is wanted", "below 6")
+	kafkatest.Refused(t, err, "kafka a/1", "offset 4 is needed", "below 6")
 	if d := cmp.Diff(append(kafkatest.Answers(0, 4), kafkatest.Answers(10, 11)...), kafkatest.Read(t, s, kafkatest.Plan(t, s, nil)).Events); d != "" {
 		t.Error("from the log's start: " + d)
 	}
@@ -186,7 +186,7 @@ func TestKafkaNamesWhatRetentionTakesDuringRead(t *testing.T) {
 		}
 		return nil
 	}
-	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, nil), r), "kafka a/0", "is wanted", fmt.Sprint("below ", kafkatest.Much-1))
+	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, nil), r), "kafka a/0", "is needed", fmt.Sprint("below ", kafkatest.Much-1))
 }
 
 func TestKafkaNamesATopicMadeAnew(t *testing.T) {
@@ -204,8 +204,8 @@ func TestKafkaNamesATopicMadeAnew(t *testing.T) {
 	b.Create(t, "a", 2)
 	kafkatest.Connect(t, b.Brokers).Send(t, "a", 1, kafkatest.Attempts(10, 20)...) // more than before: offsets alone do not tell
 	_, _, err := s.Plan(t.Context(), first)
-	kafkatest.Refused(t, err, "kafka a/", "made anew")
-	kafkatest.Refused(t, s.Read(t.Context(), first, k.Reader(kafkatest.Columns())), "kafka a/1", "made anew")
+	kafkatest.Refused(t, err, "kafka a/", "recreated")
+	kafkatest.Refused(t, s.Read(t.Context(), first, k.Reader(kafkatest.Columns())), "kafka a/1", "recreated")
 	if len(k.Events) != 0 {
 		t.Errorf("%d events of another topic", len(k.Events))
 	}
@@ -213,12 +213,12 @@ func TestKafkaNamesATopicMadeAnew(t *testing.T) {
 	// Without ids the offsets tell what they can.
 	old := json.RawMessage(`{"topics":[{"topic":"a","partitions":[{"partition":1,"start":4,"end":11}]}]}`)
 	_, _, err = s.Plan(t.Context(), old)
-	kafkatest.Refused(t, err, "kafka a/1", "offsets up to 11 are wanted", "ends at 10")
-	kafkatest.Refused(t, s.Read(t.Context(), old, k.Reader(kafkatest.Columns())), "kafka a/1", "offsets up to 11 are wanted", "ends at 10")
+	kafkatest.Refused(t, err, "kafka a/1", "offsets up to 11 are needed", "ends at 10")
+	kafkatest.Refused(t, s.Read(t.Context(), old, k.Reader(kafkatest.Columns())), "kafka a/1", "offsets up to 11 are needed", "ends at 10")
 	old = json.RawMessage(`{"topics":[{"topic":"a","partitions":[{"partition":2,"start":4,"end":11}]}]}`)
 	_, _, err = s.Plan(t.Context(), old)
-	kafkatest.Refused(t, err, "kafka a/2", "the partition is gone")
-	kafkatest.Refused(t, s.Read(t.Context(), old, k.Reader(kafkatest.Columns())), "kafka a/2", "the partition is gone")
+	kafkatest.Refused(t, err, "kafka a/2", "the partition no longer exists")
+	kafkatest.Refused(t, s.Read(t.Context(), old, k.Reader(kafkatest.Columns())), "kafka a/2", "the partition no longer exists")
 	old = json.RawMessage(`{"topics":[{"topic":"a","partitions":[{"partition":1,"start":4,"end":9}]}]}`)
 	if d := cmp.Diff(kafkatest.Answers(14, 19), kafkatest.Read(t, s, old).Events); d != "" {
 		t.Error(d)
@@ -233,9 +233,9 @@ func TestKafkaRefusesADamagedPlan(t *testing.T) {
 		`{"topics":[{"topic":"a","partitions":[{"partition":0,"start":3,"end":2}]}]}`,
 	} {
 		var k kafkatest.Taken
-		kafkatest.Refused(t, s.Read(t.Context(), json.RawMessage(p), k.Reader(kafkatest.Columns())), "the plan is damaged")
+		kafkatest.Refused(t, s.Read(t.Context(), json.RawMessage(p), k.Reader(kafkatest.Columns())), "the plan is corrupt")
 		_, _, err := s.Plan(t.Context(), json.RawMessage(p))
-		kafkatest.Refused(t, err, "the plan is damaged")
+		kafkatest.Refused(t, err, "the plan is corrupt")
 	}
 }
 

@@ -34,7 +34,7 @@ func loadTLS(s settings.TLS) (*tls.Config, error) {
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fault("ca", s.CA+" holds no certificate in PEM")
+			return nil, fault("ca", s.CA+" contains no PEM certificate")
 		}
 	}
 	if s.Cert != "" {
@@ -92,7 +92,7 @@ func tokenLogin(ref string) (sasl.Mechanism, error) {
 
 // errNoAWSLogin means that no provider of the AWS SDK's default chain gives credentials. It may be
 // an outage of one that is asked over the network.
-var errNoAWSLogin = errors.New("kafka: the environment of this worker gives no AWS credentials (variables, profile, web identity or role)")
+var errNoAWSLogin = errors.New("kafka: this worker's environment has no AWS credentials (variables, profile, web identity or role)")
 
 // awsLogin returns the login of Amazon MSK with the AWS credentials of the worker's environment.
 func awsLogin() (sasl.Mechanism, error) {
@@ -115,7 +115,7 @@ type mskLogin struct{ sasl.Mechanism }
 func (l mskLogin) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
 	session, first, err := l.Mechanism.Authenticate(ctx, host)
 	if err != nil && !errors.Is(err, errNoAWSLogin) {
-		err = &dataplane.InputError{File: "source.kafka.sasl.mechanism", Text: "the names of the brokers show no AWS region: set AWS_REGION in the environment of the worker"}
+		err = &dataplane.InputError{File: "source.kafka.sasl.mechanism", Text: "the AWS region cannot be derived from the broker names: set AWS_REGION in the worker's environment"}
 	}
 	return session, first, err
 }

@@ -20,7 +20,7 @@ import (
 	"cohort/dataplane/source/kafka/kafkatest"
 )
 
-// Outage is what a plan says when it can't have its brokers, at best what is wanted:
+// Outage is what a plan says when it can't have its brokers, at best what is needed:
 // a machine with much to do may need more than a second to find out.
 func Outage(t *testing.T, spec settings.Kafka, want string) (err error) {
 	t.Helper()
@@ -65,7 +65,7 @@ func TestKafkaLogsInWithSecretsByReference(t *testing.T) {
 			}
 			// Old brokers, and this one, hang up at a wrong password.
 			spec.SASL.Password = "file:" + wrong
-			kafkatest.Says(t, Outage(t, spec, "hangs up at the login"), "kafka: the broker hangs up at the login")
+			kafkatest.Says(t, Outage(t, spec, "closed the connection during login"), "kafka: the broker closed the connection during login")
 			c.ControlKey(int16(kmsg.SASLAuthenticate), func(r kmsg.Request) (kmsg.Response, error, bool) { //nolint:revive // its order
 				c.KeepControl()
 				response := r.ResponseKind().(*kmsg.SASLAuthenticateResponse)
@@ -92,10 +92,10 @@ func TestKafkaNamesSecretsAndFilesThatAreMissing(t *testing.T) {
 		want []string
 	}{
 		"user":      {settings.Kafka{SASL: settings.SASL{Mechanism: "plain", User: "env:COHORT_NO_SUCH"}}, []string{"source.kafka.sasl.user", "env:COHORT_NO_SUCH"}},
-		"password":  {settings.Kafka{SASL: settings.SASL{Mechanism: "plain", User: "env:COHORT_TEST_USER", Password: "hunter2"}}, []string{"source.kafka.sasl.password", "never given itself"}},
+		"password":  {settings.Kafka{SASL: settings.SASL{Mechanism: "plain", User: "env:COHORT_TEST_USER", Password: "hunter2"}}, []string{"source.kafka.sasl.password", "must be a reference"}},
 		"mechanism": {settings.Kafka{SASL: settings.SASL{Mechanism: "md5", User: "env:COHORT_TEST_USER", Password: "file:" + id.CA}}, []string{"source.kafka.sasl.mechanism", `"md5"`}},
 		"ca":        {settings.Kafka{TLS: settings.TLS{Enabled: true, CA: "/no/such.pem"}}, []string{"source.kafka.tls.ca", "/no/such.pem"}},
-		"no-ca":     {settings.Kafka{TLS: settings.TLS{Enabled: true, CA: id.Key}}, []string{"source.kafka.tls.ca", "no certificate"}},
+		"no-ca":     {settings.Kafka{TLS: settings.TLS{Enabled: true, CA: id.Key}}, []string{"source.kafka.tls.ca", "no PEM certificate"}},
 		"pair":      {settings.Kafka{TLS: settings.TLS{Enabled: true, Cert: id.Cert, Key: id.CA}}, []string{"source.kafka.tls.cert"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -148,9 +148,9 @@ func TestKafkaOverTLS(t *testing.T) {
 	}{
 		"authority": {b.Brokers, func(s *settings.TLS) { s.CA = other.CA }, "source.kafka.tls.ca", true},
 		"host":      {b.Brokers, func(s *settings.TLS) { s.ServerName = "example.org" }, "source.kafka.tls.server_name", true},
-		"anonymous": {b.Brokers, func(s *settings.TLS) { s.Cert, s.Key = "", "" }, "the broker refuses", true},
-		"plain":     {b.Brokers, func(s *settings.TLS) { s.Enabled = false }, "it may want TLS", false},
-		"no-tls":    {[]string{chat.Addr().String()}, func(*settings.TLS) {}, "does not speak TLS", true},
+		"anonymous": {b.Brokers, func(s *settings.TLS) { s.Cert, s.Key = "", "" }, "the broker refused", true},
+		"plain":     {b.Brokers, func(s *settings.TLS) { s.Enabled = false }, "closed the connection immediately", false},
+		"no-tls":    {[]string{chat.Addr().String()}, func(*settings.TLS) {}, "does not use TLS", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -171,9 +171,9 @@ func TestKafkaOutagesAreWaitedForAndToldInOneLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = mute.Close() }) // it has nobody to tell
-	for address, why := range map[string]string{closedAddress(t): "connection refused", mute.Addr().String(): "time is up"} {
+	for address, why := range map[string]string{closedAddress(t): "connection refused", mute.Addr().String(): "timed out"} {
 		err := Outage(t, settings.Kafka{Brokers: []string{address}, Topics: []string{"a"}}, why)
-		if want := "kafka: no broker of source.kafka.brokers answers (" + why + ")"; err == nil || err.Error() != want {
+		if want := "kafka: no broker in source.kafka.brokers responds (" + why + ")"; err == nil || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

@@ -56,16 +56,16 @@ func (s span) fault(format string, args ...any) error {
 // parseKafkaPlan decodes and checks a plan.
 func parseKafkaPlan(raw json.RawMessage) (p kafkaPlan, err error) {
 	if err := json.Unmarshal(raw, &p); err != nil {
-		return p, &dataplane.InputError{File: "kafka", Text: fmt.Sprintf("the plan is damaged: %v", err)}
+		return p, &dataplane.InputError{File: "kafka", Text: fmt.Sprintf("the plan is corrupt: %v", err)}
 	}
 	for _, t := range p.Topics {
 		if id, err := hex.DecodeString(t.ID); err != nil || len(id) != 0 && len(id) != len(topicMeta{}.id) {
-			return p, &dataplane.InputError{File: "kafka", Text: fmt.Sprintf("the plan is damaged: topic id %q", t.ID)}
+			return p, &dataplane.InputError{File: "kafka", Text: fmt.Sprintf("the plan is corrupt: topic id %q", t.ID)}
 		}
 		for k := range t.Partitions {
 			s := &t.Partitions[k]
 			if s.topic, s.id = t.Topic, t.ID; s.Start < 0 || s.End < s.Start {
-				return p, s.fault("the plan is damaged: offsets %d to %d", s.Start, s.End)
+				return p, s.fault("the plan is corrupt: offsets %d to %d", s.Start, s.End)
 			}
 		}
 	}
@@ -148,7 +148,7 @@ func continueSpans(now, done []span) error {
 	for _, d := range done {
 		at, ok := slices.BinarySearchFunc(now, d, func(a, b span) int { return cmp.Compare(a.Partition, b.Partition) })
 		if !ok {
-			return d.fault("the partition is gone: its topic was made anew since offset %d was planned", d.End)
+			return d.fault("the partition no longer exists: its topic was recreated after offset %d was planned", d.End)
 		}
 		d.Start = d.End
 		if err := checkOffsets(now[at], d); err != nil {
@@ -164,11 +164,11 @@ func continueSpans(now, done []span) error {
 func checkOffsets(has, want span) error {
 	switch {
 	case has.id != "" && want.id != "" && has.id != want.id:
-		return want.fault("the topic was deleted and made anew since offset %d was planned; its offsets mean other rows now", want.End)
+		return want.fault("the topic was deleted and recreated after offset %d was planned, so its offsets now refer to different rows", want.End)
 	case want.Start < has.Start:
-		return want.fault("offset %d is wanted, but retention has deleted those below %d", want.Start, has.Start)
+		return want.fault("offset %d is needed, but retention has deleted the offsets below %d", want.Start, has.Start)
 	case want.End > has.End:
-		return want.fault("offsets up to %d are wanted, but the partition ends at %d now: its topic was made anew, or rows were lost", want.End, has.End)
+		return want.fault("offsets up to %d are needed, but the partition now ends at %d: its topic was recreated, or rows were lost", want.End, has.End)
 	}
 	return nil
 }
@@ -233,7 +233,7 @@ func offsetOf(listed kadm.ListedOffsets, s span) (kadm.ListedOffset, error) {
 	o, ok := listed.Lookup(s.topic, s.Partition)
 	switch {
 	case !ok:
-		return o, fmt.Errorf("kafka %s: the brokers give no offset: %w", s.place(), kerr.LeaderNotAvailable)
+		return o, fmt.Errorf("kafka %s: the brokers returned no offset: %w", s.place(), kerr.LeaderNotAvailable)
 	case o.Err != nil:
 		return o, fmt.Errorf("kafka %s: %w", s.place(), o.Err)
 	}

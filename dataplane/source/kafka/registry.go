@@ -120,7 +120,7 @@ func (r *schemaRegistry) request(ctx context.Context, id uint32) (valueSchema, e
 	case sr.TypeJSON:
 		return valueSchema{}, nil
 	case sr.TypeProtobuf:
-		return valueSchema{refusal: "its values are Protobuf, which is not read: write them as Avro, JSON Schema or JSON, for example to a second topic"}, nil
+		return valueSchema{refusal: "its values are Protobuf, which is not supported: write them as Avro, JSON Schema or JSON, for example to a second topic"}, nil
 	}
 	return faultySchema("schema %d of the registry is neither Avro nor JSON Schema", id), nil
 }
@@ -183,21 +183,21 @@ func explainRegistryError(err error) error {
 	if answer, ok := errors.AsType[*sr.ResponseError](err); ok {
 		switch code := answer.StatusCode; {
 		case code == http.StatusUnauthorized, code == http.StatusForbidden:
-			return final("", "the schema registry refuses the login: see its user and password")
+			return final("", "the schema registry refused the login: check source.kafka.registry.user and password")
 		case code == http.StatusTooManyRequests, code == http.StatusRequestTimeout, code >= http.StatusInternalServerError:
-			return fmt.Errorf("kafka: the schema registry answers with status %d", code)
+			return fmt.Errorf("kafka: the schema registry responded with status %d", code)
 		default:
-			return final(".url", fmt.Sprintf("no schema registry answers there (status %d)", code))
+			return final(".url", fmt.Sprintf("the URL does not point to a schema registry (status %d)", code))
 		}
 	}
 	if certificate, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return final(".url", "TLS failed: "+certificate.Err.Error()+"; source.kafka.tls.ca may name another authority")
+		return final(".url", "TLS failed: "+certificate.Err.Error()+"; to trust another CA, set source.kafka.tls.ca")
 	}
 	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return final(".url", "a web server answers there, but no schema registry")
+		return final(".url", "the URL points to a web server that is not a schema registry")
 	}
 	if strings.Contains(err.Error(), "HTTP response to HTTPS client") {
-		return final(".url", "the schema registry does not speak TLS: write http://")
+		return final(".url", "the schema registry does not use TLS: use an http:// URL")
 	}
-	return fmt.Errorf("kafka: the schema registry of source.kafka.registry does not answer (%s)", noAnswerReason(err))
+	return fmt.Errorf("kafka: the schema registry of source.kafka.registry does not respond (%s)", noAnswerReason(err))
 }

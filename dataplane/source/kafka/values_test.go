@@ -117,7 +117,7 @@ func TestKafkaReadsValuesWithASchemaRegistry(t *testing.T) {
 	for limit := time.Second; failures.Load() == 1<<40 && limit < time.Minute; limit *= 2 { // a busy machine had no time to ask it
 		err = kafka.Limit(s, limit).Read(t.Context(), p, k.Reader(kafkatest.Columns()))
 	}
-	if kafkatest.Says(t, err, "kafka: the schema registry answers with status 503"); errors.As(err, &input) || len(k.Rejects) > 0 {
+	if kafkatest.Says(t, err, "kafka: the schema registry responded with status 503"); errors.As(err, &input) || len(k.Rejects) > 0 {
 		t.Errorf("%v, %d rejects: an outage is a fault of rows, or final", err, len(k.Rejects))
 	}
 	failures.Store(2)
@@ -141,11 +141,11 @@ func TestKafkaReadsValuesWithASchemaRegistry(t *testing.T) {
 	}
 	wrong, web := spec, spec
 	wrong.Password, web.URL = secretFile(t, "wrong sesame"), spec.URL+"/elsewhere"
-	kafkatest.Refused(t, open(wrong).Read(t.Context(), p, k.Reader(kafkatest.Columns())), "source.kafka.registry", "refuses the login")
-	kafkatest.Refused(t, open(web).Read(t.Context(), p, k.Reader(kafkatest.Columns())), "source.kafka.registry.url", "no schema registry answers there")
+	kafkatest.Refused(t, open(wrong).Read(t.Context(), p, k.Reader(kafkatest.Columns())), "source.kafka.registry", "refused the login")
+	kafkatest.Refused(t, open(web).Read(t.Context(), p, k.Reader(kafkatest.Columns())), "source.kafka.registry.url", "does not point to a schema registry")
 
 	b.Send(t, "a", 0, withSchema(protobufID, "x"))
-	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, p), k.Reader(kafkatest.Columns())), "kafka a", "Protobuf, which is not read", "Avro")
+	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, p), k.Reader(kafkatest.Columns())), "kafka a", "Protobuf, which is not supported", "Avro")
 }
 
 func TestASchemaRegistryMayHaveTheAuthorityOfTheBrokers(t *testing.T) {

@@ -41,7 +41,7 @@ func (p *Source) describeChanges(ctx context.Context, plan *pgPlan) error {
 		return err
 	}
 	if len(short) == 0 {
-		return s.changedError(t.name, "its rows come in another order than at the plan: has a collation changed? Run the extraction again")
+		return s.changedError(t.name, "the order of its rows has changed since the extraction was planned, possibly because a collation changed. Run the extraction again")
 	}
 	var missing int64
 	var text []string
@@ -56,9 +56,9 @@ func (p *Source) describeChanges(ctx context.Context, plan *pgPlan) error {
 		text = append(text, one)
 	}
 	if more := len(short) - pgNamedRanges; more > 0 {
-		text = append(text, fmt.Sprintf("and so in %d more ranges", more))
+		text = append(text, fmt.Sprintf("and more rows in %d other ranges", more))
 	}
-	return s.changedError(t.name, fmt.Sprintf("%d planned rows have changed or are gone since the plan: %s. Run the extraction again; if rows are meant to change, %s", missing, strings.Join(text, "; "), pgFullHint))
+	return s.changedError(t.name, fmt.Sprintf("%d planned rows were changed or deleted after the extraction was planned: %s. Run the extraction again; if rows are meant to change, %s", missing, strings.Join(text, "; "), pgFullHint))
 }
 
 // findIncomplete finds the ranges in which planned rows are missing.

@@ -29,7 +29,7 @@ func (p *Source) connectError(ctx context.Context, err error) error {
 	case errors.As(err, &server):
 		return p.loginError(server)
 	}
-	return fmt.Errorf("%s: the server can't be reached: %s", p.urlName(), pgReason(err))
+	return fmt.Errorf("%s: the server cannot be reached: %s", p.urlName(), pgReason(err))
 }
 
 // loginError returns the error for a login that the server has refused.
@@ -48,7 +48,7 @@ func (p *Source) loginError(e *pgconn.PgError) error {
 	case e.Code == "42501":
 		text = "the user may not connect to the database"
 	case class == "42", class == "22":
-		text = "the URL sets something that the server refuses"
+		text = "the server rejects a parameter in the URL"
 	default:
 		return fmt.Errorf("%s: the server refuses the connection (SQLSTATE %s)", p.urlName(), e.Code)
 	}
@@ -69,17 +69,17 @@ func pgReason(err error) string {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
-		return "the connection was cut"
+		return "the connection was closed"
 	case errors.Is(err, syscall.ENOENT), errors.Is(err, syscall.EACCES):
-		return "no socket there that this worker may use"
+		return "the socket does not exist, or this worker may not use it"
 	case errors.As(err, &dns):
 		return "its host name is not known"
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
-		return "no answer in time"
+		return "no response in time"
 	case errors.As(err, &cert), errors.As(err, &host), errors.As(err, &record):
-		return "its TLS certificate does not stand up to sslmode"
+		return "its TLS certificate does not satisfy sslmode"
 	}
-	return "no connection, or none that sslmode allows"
+	return "no connection could be made that sslmode allows"
 }
 
 // queryError returns the error for a failed statement.
@@ -107,13 +107,13 @@ func (p *Source) statementFault(e *pgconn.PgError) error {
 	case e.Code == "25006":
 		text = "the query would write: only reading is allowed"
 	case e.Code == "42883":
-		text = "a type has no such function or order: " + e.Message
+		text = "a type does not support a required function or ordering: " + e.Message
 	case slices.Contains([]string{"42", "3F", "0A"}, class):
-		text = "the statement is wrong: " + e.Message
+		text = "the statement is invalid: " + e.Message
 	case class == "21", class == "22", class == "2F":
 		text = "the query fails on its data" // the message is not repeated, since it may contain the data
 	default:
-		return fmt.Errorf("%s: the server reports a fault (SQLSTATE %s)", p.urlName(), e.Code)
+		return fmt.Errorf("%s: the server reported an error (SQLSTATE %s)", p.urlName(), e.Code)
 	}
 	return &dataplane.InputError{File: p.name(), Text: fmt.Sprintf("%s (SQLSTATE %s)", text, e.Code)}
 }
@@ -121,9 +121,9 @@ func (p *Source) statementFault(e *pgconn.PgError) error {
 // pgOutages returns messages for the SQLSTATEs that may go away, so that trying again makes sense.
 func pgOutages() map[string]string {
 	return map[string]string{
-		"57P01": "the server shuts down", "57P02": "the server has crashed", "57P03": "the server starts up or shuts down",
+		"57P01": "the server is shutting down", "57P02": "the server has crashed", "57P03": "the server is starting up or shutting down",
 		"57P04": "the database was dropped", "57P05": "the session was idle for too long",
-		"57014": "a statement was cancelled, by a time limit or a person",
+		"57014": "a statement was cancelled by a timeout or by a user",
 		"55P03": "another session holds a lock on the table",
 		"40001": "the standby had to cancel the statement", "40P01": "a deadlock",
 		"53300": "the server has too many connections", "53100": "the server's disk is full", "53200": "the server is out of memory",

@@ -167,7 +167,7 @@ func (p *Source) readAll(ctx context.Context, raw json.RawMessage, r *table.Read
 	if err != nil || found == plan || r.Again {
 		return err
 	}
-	return s.changedError(t.name, fmt.Sprintf("its content has changed since the plan, which has %d rows; now there are %d. Run the extraction again",
+	return s.changedError(t.name, fmt.Sprintf("its content has changed since the extraction was planned (%d rows then, %d now). Run the extraction again",
 		plan.Rows, found.Rows))
 }
 

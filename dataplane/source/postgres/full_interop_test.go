@@ -73,7 +73,7 @@ func fullReadsAreThePlannedOnes(t *testing.T, url string) {
 		t.Errorf("the attempt that has made the plan: %v %s", err, d)
 	}
 	_, _, err = second.read(plan)
-	mustBeInput(t, err, "public.attempts", "changed since the plan, which has 100 rows; now there are 99", "Run the extraction again")
+	mustBeInput(t, err, "public.attempts", "changed since the extraction was planned (100 rows then, 99 now)", "Run the extraction again")
 	now := 0
 	err = second.src.Read(t.Context(), plan, &table.Reader{
 		Mapper: table.NewMapper(second.columns, mask.New(nil), table.Bounds{}), Again: true,

@@ -47,7 +47,7 @@ func TestPostgresInFullIsReadAsPlanned(t *testing.T) {
 	}
 	changed := changingRows().with("ORDER BY 1, 6", pgReply{rows: [][]any{{"5", "u", "s", "1", int64(7), int64(-5)}}})
 	_, _, err = readPretended(t.Context(), openInFull(t, changed), plan)
-	pretendedFault(t, err, true, "public.attempts: its content has changed since the plan, which has 2 rows; now there are 1")
+	pretendedFault(t, err, true, "public.attempts: its content has changed since the extraction was planned (2 rows then, 1 now)")
 	ofALog, _, err := openPretended(t, "15.1", threeRows).Plan(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestPostgresInFullIsReadAsPlanned(t *testing.T) {
 		plan string
 	}{{src, string(ofALog)}, {openPretended(t, "15.1", threeRows), want}} {
 		_, _, err := readPretended(t.Context(), test.src, []byte(test.plan))
-		pretendedFault(t, err, true, "the plan is ")
+		pretendedFault(t, err, true, "the plan ")
 	}
 }
 

@@ -34,9 +34,9 @@ func (p *Source) describeDenied(ctx context.Context, err error, columns ...strin
 	default:
 		grant = fmt.Sprintf("SELECT (%s) ON %s", names, table)
 	}
-	text := fmt.Sprintf("the user may not read %s (SQLSTATE 42501); give the user of the URL: GRANT %s", names, grant)
+	text := fmt.Sprintf("the user may not read %s (SQLSTATE 42501); grant access to the user in the URL: GRANT %s", names, grant)
 	if slices.Contains(columns, pgXmin) {
-		text += ". The system column xmin says which rows are new; a grant on columns has it only if it is named there"
+		text += ". cohort finds new rows with the system column xmin, so a column-level grant must name xmin"
 	}
 	return &dataplane.InputError{File: denied.File, Text: text}
 }

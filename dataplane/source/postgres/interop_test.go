@@ -311,7 +311,7 @@ func writersSideBySide(t *testing.T, url string) {
 }
 
 // randomTransaction inserts rows with and without savepoints, and waits a little
-// in between, so that ends come in another order than beginnings.
+// in between, so that ends come in order of its rows has changed than beginnings.
 func randomTransaction(rnd *rand.Rand) string {
 	var b strings.Builder
 	b.WriteString("BEGIN;")
@@ -352,9 +352,9 @@ func plannedRowsThatChanged(t *testing.T, url string) {
 		"deleted":   {"DELETE FROM attempts WHERE id IN (1, 2, 100)", []string{"3 planned rows", "2 of 10 with id from 1 to before 11 (gone)", "1 of 10 with id from 91 to 100 (gone)"}},
 		"lastGone":  {"DELETE FROM attempts WHERE id = 100", []string{"1 of 10 with id from 91 to 100 (gone)"}},
 		"moved":     {"UPDATE attempts SET id = 1000 WHERE id = 50", []string{"1 of 10 with id from 41 to before 51 (gone)"}},
-		"many":      {"UPDATE attempts SET ms = 1", []string{"100 planned rows", "10 changed, or added since: 1, 2, 3, 4, 5, …", "in 7 more ranges"}},
+		"many":      {"UPDATE attempts SET ms = 1", []string{"100 planned rows", "10 changed, or added since: 1, 2, 3, 4, 5, …", "in 7 other ranges"}},
 		"emptied":   {"TRUNCATE attempts", []string{"100 planned rows"}},
-		"recreated": {"DROP TABLE attempts; " + servers.AttemptsTable, []string{"dropped and made again"}},
+		"recreated": {"DROP TABLE attempts; " + servers.AttemptsTable, []string{"dropped and recreated"}},
 		"renamed":   {"ALTER TABLE attempts RENAME COLUMN ms TO took", []string{`column "ms"`, "columns.elapsed"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -393,11 +393,11 @@ func earlierRowsThatChanged(t *testing.T, url string) {
 		sql  string
 		want []string
 	}{
-		"updated":   {"UPDATE attempts SET ms = 1 WHERE id IN (25, 26)", []string{"of 100 rows that were extracted before, 98 are as they were"}},
-		"deleted":   {"DELETE FROM attempts WHERE id = 1", []string{"99 are as they were"}},
-		"emptied":   {"TRUNCATE attempts", []string{"0 are as they were", "cut or rewritten"}},
-		"recreated": {"DROP TABLE attempts; " + servers.AttemptsTable, []string{"dropped and made again"}},
-		"rewritten": {"ALTER TABLE attempts ALTER ms TYPE bigint", []string{"0 are as they were", "cut or rewritten"}},
+		"updated":   {"UPDATE attempts SET ms = 1 WHERE id IN (25, 26)", []string{"of 100 previously extracted rows, only 98 are unchanged"}},
+		"deleted":   {"DELETE FROM attempts WHERE id = 1", []string{"99 are unchanged"}},
+		"emptied":   {"TRUNCATE attempts", []string{"0 are unchanged", "truncated or rewritten"}},
+		"recreated": {"DROP TABLE attempts; " + servers.AttemptsTable, []string{"dropped and recreated"}},
+		"rewritten": {"ALTER TABLE attempts ALTER ms TYPE bigint", []string{"0 are unchanged", "truncated or rewritten"}},
 		"retyped":   {"ALTER TABLE attempts ALTER id DROP IDENTITY; ALTER TABLE attempts ALTER id TYPE numeric", []string{"the key was id (bigint) in the last plan, and is id (numeric)"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -425,13 +425,13 @@ func earlierRowsThatChanged(t *testing.T, url string) {
 			t.Fatal(err)
 		}
 		_, _, err = p.src.Plan(t.Context(), forged)
-		mustBeInput(t, err, "not those of then", "extract it in full again")
+		mustBeInput(t, err, "previously extracted rows have changed", "extract it in full again")
 		plan["xmax"] = 1 << 40
 		if forged, err = json.Marshal(plan); err != nil {
 			t.Fatal(err)
 		}
 		_, _, err = p.src.Plan(t.Context(), forged)
-		mustBeInput(t, err, "was restored", "extract it in full again")
+		mustBeInput(t, err, "was replaced or restored", "extract it in full again")
 	})
 }
 

@@ -49,7 +49,7 @@ func decodePgPlan(raw json.RawMessage) (*pgPlan, error) {
 		return nil, errPgPlan
 	}
 	if p.Version != pgPlanVersion {
-		return nil, fmt.Errorf("the plan is of version %d, this program's are of %d", p.Version, pgPlanVersion)
+		return nil, fmt.Errorf("the plan has version %d, but this binary reads version %d", p.Version, pgPlanVersion)
 	}
 	return p, p.check()
 }

@@ -26,9 +26,9 @@ func throughAPooler(s *servers.Postgres) func(*testing.T, string) {
 			})
 		}
 		for params, want := range map[string]string{
-			"&options=-d%205":      "refuses its parameter options: write it as -c NAME=VALUE",
-			"&wal_level=replica":   "refuses the parameter wal_level",
-			"&statement_timeout=x": "refuses the parameter statement_timeout",
+			"&options=-d%205":      "rejects the URL parameter options: write it as -c NAME=VALUE",
+			"&wal_level=replica":   "rejects the parameter wal_level",
+			"&statement_timeout=x": "rejects the parameter statement_timeout",
 		} {
 			_, _, err := newPuller(t, pooled+params, settings.Postgres{Table: "attempts"}).src.Plan(t.Context(), nil)
 			mustBeInput(t, err, "source.postgres.url (env:", want)

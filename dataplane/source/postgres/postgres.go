@@ -36,10 +36,10 @@ const (
 // Open checks the settings and resolves the URL. Only Plan and Read connect to the server.
 func Open(_ context.Context, s settings.Postgres) (*Source, error) {
 	if (s.Table == "") == (s.Query == "") {
-		return nil, &dataplane.InputError{File: "source.postgres", Text: "give either table or query"}
+		return nil, &dataplane.InputError{File: "source.postgres", Text: "set exactly one of table and query"}
 	}
 	if s.Batch < 0 {
-		return nil, &dataplane.InputError{File: "source.postgres.batch", Text: fmt.Sprintf("%d is no number of rows", s.Batch)}
+		return nil, &dataplane.InputError{File: "source.postgres.batch", Text: fmt.Sprintf("%d is not a number of rows", s.Batch)}
 	}
 	if s.Batch == 0 {
 		s.Batch = pgBatch
@@ -56,7 +56,7 @@ func Open(_ context.Context, s settings.Postgres) (*Source, error) {
 	}
 	p := &Source{spec: s}
 	if p.config, err = pgconn.ParseConfig(url); err != nil {
-		return nil, &dataplane.InputError{File: p.urlName(), Text: "it is no URL of a PostgreSQL server: want postgres://USER:PASSWORD@HOST:PORT/DATABASE"}
+		return nil, &dataplane.InputError{File: p.urlName(), Text: "it is not a PostgreSQL URL: use postgres://USER:PASSWORD@HOST:PORT/DATABASE"}
 	}
 	p.config.RuntimeParams[pgApplicationName] = "cohort"
 	// With keep-alives, a vanished server is noticed within minutes.

@@ -251,9 +251,9 @@ func TestPostgresFaults(t *testing.T) {
 		"old":           {version: "13.9", input: true, want: "source.postgres.url (env:COHORT_TEST_PRETENDED): the server is PostgreSQL 13: 14 or newer"},
 		"oddSnapshot":   {part: "pg_current_snapshot", reply: counts("x", "0", "f"), want: "snapshot is not understood"},
 		"noSnapshot":    {part: "pg_current_snapshot", want: "no row"},
-		"shutdown":      {part: "SELECT count(*), ", reply: pgReply{code: "57P01"}, want: "the server shuts down"},
+		"shutdown":      {part: "SELECT count(*), ", reply: pgReply{code: "57P01"}, want: "the server is shutting down"},
 		"noTable":       {part: "to_regclass", reply: counts("0", "0", "", ""), input: true, want: "there is no such table; did you mean attempts"},
-		"foreignTable":  {part: "to_regclass", reply: counts("5", "0", "public.attempts", "f"), input: true, want: "no table of this server's"},
+		"foreignTable":  {part: "to_regclass", reply: counts("5", "0", "public.attempts", "f"), input: true, want: "it is a foreign table"},
 		"keyNull":       {part: "SELECT count(*), ", reply: counts("3", "0", "2", "0", "0", "0", "{745}", "5", "9"), input: true, want: `column "id": the key is NULL in 2 rows`},
 		"xminNull":      {part: "SELECT count(*), ", reply: counts("3", "0", "0", "1", "0", "0", "{745}", "5", "9"), input: true, want: `column "xmin": it is NULL in 1 rows`},
 		"oddCounts":     {part: "SELECT count(*), ", reply: counts("x", "0", "0", "1", "0", "0", "{745}", "5", "9"), want: "counts are not understood"},
@@ -261,15 +261,15 @@ func TestPostgresFaults(t *testing.T) {
 		"keyTwice":      {part: "row_number()", reply: pgReply{rows: [][]any{{"1", "5", nil}, {"2", "5", "t"}}}, input: true, want: "not unique"},
 		"otherCount":    {part: "row_number()", reply: pgReply{rows: [][]any{{"1", "5", nil}}}, want: "counts 3 rows, then 1"},
 		"oddNumbers":    {part: "row_number()", reply: pgReply{rows: [][]any{{"x", "5", nil}}}, want: "row numbers are not understood"},
-		"earlierGone":   {part: "SELECT count(*), ", reply: counts("2", "2", "0", "0", "5", "5", nil, nil, nil), last: last, input: true, want: "of 3 rows that were extracted before, 2 are as they were"},
-		"earlierOther":  {part: "SELECT count(*), ", reply: counts("3", "3", "0", "0", "5", "5", nil, nil, nil), last: last, input: true, want: "not those of then"},
-		"truncated":     {part: "to_regclass", reply: counts("16384", "16391", "public.attempts", "r"), last: last, input: true, want: "0 are as they were; the others have changed or are gone (the table was cut or rewritten since)"},
-		"recreated":     {part: "to_regclass", reply: counts("16385", "16391", "public.attempts", "r"), last: last, input: true, want: "dropped and made again"},
-		"otherTable":    {part: "to_regclass", reply: counts("16384", "16390", "public.others", "r"), last: last, input: true, want: "the last plan is of public.attempts"},
+		"earlierGone":   {part: "SELECT count(*), ", reply: counts("2", "2", "0", "0", "5", "5", nil, nil, nil), last: last, input: true, want: "of 3 previously extracted rows, only 2 are unchanged"},
+		"earlierOther":  {part: "SELECT count(*), ", reply: counts("3", "3", "0", "0", "5", "5", nil, nil, nil), last: last, input: true, want: "previously extracted rows have changed"},
+		"truncated":     {part: "to_regclass", reply: counts("16384", "16391", "public.attempts", "r"), last: last, input: true, want: "0 are unchanged; the others were changed or deleted (the table was truncated or rewritten since)"},
+		"recreated":     {part: "to_regclass", reply: counts("16385", "16391", "public.attempts", "r"), last: last, input: true, want: "dropped and recreated"},
+		"otherTable":    {part: "to_regclass", reply: counts("16384", "16390", "public.others", "r"), last: last, input: true, want: "the last plan was for public.attempts"},
 		"otherKeyType":  {part: "format_type", reply: counts("text"), last: last, input: true, want: "the key was id (bigint) in the last plan, and is id (text)"},
-		"restored":      {part: "pg_current_snapshot", reply: counts("100:110:", "107", "f"), last: last, input: true, want: "was restored"},
+		"restored":      {part: "pg_current_snapshot", reply: counts("100:110:", "107", "f"), last: last, input: true, want: "was replaced or restored"},
 		"standbyBehind": {part: "pg_current_snapshot", reply: counts("100:110:", "107", "t"), last: last, want: "unless this standby lags behind"},
-		"damagedPlan":   {last: json.RawMessage("{}"), input: true, want: "attempts: the plan is of version 0"},
+		"damagedPlan":   {last: json.RawMessage("{}"), input: true, want: "attempts: the plan has version 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			version := test.version
@@ -309,16 +309,16 @@ func TestPostgresRowsThatChanged(t *testing.T) {
 		input  bool
 		want   string
 	}{
-		"changed":   {short.with(select3, gone), true, "1 planned rows have changed or are gone since the plan: 1 of 3 with id from 5 to 9 (7 changed, or added since: 6, 8, …). Run the extraction again"},
+		"changed":   {short.with(select3, gone), true, "1 planned rows were changed or deleted after the extraction was planned: 1 of 3 with id from 5 to 9 (7 changed, or added since: 6, 8, …). Run the extraction again"},
 		"none":      {short.with(select3, pgReply{}), true, "1 planned rows"},
 		"first":     {short.with(select3, pgReply{rows: [][]any{{"6", "u", "s", "1", int64(7)}}}), true, "1 planned rows"},
 		"more":      {short.with(select3, pgReply{rows: append(append([][]any(nil), threeRows()[7].reply.rows...), []any{"10", "u", "s", "1", int64(1)})}), true, "1 planned rows"},
 		"noEvent":   {short.with(select3, pgReply{rows: [][]any{{"5", nil, "s", "1", int64(7)}}}), true, `public.attempts, id 5, column "student"`},
 		"oddValue":  {short.with(select3, pgReply{rows: [][]any{{"5", "u", "s", "1", "xyz"}}}), false, "public.attempts, id 5: the server's value is not of its type"},
 		"lost":      {short.with(select3, pgReply{rows: gone.rows[:1], code: "57P02"}), false, "the server has crashed"},
-		"recreated": {short.with("to_regclass", pgReply{rows: [][]any{{"7", "7", "public.attempts", "r"}}}), true, "dropped and made again"},
-		"noColumn":  {short.with("SELECT q.* FROM", pgReply{names: []string{"id", "studnt"}}), true, `column "student": no such column, for columns.student; did you mean "studnt"? There are id, studnt`},
-		"noChange":  {append(threeRows(), pgScript{{"width_bucket", pgReply{rows: [][]any{{"1", "3", "0"}}}}}...).with(select3, gone), true, "another order"},
+		"recreated": {short.with("to_regclass", pgReply{rows: [][]any{{"7", "7", "public.attempts", "r"}}}), true, "dropped and recreated"},
+		"noColumn":  {short.with("SELECT q.* FROM", pgReply{names: []string{"id", "studnt"}}), true, `column "student": no such column, for columns.student; did you mean "studnt"? The columns are id, studnt`},
+		"noChange":  {append(threeRows(), pgScript{{"width_bucket", pgReply{rows: [][]any{{"1", "3", "0"}}}}}...).with(select3, gone), true, "order of its rows has changed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, _, err := readPretended(t.Context(), openPretended(t, "15.1", test.script), plan)
@@ -326,18 +326,18 @@ func TestPostgresRowsThatChanged(t *testing.T) {
 		})
 	}
 	_, _, err = readPretended(t.Context(), openPretended(t, "15.1", threeRows), nil)
-	pretendedFault(t, err, true, "the plan is damaged")
+	pretendedFault(t, err, true, "the plan is corrupt")
 }
 
 func TestOpeningPostgres(t *testing.T) {
 	t.Setenv("COHORT_TEST_NO_URL", "nonsense me:hidden@127.0.0.1")
 	for want, s := range map[string]settings.Postgres{
-		"either table or query":        {URL: "env:COHORT_TEST_NO_URL"},
-		"source.postgres: give":        {URL: "env:COHORT_TEST_NO_URL", Table: "t", Query: "q"},
-		"source.postgres.batch: -1":    {URL: "env:COHORT_TEST_NO_URL", Table: "t", Batch: -1},
-		"source.postgres.url: env:":    {URL: "env:COHORT_NO_SUCH_URL", Table: "t"},
-		"never given itself":           {URL: "postgres://me:hidden@127.0.0.1/db", Table: "t"},
-		"it is no URL of a PostgreSQL": {URL: "env:COHORT_TEST_NO_URL", Table: "t"},
+		"exactly one of table and query": {URL: "env:COHORT_TEST_NO_URL"},
+		"source.postgres: set":           {URL: "env:COHORT_TEST_NO_URL", Table: "t", Query: "q"},
+		"source.postgres.batch: -1":      {URL: "env:COHORT_TEST_NO_URL", Table: "t", Batch: -1},
+		"source.postgres.url: env:":      {URL: "env:COHORT_NO_SUCH_URL", Table: "t"},
+		"must be a reference":            {URL: "postgres://me:hidden@127.0.0.1/db", Table: "t"},
+		"it is not a PostgreSQL URL":     {URL: "env:COHORT_TEST_NO_URL", Table: "t"},
 	} {
 		_, err := postgres.Open(t.Context(), s)
 		pretendedFault(t, err, true, want)
@@ -375,5 +375,5 @@ func TestPostgresThatNeverAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _, err = src.Plan(t.Context(), nil)
-	pretendedFault(t, err, false, "can't be reached: no answer in time")
+	pretendedFault(t, err, false, "cannot be reached: no response in time")
 }

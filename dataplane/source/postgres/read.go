@@ -88,7 +88,7 @@ type pgColumns struct {
 func (t *pgTarget) selectColumns(m *table.Mapper, key string) (*pgColumns, error) {
 	names := m.Names()
 	if names[table.FieldStudent] == key {
-		return nil, &dataplane.InputError{File: "source.postgres.key", Text: "it may not be the student: plans and messages hold keys"}
+		return nil, &dataplane.InputError{File: "source.postgres.key", Text: "the key cannot be the student column, because keys appear unmasked in plans and messages"}
 	}
 	c := &pgColumns{names: []string{t.key}, formats: []int16{pgText}}
 	keys := table.FieldKeys()

@@ -28,7 +28,7 @@ func (s *pgSession) checkContinues(t *pgTarget, before *pgPlan) error {
 		return err
 	}
 	if s.snap.xmax < before.Xmax {
-		return s.changedError(t.name, "the server knows fewer transactions than at the last plan: it is another one, or was restored: "+extractAgain)
+		return s.changedError(t.name, "the server has fewer transactions than at the last extraction, so it was replaced or restored: "+extractAgain)
 	}
 	return nil
 }
@@ -98,14 +98,14 @@ func (s *pgSession) checkUnchanged(t *pgTarget, sum *pgSummary, before *pgPlan) 
 	if before == nil || sum.oldRows == before.Rows && sum.oldSum == before.Sum {
 		return nil
 	}
-	text := fmt.Sprintf("of %d rows that were extracted before, %d are as they were; the others have changed or are gone", before.Rows, sum.oldRows)
+	text := fmt.Sprintf("of %d previously extracted rows, only %d are unchanged; the others were changed or deleted", before.Rows, sum.oldRows)
 	if sum.oldRows >= before.Rows {
-		text = "rows that were extracted before are not those of then"
+		text = "previously extracted rows have changed"
 	}
 	if t.id.File != before.File {
-		text += " (the table was cut or rewritten since)"
+		text += " (the table was truncated or rewritten since)"
 	}
-	return s.changedError(t.name, text+". An event log only grows: "+extractAgain+"; if rows are meant to change, "+pgFullHint)
+	return s.changedError(t.name, text+". An event log must be append-only: "+extractAgain+"; if rows are meant to change, "+pgFullHint)
 }
 
 // plan returns a plan for everything that the snapshot shows and before does not cover. Its ranges
@@ -122,7 +122,8 @@ func (s *pgSession) plan(t *pgTarget, sum *pgSummary, before *pgPlan) *pgPlan {
 // if a key is not unique.
 func (s *pgSession) ranges(ctx context.Context, t *pgTarget, sum *pgSummary, plan *pgPlan) error {
 	if len(plan.Taken.Also) > pgMaxSpans {
-		return fmt.Errorf("%s: rows of more than %d transactions are newer than one that is still open: end it (pg_stat_activity, xact_start)", t.name, pgMaxSpans)
+		return fmt.Errorf("%s: more than %d transactions have written rows since a transaction that is still open began: end "+
+			"the open transaction (see xact_start in pg_stat_activity)", t.name, pgMaxSpans)
 	}
 	long := max(int64(s.p.spec.Batch), (plan.New+pgMaxRanges-1)/pgMaxRanges)
 	where, params := "NOT "+plan.Before.containsSQL(s.snap.xidSQL()), []string(nil)
@@ -136,7 +137,7 @@ SELECT k, row_number() OVER w AS n, k = lag(k) OVER w AS twice FROM (SELECT %s A
 	var seen int64
 	err := s.forEachRow(ctx, sql, params, func(row [][]byte) error {
 		if string(row[2]) == "t" {
-			return &dataplane.InputError{File: t.name, Column: s.p.spec.Key, Text: "the key is not unique: a value stands in more than one row"}
+			return &dataplane.InputError{File: t.name, Column: s.p.spec.Key, Text: "the key is not unique: a value occurs in more than one row"}
 		}
 		n, err := strconv.ParseInt(string(row[0]), 10, 64)
 		if err != nil {

@@ -207,7 +207,7 @@ func TestPostgresTransactionsComeRound(t *testing.T) {
 	// The first rows' number comes up again: which is told, and a full run heals.
 	spend(2000)
 	_, _, err := p.src.Plan(t.Context(), p.last)
-	mustBeInput(t, err, "of 117 rows that were extracted before, 17 are as they were", "extract it in full again")
+	mustBeInput(t, err, "of 117 previously extracted rows, only 17 are unchanged", "extract it in full again")
 	again := &puller{t: t, src: p.src, columns: p.columns}
 	again.pull(117)
 	servers.LoadAttempts(t, c, "attempts", 118, 1)

@@ -115,7 +115,7 @@ func (s *pgSession) queryRow(ctx context.Context, sql string, params ...string) 
 		return nil
 	})
 	if err == nil && got == nil {
-		err = fmt.Errorf("%s: the server gave no row", s.p.name())
+		err = fmt.Errorf("%s: the server returned no row", s.p.name())
 	}
 	return got, err
 }

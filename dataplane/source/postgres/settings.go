@@ -51,8 +51,7 @@ func (p *Source) urlSettings() ([]pgSetting, error) {
 	params := maps.Clone(p.config.RuntimeParams)
 	all, ok := parsePgOptions(params["options"])
 	if !ok {
-		return nil, &dataplane.InputError{File: p.urlName(), Text: "a pooler between here and the server refuses its parameter options: " +
-			"write it as -c NAME=VALUE, or leave it out"}
+		return nil, &dataplane.InputError{File: p.urlName(), Text: "a connection pooler rejects the URL parameter options: write it as -c NAME=VALUE, or remove it"}
 	}
 	delete(params, "options")
 	delete(params, pgApplicationName)
@@ -120,8 +119,8 @@ func (s *pgSession) applySettings(ctx context.Context, settings []pgSetting) err
 		var server *pgconn.PgError
 		switch {
 		case errors.As(err, &server) && slices.Contains([]string{"42", "22", "55"}, pgClass(server)):
-			return &dataplane.InputError{File: s.p.urlName(), Text: fmt.Sprintf("a pooler between here and the server refuses the parameter %s, and the server "+
-				"refuses to set it later (SQLSTATE %s): leave it out", set.name, server.Code)}
+			return &dataplane.InputError{File: s.p.urlName(), Text: fmt.Sprintf("a connection pooler rejects the parameter %s, and the server does not allow setting it after "+
+				"connecting (SQLSTATE %s): remove the parameter", set.name, server.Code)}
 		case err != nil:
 			return s.p.queryError(ctx, err)
 		}

@@ -82,9 +82,9 @@ UNION ALL SELECT 0, 0, '', '' ORDER BY 1 DESC LIMIT 1`
 	case slices.Contains([]string{"r", "p", "m", "v"}, kind), kind == "f" && s.p.ReadsAll():
 		return kind, nil
 	case kind == "f":
-		return "", &dataplane.InputError{File: t.name, Text: "it is a foreign table, no table of this server's, so new rows can't be told from old ones: " + pgFullHint}
+		return "", &dataplane.InputError{File: t.name, Text: "it is a foreign table, so new rows cannot be distinguished from old rows: " + pgFullHint}
 	}
-	return "", &dataplane.InputError{File: t.name, Text: "it is no table of this server's"}
+	return "", &dataplane.InputError{File: t.name, Text: "it is not a table on this server"}
 }
 
 // noTable returns the error for a table that does not exist, and suggests a similar name.
@@ -116,7 +116,7 @@ func (t *pgTarget) requireXmin(key string) error {
 			return nil
 		}
 	}
-	return &dataplane.InputError{File: t.name, Text: fmt.Sprintf("it must return columns xmin (of the table whose rows are the events) and %q; or %s", key, pgFullHint)}
+	return &dataplane.InputError{File: t.name, Text: fmt.Sprintf("the query must return the columns xmin (of the events table) and %q; or %s", key, pgFullHint)}
 }
 
 // findKey sets the type of the key.
@@ -147,7 +147,7 @@ func (t *pgTarget) column(field, name string) (int, error) {
 	if near := table.NearestName(name, names); near != "" {
 		text += fmt.Sprintf("; did you mean %q?", near)
 	}
-	return 0, &dataplane.InputError{File: t.name, Column: name, Text: table.EndSentence(text) + table.OptionalHint(field) + " There are " + clipList(names)}
+	return 0, &dataplane.InputError{File: t.name, Column: name, Text: table.EndSentence(text) + table.OptionalHint(field) + " The columns are " + clipList(names)}
 }
 
 // clipList joins names for a message, at most 40 of them.
@@ -169,11 +169,11 @@ func (t *pgTarget) checkIdentity(id pgIdentity) error {
 	case t.id.Source != id.Source && t.id.OID == 0:
 		text = "the query has changed since the last plan"
 	case t.id.Source != id.Source:
-		text = fmt.Sprintf("the last plan is of %s", id.Source)
+		text = fmt.Sprintf("the last plan was for %s", id.Source)
 	case t.id.Key != id.Key || t.id.KeyType != id.KeyType:
 		text = fmt.Sprintf("the key was %s (%s) in the last plan, and is %s (%s)", id.Key, id.KeyType, t.id.Key, t.id.KeyType)
 	case t.id.OID != id.OID:
-		text = "the table was dropped and made again since the last plan"
+		text = "the table was dropped and recreated since the last plan"
 	default:
 		return nil
 	}
@@ -183,4 +183,4 @@ func (t *pgTarget) checkIdentity(id pgIdentity) error {
 // extractAgain is the end of errors after which no increment is possible.
 const extractAgain = "extract it in full again"
 
-var errPgPlan = errors.New("the plan is damaged")
+var errPgPlan = errors.New("the plan is corrupt")

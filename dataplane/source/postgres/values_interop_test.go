@@ -179,13 +179,13 @@ INSERT INTO attempts VALUES (1, 'u', 'i', 's', true, '2024-01-01', 5)`)
 		"otherCase":       {settings.Postgres{Table: "Mixed"}, []string{`did you mean "Mixed"`}},
 		"noTableName":     {settings.Postgres{Table: "a b c"}, []string{"a b c"}},
 		"noKey":           {settings.Postgres{Table: "attempts", Key: "idd"}, []string{`column "idd"`, "source.postgres.key", `did you mean "id"`, "student, item"}},
-		"sequence":        {settings.Postgres{Table: "counter"}, []string{"no table"}},
+		"sequence":        {settings.Postgres{Table: "counter"}, []string{"not a table"}},
 		"keyTwice":        {settings.Postgres{Table: "twice"}, []string{`column "id"`, "not unique"}},
 		"keyNull":         {settings.Postgres{Table: "nulls"}, []string{`column "id"`, "NULL in 1 rows"}},
 		"keyWithoutOrder": {settings.Postgres{Table: `"Mixed"`, Key: "doc"}, []string{"order"}},
-		"viewWithoutXmin": {settings.Postgres{Table: "plain"}, []string{"public.plain", "must return columns xmin", `"id"`}},
-		"queryNoXmin":     {settings.Postgres{Query: "SELECT * FROM attempts"}, []string{"source.postgres.query: it must return columns xmin", `"id"`}},
-		"queryOddXmin":    {settings.Postgres{Query: "SELECT 5 AS xmin, * FROM attempts"}, []string{"must return columns xmin"}},
+		"viewWithoutXmin": {settings.Postgres{Table: "plain"}, []string{"public.plain", "must return the columns xmin", `"id"`}},
+		"queryNoXmin":     {settings.Postgres{Query: "SELECT * FROM attempts"}, []string{"source.postgres.query: the query must return the columns xmin", `"id"`}},
+		"queryOddXmin":    {settings.Postgres{Query: "SELECT 5 AS xmin, * FROM attempts"}, []string{"must return the columns xmin"}},
 		"queryNoKey":      {settings.Postgres{Query: "SELECT xmin, student FROM attempts"}, []string{`column "id"`, "xmin, student"}},
 		"queryNullXmin":   {settings.Postgres{Query: "SELECT a.xmin, t.id FROM (SELECT DISTINCT id FROM twice) t LEFT JOIN attempts a USING (id)"}, []string{`column "xmin"`, "NULL in 1 rows"}},
 		"querySyntax":     {settings.Postgres{Query: "SELEC xmin"}, []string{"source.postgres.query", "syntax error", "42601"}},
@@ -201,8 +201,8 @@ INSERT INTO attempts VALUES (1, 'u', 'i', 's', true, '2024-01-01', 5)`)
 		})
 	}
 	for name, columns := range map[string]settings.Columns{
-		`"skil", for`:            {Student: "student", Skill: "skil", Correct: settings.Correct{Column: "correct"}, Time: "at"},
-		"may not be the student": {Student: "id", Skill: "skill", Correct: settings.Correct{Column: "correct"}, Time: "at"},
+		`"skil", for`:                  {Student: "student", Skill: "skil", Correct: settings.Correct{Column: "correct"}, Time: "at"},
+		"cannot be the student column": {Student: "id", Skill: "skill", Correct: settings.Correct{Column: "correct"}, Time: "at"},
 	} {
 		p := newPuller(t, url, settings.Postgres{Table: "attempts"})
 		plan, _, err := p.src.Plan(t.Context(), nil)
@@ -233,7 +233,7 @@ func wrongLogins(t *testing.T, url string) {
 	mustBeInput(t, plan(strings.Replace(url, login, "no_login:pw-of-nobody", 1)), "the login is refused", "28000")
 	mustBeInput(t, plan(strings.Replace(url, "/db_", "/no_db_", 1)), "no such database", "3D000")
 	mustBeInput(t, plan(strings.Replace(url, login, "nobody_reads:pw-of-nobody", 1)), "public.attempts: the user may not read it (SQLSTATE 42501)", "GRANT SELECT ON public.attempts")
-	mustBeInput(t, plan(url+"&DateStyle=nonsense"), "the URL sets something")
+	mustBeInput(t, plan(url+"&DateStyle=nonsense"), "rejects a parameter in the URL")
 	outage := func(err error, want ...string) {
 		t.Helper()
 		if _, is := errors.AsType[*dataplane.InputError](err); is {
@@ -242,8 +242,8 @@ func wrongLogins(t *testing.T, url string) {
 		saysOnly(t, err, append(want, "source.postgres.url (env:COHORT_TEST_PG")...)
 	}
 	outage(plan(fmt.Sprintf("postgres://u:p@127.0.0.1:%d/d?sslmode=disable", servers.FreePort(t))), "connection refused")
-	outage(plan(strings.Replace(url, "disable", "require", 1)), "can't be reached")
-	outage(plan("postgres:///db?host=/no/such/folder&user=u"), "no socket")
+	outage(plan(strings.Replace(url, "disable", "require", 1)), "cannot be reached")
+	outage(plan("postgres:///db?host=/no/such/folder&user=u"), "the socket does not exist")
 }
 
 func locksAndTimeouts(t *testing.T, url string) {
@@ -347,5 +347,5 @@ CREATE TABLE a1 PARTITION OF attempts FOR VALUES FROM (0) TO (50); CREATE TABLE 
 	p.pull(5)
 	servers.Execute(t, c, "ALTER TABLE attempts DETACH PARTITION a1")
 	_, _, err := p.src.Plan(t.Context(), p.last)
-	mustBeInput(t, err, "of 95 rows that were extracted before, 46 are as they were")
+	mustBeInput(t, err, "of 95 previously extracted rows, only 46 are unchanged")
 }

@@ -108,7 +108,7 @@ func (t *xidSet) check() error {
 		end = s[1]
 	}
 	if t.Below < 3 || len(t.Also) > pgMaxSpans {
-		return errors.New("its transactions are none")
+		return errors.New("its transaction list is invalid")
 	}
 	return nil
 }

@@ -54,11 +54,11 @@ func OpenStore(ctx context.Context, location string) (Store, error) {
 		return &folder{location}, nil
 	case scheme == "file":
 		if !strings.HasPrefix(rest, "/") {
-			return nil, fmt.Errorf("%s: a file URL has three slashes before its path", location)
+			return nil, fmt.Errorf("%s: a file URL must have three slashes before its path", location)
 		}
 		return &folder{folderOfURL(rest)}, nil
 	case scheme != "s3" && scheme != "gs" && scheme != "azblob":
-		return nil, fmt.Errorf("%s: a place for files is a path, file://, s3://, gs:// or azblob://, not %s://", location, scheme)
+		return nil, fmt.Errorf("%s: the location must be a path, file://, s3://, gs:// or azblob://, not %s://", location, scheme)
 	}
 	return openBucket(ctx, location)
 }

@@ -61,7 +61,7 @@ type Reader struct {
 func OpenReader(path string) (*Reader, error) {
 	r, err := zip.OpenReader(path)
 	if errors.Is(err, zip.ErrFormat) {
-		return nil, fmt.Errorf("%s is no zip file, or it is cut off: %w", path, err)
+		return nil, fmt.Errorf("%s is not a zip file, or it is truncated: %w", path, err)
 	}
 	if err != nil {
 		return nil, err //nolint:wrapcheck // it names the path

@@ -67,16 +67,16 @@ func (l *azureLogin) check(u *url.URL) error {
 	q.Del("storage_account")
 	switch {
 	case u.Host == "":
-		return errors.New("the URL names no container: azblob://CONTAINER/PREFIX")
+		return errors.New("the URL names no container: use azblob://CONTAINER/PREFIX")
 	case asked == "" && l.account == "":
-		return errors.New("the storage account is not known: the URL takes ?storage_account=…, the worker's environment AZURE_STORAGE_ACCOUNT")
+		return errors.New("the storage account is not known: add ?storage_account=… to the URL, or set AZURE_STORAGE_ACCOUNT in the worker's environment")
 	case asked != "" && !azureAccount.MatchString(asked):
-		return errors.New("storage_account has 3 to 24 lower-case letters and digits")
+		return errors.New("storage_account must have 3 to 24 lower-case letters and digits")
 	case asked != "" && l.account != "" && asked != l.account && (l.key != "" || l.token != "" || len(l.connection) > 0):
-		return errors.New("the login of this worker's environment is for another storage account")
+		return errors.New("the credentials in this worker's environment are for another storage account")
 	case len(q) > 0 && !l.withKey():
-		return errors.New("the URL takes only storage_account, unless the worker logs in with AZURE_STORAGE_ACCOUNT and AZURE_STORAGE_KEY: " +
-			"set AZURE_STORAGE_DOMAIN and the like in its environment")
+		return errors.New("the URL accepts only storage_account, unless the worker logs in with AZURE_STORAGE_ACCOUNT and " +
+			"AZURE_STORAGE_KEY: set other options, such as AZURE_STORAGE_DOMAIN, in the worker's environment")
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (l *azureLogin) override(query url.Values) error {
 			return errors.New("the URL has an unknown parameter " + name)
 		}
 		if err != nil {
-			return errors.New(name + " is true or false")
+			return errors.New(name + " must be true or false")
 		}
 	}
 	return nil
@@ -150,7 +150,8 @@ func openAzure(u *url.URL) (service, error) {
 	}
 	at, err := url.Parse(strings.TrimSuffix(server, "/"))
 	if err != nil || at.Host == "" || at.Scheme != "https" && at.Scheme != "http" {
-		return nil, &Error{Kind: Refused, Text: "the address of the storage account is not valid: protocol is http or https, domain a host such as blob.core.windows.net"}
+		return nil, &Error{Kind: Refused, Text: "the address of the storage account is not valid: protocol must be http or https, and domain must be " +
+			"a host such as blob.core.windows.net"}
 	}
 	if l.key != "" {
 		key, err := base64.StdEncoding.DecodeString(l.key)
@@ -205,7 +206,7 @@ const tokenReserve = 5 * time.Minute
 
 func (i *azureIdentity) sign(r *http.Request, _ []byte) error {
 	if r.URL.Scheme != "https" {
-		return &Error{Kind: Refused, Text: "the token of an identity is only sent by https"}
+		return &Error{Kind: Refused, Text: "an identity token can be sent only over https"}
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()

@@ -153,7 +153,7 @@ func unreadableResponse(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &Error{Kind: Busy, Text: "the service's answer cannot be read: " + value.OneLine(err.Error())}
+	return &Error{Kind: Busy, Text: "the service's response cannot be read: " + value.OneLine(err.Error())}
 }
 
 // sendOnly sends a request whose response has nothing to read.

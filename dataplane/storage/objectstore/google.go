@@ -46,7 +46,7 @@ func openGoogle(ctx context.Context, u *url.URL) (service, error) {
 	ctx = context.WithValue(context.WithoutCancel(ctx), oauth2.HTTPClient, &http.Client{Timeout: idleTimeout})
 	found, err := google.FindDefaultCredentials(ctx, googleScope)
 	if err != nil {
-		return nil, &Error{Kind: NoLogin, Text: "this worker's environment holds no Google credentials"}
+		return nil, &Error{Kind: NoLogin, Text: "this worker's environment has no Google credentials"}
 	}
 	b.sign = func(r *http.Request, _ []byte) error {
 		token, err := found.TokenSource.Token()
@@ -165,7 +165,7 @@ func (u *googleUpload) put(ctx context.Context, part []byte, last bool) error {
 			u.sent = end
 			return nil
 		case stored <= u.sent || stored >= end:
-			return &Error{Kind: Busy, Text: fmt.Sprintf("the service stores %d of %d bytes that were sent", stored, end)}
+			return &Error{Kind: Busy, Text: fmt.Sprintf("the service stored only %d of the %d bytes that were sent", stored, end)}
 		}
 		u.sent = stored
 	}

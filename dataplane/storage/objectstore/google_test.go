@@ -178,7 +178,7 @@ func TestGoogleGetsTheTokenOfTheServiceAccount(t *testing.T) {
 		t.Errorf("after an outage of the token service %v, %q", err, got)
 	}
 	e, ok := errors.AsType[*Error](list(http.StatusUnauthorized))
-	if !ok || e.Kind != Denied || !strings.Contains(e.Text, "the token service answers 401") {
+	if !ok || e.Kind != Denied || !strings.Contains(e.Text, "the token service responded with 401") {
 		t.Errorf("an account that is not known: %v", e)
 	}
 }

@@ -20,7 +20,7 @@ func leaveUnsigned(*http.Request, []byte) error { return nil }
 
 // noLoginNow returns the error for a login that could not be had because of an outage.
 func noLoginNow(why string) *Error {
-	return &Error{Kind: Busy, Text: "this worker gets no credentials at the moment: " + why}
+	return &Error{Kind: Busy, Text: "this worker cannot get credentials at the moment: " + why}
 }
 
 // awsLoginError returns the error for AWS credentials that were not found or not issued.
@@ -45,7 +45,7 @@ func awsLoginError(err error) *Error {
 
 // tokenRefusal returns the error for a service that has refused a token.
 func tokenRefusal(answer *http.Response) *Error {
-	text := "the token service answers " + answer.Status
+	text := "the token service responded with " + answer.Status
 	if kindOf(answer.StatusCode, "") == Busy {
 		return noLoginNow(text)
 	}

@@ -104,7 +104,7 @@ func Open(ctx context.Context, u *url.URL) (*Bucket, error) {
 	case "gs":
 		s, err = openGoogle(ctx, u)
 	default:
-		err = fmt.Errorf("a bucket is s3://, gs:// or azblob://, not %s://", u.Scheme)
+		err = fmt.Errorf("a bucket URL must start with s3://, gs:// or azblob://, not %s://", u.Scheme)
 	}
 	if err != nil {
 		return nil, err

@@ -51,7 +51,7 @@ func (r *reader) open() error {
 	case r.version != "" && version != "" && version != r.version: // some servers ignore the condition
 		err = &Error{Kind: Changed, Text: "the object has changed"}
 	case len(header["Range"]) > 0 && answer.StatusCode != http.StatusPartialContent:
-		err = &Error{Kind: Refused, Text: "the server does not answer requests for a part of an object"}
+		err = &Error{Kind: Refused, Text: "the server does not support range requests"}
 	}
 	if err != nil {
 		_ = answer.Body.Close() // read only

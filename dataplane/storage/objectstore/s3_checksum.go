@@ -43,7 +43,7 @@ func (b *validatedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	_, _ = b.sum.Write(p[:n])                                                         // never fails
 	if err == io.EOF && base64.StdEncoding.EncodeToString(b.sum.Sum(nil)) != b.want { //nolint:errorlint // any other is no regular end
-		return n, &Error{Kind: Busy, Text: "the object arrives with another checksum than S3 has stored"}
+		return n, &Error{Kind: Busy, Text: "the checksum of the downloaded object differs from the checksum that S3 has stored"}
 	}
 	return n, err
 }

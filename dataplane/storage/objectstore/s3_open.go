@@ -53,13 +53,13 @@ func parseS3Options(query url.Values) (o s3Options, err error) {
 		case isFlag && value != "":
 			on, err := strconv.ParseBool(value)
 			if err != nil {
-				return o, fmt.Errorf("%s is true or false", name)
+				return o, fmt.Errorf("%s must be true or false", name)
 			}
 			*flag = *flag || on
 		case name == "rate_limiter_capacity":
 			n, err := strconv.ParseUint(value, 10, 31)
 			if err != nil {
-				return o, fmt.Errorf("%s is a number", name)
+				return o, fmt.Errorf("%s must be a number", name)
 			}
 			o.retries = uint(n)
 		case !isFlag:
@@ -72,17 +72,17 @@ func parseS3Options(query url.Values) (o s3Options, err error) {
 func (o *s3Options) validate() error {
 	for name, value := range map[string]string{"request_checksum_calculation": o.requestChecksums, "response_checksum_validation": o.responseChecksums} {
 		if value != "" && value != "when_supported" && value != "when_required" {
-			return fmt.Errorf("%s is when_supported or when_required", name)
+			return fmt.Errorf("%s must be when_supported or when_required", name)
 		}
 	}
 	if o.role != "" && !strings.HasPrefix(o.role, "arn:") {
-		return errors.New("role is the ARN of an IAM role: arn:aws:iam::ACCOUNT:role/NAME")
+		return errors.New("role must be the ARN of an IAM role: arn:aws:iam::ACCOUNT:role/NAME")
 	}
 	switch o.encryption {
 	case "", "AES256", "aws:kms", "aws:kms:dsse", "aws:fsx":
 		return nil
 	}
-	return errors.New("ssetype is AES256, aws:kms or aws:kms:dsse")
+	return errors.New("ssetype must be AES256, aws:kms or aws:kms:dsse")
 }
 
 // openS3 opens a bucket. What the URL does not say comes from the environment and the files of the
@@ -142,12 +142,12 @@ var (
 	directoryBucket = regexp.MustCompile(`--([a-z0-9-]+)--x-s3$`)
 )
 
-var errRegion = errors.New("the region is not the name of one, such as eu-central-1")
+var errRegion = errors.New("the region is not a valid name such as eu-central-1")
 
 // address returns the address of a bucket, and the service for which its requests are signed.
 func (o *s3Options) address(ctx context.Context, name string, config aws.Config) (address, service string, err error) {
 	if config.Region == "" {
-		return "", "", errors.New("the region is not known: the URL takes ?region=…, the worker's environment AWS_REGION")
+		return "", "", errors.New("the region is not known: add ?region=… to the URL, or set AWS_REGION in the worker's environment")
 	}
 	if !regionName.MatchString(config.Region) {
 		return "", "", errRegion

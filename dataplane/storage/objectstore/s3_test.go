@@ -108,13 +108,13 @@ func TestTheParametersOfAnS3URLAreInItsRequests(t *testing.T) {
 func TestWrongS3URLsAreRefused(t *testing.T) {
 	s3Environment(t)
 	for query, says := range map[string]string{
-		"region=a/b":                                   "the region is not the name",
-		"region=a&fips=perhaps":                        "fips is true or false",
+		"region=a/b":                                   "the region is not a valid name",
+		"region=a&fips=perhaps":                        "fips must be true or false",
 		"region=a&endpoint=ftp://x":                    "the endpoint is not an address",
-		"region=a&role=me":                             "role is the ARN",
-		"region=a&ssetype=SECRET":                      "ssetype is AES256",
+		"region=a&role=me":                             "role must be the ARN",
+		"region=a&ssetype=SECRET":                      "ssetype must be AES256",
 		"region=a&response_checksum_validation=SECRET": "when_supported or when_required",
-		"region=a&rate_limiter_capacity=-1":            "is a number",
+		"region=a&rate_limiter_capacity=-1":            "must be a number",
 		"region=a&color=SECRET":                        "unknown parameter color",
 	} {
 		u := &url.URL{Scheme: "s3", Host: "lake", RawQuery: query}
@@ -150,7 +150,7 @@ func TestAWrongChecksumIsAnError(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		sum = "AAAA"
-		if err := read(validated); err == nil || !strings.Contains(err.Error(), "another checksum") {
+		if err := read(validated); err == nil || !strings.Contains(err.Error(), "differs from the checksum") {
 			t.Errorf("%s: %v", name, err)
 		}
 		if err := read(""); err != nil {

@@ -21,7 +21,7 @@ func OpenURL(ctx context.Context, location string) (*Bucket, error) {
 		return &dataplane.InputError{File: u.Scheme + "://" + u.Host + u.Path, Text: fmt.Sprintf(format, args...)}
 	}
 	if u.User != nil {
-		return nil, fault("the URL names no login; the environment does")
+		return nil, fault("the URL must not contain credentials; set them in the environment")
 	}
 	b, err := Open(ctx, u)
 	if err != nil {

@@ -80,7 +80,7 @@ func resolve(ref, whose string, getenv func(string) string, trim func(string) st
 		}
 		return "", fmt.Errorf("%s: %w", ref, err)
 	}
-	return "", errors.New("a secret is named by " + Forms + ", never given itself")
+	return "", errors.New("a secret must be a reference (" + Forms + "), not a literal value")
 }
 
 // readFile reads a secret. Errors leave out the path.
@@ -90,7 +90,7 @@ func readFile(path string, trim func(string) string) (string, error) {
 		return "", errors.Unwrap(err)
 	}
 	if len(content) > maxBytes {
-		return "", fmt.Errorf("the file is no secret: it has %d bytes", len(content))
+		return "", fmt.Errorf("the file is too large for a secret: it has %d bytes", len(content))
 	}
 	text := trim(string(content))
 	if text == "" {

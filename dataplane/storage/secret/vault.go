@@ -72,7 +72,7 @@ func openVault(whose string, getenv func(string) string) (*vault, error) {
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, errors.New("VAULT_ADDR is no http or https URL")
+		return nil, errors.New("VAULT_ADDR is not an http or https URL")
 	}
 	roots, err := readRoots(setting("CACERT"))
 	if err != nil {
@@ -89,7 +89,7 @@ func openVault(whose string, getenv func(string) string) (*vault, error) {
 		return nil, fmt.Errorf("%s: %w", from, err)
 	}
 	if strings.ContainsAny(token, "\r\n") {
-		return nil, fmt.Errorf("%s holds more than a token", from)
+		return nil, fmt.Errorf("%s contains more than a token", from)
 	}
 	client := &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
@@ -108,7 +108,7 @@ func readRoots(file string) (*x509.CertPool, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
-		return nil, errors.New("it holds no certificate in PEM")
+		return nil, errors.New("it contains no PEM certificate")
 	}
 	return roots, nil
 }

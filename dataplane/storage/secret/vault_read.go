@@ -44,7 +44,7 @@ func (v *vault) readFields(ctx context.Context, name string) (map[string]json.Ra
 
 // errBehind means that a standby server has yet to hear of the token from the active one. Vault answers so with status
 // 412, which clients should send again (its manual's "eventual consistency").
-var errBehind = fmt.Errorf("%w: it is behind the active server, which knows the token", ErrUnavailable)
+var errBehind = fmt.Errorf("%w: it lags behind the active server and does not know the token yet", ErrUnavailable)
 
 // firstPause is before the second request to a server that is behind. Each further pause is twice as long.
 const firstPause = 20 * time.Millisecond
@@ -82,7 +82,7 @@ func (v *vault) getOnce(ctx context.Context, name string, data any) error {
 	}
 	answer := struct{ Data any }{data}
 	if json.NewDecoder(io.LimitReader(resp.Body, 2*maxBytes)).Decode(&answer) != nil {
-		return errors.New("the server at VAULT_ADDR answers as no Vault server does")
+		return errors.New("the server at VAULT_ADDR does not respond like a Vault server")
 	}
 	return nil
 }
@@ -93,7 +93,8 @@ func checkStatus(status int, name string) error {
 	case status == http.StatusOK:
 		return nil
 	case status == http.StatusForbidden:
-		return fmt.Errorf("permission denied to read %s: has the token expired, does its policy allow it, and is an engine mounted there?", strings.TrimPrefix(name, "sys/internal/ui/mounts/"))
+		return fmt.Errorf("permission denied to read %s: check that the token has not expired, that its policy allows the "+
+			"path, and that a secrets engine is mounted there", strings.TrimPrefix(name, "sys/internal/ui/mounts/"))
 	case status == http.StatusNotFound:
 		return errNoPath
 	case status == http.StatusPreconditionFailed:
@@ -101,9 +102,9 @@ func checkStatus(status int, name string) error {
 	case status == http.StatusServiceUnavailable:
 		return fmt.Errorf("%w: it is sealed, or in maintenance", ErrUnavailable)
 	case status >= http.StatusInternalServerError || status == http.StatusTooManyRequests:
-		return fmt.Errorf("%w: it answers with status %d", ErrUnavailable, status)
+		return fmt.Errorf("%w: it responded with status %d", ErrUnavailable, status)
 	}
-	return fmt.Errorf("the Vault server answers with status %d", status)
+	return fmt.Errorf("the Vault server responded with status %d", status)
 }
 
 // textOf returns the text of a field; of a number, its digits.

@@ -57,7 +57,7 @@ func (f *Fetcher) pauseStream(err error) {
 		return
 	}
 	f.streamRetryAt.Store(time.Now().Add(streamPause).UnixMilli())
-	f.log.Info("the stream does not answer: shards come from the lake", "error", err)
+	f.log.Info("the stream does not respond: reading shards from the lake", "error", err)
 }
 
 // New returns a Fetcher with a cache in the folder cacheDir; empty: no cache. If c is nil, it uses
@@ -145,7 +145,7 @@ func (f *Fetcher) fetchMessages(ctx context.Context, set string, k int, info lak
 			return info.Cut(all)
 		}
 		if errors.Is(err, lake.ErrCorrupt) {
-			f.log.Warn("a cached shard is corrupt and fetched again", "shard", k, "error", errors.Join(err, cache.Remove(info.Hash)))
+			f.log.Warn("a cached shard is corrupt: fetching it again", "shard", k, "error", errors.Join(err, cache.Remove(info.Hash)))
 		}
 	}
 	messages, err := f.readStream(ctx, set, k, info)

@@ -12,7 +12,7 @@ import (
 	"cohort/kernels/rekt"
 )
 
-var errNotBegun = errors.New("rektcuda: Begin comes first")
+var errNotBegun = errors.New("rektcuda: Begin must be called first")
 
 // mostUnits is the number of threads that a block may have, each of which computes one unit.
 const mostUnits = 1024
