@@ -286,7 +286,7 @@ func TestOneAlteredEventIsFoundAndNamed(t *testing.T) {
 			setTo("correct", flip)(rows)
 			return append(rows[:row-1], rows[row:]...)
 		}, []string{"the lake: event", "is missing"}},
-		"no answer": {setTo("correct", func(string) string { return "maybe" }), []string{place + `, column "correct": the value is neither`, "; event", "is missing"}},
+		"no answer": {setTo("correct", func(string) string { return "maybe" }), []string{place + `, column "correct": the value is not 1, 0`, "; event", "is missing"}},
 	} {
 		undo := edit(t, day, c.change)
 		r, j := reproduce(t, url, "dkt", 1, "dkt@2 is not reproduced: model dkt: the events differ from the model's training data: ")

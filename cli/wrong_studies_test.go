@@ -26,7 +26,7 @@ func (w *wrongs) studies(t *testing.T) []wrongInput {
 		{"illegal_pair", space("train.optimizer: [adam, adamw], train.weight_decay: [0, 0.1]"), 1, "tune.space.train.weight_decay needs optimizer: adamw"},
 		{"too_many_trials", pipelineWith(data + "tune: {trials: 100000, space: {train.lr: [0.1]}}\n"), 1, "tune.trials is 100000; it must be from 0 to 1000"},
 		{"one_fold", pipelineWith(data + "cross_validate: {folds: 1}\n"), 1, "cross_validate.folds is 1; it must be from 2 to 20, or 0 to disable cross-validation"},
-		{"name_of_a_trial", pipelineWith(data + "tune: {trials: 3, space: {train.lr: [0.1]}}\nstages: [{name: tune.1, kind: exec, exec: {command: [sh]}}]\n"), 1, `names that begin with "tune." are taken`},
+		{"name_of_a_trial", pipelineWith(data + "tune: {trials: 3, space: {train.lr: [0.1]}}\nstages: [{name: tune.1, kind: exec, exec: {command: [sh]}}]\n"), 1, `names that begin with "tune." are reserved`},
 		{"every_trial_fails", logOf("t1.csv", "tune: {trials: 3, space: {train.lr: [1e+35, 1e+36]}}\n"), 8, "stage tune failed: job file: tune: all of the study's 3 trials failed"},
 	}
 }
