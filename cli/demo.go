@@ -189,7 +189,7 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 	if err := stopLeftOvers(ctx, api); err != nil {
 		return err
 	}
-	p.talk("web UI   %s shows the progress in your browser", cluster.URL())
+	p.talk("page     %s is the web UI, which shows the progress", cluster.URL())
 	p.talk("gates    %s", gatesLine(spec.Gates))
 	id, err := p.submit(ctx, api, spec, "")
 	if err != nil {

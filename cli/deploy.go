@@ -127,7 +127,7 @@ func noteOf(d wire.DeploymentView, v wire.DeployedVersion) string {
 	role := ""
 	switch v.Version {
 	case d.Next:
-		role = "rolling out"
+		role = "on its way"
 	case d.Previous:
 		role = "kept for a rollback"
 	}

@@ -102,7 +102,7 @@ func (p *program) printTraining(t *wire.TrainingView) {
 	if p.printf("\n"); t.Losses == 0 {
 		return
 	}
-	p.printf("%s lost: training paused for at most %.2f s, %s computed twice", plural(t.Losses, "member"), float64(t.WorstMS)/1000, plural(t.Twice, "step"))
+	p.printf("%s lost: no step for %.2f s at the longest, %s computed twice", plural(t.Losses, "member"), float64(t.WorstMS)/1000, plural(t.Twice, "step"))
 	if t.Reloads > 0 {
 		p.printf(", %s read again", plural(t.Reloads, "checkpoint"))
 	}

@@ -9,11 +9,11 @@ import (
 
 // describePromise says what it means that a student has mastered a skill.
 func describePromise(m *wire.MasteryPromise) string {
-	of := fmt.Sprintf("%.4g %% of the next answers are correct", 100*m.Right)
+	of := fmt.Sprintf("%.4g of 100 next answers are right", 100*m.Right)
 	if row := slices.IndexFunc(m.From, func(p float64) bool { return p > 0 }); row > 0 {
-		return fmt.Sprintf("%s, reported from answer %d onward", of, wire.MasteryRows()[row])
+		return fmt.Sprintf("%s, said from answer %d on", of, wire.MasteryRows()[row])
 	} else if row < 0 {
-		return "never reported: the validation students do not show that " + of
+		return "nobody is: the validation students do not bear out that " + of
 	}
 	return of
 }
