@@ -56,8 +56,8 @@ type Spec struct {
 // DataSpec specifies the event log and how to read it. See `cohort docs data` for the supported formats.
 //
 // A column that `data.columns` does not name keeps its default name. The item column is the exception, because it is
-// optional. A job that names `student`, `skill`, `correct` and `time` reads no item column, unless another setting
-// needs items. With `model.kind: rekt`, the default column `problem_id` is read if the local file has it. For any
+// optional. A job that names `student`, `skill`, `correct` and `time` reads no item column, unless it uses
+// `data.lookup`, the `difficulty` input, or a skill separator without an `id` column. With `model.kind: rekt`, the default column `problem_id` is read if the local file has it. For any
 // other source without items, set `item: ""`, which always means that the log has no items.
 type DataSpec struct {
 	// Events is the path of a file or directory in a text format such as CSV, or in JSON Lines, Excel or Parquet format.
