@@ -135,7 +135,7 @@ func foldSplit(s *jobfile.SplitSpec, text string, fold, folds int) error {
 		return usagef("--split %q: want FILE:COLUMN", text)
 	}
 	if folds < 3 {
-		return usagef("--folds is %d; it must be at least 3, for testing, validation and training", folds)
+		return usagef("--folds is %d; it must be at least 3: one fold each for testing, validation and training", folds)
 	}
 	if fold < 1 || fold > folds {
 		return usagef("--fold is %d; want 1 to %d", fold, folds)

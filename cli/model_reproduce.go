@@ -69,7 +69,7 @@ func notReproduced(ref string, j wire.JobView) error {
 	}
 	for _, s := range j.Stages {
 		if s.Kind == stagekind.Compare && s.Status == wire.Failed && s.Cause == wire.CauseFatal {
-			return fmt.Errorf("%s is not reproduced: %s", ref, s.Reason)
+			return fmt.Errorf("%s could not be reproduced: %s", ref, s.Reason)
 		}
 	}
 	return &exitError{code: exitJobFailed, text: fmt.Sprintf("cannot reproduce %s: job %s %s: %s", ref, j.ID, j.Status, j.Reason)}

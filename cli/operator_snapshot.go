@@ -365,7 +365,7 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 // adviseOnIncomplete adds what to do to the refusal of an incomplete snapshot. It returns other errors unchanged.
 func adviseOnIncomplete(err error) error {
 	if errors.Is(err, backup.ErrIncomplete) {
-		return fmt.Errorf("%w. Choose another with --snapshot NAME, or accept it with --allow-incomplete", err)
+		return fmt.Errorf("%w. Choose another snapshot with --snapshot NAME, or accept this one with --allow-incomplete", err)
 	}
 	return err
 }

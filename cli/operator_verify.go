@@ -36,7 +36,7 @@ type verification struct {
 
 func (p *program) verifyBlobs(c *cli.Context) error {
 	if c.String("from") == "" && c.IsSet("key-file") {
-		return usagef("--key-file decrypts a backup: add --from WHERE")
+		return usagef("--key-file is only used to decrypt a backup: add --from WHERE")
 	}
 	api, err := p.client(c)
 	if err != nil {
@@ -187,9 +187,9 @@ func (v *verification) verdict(triedBackup bool) error {
 	case len(v.Lost) == 0 && len(unchecked) == 0:
 		return nil
 	case len(v.Lost) == 0:
-		return &exitError{code: exitUnavailable, text: errors.Join(unchecked...).Error() + "; verify again when it is back"}
+		return &exitError{code: exitUnavailable, text: errors.Join(unchecked...).Error() + "; verify again when the coordinator is back"}
 	case len(unchecked) > 0:
-		return fmt.Errorf("%s lost, but %w; verify again when it is back, or repair from a backup with --from WHERE",
+		return fmt.Errorf("%s lost, but %w; verify again when the coordinator is back, or repair from a backup with --from WHERE",
 			plural(len(v.Lost), "blob"), errors.Join(unchecked...))
 	case triedBackup:
 		return errors.New(lost + ", and neither does the backup: try another backup or, as a last resort, run \"cohort operator write-off HASH --reason TEXT\"")

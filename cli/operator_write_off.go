@@ -27,7 +27,7 @@ func (p *program) writeOff(c *cli.Context) error {
 		return usagef("%q is not the hash of a blob: give all 64 hexadecimal digits, as \"cohort operator verify\" prints them", hash)
 	}
 	if strings.TrimSpace(q.Reason) == "" && !c.Bool("dry-run") {
-		return usagef("--reason is required: explain why the blob is written off, for the audit trail")
+		return usagef("--reason is required: explain why the blob is written off; the audit trail records the reason")
 	}
 	api, err := p.client(c)
 	if err != nil {

@@ -289,7 +289,7 @@ func TestOneAlteredEventIsFoundAndNamed(t *testing.T) {
 		"no answer": {setTo("correct", func(string) string { return "maybe" }), []string{place + `, column "correct": the value is not 1, 0`, "; event", "is missing"}},
 	} {
 		undo := edit(t, day, c.change)
-		r, j := reproduce(t, url, "dkt", 1, "dkt@2 is not reproduced: model dkt: the events differ from the model's training data: ")
+		r, j := reproduce(t, url, "dkt", 1, "dkt@2 could not be reproduced: model dkt: the events differ from the model's training data: ")
 		masked := mask.New([]byte(mask.DefaultKey)).Mask(student)
 		for _, part := range append(c.want, masked) {
 			if !strings.Contains(r.Why, part) {

@@ -189,7 +189,7 @@ func modelLines(job string) []struct {
 		{"model promote dkt@1 --force --reason exam", 6, "admin"},
 		{"model rollback dkt", 5, "nothing to roll back to"},
 		{"model delete dkt@1", 5, "version 1 of model dkt is in production"},
-		{"model alias dkt@1 latest", 1, `alias "latest" has a meaning already`},
+		{"model alias dkt@1 latest", 1, `alias "latest" is reserved`},
 		{"model export dkt --format pickle", 2, `--format "pickle" is unknown`},
 		{"model verify dkt@0", 4, `"0"`},
 		{"model reproduce", 2, "needs MODEL"},

@@ -42,7 +42,7 @@ type outcome struct {
 func (f *flow) inBrowser(ctx context.Context) (Result, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		return Result{}, fmt.Errorf("listen for the browser: %w", err)
+		return Result{}, fmt.Errorf("listen for the browser's login redirect: %w", err)
 	}
 	at := listener.Addr().String()
 	c := &callback{flow: f, redirect: "http://" + at + "/callback", state: rand.Text(), verifier: oauth2.GenerateVerifier(), done: make(chan outcome, 1)}

@@ -67,7 +67,7 @@ func Run(ctx context.Context, r Request) (Result, error) {
 func (r Request) run(ctx context.Context) (Result, error) {
 	client, err := oidc.NewClient(r.CA)
 	if err != nil {
-		return Result{}, fmt.Errorf("the login provider's CA: %w", err)
+		return Result{}, fmt.Errorf("load the login provider's CA: %w", err)
 	}
 	client.Transport = endWith(ctx, client.Transport)
 	provider, err := oidc.Discover(ctx, client, r.Issuer)

@@ -46,7 +46,7 @@ func Boot(t testing.TB, debian string) *Machine {
 			kill()
 		}
 		if err := cmd.Wait(); err != nil {
-			t.Errorf("the machine has not ended in order: %v\n%s", err, talk.String())
+			t.Errorf("the machine did not shut down gracefully: %v\n%s", err, talk.String())
 		}
 	})
 	Until(t, "a machine has started", func() bool {

@@ -73,10 +73,10 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 		return nil, invalidRequest("to: %v", err)
 	}
 	if b.From >= b.To {
-		return nil, invalidRequest("to (%s) must be later than from (%s)", q.To, q.From)
+		return nil, invalidRequest("the range is empty: to (%s) must be later than from (%s)", q.To, q.From)
 	}
 	if b.To > time.Now().UnixMilli() {
-		return nil, invalidRequest("to (%s) is in the future: a backfill can only cover the past", q.To)
+		return nil, invalidRequest("the end of the range, to (%s), is in the future: a backfill can only cover the past", q.To)
 	}
 	line, err := when.Line()
 	if err != nil {

@@ -85,11 +85,11 @@ func (a *api) getVersionEvaluation(w http.ResponseWriter, r *http.Request) error
 	}
 	text, err := lake.Read(r.Context(), a.Blobs, v.Found.Report)
 	if err != nil {
-		return fmt.Errorf("report of evaluation %s: %w", v.Found.ID, err)
+		return fmt.Errorf("read the report of evaluation %s: %w", v.Found.ID, err)
 	}
 	var report wire.EvaluationReport
 	if err := json.Unmarshal(text, &report); err != nil {
-		return fmt.Errorf("report of evaluation %s: %w", v.Found.ID, err)
+		return fmt.Errorf("read the report of evaluation %s: %w", v.Found.ID, err)
 	}
 	report.Evaluation = v.Found // with its gates
 	return writeAnswer(w, view.Index(), report)
@@ -101,7 +101,7 @@ func (a *api) getHistory(w http.ResponseWriter, r *http.Request) error {
 	if s := r.URL.Query().Get("at"); s != "" {
 		t, err := time.Parse(time.RFC3339, s)
 		if err != nil {
-			return invalidRequest("at %q is not a time such as 2006-01-02T15:04:05Z", s)
+			return invalidRequest("parameter at %q is not a time such as 2006-01-02T15:04:05Z", s)
 		}
 		at = t.UnixMilli()
 	}

@@ -38,7 +38,7 @@ func (a *api) signModel(ctx context.Context, q *wire.TaskResult) error {
 func (a *api) checkManifest(ctx context.Context, v *wire.ModelVersion) error {
 	m, err := service.ReadManifest(ctx, a.Blobs, v)
 	if err != nil {
-		return fmt.Errorf("manifest of model %s: %w", v.Model, err)
+		return fmt.Errorf("read the manifest of model %s: %w", v.Model, err)
 	}
 	if fault := v.Differs(m); fault != "" {
 		return invalidRequest("manifest of model %s: %s", v.Model, fault)

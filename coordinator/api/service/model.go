@@ -24,7 +24,7 @@ func ReadManifest(ctx context.Context, b lake.Blobs, v *wire.ModelVersion) (m wi
 		return m, err
 	}
 	if err := json.Unmarshal(text, &m); err != nil {
-		return m, Invalid("manifest of model %s: %v", v.Model, err)
+		return m, Invalid("read the manifest of model %s: %v", v.Model, err)
 	}
 	return m, nil
 }
@@ -41,7 +41,7 @@ func CheckServable(ctx context.Context, b lake.Blobs, v *wire.ModelVersion, want
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("manifest of version %d: %w", v.Version, err)
+		return fmt.Errorf("read the manifest of version %d: %w", v.Version, err)
 	}
 	if why := m.Spec.Unserved(); why != "" {
 		return Invalid("version %d of model %s cannot be %s: %s", v.Version, v.Model, wanted, why)

@@ -23,7 +23,7 @@ func (v *Verifier) identify(token *gooidc.IDToken) (Person, error) {
 	}
 	all := map[string]json.RawMessage{}
 	if err := errors.Join(token.Claims(&claims), token.Claims(&all)); err != nil {
-		return Person{}, fmt.Errorf("the ID token's claims: %s", Plain(err.Error()))
+		return Person{}, fmt.Errorf("cannot decode the ID token's claims: %s", Plain(err.Error()))
 	}
 	if claims.AuthorizedParty != "" && claims.AuthorizedParty != v.config.ClientID {
 		return Person{}, fmt.Errorf("the ID token was issued to another client, %q", Plain(claims.AuthorizedParty))

@@ -72,7 +72,7 @@ func NewAuthority(now time.Time, before *wire.Authority) (wire.Authority, error)
 func parseAuthority(a wire.Authority) (*x509.Certificate, crypto.Signer, error) {
 	cert, err := x509.ParseCertificate(a.Cert)
 	if err != nil {
-		return nil, nil, fmt.Errorf("certificate of CA %s: %w", a.ID, err)
+		return nil, nil, fmt.Errorf("parse the certificate of CA %s: %w", a.ID, err)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(a.Key)
 	if signer, ok := key.(crypto.Signer); ok && err == nil {

@@ -194,12 +194,12 @@ func (c *Credentials) Accept(key []byte, r wire.CertificateReply) error {
 // use decodes credentials and makes them the current ones.
 func (c *Credentials) use(s stored) error {
 	if len(s.Authorities) == 0 {
-		return errors.New("it contains no certificate authority (CA)")
+		return errors.New("the credentials contain no certificate authority (CA)")
 	}
 	next := &identity{stored: s, until: map[string]time.Time{}}
 	key, err := x509.ParsePKCS8PrivateKey(s.Key)
 	if err != nil {
-		return errors.New("its private key cannot be read") // the parser's error might contain a part of the key
+		return errors.New("the node's private key cannot be read") // the parser's error might contain a part of the key
 	}
 	if next.leaf, err = x509.ParseCertificate(s.Cert); err != nil {
 		return fmt.Errorf("certificate: %w", err)

@@ -30,7 +30,7 @@ var (
 	ErrBusy = errors.New("the leader is overloaded: too many commands are queued")
 	// ErrUnknown means that this node lost the leadership before the command was committed:
 	// it may or may not be committed later. Repeat it with the same request id.
-	ErrUnknown = errors.New("leadership was lost before the command was known to be committed")
+	ErrUnknown = errors.New("leadership was lost, so it is unknown whether the command was committed")
 
 	errRaft = errors.New("consensus") // any other error of raft
 )

@@ -128,7 +128,7 @@ func (s *Survivor) Recover(id string) error {
 		s.stores.stable.Set([]byte(keyProvisional), nil),
 	)
 	if err != nil {
-		return fmt.Errorf("recover: name the cluster: %w", err)
+		return fmt.Errorf("recover: store the cluster's identity: %w", err)
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func encodeRows(rows []row) []byte {
 func decodeRows(data []byte) (rows []row, err error) {
 	rest, ok := bytes.CutPrefix(data, []byte(recordsHeader))
 	if !ok {
-		return nil, fmt.Errorf("it does not begin with %q", recordsHeader)
+		return nil, fmt.Errorf("the segment does not begin with %q", recordsHeader)
 	}
 	takeLength := func() int {
 		n, size := binary.Uvarint(rest)

@@ -60,7 +60,7 @@ type Plan struct {
 func (p Plan) Start(dir string, v *state.View) error {
 	p.dir, p.Moved = dir, false
 	if err := os.MkdirAll(p.asideFolder(), 0o700); err != nil {
-		return fmt.Errorf("set provisional cluster aside: %w", err)
+		return fmt.Errorf("set aside the provisional cluster: %w", err)
 	}
 	err := durable.Replace(durable.OS{}, filepath.Join(p.asideFolder(), stateFile), func(w io.Writer) error {
 		encrypted, err := p.Keys.Keys().NewWriter(w)
@@ -133,7 +133,7 @@ func (p *Plan) moveFolders() error {
 		return err
 	}
 	if err := errors.Join(durable.SyncFolder(p.asideFolder()), durable.SyncFolder(p.dir)); err != nil {
-		return fmt.Errorf("set provisional cluster aside: %w", err)
+		return fmt.Errorf("set aside the provisional cluster: %w", err)
 	}
 	p.Moved = true
 	return p.save()

@@ -445,7 +445,7 @@ func TestAliasesNotesAndDeletion(t *testing.T) {
 	refused(wire.CodeConflict, wire.CmdDeleteVersion, wire.DeleteVersion{Model: rasch, Version: 2}, "is in production")
 	refused(wire.CodeConflict, wire.CmdDeleteVersion, wire.DeleteVersion{Model: rasch, Version: 3}, "alias pilot")
 	refused(wire.CodeNotFound, wire.CmdDeleteVersion, wire.DeleteVersion{Model: rasch, Version: 9}, "no version 9")
-	refused(wire.CodeInvalid, wire.CmdSetModel, wire.SetModel{Model: rasch, Version: 3, Alias: "production"}, "has a meaning")
+	refused(wire.CodeInvalid, wire.CmdSetModel, wire.SetModel{Model: rasch, Version: 3, Alias: "production"}, "is reserved")
 	refused(wire.CodeInvalid, wire.CmdSetModel, wire.SetModel{Model: rasch, Version: 3, Alias: "7"}, "lower-case letter")
 	refused(wire.CodeInvalid, wire.CmdSetModel, wire.SetModel{Model: rasch, Version: 3}, "neither")
 	refused(wire.CodeNotFound, wire.CmdSetModel, wire.SetModel{Model: rasch, Alias: "other", Drop: true}, "no alias")

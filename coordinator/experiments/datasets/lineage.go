@@ -72,7 +72,7 @@ func (t Tracer) jobsOf(stages []*wire.Stage) (jobs []wire.DatasetJob, more int) 
 func (t Tracer) originOf(s *wire.Stage) (*wire.DatasetOrigin, error) {
 	var settings wire.ExtractSettings
 	if err := json.Unmarshal(s.Settings, &settings); err != nil {
-		return nil, fmt.Errorf("settings of %s/%s: %w", s.Job, s.Name, err)
+		return nil, fmt.Errorf("read the settings of %s/%s: %w", s.Job, s.Name, err)
 	}
 	var result struct {
 		Dataset struct {
@@ -107,7 +107,7 @@ func decodeResult(s *wire.Stage, into any) error {
 		return nil
 	}
 	if err := json.Unmarshal(s.Result, into); err != nil {
-		return fmt.Errorf("result of %s/%s: %w", s.Job, s.Name, err)
+		return fmt.Errorf("read the result of %s/%s: %w", s.Job, s.Name, err)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (t Tracer) originOfValidated(ctx context.Context, s *wire.Stage) (*wire.Dat
 	}
 	var settings wire.ValidateSettings
 	if err := json.Unmarshal(s.Settings, &settings); err != nil {
-		return nil, fmt.Errorf("settings of %s/%s: %w", s.Job, s.Name, err)
+		return nil, fmt.Errorf("read the settings of %s/%s: %w", s.Job, s.Name, err)
 	}
 	if settings.From != 0 || settings.To != 0 {
 		o.Source += ", within the run's source.from and source.to"
@@ -156,7 +156,7 @@ func (t Tracer) quarantinedBy(ctx context.Context, s *wire.Stage) ([]quality.Qua
 		err = json.Unmarshal(text, &report)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("report of %s/%s: %w", s.Job, s.Name, err)
+		return nil, fmt.Errorf("read the report of %s/%s: %w", s.Job, s.Name, err)
 	}
 	return report.Quarantined, nil
 }

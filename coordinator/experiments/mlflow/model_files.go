@@ -124,7 +124,7 @@ func (s *server) export(ctx context.Context, w io.Writer, v *wire.ModelVersion) 
 	}
 	p, m, err := checkpoint.LoadWeights(ctx, s.Blobs, v.Weights)
 	if err != nil {
-		return fmt.Errorf("weights of model %s@%d: %w", v.Model, v.Version, err)
+		return fmt.Errorf("read the weights of model %s@%d: %w", v.Model, v.Version, err)
 	}
 	about := map[string]string{"model": v.Model, "version": strconv.Itoa(v.Version), "weights_sha256": v.WeightsHash, "window": strconv.Itoa(manifest.Window)}
 	if err := onnx.WriteModel(w, p, m, manifest.Window, about); err != nil {

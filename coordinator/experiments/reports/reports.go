@@ -120,12 +120,12 @@ func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*s
 	}
 	file, err := s.Blobs.Get(ctx, hash)
 	if err != nil {
-		return nil, fmt.Errorf("predictions of job %s: %w", j.ID, err)
+		return nil, fmt.Errorf("read the predictions of job %s: %w", j.ID, err)
 	}
 	defer file.Close() //nolint:errcheck // read only
 	found, err := summarize(file)
 	if err != nil {
-		return nil, fmt.Errorf("predictions of job %s: %w", j.ID, err)
+		return nil, fmt.Errorf("read the predictions of job %s: %w", j.ID, err)
 	}
 	s.summaries.Put(hash, found)
 	return found, nil
@@ -135,7 +135,7 @@ func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*s
 func (s *reports) serveDifferences(w http.ResponseWriter, r *http.Request) error {
 	refs, v := r.URL.Query()["job"], s.State.Read()
 	if len(refs) == 0 || len(refs) > mostCompared {
-		return service.Invalid("job is given %d times: specify 1 to %d jobs, each with job=JOB", len(refs), mostCompared)
+		return service.Invalid("parameter job is given %d times: specify 1 to %d jobs, each with job=JOB", len(refs), mostCompared)
 	}
 	var first *summary
 	all := []wire.TestDifference{}

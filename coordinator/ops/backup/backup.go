@@ -172,7 +172,7 @@ func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
 	}
 	m := &Manifest{Name: name}
 	if err := json.Unmarshal(text, m); err != nil {
-		return nil, fmt.Errorf("%w: the manifest of %s: %w", ErrDamaged, name, err)
+		return nil, fmt.Errorf("%w: read the manifest of %s: %w", ErrDamaged, name, err)
 	}
 	if m.Format > Format {
 		return nil, &wire.Error{

@@ -65,18 +65,18 @@ func ReadForgotten(ctx context.Context, from Reader) (students []wire.ForgottenS
 func readForgotten(ctx context.Context, from Reader, name string) (list []wire.ForgottenStudent, err error) {
 	r, err := from.Open(ctx, name)
 	if err != nil {
-		return nil, fmt.Errorf("list of erased students: %w", err)
+		return nil, fmt.Errorf("read the list of erased students: %w", err)
 	}
 	defer r.Close() //nolint:errcheck // read only
 	text, err := io.ReadAll(r)
 	if err != nil {
-		return nil, fmt.Errorf("list of erased students: %w", err)
+		return nil, fmt.Errorf("read the list of erased students: %w", err)
 	}
 	if !strings.HasSuffix(name, hashOf(text)+manifestSuffix) {
 		return nil, fmt.Errorf("%w: the list of erased students %s was altered", ErrDamaged, name)
 	}
 	if err := json.Unmarshal(text, &list); err != nil {
-		return nil, fmt.Errorf("%w: list of erased students %s: %w", ErrDamaged, name, err)
+		return nil, fmt.Errorf("%w: read the list of erased students %s: %w", ErrDamaged, name, err)
 	}
 	return list, nil
 }

@@ -89,7 +89,7 @@ func pruneStore(ctx context.Context, store archive.Store, keys atrest.Keys, keep
 		case dryRun:
 			return nil
 		case time.Now().Round(0).After(end):
-			return fmt.Errorf("stopped after %s because saves are waiting: the next prune will continue", pruneTime)
+			return fmt.Errorf("stopped after %s because snapshots are waiting to be saved: the next prune will continue", pruneTime)
 		}
 		return store.Remove(ctx, names...)
 	}

@@ -130,7 +130,7 @@ func (s *Service) serveRestore(w http.ResponseWriter, r *http.Request) error {
 	}
 	index, err := strconv.ParseUint(r.URL.Query().Get("index"), 10, 64)
 	if err != nil {
-		return service.Invalid("index is not a valid snapshot index")
+		return service.Invalid("parameter index is not a valid snapshot index")
 	}
 	reply, err := s.restore(r.Context(), r.Body, index, r.URL.Query().Get("sha256"))
 	if err != nil {

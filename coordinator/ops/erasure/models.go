@@ -27,7 +27,7 @@ func (f *finder) findLearned(ctx context.Context) error {
 			l.Remaining, l.Students, err = f.remainingData(ctx, v)
 		}
 		if err != nil {
-			return fmt.Errorf("data of model %s@%d: %w", v.Model, v.Version, err)
+			return fmt.Errorf("read the data of model %s@%d: %w", v.Model, v.Version, err)
 		}
 		if v.Remaining == nil && l.Remaining == nil || v.Remaining != nil && len(l.Students) == 0 && !l.DropWeights {
 			continue

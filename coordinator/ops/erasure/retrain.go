@@ -130,7 +130,7 @@ func (s *Service) describeVersion(ctx context.Context, v *state.View, version *w
 	}
 	data, err := lake.ReadManifest(ctx, s.Blobs, m.Dataset)
 	if err != nil {
-		return nil, fmt.Errorf("data of %s@%d: %w", version.Model, version.Version, err)
+		return nil, fmt.Errorf("read the data of %s@%d: %w", version.Model, version.Version, err)
 	}
 	made, ok := v.Job(nil, version.Job)
 	if !ok {
@@ -153,7 +153,7 @@ func (s *Service) readManifest(ctx context.Context, v *wire.ModelVersion) (m wir
 		err = json.Unmarshal(text, &m)
 	}
 	if err != nil {
-		return m, fmt.Errorf("manifest of %s@%d: %w", v.Model, v.Version, err)
+		return m, fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err)
 	}
 	return m, nil
 }

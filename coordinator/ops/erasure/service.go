@@ -173,7 +173,7 @@ func (s *Service) commandOf(v *state.View, q wire.ForgetStudentsRequest) (c wire
 	}
 	c.Students = q.Records
 	if len(q.Students)+len(q.Records) == 0 {
-		return c, service.Invalid("students is empty: specify at least one student")
+		return c, service.Invalid("the list of students is empty: specify at least one student")
 	}
 	for k, student := range q.Students {
 		if strings.TrimSpace(student.Student) == "" {

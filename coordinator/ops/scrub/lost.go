@@ -52,7 +52,7 @@ func (s *scrubber) recordLost(ctx context.Context) (findings, error) {
 		return f, nil
 	}
 	if now.Count > 0 {
-		s.Log.Error("no coordinator has a good copy of needed blobs", "count", now.Count, "blobs", now.Describe())
+		s.Log.Error("no coordinator has a good copy of some blobs that are still needed", "count", now.Count, "blobs", now.Describe())
 	}
 	if v.Level() >= wire.CmdPutLostBlobs.Level() {
 		s.Try(ctx, wire.CmdPutLostBlobs, now)

@@ -51,7 +51,7 @@ func (s *Service) serveWriteOff(w http.ResponseWriter, r *http.Request) error {
 	case !lake.ValidHash(hash):
 		return service.Invalid("%q is not the hash of a blob: give all 64 hexadecimal digits, as \"cohort operator verify\" prints them", hash)
 	case q.Reason == "" && !q.DryRun:
-		return service.Invalid("reason is empty: say why the blob is written off, for the audit trail")
+		return service.Invalid("reason is empty: say why the blob is written off; the audit trail records the reason")
 	case len(q.Reason) > maxReasonBytes:
 		return service.Invalid("reason has %d bytes: the maximum is %d", len(q.Reason), maxReasonBytes)
 	}
@@ -96,7 +96,7 @@ func (s *Service) writeOff(ctx context.Context, hash string, q wire.WriteOffRequ
 			return reply, err
 		}
 		if placeholder.Hash == hash {
-			return reply, service.Conflict("blob %s needs no write-off: it had only empty attempts, and was written again", hash)
+			return reply, service.Conflict("blob %s needs no write-off: it contained only empty attempts and has been rewritten", hash)
 		}
 		c.Placeholder = &placeholder
 	}
@@ -116,9 +116,9 @@ func (s *Service) checkLost(ctx context.Context, hash string) error {
 	holder, err := s.Files.FindGoodCopy(ctx, hash)
 	switch {
 	case holder != "":
-		return service.Conflict("blob %s is not lost: coordinator %s has a good copy, from which \"cohort operator verify\" repairs the others", hash, holder)
+		return service.Conflict("blob %s is not lost: coordinator %s has a good copy; run \"cohort operator verify\" to repair the other copies", hash, holder)
 	case err != nil:
-		return service.Conflict("blob %s is not written off, because a good copy may be left: %v. "+
+		return service.Conflict("blob %s was not written off, because a good copy may still exist: %v. "+
 			"Start that coordinator, or remove it from the cluster if it is gone for good", hash, err)
 	}
 	return nil

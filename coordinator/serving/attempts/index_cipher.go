@@ -43,14 +43,14 @@ func openIndexCipher(meta *bolt.Bucket, keys atrest.Keys) (*indexCipher, error) 
 	}
 	secret, err := keys.Open(wrapped, []byte(keyCipher))
 	if err != nil {
-		return nil, fmt.Errorf("key of the index: %w", err)
+		return nil, fmt.Errorf("load the encryption key of the index: %w", err)
 	}
 	return newIndexCipher(secret)
 }
 
 func newIndexCipher(secret []byte) (*indexCipher, error) {
 	if len(secret) != 2*sha256.Size {
-		return nil, fmt.Errorf("key of the index: %w", atrest.ErrDamaged)
+		return nil, fmt.Errorf("load the encryption key of the index: %w", atrest.ErrDamaged)
 	}
 	block, err := aes.NewCipher(secret[:sha256.Size])
 	if err != nil {

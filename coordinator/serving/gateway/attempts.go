@@ -78,7 +78,7 @@ func (g *Gateway) sealAttempts(w http.ResponseWriter, r *http.Request) error {
 	if text := r.URL.Query().Get("after"); text != "" {
 		var err error
 		if after, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return invalidRequest("after is not a position in the attempt log")
+			return invalidRequest("parameter after is not a position in the attempt log")
 		}
 	}
 	if err := g.Attempts.Seal(r.Context()); err != nil {

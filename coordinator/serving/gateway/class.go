@@ -88,7 +88,7 @@ func parseClass(w http.ResponseWriter, r *http.Request) (q wire.StandingsRequest
 		return q, fieldFault("", `{"students": […]}`, "students", err)
 	}
 	if len(q.Students) == 0 || len(q.Students) > maxClass {
-		return q, invalidRequest("students has %d ids, but must have 1 to %d", len(q.Students), maxClass)
+		return q, invalidRequest("field students has %d ids, but must have 1 to %d", len(q.Students), maxClass)
 	}
 	for k, s := range q.Students {
 		if q.Students[k], err = checkName(fmt.Sprintf("students[%d]", k), s, maxStudent); err != nil {

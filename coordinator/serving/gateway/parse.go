@@ -85,7 +85,7 @@ func parseAttempts(w http.ResponseWriter, r *http.Request) (student string, all 
 		return "", nil, invalidRequest("attempts must be a list of at least one attempt")
 	}
 	if len(list) > maxAttempts {
-		return "", nil, invalidRequest("attempts has %d entries, but the maximum per request is %d", len(list), maxAttempts)
+		return "", nil, invalidRequest("field attempts has %d entries, but the maximum per request is %d", len(list), maxAttempts)
 	}
 	for k, text := range list {
 		if err := one(fmt.Sprintf("attempts[%d].", k), text); err != nil {

@@ -116,7 +116,7 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 	case q.Target < 0 || q.Target >= 1:
 		return q, invalidRequest("target is %g, but must be a probability between 0 and 1", q.Target)
 	case q.Mastered < 0 || q.Mastered > 1:
-		return q, invalidRequest("mastered is %g, but must be a probability from 0 to 1", q.Mastered)
+		return q, invalidRequest("field mastered is %g, but must be a probability from 0 to 1", q.Mastered)
 	case q.MaxConsecutive < 0:
 		return q, invalidRequest("max_consecutive is %d, but must be at least 1", q.MaxConsecutive)
 	}
@@ -167,7 +167,7 @@ func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 		slices.Sort(after[skill])
 		after[skill] = slices.Compact(after[skill])
 		if n += len(needs); n > maxNeeded {
-			return nil, invalidRequest("after has more than %d prerequisite skills", maxNeeded)
+			return nil, invalidRequest("field after has more than %d prerequisite skills", maxNeeded)
 		}
 	}
 	return after, nil

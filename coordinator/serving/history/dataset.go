@@ -45,7 +45,7 @@ func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (*dataset, 
 		d, err = s.missing(v, err), nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("training data of %s@%d: %w", v.Model, v.Version, err)
+		return nil, fmt.Errorf("read the training data of %s@%d: %w", v.Model, v.Version, err)
 	}
 	s.datasets.Put(datasetKey(v), d)
 	return d, nil

@@ -107,7 +107,7 @@ func (s *Service) promiseOf(ctx context.Context, v *wire.ModelVersion) (right fl
 	}
 	var m wire.ModelManifest
 	if err := json.Unmarshal(text, &m); err != nil {
-		return 0, fmt.Errorf("manifest of %s@%d: %w", v.Model, v.Version, err)
+		return 0, fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err)
 	}
 	if m.Mastered == nil {
 		return 0, nil

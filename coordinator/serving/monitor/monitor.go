@@ -169,7 +169,7 @@ func (s *Service) trainedOf(ctx context.Context, v *state.View, model string, ve
 	}
 	_, info, err := checkpoint.LoadWeights(ctx, s.Blobs, m.Weights)
 	if err != nil {
-		return nil, fmt.Errorf("questions of %s@%d: %w", model, version, err)
+		return nil, fmt.Errorf("read the questions of %s@%d: %w", model, version, err)
 	}
 	names := make([]string, len(info.Questions))
 	for k, one := range info.Questions {

@@ -116,7 +116,7 @@ func (r *Reader) ReadAt(into []byte, offset int64) (n int, err error) {
 			continue
 		}
 		if err := r.load(p); err != nil {
-			return n, fmt.Errorf("part %d of %d: %w", k+1, len(r.parts), err)
+			return n, fmt.Errorf("read artifact part %d of %d: %w", k+1, len(r.parts), err)
 		}
 		n, offset = n+copy(into[n:], r.data[offset:]), 0
 	}

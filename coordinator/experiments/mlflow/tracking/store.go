@@ -74,7 +74,7 @@ func (*Store) Decode(key string, data []byte) (journal.Record, error) {
 		return nil, fmt.Errorf("records of kind %q are unknown", kind)
 	}
 	if err := json.Unmarshal(data, r); err != nil {
-		return nil, fmt.Errorf("a record of kind %s: %w", kind, err)
+		return nil, fmt.Errorf("decode a record of kind %s: %w", kind, err)
 	}
 	if run, ok := r.(*Run); ok {
 		shareTexts(run.Metrics, run.Params, run.Tags)
