@@ -45,7 +45,7 @@ func (p *program) alertListCommand() *cli.Command {
 				return []string{a.ID, a.Rule, alertStatus(a), fmt.Sprint(a.Count), timeAgo(a.Since, now), valueOrDash(formatLabels(a.Labels)), clipText(oneLine(a.Text))}
 			})
 	})
-	c.Description = "The default alert rules are active unless the configuration file lists its own. Receivers only add notifications."
+	c.Description = "The default alert rules are active unless the configuration file defines other rules. Adding receivers enables notifications, but does not change which rules are active."
 	return c
 }
 

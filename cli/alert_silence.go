@@ -19,7 +19,7 @@ func (p *program) alertSilenceCommand() *cli.Command {
 		&cli.StringFlag{Name: "end", Usage: "end the silence with this `ID` instead of creating a silence"},
 	)
 	c := p.command("silence", "[RULE]", "suppress alert notifications for a period", flags, p.silence)
-	c.Description = `A silence only suppresses notifications: incidents still open and resolve as usual. If an
+	c.Description = `A silence only suppresses notifications: incidents are still opened and resolved as usual. If an
 incident is still open when the silence ends, its notification is sent then.`
 	return c
 }

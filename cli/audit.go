@@ -74,9 +74,9 @@ func (p *program) auditVerifyCommand() *cli.Command {
 		}
 		return p.printChecks(checks)
 	})
-	c.Description = `Each audit record contains the hash of the previous record. The cluster also stores each
-coordinator's latest record as of a minute ago, so a truncated trail is detected. Use --since if
-you archived old audit files or a coordinator lost its disk.
+	c.Description = `Each audit record contains the hash of the previous record. To detect a truncated trail, the
+cluster also stores each coordinator's latest record, with a delay of about a minute. Use --since
+if you archived old audit files or a coordinator lost its disk.
 
 Exit code 1 means that an audit trail failed verification.`
 	return c

@@ -12,10 +12,10 @@ func (p *program) benchSchedulerCommand() *cli.Command {
 		&cli.IntFlag{Name: "submits", Value: 20, Usage: "submit `N` training jobs, one after another"},
 	)
 	c := p.command("scheduler", "", "benchmark the scheduler with large job graphs, and measure job startup time", flags, p.benchScheduler)
-	c.Description = `Runs one coordinator, which syncs its log to disk, and two workers in this process. The wide
-graph has parallel stages that end in one final stage. The deep graph has 100 chains of stages.
-List and status requests are timed while the graphs run. Startup time runs from submission to
-the first training step, for a pipeline whose data is already staged.
+	c.Description = `Runs one coordinator, which syncs its log to disk, and two workers in this process. The "wide"
+graph has parallel stages followed by one final stage. The "deep" graph has 100 chains of stages.
+List and status requests are timed while the graphs run. Startup time is measured from submission
+to the first training step, for a pipeline whose data is already staged.
 
 ` + benchFormat
 	return c

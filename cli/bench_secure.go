@@ -12,7 +12,7 @@ func (p *program) benchSecureCommand() *cli.Command {
 	c.Description = `Runs two clusters in this process, one with TLS and encryption at rest and one without. Both run
 the same workloads: complete training jobs, all-reduce between two workers (over loopback and
 limited to 1 Gbit/s), predictions, recorded attempts, and blob transfers. Each line shows the
-time with encryption and its ratio to the time without.
+time with encryption, and the ratio of that time to the time without encryption.
 
 ` + benchFormat
 	return c

@@ -33,10 +33,10 @@ for a response before it sends the next request. In open-loop scenarios, request
 fixed rate, and latency is measured from the time each request was due.
 
 The "steps" scenarios add one answer to a student's history. The "attempts" scenarios do the same
-through the gateway, which stores the answer durably. The "student" and "next" scenarios read
-the knowledge state of students with up to three sequences of answers, with and without
-concurrent attempts. The "ping" scenario sends empty requests, and shows the minimum latency on
-this machine. cpu_us is the CPU time of the whole process per request.
+through the gateway, which stores the answer durably. The "student" and "next" scenarios read the
+knowledge state of students who have up to three sequences of answers. Both scenarios run with
+and without concurrent attempts. The "ping" scenario sends empty requests, and shows the minimum
+latency on this machine. The cpu_us value is the CPU time of the whole process, per request.
 
 ` + benchFormat
 	return c

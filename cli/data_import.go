@@ -22,7 +22,7 @@ func (p *program) dataImportCommand() *cli.Command {
 	c.Description = `FILE is a CSV (separated by commas, semicolons or tabs), JSON Lines, Parquet or Excel file,
 optionally compressed, or a directory of such files. The format is detected automatically, and
 columns are recognized by their names. The command waits for the import job. It then prints a
-summary and a data section that you can paste into a job file.`
+summary, and a "data" section that you can paste into a job file.`
 	return c
 }
 

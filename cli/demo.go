@@ -52,21 +52,21 @@ func (p *program) demoCommand() *cli.Command {
 features, sharding, a small hyperparameter search, training, cross-validation, evaluation and
 registration. The model is deployed if it passes its gates. The demo compares the model with two
 baselines on held-out students. It then sends two example requests, and prints them as curl
-commands with their responses. At the start, it estimates its run time from the size of the log
-and a short speed test.
+commands with their responses. When the demo starts, it estimates its run time from the size of
+the event log and a short speed test.
 
 In a terminal, the cluster then keeps running until you press Ctrl-C, for at most an hour. You
-can open the web UI at the printed address. The demo exits instead if you pass --once, -q or -o
-json, if the CI environment variable is set, or if standard input, output or error is not a
-terminal. A container started with -t but without -i counts as a terminal, so pass --once there.
-With --stay, the demo always keeps serving, with no time limit. Closing the terminal or the
-output pipe stops the demo.
+can open the web UI at the printed address. The demo exits without waiting if you pass --once, -q
+or -o json. It also exits if the CI environment variable is set, or if standard input, output or
+error is not a terminal. A container started with -t but without -i counts as a terminal, so pass
+--once there. With --stay, the demo always keeps serving, with no time limit. Closing the
+terminal or the output pipe stops the demo.
 
 On simulated students, the gates require an AUC of 0.75, an accuracy of 0.70, and an AUC 1 %
 above the baseline. With --events, the model only has to beat the per-skill mean by 1 %, and the
-hyperparameter search and cross-validation are skipped. To enable them, pass --set
-gates.auc=0.75, --set tune.trials=4 and --set cross_validate.folds=3. The column flags default
-to the columns of the ASSISTments 2009 dataset.
+hyperparameter search and cross-validation are skipped. To enable the AUC gate, the search and
+cross-validation, pass --set gates.auc=0.75, --set tune.trials=4 and --set
+cross_validate.folds=3. The column flags default to the columns of the ASSISTments 2009 dataset.
 
 The demo trains a rekt model, with or without an item column. It trains a dkt model instead if
 you pass --inputs, or if you set train.gpu or a key that only dkt has, such as model.layers. Use

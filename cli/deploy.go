@@ -64,7 +64,8 @@ func (p *program) deployStatusCommand() *cli.Command {
 	})
 	c.Description = `REQUESTS, ERRORS and P99 cover the last ten seconds. CALIBRATION is the difference between the
 mean predicted probability and the observed fraction of correct answers. CALIBRATION and AUC
-cover up to 1,000 of the most recent answers that the version predicted in advance.`
+cover up to 1,000 of the most recent answers. An answer counts only if the version made a
+prediction before the answer arrived.`
 	return c
 }
 

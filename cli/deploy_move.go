@@ -17,8 +17,8 @@ func (p *program) deployPromoteCommand() *cli.Command {
 		reasonFlag(), deployCheckFlag(),
 	)
 	c := p.command("promote", "MODEL", "shift traffic to the version that is being rolled out", flags, p.deployPromote)
-	c.Description = `At 100 percent, the version is also promoted to production in the same atomic change. It must
-pass its gates (otherwise the exit code is 3), and it must have been evaluated against the
+	c.Description = `At 100 percent, the version is also promoted to production in the same atomic change. The version
+must pass its gates (otherwise the exit code is 3), and it must have been evaluated against the
 current production version (otherwise the exit code is 5). A lower percentage turns off the
 automatic rollout, so you must also shift the remaining traffic manually.`
 	return c
@@ -87,7 +87,7 @@ func (p *program) deployRollbackCommand() *cli.Command {
 		return p.modelChanged(out, "%s: %s", model, trafficOf(d.Routes))
 	})
 	c.Description = `The previous version also returns to production, and its gates are not checked again. A rollout
-that is in progress is canceled. Replicas that lost their traffic stop after a minute.`
+that is in progress is canceled. Replicas that no longer receive traffic stop after a minute.`
 	return c
 }
 

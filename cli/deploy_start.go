@@ -33,12 +33,13 @@ func (p *program) deployStartCommand() *cli.Command {
 		reasonFlag(), deployCheckFlag(),
 	)
 	c := p.command("start", "MODEL", "deploy a model version and shift traffic to it", flags, p.deployStart)
-	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the staging version, or else the production
-version, or else the latest version. A version must pass its gates before it receives traffic.
+	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the first of these that exists: the staging
+version, the production version, or the latest version. A version must pass its gates before it
+receives traffic.
 
 Omitted flags keep the deployment's current settings. A new deployment has two replicas and uses
-the blue-green strategy. It rolls back if, for 30 seconds, more than 2 % of requests fail, the
-p99 latency exceeds 250 ms, or the calibration error exceeds 0.15.
+the blue-green strategy. It rolls back if one of these conditions lasts for 30 seconds: more than
+2 % of requests fail, the p99 latency exceeds 250 ms, or the calibration error exceeds 0.15.
 
 The first model that you deploy becomes the default model, which serves requests that do not
 name a model. With --default, this model becomes the default as soon as it receives traffic, or

@@ -24,7 +24,7 @@ func (p *program) devCommand() *cli.Command {
 		logFlag("warn"), logFormatFlag(),
 	)
 	c := p.command("dev", "", "run a local development cluster in one process", flags, p.dev)
-	c.Description = "The cluster runs until you press Ctrl-C. Start it with the same data directory to continue."
+	c.Description = "The cluster runs until you press Ctrl-C. To resume, run the command again with the same data directory."
 	return c
 }
 

@@ -19,8 +19,8 @@ func (p *program) jobDeleteCommand() *cli.Command {
 		return p.printDeleted("job", r)
 	})
 	c.Description = `Also deletes the job's logs, metrics and files, unless they are still in use elsewhere. You
-cannot delete a job that produced a registered model, or a job that a schedule's next run
-continues from.`
+cannot delete a job if it produced a registered model, or if a schedule's next run will continue
+from it.`
 	return c
 }
 

@@ -16,8 +16,9 @@ import (
 func (p *program) jobHistoryCommand() *cli.Command {
 	limit := &cli.UintFlag{Name: "limit", Value: 20, Usage: "list at most `N` runs; 0 lists all runs"}
 	c := p.command("history", "NAME|JOB", "list all runs of a job, newest first", clientFlags(limit), p.jobHistory)
-	c.Description = `AT is the run's scheduled time, or its submission time if it was not scheduled. REUSED lists the
-stages that reused an earlier result because their inputs had not changed.`
+	c.Description = `The AT column is the run's scheduled time, or its submission time if it was not scheduled. The
+REUSED column lists the stages that reused an earlier result because their inputs had not
+changed.`
 	return c
 }
 

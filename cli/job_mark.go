@@ -18,7 +18,7 @@ func (p *program) jobNicknameCommand() *cli.Command {
 	c := p.command("nickname", "JOB NICKNAME", "set a job's nickname", clientFlags(), func(c *cli.Context) error {
 		return p.markJob(c, wire.MarkJob{Nickname: new(c.Args().Get(1))}, "renamed")
 	})
-	c.Description = jobHelp + "\nEvery job starts with a generated nickname, such as calm-otter. An empty NICKNAME (\"\") restores it."
+	c.Description = jobHelp + "\nEvery job starts with a generated nickname, such as calm-otter. An empty NICKNAME (\"\") restores the generated nickname."
 	return c
 }
 

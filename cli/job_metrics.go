@@ -13,7 +13,7 @@ import (
 
 func (p *program) jobMetricsCommand() *cli.Command {
 	c := p.commandWithFormats("metrics", "JOB", "show a job's training metrics for each epoch", clientFlags(), p.jobMetrics, "table", "json", "csv")
-	c.Description = jobHelp + "\nEach fold and each trial has its own rows. BEST marks the epoch whose weights became the model."
+	c.Description = jobHelp + "\nEach fold and each trial has its own rows. The BEST column marks the epoch whose weights became the model."
 	return c
 }
 

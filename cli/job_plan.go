@@ -14,8 +14,8 @@ func (p *program) jobPlanCommand() *cli.Command {
 	c := p.command("plan", "FILE", "show which stages a job would run, without running it", clientFlags(setFlag()), p.jobPlan)
 	c.Description = jobFileHelp + `
 
-A stage that reads an external source is listed as running, although it may turn out to find no
-new data.
+If a stage reads an external source, the plan shows that the stage would run, even though the
+source may have no new data.
 
 Exit codes: 0 nothing would run, 1 at least one stage would run, 255 error.`
 	return c

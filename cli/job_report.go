@@ -20,10 +20,10 @@ const longestReport = 16 << 20
 
 func (p *program) jobReportCommand() *cli.Command {
 	c := p.command("report", "JOB", "show a job's data quality report and a breakdown of its model's test results", clientFlags(), p.jobReport)
-	c.Description = `If the job has a validate stage, the report lists every data quality gate with its measured
+	c.Description = `If the job has a "validate" stage, the report lists every data quality gate with its measured
 value and its threshold. Otherwise, it lists the rows that were left out, with the reasons. If
 the job tested a model, the report lists the skills with the lowest AUC. If the job has an
-evaluate stage, the report also shows metrics for groups of test answers.`
+"evaluate" stage, the report also shows metrics for groups of test answers.`
 	return c
 }
 

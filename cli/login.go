@@ -27,8 +27,8 @@ func (p *program) loginCommand() *cli.Command {
 set COHORT_TOKEN, that token is saved. Otherwise, your browser opens the cluster's single
 sign-on (SSO) provider. Commands without --addr use the most recent login.
 
-The bootstrap token in admin.token is valid for one login, which replaces it with a personal
-admin token.`
+The bootstrap token in the file admin.token is valid for only one login. That login exchanges the
+bootstrap token for a personal admin token.`
 	return c
 }
 

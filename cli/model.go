@@ -26,8 +26,9 @@ func (p *program) modelCommand() *cli.Command {
 
 const refHelp = `MODEL is NAME@VERSION or NAME. VERSION is a number, an alias, "production", "staging" or
 "latest". NAME alone selects the production version, or the latest version if none is in
-production. If a pipeline has registered versions of the model, "production", "staging" and
-"latest" ignore external versions.`
+production. Versions that an MLflow client registered are called external. If the model also has
+versions from a pipeline, the selectors "production", "staging" and "latest" ignore the external
+versions.`
 
 // splitRef takes NAME@VERSION apart; VERSION may be missing.
 func splitRef(ref string) (name, version string, err error) {

@@ -40,7 +40,7 @@ func (p *program) modelDiffCommand() *cli.Command {
 		}
 		return p.printModelDiff(d)
 	})
-	c.Description = "A and B have the form MODEL. B can also be @VERSION, which selects another version of A's model.\n\n" + refHelp
+	c.Description = "A and B each name a model version, in the same way as MODEL below. B can also be @VERSION, which selects another version of A's model.\n\n" + refHelp
 	return c
 }
 

@@ -23,10 +23,11 @@ func (p *program) modelExportCommand() *cli.Command {
 	c.Description = refHelp + `
 
 The version is exported only if it passes "cohort model verify". An ONNX export of a rekt model
-takes a student's answers with names and times, either as a whole sequence or one step at a time
-with a state. An ONNX export of a dkt model takes numbered interactions. A dkt model that uses
-difficulty or elapsed time cannot be exported to ONNX. See "cohort docs onnx" for the inputs,
-the outputs and a Python example.`
+takes a student's answers, with their skill and item names and timestamps. You can pass a whole
+sequence, or one answer at a time together with the previous state. An ONNX export of a dkt model
+takes integers that each encode a skill and whether the answer was correct. A dkt model that uses
+difficulty or elapsed time cannot be exported to ONNX. See "cohort docs onnx" for the inputs, the
+outputs and a Python example.`
 	return c
 }
 

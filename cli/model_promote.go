@@ -20,9 +20,9 @@ func (p *program) modelPromoteCommand() *cli.Command {
 
 To enter production, a version must pass its gates (otherwise the exit code is 3), and it must
 have been evaluated against the current production version (otherwise the exit code is 5). The
-previous production version is archived, and "cohort model rollback" restores it. An external
-version does not replace other versions. It has gates only if it is a copy of a pipeline's
-version.`
+previous production version is archived, and "cohort model rollback" restores it. Promoting an
+external version (one that an MLflow client registered) does not replace other versions. Gates
+apply to an external version only if it is a copy of a pipeline's version.`
 	return c
 }
 
@@ -76,7 +76,7 @@ func (p *program) noteTraffic(c *cli.Context, api *client.Client, v *wire.ModelV
 }
 
 func (p *program) modelRollbackCommand() *cli.Command {
-	c := p.command("rollback", "MODEL", "return an earlier production version to production", clientFlags(reasonFlag(), modelCheckFlag()), p.rollBackModel)
+	c := p.command("rollback", "MODEL", "roll production back to an earlier production version", clientFlags(reasonFlag(), modelCheckFlag()), p.rollBackModel)
 	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the previous production version. Gates are not
 checked again.`
 	return c

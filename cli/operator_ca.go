@@ -23,7 +23,8 @@ func (p *program) joinTokenCommand() *cli.Command {
 		return p.createToken(c, wire.Token{Name: name, Role: wire.AccessNode, Node: role, NodeID: c.String("name")})
 	})
 	c.Description = `Refer to the token in the node's configuration file, as join_token: "file:PATH" or "env:NAME".
-The node needs the token only once. It then has a certificate, which is renewed automatically.`
+The node needs the token only once, to obtain a certificate. The certificate is renewed
+automatically.`
 	return c
 }
 

@@ -6,8 +6,9 @@ func (p *program) operatorInitCommand() *cli.Command {
 	c := p.command("init", "", "confirm a newly bootstrapped single-coordinator cluster", clientFlags(), p.initCluster)
 	c.Description = `A coordinator bootstraps a new cluster if its data directory is empty and its configuration file
 has no join addresses. The new cluster is provisional until a second coordinator joins or you
-run this command. While it is provisional, the coordinator returns to any older cluster that
-still lists it as a member, as happens after a disk loss. A confirmed cluster is permanent.`
+run this command. Until then, the coordinator rejoins its original cluster if that cluster still
+lists the coordinator as a member. This happens after a coordinator loses its disk. A confirmed
+cluster is permanent.`
 	return c
 }
 

@@ -39,8 +39,9 @@ and keeps earlier snapshots. Saving to a file overwrites the file. Without --key
 who can read the snapshot can read students' answers. For automatic backups, add "backup: {to:
 WHERE, every: 24h, key: file:PATH}" to the coordinator configuration file.
 
-If the cluster has lost a blob that it needs, the rest is saved as an incomplete snapshot and
-the exit code is 1. An existing FILE.zip is kept; the snapshot goes to FILE.incomplete.zip.`
+If the cluster has lost a blob (a stored file) that it needs, the command saves the remaining
+data as an incomplete snapshot and exits with code 1. In that case, an existing FILE.zip is not
+overwritten, and the snapshot is saved as FILE.incomplete.zip.`
 	return c
 }
 
@@ -297,15 +298,15 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, damage er
 
 func (p *program) snapshotRestoreCommand() *cli.Command {
 	dry := &cli.BoolFlag{Name: "dry-run", Usage: "check the snapshot and the cluster without restoring"}
-	list := &cli.StringFlag{Name: "forgotten", Usage: "also erase the students listed in `FILE`, the output of \"cohort student forgotten -o json\"; lists saved in WHERE always apply"}
+	list := &cli.StringFlag{Name: "forgotten", Usage: "also erase the students listed in `FILE`, the output of \"cohort student forgotten -o json\"; students on the erasure lists stored in WHERE are always erased"}
 	incomplete := &cli.BoolFlag{Name: "allow-incomplete", Usage: "accept a snapshot that is missing blobs because the cluster had lost them"}
 	c := p.command("restore", "WHERE", "restore a snapshot into an empty cluster", clientFlags(snapshotFlag(), snapshotKeyFlag(), list, incomplete, dry), p.restoreSnapshot)
 	c.Description = placeHelp + `
 
 The target cluster can have any number of coordinators, but their data directories must be new.
 After the restore, unfinished jobs resume from their checkpoints once workers are available, and
-deployments serve again. Each schedule handles its missed runs according to its catchup setting.
-Corrupt snapshots are rejected. Incomplete snapshots require --allow-incomplete.`
+deployed models resume serving. Each schedule handles its missed runs according to its catchup
+setting. Corrupt snapshots are rejected. Incomplete snapshots require --allow-incomplete.`
 	return c
 }
 

@@ -54,7 +54,8 @@ func (p *program) upgradeFinishCommand() *cli.Command {
 	})
 	c.Description = `The cluster uses new data formats only after the upgrade is finished. Without this command, the
 upgrade finishes automatically 24 hours after the last coordinator starts running the new
-release. The upgrade also waits for workers that are too old to run the new release's tasks.`
+release. The upgrade also does not finish while any worker is too old to run the new release's
+tasks.`
 	return c
 }
 

@@ -17,9 +17,10 @@ import (
 func (p *program) operatorVerifyCommand() *cli.Command {
 	from := &cli.StringFlag{Name: "from", Usage: "repair lost blobs from the backup at `WHERE`"}
 	c := p.command("verify", "", "check every blob on every coordinator, and repair corrupt or missing ones", clientFlags(from, snapshotKeyFlag()), p.verifyBlobs)
-	c.Description = `Each coordinator reads all of its blobs, and replaces a corrupt or missing copy with another
-coordinator's. A needed blob without a good copy is lost; --from restores it from any snapshot
-in a backup directory, bucket or zip file. Erased blobs are never restored.
+	c.Description = `Each coordinator reads all of its blobs, and replaces each corrupt or missing blob with a copy
+from another coordinator. If no coordinator has an intact copy of a blob that the cluster needs,
+the blob is lost. Use --from to restore lost blobs from any snapshot in a backup directory,
+bucket or zip file. Erased blobs are never restored.
 
 Exit code: 0 nothing is lost, 1 blobs are lost, 7 a coordinator could not be checked.`
 	return c

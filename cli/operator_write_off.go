@@ -14,10 +14,11 @@ func (p *program) writeOffCommand() *cli.Command {
 		&cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason in the audit trail (required)"},
 		&cli.BoolFlag{Name: "dry-run", Usage: "only show what would be lost"},
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"})
-	c := p.command("write-off", "HASH", "give up a permanently lost blob so that the cluster can continue", flags, p.writeOff)
+	c := p.command("write-off", "HASH", "mark a blob as permanently lost so that the cluster can continue", flags, p.writeOff)
 	c.Description = `Use this as a last resort, when "cohort operator verify" reports a lost blob that no backup has.
-The command shows what will be lost and asks for confirmation. It is refused while a coordinator
-has a good copy or does not respond. Only admins may do this. See "cohort docs backup".`
+The command shows what will be lost and asks for confirmation. The command fails if any
+coordinator has an intact copy or does not respond. Only admins can run it. See "cohort docs
+backup".`
 	return c
 }
 

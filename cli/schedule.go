@@ -23,9 +23,9 @@ func (p *program) scheduleCommand() *cli.Command {
 const scheduleHelp = `
 
 If the job file has a schedule section, the command saves the schedule and runs the job once
-immediately. An existing schedule with the same name is replaced. Use "cohort schedule" to
-manage it. Overrides from --set apply only to this run and leave a saved schedule unchanged,
-except for overrides of the name and schedule keys.`
+immediately. An existing schedule with the same name is replaced. Use "cohort schedule" to manage
+the schedule. Overrides from --set apply only to this run and do not change a saved schedule. The
+exceptions are overrides of the "name" and "schedule" keys.`
 
 func (p *program) scheduleListCommand() *cli.Command {
 	return p.command("list", "", "list schedules", clientFlags(), func(c *cli.Context) error {
@@ -110,7 +110,7 @@ func (p *program) schedulePauseCommand() *cli.Command {
 		func(api *client.Client, c *cli.Context, name string) (wire.SubmitReply, error) {
 			return api.PauseSchedule(c.Context, name, checkRequest(c))
 		})
-	c.Description = "Runs that fall due while the schedule is paused are skipped, and are not caught up later."
+	c.Description = "While the schedule is paused, its runs are skipped. They are not started after the schedule resumes."
 	return c
 }
 

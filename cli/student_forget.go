@@ -25,8 +25,8 @@ func (p *program) studentForgetCommand() *cli.Command {
 	c := p.command("forget", "STUDENT...", "permanently erase all data of one or more students", flags, p.forgetStudents)
 	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as
 are the files that contain them. Later extractions exclude the student, and models that were
-trained on the student are retrained. In a terminal, the command first shows what it found and
-asks for confirmation. Only admins can erase students. See "cohort docs erasure".`
+trained on the student's data are retrained. In a terminal, the command first shows what it found
+and asks for confirmation. Only admins can erase students. See "cohort docs erasure".`
 	return c
 }
 

@@ -68,8 +68,8 @@ func (p *program) tokenCreateCommand() *cli.Command {
 		return p.createToken(c, wire.Token{Name: c.Args().First(), Role: role})
 	})
 	c.Description = `NAME identifies the user or application that will use the token. The cluster stores only a hash
-of the token. Pass the token in COHORT_TOKEN, with --token-file, to "cohort login", or in the
-HTTP header "Authorization: Bearer TOKEN".`
+of the token. To use the token, set COHORT_TOKEN, pass --token-file, save the token with "cohort
+login", or send the HTTP header "Authorization: Bearer TOKEN".`
 	return c
 }
 

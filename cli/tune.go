@@ -25,8 +25,8 @@ func (p *program) tuneCommand() *cli.Command {
 func (p *program) tuneListCommand() *cli.Command {
 	limit := &cli.UintFlag{Name: "limit", Value: 20, Usage: "list at most `N` studies; 0 means the maximum, 1000"}
 	c := p.command("list", "", "list studies, newest first", clientFlags(limit), p.tuneList)
-	c.Description = `A study is the hyperparameter search of a pipeline job that has a tune section. VALUE is the
-best validation AUC so far.`
+	c.Description = `A study is the hyperparameter search of a pipeline job that has a tune section. The VALUE column
+is the best validation AUC so far.`
 	return c
 }
 

@@ -19,8 +19,8 @@ which also has the fields of every request and response type named here. New fie
 
 ## Authentication, errors and retries
 
-- A cluster with TLS requires the header ´Authorization: Bearer TOKEN´, with a token of a listed role. The role ´node´ is
-  for workers and coordinators. See [authentication](authentication.md).
+- A cluster with TLS requires the header ´Authorization: Bearer TOKEN´, with a token that has one of the endpoint's
+  roles. The role ´node´ is for workers and coordinators. See [authentication](authentication.md).
 - An error response is a JSON object with a ´code´ and an ´error´ message.
 - The header ´Cohort-Request-Id´ makes a write idempotent: a request that is repeated with the same ID takes effect once.
 - Endpoints with the parameters ´index´ and ´wait´ support long polling. Set ´index´ to the ´Cohort-Index´ header of the

@@ -32,9 +32,10 @@ split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
 train: {workers: 2}
 ´´´
 
-If a key has no effect, cohort ignores it and prints a warning that names the missing setting. The job still runs.
-´job validate´, ´job plan´, ´job run´ and ´apply´ print these warnings. ´job status´, the web UI and the Python client
-repeat them, except for keys that are set to their default value.
+Some keys take effect only together with another setting. If that setting is missing, cohort
+ignores the key and prints a warning that names the setting. The job still runs. ´job validate´,
+´job plan´, ´job run´ and ´apply´ print these warnings. ´job status´, the web UI and the Python
+client also show the warnings, except for keys that are set to their default value.
 
 ## Top-level keys
 `
@@ -58,7 +59,8 @@ This page lists every key of the YAML files that ´cohort coordinator --config F
 ´cohort job init coordinator´ and ´cohort job init worker´ print templates. A *secret reference* has the form ´env:NAME´,
 ´file:PATH´ or ´vault:PATH#FIELD´.
 
-SIGHUP reloads ´log´, and on a coordinator also ´alerts´ and ´backup´. Any other change requires a restart.
+SIGHUP reloads the ´log´ key. On a coordinator, it also reloads ´alerts´ and ´backup´. Any other
+change requires a restart.
 `
 
 const coordinatorExample = `id: c1

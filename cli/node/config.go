@@ -16,14 +16,14 @@ const (
 
 // TLSSection configures the encryption and authentication of connections. See `cohort docs tls`.
 type TLSSection struct {
-	// Mode is the TLS mode: `on`, `off` or `both`. With `both`, the node also accepts connections without TLS, which
-	// lets a running cluster migrate.
-	// By default, TLS is on if other machines can reach the node or if the node has a join token.
+	// Mode is the TLS mode: `on`, `off` or `both`. With `both`, the node also accepts connections without TLS, so that a
+	// running cluster can migrate to TLS. By default, TLS is on if other machines can reach the node or if the node has a
+	// join token.
 	Mode string `yaml:"mode"`
 	// Names lists additional host names and IP addresses at which clients reach a coordinator's API.
 	Names []string `yaml:"names"`
-	// Cert is the path of your own server certificate (coordinators only). Clients that connect to one of its names
-	// receive it instead of the cluster's certificate.
+	// Cert is the path of your own server certificate (coordinators only). If a client connects to a host name in this
+	// certificate, the coordinator presents this certificate instead of the cluster's certificate.
 	Cert string `yaml:"cert"`
 	// Key is the path of the private key for `tls.cert`.
 	Key string `yaml:"key"`

@@ -32,21 +32,21 @@ type CoordinatorFile struct {
 	Join []string `yaml:"join"`
 	// Advertise is the host at which other nodes reach this coordinator when it listens on 0.0.0.0.
 	Advertise string `yaml:"advertise"`
-	// Insecure allows the coordinator to run without TLS although other machines can reach it. Everyone on the network
+	// Insecure allows the coordinator to run without TLS even if other machines can reach it. Everyone on the network
 	// then has full access.
 	Insecure bool       `yaml:"insecure"`
 	TLS      TLSSection `yaml:"tls"`
-	// JoinToken is a secret reference to a token from `cohort operator join-token --role coordinator`. A coordinator that
-	// joins a cluster with TLS needs the token until it has a certificate.
+	// JoinToken is a secret reference to a token from `cohort operator join-token --role coordinator`. If the cluster uses
+	// TLS, a joining coordinator needs the token until the coordinator has received its certificate.
 	JoinToken string `yaml:"join_token"`
 	// AdminToken is a secret reference to a token that authorizes overriding failed gates, even without TLS. It must be
 	// the same on every coordinator.
 	AdminToken string `yaml:"admin_token"`
-	// Mask names the same masking key as the job files. With it, the coordinator finds a student's earlier answers in a
-	// model's training data. The coordinator keeps the key only in memory.
+	// Mask names the same masking key as the job files. The coordinator uses the key to find a student's earlier answers in
+	// a model's training data. The coordinator keeps the key only in memory.
 	Mask jobfile.MaskSpec `yaml:"mask"`
-	// RaftMultiplier scales the Raft heartbeat and election timeouts, from 1 to 10. With 2, a leader that is silent for
-	// half a second is replaced. Raise it on overloaded machines. Default: `2`.
+	// RaftMultiplier scales the Raft heartbeat and election timeouts by a factor from 1 to 10. With a factor of 2, a leader
+	// that is silent for half a second is replaced. Raise the factor on overloaded machines. Default: `2`.
 	RaftMultiplier int `yaml:"raft_multiplier"`
 
 	// Log is the log level: `debug`, `info`, `warn` or `error`. Default: `info`.

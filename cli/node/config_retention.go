@@ -14,7 +14,8 @@ type RetentionSection struct {
 	Jobs string `yaml:"jobs"`
 	// Newest is the maximum number of finished jobs that are kept per job name. 0 means no limit. Default: `1000`.
 	Newest *int `yaml:"newest"`
-	// Grace is the minimum age of any job or file that is deleted. The value must be at least `1h`. Default: `24h`.
+	// Grace protects new jobs and files: nothing younger than this duration is deleted. The value must be at least `1h`.
+	// Default: `24h`.
 	Grace string `yaml:"grace"`
 }
 

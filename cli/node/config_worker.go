@@ -16,26 +16,26 @@ type WorkerFile struct {
 	DataDir string `yaml:"data_dir"`
 	// Coordinators lists the `http` addresses of the coordinators, as `HOST:PORT` or URL. It is required.
 	Coordinators []string `yaml:"coordinators"`
-	// Listen is the listen address and port for other workers during distributed training. `own` selects a free port on
-	// the address at which other nodes reach this machine.
+	// Listen is the listen address and port for other workers during distributed training. The value `own` selects a free
+	// port on the address at which other nodes reach this machine.
 	Listen string `yaml:"listen"`
 	// Advertise is the `HOST:PORT` at which other workers reach `listen`. Default: the `listen` address.
 	Advertise string `yaml:"advertise"`
-	// Serve is the listen address and port of model replicas. `own` works as for `listen`.
+	// Serve is the listen address and port of model replicas. The value `own` has the same meaning as in `listen`.
 	Serve string `yaml:"serve"`
 	// Gossip is the listen address and port of the gossip protocol, which tells the coordinators quickly if the worker
-	// fails. `own` works as for `listen`.
+	// fails. The value `own` has the same meaning as in `listen`.
 	Gossip string `yaml:"gossip"`
-	// Insecure allows the worker to run without TLS although other machines can reach it.
+	// Insecure allows the worker to run without TLS even if other machines can reach it.
 	Insecure bool       `yaml:"insecure"`
 	TLS      TLSSection `yaml:"tls"`
-	// JoinToken is a secret reference to a token from `cohort operator join-token`. A worker of a cluster with TLS needs
-	// the token until it has a certificate.
+	// JoinToken is a secret reference to a token from `cohort operator join-token`. If the cluster uses TLS, the worker
+	// needs the token until the worker has received its certificate.
 	JoinToken string `yaml:"join_token"`
 	// Cores is the number of CPU cores that the worker offers. Default: all.
 	Cores int `yaml:"cores"`
-	// MemoryMB is the memory that the worker offers, in MiB. By default it offers all of the machine's memory, or the
-	// limit of its cgroup or of `ulimit -d`.
+	// MemoryMB is the memory that the worker offers, in MiB. By default, the worker offers all of the machine's memory, up
+	// to any limit set by its cgroup or by `ulimit -d`.
 	MemoryMB int64 `yaml:"memory_mb"`
 	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2` or `portable`.
 	Kernels string `yaml:"kernels"`

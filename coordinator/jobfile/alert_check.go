@@ -24,9 +24,9 @@ type AlertsSpec struct {
 // Conditions that a rule may watch. The manual's page "cohort docs alerts" is generated from these comments. The first
 // paragraph says what a condition means, and the second says what to do.
 const (
-	// WhenJobFailed fires when a job has failed and no newer run with the same name has succeeded. A job without a
-	// schedule counts for at most 24 hours. A job whose model is rejected only because it is no improvement does not count
-	// as failed.
+	// WhenJobFailed fires when a job has failed and no newer run with the same name has succeeded. For a job without a
+	// schedule, the alert lasts at most 24 hours. The alert does not fire if a job's model was rejected only because it did
+	// not improve on the production model.
 	//
 	// Read `cohort job logs JOB`, fix the cause, and run `cohort job retry JOB`.
 	WhenJobFailed = "job-failed"

@@ -83,8 +83,8 @@ type DeploySpec struct {
 	Replicas int `yaml:"replicas" json:"replicas"`
 	// Strategy is the rollout strategy: `blue-green` (all traffic at once) or `canary` (in steps).
 	Strategy string `yaml:"strategy" json:"strategy,omitempty"`
-	// Canary is the percentage of traffic that the new version receives in each step before 100. It requires
-	// `strategy: canary`.
+	// Canary is the percentage of traffic that the new version receives in each canary step, before it receives all traffic.
+	// It requires `strategy: canary`.
 	Canary []int `yaml:"canary" json:"canary,omitempty"`
 	// Hold is how long each canary step is monitored. It requires `strategy: canary`.
 	Hold string `yaml:"hold" json:"hold,omitempty"`

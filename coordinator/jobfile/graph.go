@@ -33,7 +33,7 @@ type GraphNode struct {
 	// retries. Default: `2`.
 	Retries int      `yaml:"retries,omitempty" json:"retries,omitempty"`
 	Exec    ExecSpec `yaml:"exec,omitempty" json:"exec"`
-	// Settings are specific to the kind of stage. `noop` has `fail_attempts`, the number of tries that fail.
+	// Settings are specific to the kind of stage. A `noop` stage accepts `fail_attempts`, the number of tries that fail.
 	//
 	// The kind's stagekind.Definition checks them.
 	Settings StageSettings `yaml:"settings,omitempty" json:"settings,omitempty"`
@@ -68,8 +68,8 @@ type ExecSpec struct {
 	Inputs  []ExecInput `yaml:"inputs,omitempty" json:"inputs,omitempty"`
 	// Outputs are the names of the files that the command must create in its working directory.
 	Outputs []string `yaml:"outputs,omitempty" json:"outputs,omitempty"`
-	// Env lists environment variables: `NAME=VALUE`, or a secret that the worker resolves: `NAME=env:NAME`,
-	// `NAME=file:PATH` or `NAME=vault:PATH#FIELD`.
+	// Env lists environment variables. Use `NAME=VALUE` for a literal value. For a secret that the worker resolves, use
+	// `NAME=env:NAME`, `NAME=file:PATH` or `NAME=vault:PATH#FIELD`.
 	Env []string `yaml:"env,omitempty" json:"env,omitempty"`
 	// MemoryMB is the command's memory limit in MiB. The stage runs only on a worker that has this much memory free. For
 	// other kinds of stages, cohort estimates the memory.

@@ -2,9 +2,9 @@ package jobfile
 
 // MasteredSpec defines when a `rekt` model reports a skill as mastered. See `cohort docs students`.
 type MasteredSpec struct {
-	// Right is the accuracy that mastery promises, such as 0.85. Students who are reported to have mastered a skill get at
-	// least this fraction of their next three answers on it right. The value must be at least 0.5 and below 1. Default:
-	// none.
+	// Right is the target accuracy for mastery, such as 0.85. On average, students who are reported to have mastered a skill
+	// answer at least this fraction of their next three questions on that skill correctly. The value must be at least 0.5
+	// and below 1. Default: none.
 	Right float64 `yaml:"right" json:"right,omitempty"`
 }
 

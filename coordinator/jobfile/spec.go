@@ -25,10 +25,10 @@ type Spec struct {
 	// Fresh disables caching in a pipeline: all stages run and all events are extracted again, even if nothing has
 	// changed.
 	Fresh bool `yaml:"fresh,omitempty" json:"fresh,omitempty"`
-	// Course is the course of a pipeline's model. It separates the attempts sent to this model from the attempts of other
-	// courses. Without it, the model uses the shared attempt log. See `cohort docs students`.
+	// Course is the course of a pipeline's model. The attempts (student answers) sent to this model are kept separate from
+	// the attempts of other courses. Without a course, the model uses the shared attempt log. See `cohort docs students`.
 	Course string `yaml:"course,omitempty" json:"course,omitempty"`
-	// KeepHistory makes a model with a `course` also read the attempts that it received before it had this course.
+	// KeepHistory makes a model with a `course` also read the attempts that were sent to the model before `course` was set.
 	KeepHistory   bool              `yaml:"keep_history,omitempty" json:"keep_history,omitempty"`
 	Schedule      ScheduleSpec      `yaml:"schedule,omitempty" json:"schedule"`
 	Source        SourceSpec        `yaml:"source,omitempty" json:"source"`
@@ -55,19 +55,20 @@ type Spec struct {
 
 // DataSpec specifies the event log and how to read it. See `cohort docs data` for the supported formats.
 //
-// A column that `data.columns` does not name keeps its default name. The item column is the exception, because it is
-// optional. A job that names `student`, `skill`, `correct` and `time` reads no item column, unless it uses
-// `data.lookup`, the `difficulty` input, or a skill separator without an `id` column. With `model.kind: rekt`, the default column `problem_id` is read if the local file has it. For any
-// other source without items, set `item: ""`, which always means that the log has no items.
+// If `data.columns` omits a column, cohort uses the column's default name. The item column is the exception, because it
+// is optional. If a job sets `student`, `skill`, `correct` and `time` but not `item`, cohort reads no item column. That
+// rule does not apply if the job uses `data.lookup`, the `difficulty` input, or a skill separator without an `id` column.
+// With `model.kind: rekt`, the default column `problem_id` is read if the local file has it. For any other source without
+// items, set `item: ""`. An empty value always means that the log has no items.
 type DataSpec struct {
-	// Events is the path of a file or directory in a text format such as CSV, or in JSON Lines, Excel or Parquet format.
-	// `dataset:ID` selects an imported dataset.
+	// Events is the path of a file or directory. The format can be delimited text (such as CSV), JSON Lines, Excel or
+	// Parquet. `dataset:ID` selects an imported dataset.
 	//
 	// The client uploads a local file and replaces the path with "sha256:HASH".
 	Events string `yaml:"events" json:"events"`
 	// For error messages: the client's file name if Events is sha256:HASH.
 	EventsName string `yaml:"events_name,omitempty" json:"events_name,omitempty"`
-	// Preset is the name of a public dataset whose columns cohort knows. See `cohort docs datasets`.
+	// Preset is the name of a public dataset that has a built-in column mapping. See `cohort docs datasets`.
 	//
 	// ParseSpec replaces the preset with its columns; see Presets.
 	Preset  string  `yaml:"preset,omitempty" json:"preset,omitempty"`
@@ -77,7 +78,7 @@ type DataSpec struct {
 	Layout string `yaml:"layout,omitempty" json:"layout,omitempty"`
 	// Encoding is the character encoding of text files, such as `windows-1251`. Default: detected.
 	Encoding string `yaml:"encoding,omitempty" json:"encoding,omitempty"`
-	// Lookup names a second file that has one row per item, and from which some columns are joined.
+	// Lookup names a second file with one row per item. Some of its columns are joined to the events.
 	Lookup LookupSpec `yaml:"lookup,omitempty" json:"lookup,omitzero"`
 	// MultiSkill specifies how an answer with several skills is imported: `combine` (as one combined skill), `repeat`
 	// (once per skill) or `first` (with its first skill only).
@@ -96,8 +97,8 @@ type MaskSpec struct {
 	Key string `yaml:"key" json:"key,omitempty"`
 }
 
-// SplitSpec divides the students into training, validation and test sets. The split follows the folds in a file, or
-// else a seeded hash of each student.
+// SplitSpec divides the students into training, validation and test sets. If `split.file` is set, the folds in that file
+// determine the split. Otherwise, a seeded hash of each student determines it.
 type SplitSpec struct {
 	// File is the path of a file that assigns each student to a fold.
 	File string `yaml:"file" json:"file,omitempty"`
@@ -107,11 +108,11 @@ type SplitSpec struct {
 	Student string `yaml:"student" json:"student,omitempty"`
 	// Column is the column of the fold file that contains the fold.
 	Column string `yaml:"column" json:"column,omitempty"`
-	// Test is the fraction of students in the test set. With `split.file`, it is instead the value of the test fold, a
-	// number or a string.
+	// Test is the fraction of students in the test set. With `split.file`, this key instead names the test fold (a number or
+	// a string).
 	Test float64 `yaml:"test" json:"test"`
-	// Valid is the fraction of students in the validation set. With `split.file`, it is instead the value of the
-	// validation fold, a number or a string.
+	// Valid is the fraction of students in the validation set. With `split.file`, this key instead names the validation fold
+	// (a number or a string).
 	Valid float64 `yaml:"valid" json:"valid"`
 	// Seed is the random seed of the split.
 	Seed uint32 `yaml:"seed" json:"seed"`
@@ -123,12 +124,13 @@ type ModelSpec struct {
 	// `dkt`.
 	Kind string `yaml:"kind,omitempty" json:"kind,omitempty"`
 
-	// Cell is the recurrent cell (`dkt` only): `lstm`, or with `engine: graph` also `gru` or `rnn`.
+	// Cell is the recurrent cell (`dkt` only): `lstm`, `gru` or `rnn`. Both `gru` and `rnn` require `engine: graph`.
 	Cell string `yaml:"cell" json:"cell"`
 	// Engine is the implementation (`dkt` only). `kernels` is fast. `graph` is slower, and its weights have a different
 	// hash. Default: `kernels`.
 	Engine string `yaml:"engine,omitempty" json:"engine,omitempty"`
-	// Embed is the embedding size (`dkt` only). Use `direct` for a very large number of skills.
+	// Embed is the embedding size (`dkt` only). For a very large number of skills, use the value `direct`, which omits the
+	// embedding layer.
 	Embed Embed `yaml:"embed" json:"embed"`
 	// Hidden is the hidden size: the number of units per layer. For `rekt` the default is 32, and the value must be a
 	// multiple of 32 up to 1024.
@@ -150,9 +152,10 @@ type ModelSpec struct {
 // TrainSpec sets the training hyperparameters and the hardware that training uses.
 type TrainSpec struct {
 	// Workers is the maximum number of workers for distributed training. With a range such as `{min: 2, max: 8}`, training
-	// also waits for the minimum number.
+	// also waits until `min` workers are available.
 	Workers Workers `yaml:"workers" json:"workers"`
-	// Batch is the batch size, in sequences. For `rekt` the default is 16 below 100,000 answers, and 32 otherwise.
+	// Batch is the batch size, in sequences. For `rekt`, the default is 16 if the dataset has fewer than 100,000 answers,
+	// and 32 otherwise.
 	//
 	// With the schedule Falling, 0 selects that default.
 	Batch int `yaml:"batch" json:"batch"`
@@ -164,8 +167,8 @@ type TrainSpec struct {
 	Optimizer string `yaml:"optimizer" json:"optimizer"`
 	// Lazy enables sparse updates (`dkt` only): a step updates only the embedding rows that occur in it.
 	Lazy bool `yaml:"lazy" json:"lazy,omitempty"`
-	// LR is the learning rate. Lower it if training diverges. For `rekt` the default initial rate is 0.02 below 100,000
-	// answers, and 0.01 otherwise.
+	// LR is the learning rate. Lower it if training diverges. For `rekt`, the default initial rate is 0.02 if the dataset
+	// has fewer than 100,000 answers, and 0.01 otherwise.
 	//
 	// With the schedule Falling, 0 selects that default.
 	LR float64 `yaml:"lr" json:"lr"`
@@ -183,22 +186,22 @@ type TrainSpec struct {
 	CycleMult int `yaml:"cycle_mult" json:"cycle_mult"`
 	// Clip is the threshold for gradient clipping: the maximum global L2 norm of the gradient. 0 disables clipping.
 	Clip float64 `yaml:"clip" json:"clip"`
-	// Patience controls early stopping: training stops after this number of epochs without improvement. 0, the default for
-	// `rekt`, disables early stopping.
+	// Patience controls early stopping: training stops after this number of epochs without improvement. A value of 0
+	// disables early stopping, and is the default for `rekt`.
 	Patience int `yaml:"patience" json:"patience"`
 	// MinDelta is the minimum increase in validation AUC that early stopping counts as an improvement.
 	MinDelta float64 `yaml:"min_delta" json:"min_delta"`
 	// Seed is the random seed for weight initialization, data order and dropout.
 	Seed uint32 `yaml:"seed" json:"seed"`
-	// Precision is the floating-point precision: `fp32`, or for `dkt` also `bf16` (mixed precision), which gives different
-	// weights. `bf16` needs a GPU of compute capability 9.0 or later, or runs on CPUs with `gpu: none`. See
+	// Precision is the floating-point precision: `fp32` or `bf16` (mixed precision, `dkt` only). The two produce different
+	// weights. On a GPU, `bf16` needs compute capability 9.0 or later. With `gpu: none`, it runs on CPUs. See
 	// `cohort docs gpu`.
 	Precision string `yaml:"precision" json:"precision"`
 	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2` or `portable`. It does not affect the trained weights.
 	Kernels string `yaml:"kernels" json:"kernels"`
-	// GPU specifies each worker's use of a GPU. `auto` uses a free GPU or else the CPU; for `rekt` it uses the CPU. A
-	// fraction of a GPU's memory, such as 0.5 or 1, makes the job wait for a GPU. `none` uses the CPU. See
-	// `cohort docs gpu`.
+	// GPU specifies each worker's use of a GPU. `auto` uses a GPU if one is free, and otherwise the CPU. For `rekt`, `auto`
+	// always uses the CPU. A number such as 0.5 or 1 requests that fraction of a GPU's memory, and the job waits for a GPU.
+	// `none` uses the CPU. See `cohort docs gpu`.
 	GPU string `yaml:"gpu" json:"gpu,omitempty"`
 	// FirstAnswers specifies whether the training loss covers each student's first answer (`rekt` only): `include` or
 	// `exclude`. Default: `include`.
@@ -252,8 +255,8 @@ func (t TrainSpec) BF16OnCPU() bool { return t.Precision == "bf16" && t.GPU == "
 
 // FeaturesSpec configures how a pipeline computes the features of students and items.
 type FeaturesSpec struct {
-	// Cut is the cutoff time: features ignore events at or after it. `run` means the time of the run. Without it, all
-	// events count.
+	// Cut is the cutoff time: features use only events before this time. The value `run` means the time of the run. Without
+	// a cutoff, features use all events.
 	Cut string `yaml:"cut" json:"cut,omitempty"`
 	// Recent is the number of latest answers that the "recent" features cover. Default: `10`.
 	Recent int `yaml:"recent" json:"recent,omitempty"`

@@ -14,7 +14,8 @@ type GatesSpec struct {
 	FoldSpread float64 `yaml:"fold_spread" json:"fold_spread"`
 	// Quality requires that the data passed validation.
 	Quality bool `yaml:"quality" json:"quality"`
-	// Logistic requires a higher AUC than a logistic regression baseline on items, skills and earlier answers.
+	// Logistic requires a higher AUC than a logistic regression baseline, whose features are items, skills and earlier
+	// answers.
 	Logistic bool `yaml:"logistic,omitempty" json:"logistic,omitempty"`
 }
 

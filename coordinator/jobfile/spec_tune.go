@@ -3,23 +3,24 @@ package jobfile
 // TuneSpec configures a hyperparameter search (a study) that a pipeline runs before training. The trials do not depend
 // on the available workers or on failures. See `cohort docs tuning`.
 type TuneSpec struct {
-	// Trials is the number of trials, also for a grid search. 0 disables the search.
+	// Trials is the number of trials. This number also applies to a grid search. 0 disables the search.
 	Trials int `yaml:"trials" json:"trials,omitempty"`
 	// Sampler is the search algorithm: `tpe` (Tree-structured Parzen Estimator), `random` or `grid`.
 	Sampler string `yaml:"sampler" json:"sampler,omitempty"`
 	// Startup is the number of random trials before `tpe` starts to propose trials.
 	Startup int `yaml:"startup" json:"startup,omitempty"`
-	// Lag is the maximum number of parallel trials. Trial n is proposed from the results of the trials up to n − `lag`.
+	// Lag is the maximum number of parallel trials. To propose trial n, the sampler uses the results of all trials up to
+	// trial n − `lag`.
 	Lag int `yaml:"lag" json:"lag,omitempty"`
 	// Seed is the random seed of the sampler.
 	Seed uint32 `yaml:"seed" json:"seed,omitempty"`
 	// Rungs are the epochs at which trials are compared and the worse trials are pruned (successive halving). Without
 	// rungs, every trial runs to its end.
 	Rungs []int `yaml:"rungs" json:"rungs,omitempty"`
-	// Reduction is the reduction factor: one in this many trials continues after each rung.
+	// Reduction is the reduction factor: with a factor of N, one in N trials continues after each rung.
 	Reduction int `yaml:"reduction" json:"reduction,omitempty"`
-	// Epochs is the maximum number of epochs per trial. 0 means `train.epochs`, or 6 for `rekt` if `train.epochs` is not
-	// set.
+	// Epochs is the maximum number of epochs per trial. With 0, trials use `train.epochs`. If that key is not set either,
+	// `rekt` trials use 6 epochs.
 	Epochs int `yaml:"epochs" json:"epochs,omitempty"`
 	// Space is the search space. It maps a key of the job file, such as `train.lr` or `model.hidden`, to the values to
 	// try.

@@ -25,9 +25,9 @@ type Columns struct {
 	Order string `json:"order,omitempty" yaml:"order,omitempty"`
 	// ID is a column that uniquely identifies an answer. It also orders answers whose timestamp and `order` are equal.
 	ID string `json:"id,omitempty" yaml:"id"`
-	// Updated is the column of a record's modification time or revision number. If an answer has several records, the
-	// newest record counts. Without this key, the record that was read last counts. With `$first`, the first record
-	// counts, which suits logs with several attempts per step.
+	// Updated is the column of a record's modification time or revision number. If an answer has several records, cohort
+	// uses the newest record. Without this key, cohort uses the record that it read last. The special value `$first` selects
+	// the first record, which suits logs with several attempts per step.
 	Updated string `json:"updated,omitempty" yaml:"updated,omitempty"`
 	// Together is a column that groups answers submitted together, such as a page or a quiz. Without it, answers with the
 	// same timestamp count as submitted together.
@@ -36,11 +36,11 @@ type Columns struct {
 	Elapsed string `json:"elapsed,omitempty" yaml:"elapsed,omitempty"`
 	// ElapsedUnit is the unit of the response time: `ms` or `s`. Default: `ms`.
 	ElapsedUnit string `json:"elapsed_unit,omitempty" yaml:"elapsed_unit,omitempty"`
-	// SkillSeparator is the separator between several skills in one value, such as `;`. Without it, a value is one skill
-	// unless it is a list such as `['12', '45']`. With `none`, every value is one skill, even a list.
+	// SkillSeparator is the separator between several skills in one value, such as `;`. Without this key, each value is one
+	// skill, except for lists such as `['12', '45']`. With `none`, every value is one skill, even a list.
 	SkillSeparator string `json:"skill_separator,omitempty" yaml:"skill_separator,omitempty"`
-	// Missing lists the strings that mean a missing value besides the empty string, such as `["-"]`. Default: `NA` and
-	// similar.
+	// Missing lists the strings that mark a missing value, such as `["-"]`. The empty string always marks a missing value.
+	// Default: `NA` and similar.
 	//
 	// The default is that of value.Missing.
 	Missing []string `json:"missing,omitempty" yaml:"missing,omitempty"`
@@ -55,7 +55,7 @@ type Correct struct {
 	Right string `json:"right,omitempty" yaml:"right"`
 	// Wrong is the value that marks an incorrect answer.
 	Wrong string `json:"wrong,omitempty" yaml:"wrong"`
-	// Drop lists the values whose rows are skipped.
+	// Drop lists values of the correctness column. Rows with one of these values are skipped.
 	Drop []string `json:"drop,omitempty" yaml:"drop"`
 	// Equals is the column of the answer key. An answer is correct if it equals the value in this column.
 	Equals string `json:"equals,omitempty" yaml:"equals,omitempty"`
@@ -102,6 +102,6 @@ type Lookup struct {
 	FileName string `yaml:"file_name,omitempty" json:"file_name,omitempty"`
 	// On is the item column of the lookup file. Default: `data.columns.item`.
 	On string `yaml:"on" json:"on,omitempty"`
-	// Take lists the columns to read from the lookup file, for the skill or the answer key.
+	// Take lists the columns to read from the lookup file. They can supply the skill or the answer key.
 	Take []string `yaml:"take" json:"take,omitempty"`
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // Source specifies where a pipeline reads its events, as an alternative to `data.events`. A secret reference has the
-// form `env:NAME`, `file:PATH` or `vault:PATH#FIELD`. The worker that extracts the events resolves it.
+// form `env:NAME`, `file:PATH` or `vault:PATH#FIELD`. The worker that extracts the events resolves the reference.
 type Source struct {
 	// Kind is the kind of source: `kafka`, `postgres`, `lake` (files in a directory or bucket) or `attempts` (the
 	// cluster's attempt log). Without it, the pipeline reads `data.events`.

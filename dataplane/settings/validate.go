@@ -10,14 +10,15 @@ type Validate struct {
 	Duplicates float64 `yaml:"duplicates" json:"duplicates"`
 	// Freshness is the maximum age of the newest event, such as `48h`. Without it, the age is not checked.
 	Freshness string `yaml:"freshness" json:"freshness"`
-	// Skew is the tolerated clock skew. Events that are dated more than this duration after the run are quarantined.
+	// Skew is the tolerated clock skew. An event is quarantined if its timestamp is later than the time of the run plus this
+	// duration.
 	Skew string `yaml:"skew" json:"skew"`
 	// MinClass is the minimum fraction of the rarer outcome, correct or incorrect (class balance).
 	MinClass float64 `yaml:"min_class" json:"min_class"`
 	// MinEvents is the minimum number of events.
 	MinEvents int64 `yaml:"min_events" json:"min_events"`
-	// Drift enables data drift detection, which compares the data with the last accepted dataset by population stability
-	// index (PSI) and Kolmogorov-Smirnov test.
+	// Drift enables data drift detection. The data is compared with the last accepted dataset, using the population
+	// stability index (PSI) and the Kolmogorov-Smirnov test.
 	Drift bool `yaml:"drift" json:"drift"`
 }
 

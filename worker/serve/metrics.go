@@ -38,7 +38,7 @@ func newMetrics(model string, version int) *metrics {
 			Buckets:     []float64{1, 2, 4, 6, 8, 10, 12},
 		}),
 		steps: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cohort_replica_steps_total", Help: "Updates of student states, by source: state (cached), window (replayed from history) or need (history requested from the gateway).", ConstLabels: labels,
+			Name: "cohort_replica_steps_total", Help: "Updates of student states, by source: 'state' (cached), 'window' (replayed from history) or 'need' (history requested from the gateway).", ConstLabels: labels,
 		}, []string{"from"}),
 	}
 	s.registry.MustRegister(s.requests, s.seconds, s.batchSize, s.steps)

@@ -71,7 +71,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"/ping":                {anyone, 0, "Check whether a model is serving", []parameter{model}, nil, text},
 	"/health":              {anyone, 0, "Check whether a model is serving", []parameter{model}, nil, text},
 	"GET /live":            {anyone, 0, "Liveness probe: check that the coordinator is running, with or without a leader", nil, nil, wire.LiveReply{}},
-	"GET /ready":           {anyone, 0, "Readiness probe: check that the cluster accepts writes and this coordinator has caught up; otherwise 503 with the reason", nil, nil, wire.ReadyReply{}},
+	"GET /ready":           {anyone, 0, "Readiness probe: check that the cluster accepts writes and this coordinator has caught up. If not, the response has status 503 and gives the reason", nil, nil, wire.ReadyReply{}},
 	"/version":             {anyone, 0, "Get the cohort release of the serving replica", []parameter{model}, nil, text},
 	"GET /v1/openapi.json": {anyone, 0, "Get this OpenAPI description", nil, nil, anyJSON},
 	"GET /v1/status":       {known, 0, "Get the status of the responding coordinator and the current leader", nil, nil, wire.StatusReply{}},
@@ -103,7 +103,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"HEAD /v1/copies/{hash}": {coordinator, 0, "Check whether this coordinator stores a blob", nil, nil, nil},
 	"PUT /v1/copies/{hash}":  {coordinator, large, "Store a blob on this coordinator only", nil, octets, anyJSON},
 
-	"POST /v1/verify":        {admin, 0, "Verify and repair blobs on all coordinators; repeat the request with the response's next value until that is empty", nil, wire.VerifyRequest{}, wire.VerifyReply{}},
+	"POST /v1/verify":        {admin, 0, "Verify and repair blobs on all coordinators. Repeat the request with the response's `next` field until that field is empty", nil, wire.VerifyRequest{}, wire.VerifyReply{}},
 	"POST /v1/copies/verify": {coordinator, 0, "Verify and repair a batch of this coordinator's blobs", nil, wire.VerifyCopiesRequest{}, wire.VerifiedCopies{}},
 
 	"GET /v1/coordinators":              {readers, 0, "List coordinators", nil, nil, []wire.Coordinator{}},
@@ -124,7 +124,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"POST /v1/forgotten/found": {admin, readsStudents, "Preview an erasure: list the data that the cluster holds about students", nil, wire.ForgetStudentsRequest{}, wire.FoundStudents{}},
 	"GET /v1/forgotten":        {admin | worker | coordinator, 0, "List erased students (as hashes) and the erasure work that remains", nil, nil, wire.ForgottenReply{}},
 
-	"POST /v1/blobs/{hash}/write-off": {admin, 0, "Write off a blob that is missing or corrupt on every coordinator", nil, wire.WriteOffRequest{}, wire.WriteOffReply{}},
+	"POST /v1/blobs/{hash}/write-off": {admin, 0, "Mark a blob as permanently lost. The blob must be missing or corrupt on every coordinator", nil, wire.WriteOffRequest{}, wire.WriteOffReply{}},
 
 	"GET /v1/audit": {admin, 0, "Read this coordinator's audit trail", []parameter{
 		{"from", 0, "Sequence number of the first line to return."},
@@ -141,12 +141,12 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		parameter{"search", "", "Return only jobs whose id, nickname or note contains this text."}, parameter{"status", "", "Return only jobs with this status."},
 		parameter{"since", "", "Return only jobs submitted within this duration, such as 24h."}, parameter{"stages", 0, "Number of stages to include for each job."},
 		parameter{"starred", false, "If true, return only starred jobs."}, parameter{"before", 0, "Pagination: the create_index of the last job on the previous page."},
-		parameter{"result", "", "Include only this field of each job's result, such as test. Repeat the parameter for several fields."}), nil, []wire.JobView{}},
+		parameter{"result", "", "Include only this field of each job's result, such as `test`. Repeat the parameter for several fields."}), nil, []wire.JobView{}},
 	"POST /v1/jobs":      {operators, 0, "Submit a job", nil, wire.SubmitRequest{}, wire.SubmitReply{}},
 	"POST /v1/jobs/plan": {operators, 0, "Plan a job without running it (dry run)", nil, wire.SubmitRequest{}, wire.PlanReply{}},
-	"GET /v1/jobs/{job}": {readers, 0, "Get a job with its stages and results", withChange(parameter{"stages", "", "Number of stages to include, or all. The most relevant stages are chosen first."}), nil, wire.JobView{}},
+	"GET /v1/jobs/{job}": {readers, 0, "Get a job with its stages and results", withChange(parameter{"stages", "", "Number of stages to include, or `all`. The most relevant stages are chosen first."}), nil, wire.JobView{}},
 	"GET /v1/jobs/{job}/logs": {readers, 0, "Read a job's logs", []parameter{
-		{"from", 0, "Pagination: the next value of the previous response."}, {"wait", "", "Maximum time to wait for a new line, such as 30s."},
+		{"from", 0, "Pagination: pass the `next` field of the previous response."}, {"wait", "", "Maximum time to wait for a new line, such as 30s."},
 	}, nil, wire.LogsReply{}},
 	"GET /v1/jobs/{job}/predictions": {
 		operators, readsStudents, "Download a job's per-answer test predictions: one Arrow stream per test, concatenated. The logit column is the logit of P(correct)",
@@ -158,7 +158,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 
 	"POST /v1/columns":           {readers, 0, "Detect the student, skill and other columns of an event log from the column names", nil, wire.ColumnsRequest{}, wire.ColumnsReply{}},
 	"GET /v1/jobs/{job}/metrics": {readers, 0, "Get a job's training metrics by epoch", change, nil, wire.JobMetrics{}},
-	"GET /v1/compare":            {readers, 0, "Compare runs and list the settings that differ", withChange(parameter{"job", "", "Job id, id prefix or name. Repeat the parameter for each run."}, parameter{"name", "", "Compare the newest 200 runs with this name instead of individual jobs."}, parameter{"epochs", "", "Set to no to omit the per-epoch metrics."}), nil, wire.Comparison{}},
+	"GET /v1/compare":            {readers, 0, "Compare runs and list the settings that differ", withChange(parameter{"job", "", "Job id, id prefix or name. Repeat the parameter for each run."}, parameter{"name", "", "Compare the newest 200 runs with this name instead of individual jobs."}, parameter{"epochs", "", "Set to `no` to omit the per-epoch metrics."}), nil, wire.Comparison{}},
 	"POST /v1/jobs/{job}/stop":   {operators, 0, "Stop a job", nil, wire.StopRequest{}, wire.SubmitReply{}},
 	"POST /v1/jobs/{job}/retry":  {operators, 0, "Retry a job", nil, wire.RetryRequest{}, wire.SubmitReply{}},
 	"POST /v1/jobs/{job}/marks":  {operators, 0, "Change a job's nickname, note or star, or dismiss it from the overview", nil, wire.MarkJob{}, wire.SubmitReply{}},
@@ -179,7 +179,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 
 	"GET /v1/models":                            {readers, 0, "List models", change, nil, []wire.Model{}},
 	"GET /v1/models/{model}":                    {readers, 0, "Get a model with its versions", change, nil, wire.ModelView{}},
-	"GET /v1/models/{model}/versions/{version}": {readers, 0, "Get a model version with its evaluation; version is a number, a stage or an alias", change, nil, wire.VersionView{}},
+	"GET /v1/models/{model}/versions/{version}": {readers, 0, "Get a model version with its evaluation. The `version` parameter is a number, a stage or an alias", change, nil, wire.VersionView{}},
 	"GET /v1/models/{model}/history":            {readers, 0, "Get a model's history of stage and alias changes", withChange(parameter{"at", "", "Return the history up to this time, such as 2006-01-02T15:04:05Z."}), nil, wire.HistoryReply{}},
 	// a register stage promotes
 	"POST /v1/models/{model}/promote":   {operators | worker, 0, "Promote a model version to a stage", nil, wire.Promote{}, wire.Outcome{}},
@@ -222,7 +222,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"POST /v1/tasks/result":          {worker, 0, "Report the result of a task", nil, wire.TaskResult{}, wire.Outcome{}},
 	"POST /v1/tasks/checkpoint":      {worker, 0, "Report a checkpoint", nil, wire.PutCheckpoint{}, wire.Outcome{}},
 	"POST /v1/tasks/epochs":          {worker, 0, "Report epoch metrics", nil, wire.PutEpochs{}, wire.Outcome{}},
-	"POST /v1/tasks/plan":            {worker, 0, "Report the plan of what a stage will read", nil, wire.PutPlan{}, wire.Outcome{}},
+	"POST /v1/tasks/plan":            {worker, 0, "Report which data a stage plans to read", nil, wire.PutPlan{}, wire.Outcome{}},
 	"POST /v1/tasks/progress":        {worker, 0, "Report the progress of a task", nil, wire.Progress{}, struct{}{}},
 	"POST /v1/tasks/muster":          {worker, 0, "Report that a task is ready for the next training round", nil, wire.RoundRequest{}, struct{}{}},
 	"POST /v1/tasks/ready":           {worker, 0, "Report that a replica is ready", nil, wire.TaskReady{}, wire.Outcome{}},
@@ -234,7 +234,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"POST /v1/datasets/{id}/delete": {operators, 0, "Delete a dataset", nil, wire.DeleteRequest{}, wire.SubmitReply{}},
 	"GET /v1/features":              {readers, 0, "List the newest feature set of each pipeline", withChange(parameter{"all", "", "Set to 1 to list all feature sets."}), nil, []wire.FeatureSet{}},
 	"GET /v1/features/diff":         {readers, 0, "Compare two feature sets", []parameter{{"a", "", "The first feature set: its id or the name of a pipeline."}, {"b", "", "The second feature set: its id or the name of a pipeline."}}, nil, wire.FeatureDiff{}},
-	"GET /v1/features/{id}":         {readers, 0, "Get a feature set; a pipeline name as the id selects that pipeline's newest set", nil, nil, wire.FeatureSetView{}},
+	"GET /v1/features/{id}":         {readers, 0, "Get a feature set. If the id is a pipeline name, the response is that pipeline's newest feature set", nil, nil, wire.FeatureSetView{}},
 	"GET /v1/features/{id}/students/{student}": {operators, readsStudents, "Get a student's features; the student id must be masked as in the feature set", []parameter{
 		{"cut", 0, "Use only events before this time, in Unix microseconds."}, {"events", 0, "Number of the student's most recent events to include."},
 	}, nil, wire.StudentFeatures{}},
@@ -242,11 +242,11 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"/invocations": {operators | app, large | readsStudents | shared, "Get predictions for sequences of answers (MLflow scoring protocol; JSON or CSV)", []parameter{
 		model,
 		{"at", "", "Date of the next question, such as 2027-06-14. The default is immediately after each student's last answer."},
-		{"zone", "", "Time zone of the at date and of times without an offset, such as Europe/Berlin. The default is UTC."},
+		{"zone", "", "Time zone of the `at` date and of times without an offset, such as Europe/Berlin. The default is UTC."},
 	}, anyJSON, anyJSON},
 	// one that goes back to its cluster sends those that it took meanwhile
 	"POST /v1/students/{student}/attempts": {
-		operators | app | coordinator, large | writesStudents | shared, "Record a student's answers and get the prediction after the last one; 202 means that the answers were recorded but no model responded",
+		operators | app | coordinator, large | writesStudents | shared, "Record a student's answers and get the prediction after the last answer. Status 202 means that the answers were recorded but no model responded",
 		[]parameter{model},
 		either{wire.AttemptRequest{}, struct {
 			Attempts []wire.AttemptRequest `json:"attempts"`
@@ -254,29 +254,29 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		wire.AttemptsReply{},
 	},
 	"PUT /v1/students/{student}/attempts/{id}": {
-		operators | app | coordinator, writesStudents | shared, "Correct the answer with this id, or record it if it is new; 202 means that no model responded",
+		operators | app | coordinator, writesStudents | shared, "Correct the answer with this id, or record the answer if the id is new. Status 202 means that no model responded",
 		[]parameter{model},
 		wire.AttemptRequest{},
 		wire.AttemptsReply{},
 	},
-	"GET /v1/students": {operators | app, readsStudents | shared, "List students with recorded answers, ordered by masked id", []parameter{limit, {"after", "", "Pagination: the next value of the previous response."}}, nil, wire.StudentsReply{}},
+	"GET /v1/students": {operators | app, readsStudents | shared, "List students with recorded answers, ordered by masked id", []parameter{limit, {"after", "", "Pagination: pass the `next` field of the previous response."}}, nil, wire.StudentsReply{}},
 	"GET /v1/students/{student}": {operators | app, readsStudents | shared, "Get a student's current mastery and answer history, newest answer first", []parameter{
 		limit,
-		{"before", 0, "Pagination: the older value of the previous response."},
+		{"before", 0, "Pagination: pass the `older` field of the previous response."},
 		model,
 		{"at", "", "Predict for this date, such as 2027-06-14, assuming no practice until then. The default is now."},
-		{"zone", "", "Time zone of the at date, such as Europe/Berlin. The default is UTC."},
+		{"zone", "", "Time zone of the `at` date, such as Europe/Berlin. The default is UTC."},
 	}, nil, wire.StudentView{}},
 	"POST /v1/students/{student}/next": {operators | app, readsStudents | shared, "Recommend a student's next question from a list of candidates, with the reason", []parameter{model}, wire.NextRequest{}, wire.NextReply{}},
 	"POST /v1/students/standing": {operators | app, readsStudents | shared, "Get the knowledge state of each student in a class", []parameter{
 		model,
-		{"at", "", "Alternative to the at field of the request body."},
-		{"zone", "", "Alternative to the zone field of the request body."},
+		{"at", "", "Alternative to the `at` field of the request body."},
+		{"zone", "", "Alternative to the `zone` field of the request body."},
 	}, wire.StandingsRequest{}, wire.StandingsReply{}},
 	"GET /v1/models/{model}/live": {readers, 0, "Get a model's prediction quality on live answers", []parameter{
 		{"version", 0, "Version number. The default is the version with the most traffic."}, {"days", 0, "Number of most recent days to include. The default is 28."},
 	}, nil, wire.LiveReport{}},
-	"GET /v1/items":          {operators | app, readsStudents | shared, "List live statistics for each question since deployment, largest deviation from the model's expectation first", []parameter{model, limit}, nil, wire.ItemsReply{}},
+	"GET /v1/items":          {operators | app, readsStudents | shared, "List live statistics for each question since deployment. Questions that deviate most from the model's predictions come first", []parameter{model, limit}, nil, wire.ItemsReply{}},
 	"GET /v1/gateway/status": {readers, 0, "Get the status of this coordinator's gateway", nil, nil, wire.GatewayStatus{}},
 	"POST /v1/gateway/stats": {coordinator, 0, "Report a gateway's statistics to the leader", nil, wire.GatewayReport{}, nil},
 	"POST /v1/attempts/seal": {worker, 0, "Seal the attempt log and list its segments", []parameter{{"after", 0, "Return only segments with attempts after this position in the log."}}, nil, wire.SealReply{}},

@@ -19,7 +19,7 @@ func describeMetrics() map[string]desc {
 	gauge("raft_last_index", "Index of the last stored Raft log entry.")
 	gauge("raft_snapshot_index", "Index of the last Raft log entry in the latest snapshot.")
 	gauge("raft_voters", "Number of voting coordinators.")
-	counter("state_commands_total", "Raft commands applied since the process started. The command assign places tasks, and task_result records their results.", "command")
+	counter("state_commands_total", "Raft commands applied since the process started. For example, 'assign' commands assign tasks to workers, and 'task_result' commands record task results.", "command")
 
 	version := []string{"model", "version"}
 	gauge("deployment_traffic_percent", "Percentage of traffic that a deployed model version receives.", version...)
@@ -34,8 +34,8 @@ func describeMetrics() map[string]desc {
 	gauge("attempt_log_sealed_bytes", "Total size of the attempt log's sealed segments.")
 
 	gauge("workers", "Number of workers by status: ready, draining or down.", "status")
-	gauge("worker_cores", "CPU cores of ready workers, by use: used or free.", "use")
-	gauge("scheduler_tasks", "Tasks of active jobs, by state: placed, waiting (for a first worker) or tried_again (waiting for a retry).", "state")
+	gauge("worker_cores", "CPU cores of ready workers. The 'use' label is either 'used' or 'free'.", "use")
+	gauge("scheduler_tasks", "Tasks of active jobs, by state: 'placed' (assigned to a worker), 'waiting' (not yet assigned) or 'tried_again' (waiting for a retry).", "state")
 	gauge("jobs", "Number of jobs by status.", "status")
 
 	describeTraining(gauge, counter)
@@ -49,11 +49,11 @@ func describeMetrics() map[string]desc {
 	gauge("data_passed", "1 if the pipeline's last data validation passed, otherwise 0.", pipeline...)
 	gauge("data_events", "Number of events in the last data validation.", pipeline...)
 	gauge("data_quarantined_events", "Number of events that the last data validation quarantined.", pipeline...)
-	gauge("data_rejected_rows", "Number of rows in the last validated extraction that were not valid events.", pipeline...)
+	gauge("data_rejected_rows", "Number of extracted rows that were not valid events, as of the last data validation.", pipeline...)
 
 	gauge("model_version", "Number of the newest model version in a registry stage.", "model", "stage")
 	gauge("model_auc", "Held-out AUC of the newest model version in a registry stage.", "model", "stage")
-	gauge("evaluation_auc", "AUC in the evaluation of a model's newest version. The label of is candidate or baseline.", "model", "of")
+	gauge("evaluation_auc", "AUC in the evaluation of a model's newest version. The 'of' label is either 'candidate' or 'baseline'.", "model", "of")
 	gauge("evaluation_gate_passed", "1 if the model's newest version passed the gate, otherwise 0.", "model", "gate")
 
 	gauge("backup_last_success_timestamp_seconds", "Unix time of the last successful backup, scheduled or manual.")
@@ -73,5 +73,5 @@ func describeTraining(gauge, counter func(name, help string, labels ...string)) 
 	counter("training_rounds_total", "Number of training rounds. A new round starts whenever a worker joins or leaves.", job...)
 	counter("training_losses_total", "Number of workers lost during training.", job...)
 	counter("training_steps_twice_total", "Number of training steps that were recomputed because a worker was lost.", job...)
-	gauge("training_longest_recovery_seconds", "Longest interruption of training that a lost worker caused.", job...)
+	gauge("training_longest_recovery_seconds", "Longest training interruption caused by the loss of a worker.", job...)
 }

@@ -104,7 +104,7 @@ cohort_training_gradient_norm{job_id="weekly-2",job_name="weekly",stage="train"}
 # HELP cohort_training_losses_total Number of workers lost during training.
 # TYPE cohort_training_losses_total counter
 cohort_training_losses_total{job_id="weekly-2",job_name="weekly",stage="train"} 2
-# HELP cohort_training_longest_recovery_seconds Longest interruption of training that a lost worker caused.
+# HELP cohort_training_longest_recovery_seconds Longest training interruption caused by the loss of a worker.
 # TYPE cohort_training_longest_recovery_seconds gauge
 cohort_training_longest_recovery_seconds{job_id="weekly-2",job_name="weekly",stage="train"} 0.5
 # HELP cohort_data_quarantined_events Number of events that the last data validation quarantined.
@@ -113,12 +113,12 @@ cohort_data_quarantined_events{job_name="weekly"} 7
 # HELP cohort_pipeline_last_duration_seconds Duration of the pipeline's last successful run.
 # TYPE cohort_pipeline_last_duration_seconds gauge
 cohort_pipeline_last_duration_seconds{job_name="weekly"} 6
-# HELP cohort_scheduler_tasks Tasks of active jobs, by state: placed, waiting (for a first worker) or tried_again (waiting for a retry).
+# HELP cohort_scheduler_tasks Tasks of active jobs, by state: 'placed' (assigned to a worker), 'waiting' (not yet assigned) or 'tried_again' (waiting for a retry).
 # TYPE cohort_scheduler_tasks gauge
 cohort_scheduler_tasks{state="placed"} 1
 cohort_scheduler_tasks{state="tried_again"} 0
 cohort_scheduler_tasks{state="waiting"} 1
-# HELP cohort_worker_cores CPU cores of ready workers, by use: used or free.
+# HELP cohort_worker_cores CPU cores of ready workers. The 'use' label is either 'used' or 'free'.
 # TYPE cohort_worker_cores gauge
 cohort_worker_cores{use="free"} 1
 cohort_worker_cores{use="used"} 3
@@ -128,7 +128,7 @@ cohort_tune_trials{job_id="weekly-1",job_name="weekly",status="done"} 1
 # HELP cohort_alerts Number of open incidents, by rule and status.
 # TYPE cohort_alerts gauge
 cohort_alerts{rule="r",status="firing"} 1
-# HELP cohort_state_commands_total Raft commands applied since the process started. The command assign places tasks, and task_result records their results.
+# HELP cohort_state_commands_total Raft commands applied since the process started. For example, 'assign' commands assign tasks to workers, and 'task_result' commands record task results.
 # TYPE cohort_state_commands_total counter
 cohort_state_commands_total{command="assign"} 4
 cohort_state_commands_total{command="feature_level"} 1

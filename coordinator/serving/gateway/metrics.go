@@ -21,7 +21,7 @@ type metrics struct {
 func newMetrics() *metrics {
 	return &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cohort_gateway_requests_total", Help: "Requests that this gateway handled, by path, serving model and version, and HTTP status code.",
+			Name: "cohort_gateway_requests_total", Help: "Requests that this gateway handled, by path, model, model version and HTTP status code.",
 		}, []string{"path", "model", "version", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "cohort_gateway_request_seconds", Help: "Request latency, from receiving the header to the end of the response.",

@@ -31,7 +31,7 @@ func TestRequestsAreCountedByWhoAnswered(t *testing.T) {
 		t.Errorf("%d %s", status, text)
 	}
 	want := `
-# HELP cohort_gateway_requests_total Requests that this gateway handled, by path, serving model and version, and HTTP status code.
+# HELP cohort_gateway_requests_total Requests that this gateway handled, by path, model, model version and HTTP status code.
 # TYPE cohort_gateway_requests_total counter
 cohort_gateway_requests_total{code="200",model="m",path="/invocations",version="1"} 20
 cohort_gateway_requests_total{code="200",model="m",path="/v1/students/attempts",version="1"} 1
