@@ -76,16 +76,16 @@ type Rate struct {
 func (r Rate) Validate() error {
 	var faults []error
 	if !(r.Base > 0) {
-		faults = append(faults, fmt.Errorf("learning rate is %g, want above 0", r.Base))
+		faults = append(faults, fmt.Errorf("learning rate is %g; it must be above 0", r.Base))
 	}
 	if r.Falls < 0 || r.Falls > 0 && r.Cosine {
-		faults = append(faults, fmt.Errorf("the learning rate falls over %d epochs, cosine %t", r.Falls, r.Cosine))
+		faults = append(faults, fmt.Errorf("the learning rate falls over %d epochs (cosine: %t); the number of epochs must not be negative, and must be 0 with a cosine schedule", r.Falls, r.Cosine))
 	}
 	if r.Restarts && r.Falls == 0 {
-		faults = append(faults, errors.New("restarts require a falling learning rate"))
+		faults = append(faults, errors.New("restarts require a decaying learning rate"))
 	}
 	if r.Cosine && (r.Cycle < 1 || r.Mult < 0 || !(r.Min >= 0) || r.Min > r.Base) {
-		faults = append(faults, fmt.Errorf("cosine schedule: cycle %d, multiplier %d, minimum rate %g", r.Cycle, r.Mult, r.Min))
+		faults = append(faults, fmt.Errorf("invalid cosine schedule: cycle %d, multiplier %d, minimum rate %g", r.Cycle, r.Mult, r.Min))
 	}
 	return errors.Join(faults...)
 }

@@ -56,7 +56,7 @@ var (
 	ErrNoValid = errors.New("no student has two answers in the validation part of the split")
 	// ErrTurn says that a member wanted the round to end. All members have ended it after the same
 	// step, and another round can continue from the State.
-	ErrTurn = errors.New("the round has ended after a whole step")
+	ErrTurn = errors.New("the round ended at a step boundary")
 )
 
 // TrainNetwork runs the training from state st to its end. All members of the round call it with the same

@@ -79,10 +79,10 @@ type lstm struct{}
 // number is negative, or if the number of kinds is odd: kinds come in pairs, wrong and right.
 func (lstm) Check(s Shape) error {
 	if s.Skills < 1 || s.Embed < 0 || s.Hidden < 1 || s.Layers < 1 {
-		return fmt.Errorf("model shape %+v has an empty part", s)
+		return fmt.Errorf("model shape %+v needs at least one skill, hidden unit and layer, and an embedding size of 0 or more", s)
 	}
 	if s.Kinds < 0 || s.Kinds%2 != 0 || s.Levels < 0 {
-		return fmt.Errorf("model shape %+v: kinds of answers come in pairs, wrong and right, and no number is below 0", s)
+		return fmt.Errorf("model shape %+v: Kinds must be even, and Kinds and Levels must not be negative", s)
 	}
 	return nil
 }

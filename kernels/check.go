@@ -6,7 +6,7 @@ import (
 	"math"
 )
 
-var errPlaces = errors.New("sums without a place for all that occurs, or out of order")
+var errPlaces = errors.New("the gradient sums lack an entry for an input in the batch, or their entries are out of order")
 
 // Check validates the arguments of an engine's methods against its shape. It reuses its memory
 // from call to call and is not safe for concurrent use.
@@ -90,11 +90,11 @@ func (p *Places) assign(ids []int32) bool {
 // Room returns an error unless z has a slice for each sequence, with one entry for each step.
 func (c *Check) Room(seqs []Sequence, z [][]float32) error {
 	if len(z) != len(seqs) {
-		return fmt.Errorf("room for the logits of %d sequences, there are %d", len(z), len(seqs))
+		return fmt.Errorf("there is room for the logits of %d sequences, but the batch has %d sequences", len(z), len(seqs))
 	}
 	for k, s := range seqs {
 		if len(z[k]) != len(s.In) {
-			return fmt.Errorf("sequence %d has %d steps and room for %d logits", s.ID, len(s.In), len(z[k]))
+			return fmt.Errorf("sequence %d has %d steps, but room for %d logits", s.ID, len(s.In), len(z[k]))
 		}
 	}
 	return nil

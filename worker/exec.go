@@ -22,7 +22,7 @@ func clearExec(dataDir string) (string, error) {
 	}
 	supervise.Sweep(dir)
 	if err := os.RemoveAll(dir); err != nil {
-		return "", fmt.Errorf("worker: clear directory of exec stages: %w", err)
+		return "", fmt.Errorf("worker: cannot clear the directory for exec stages: %w", err)
 	}
 	return dir, nil
 }

@@ -67,7 +67,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		return nil, err
 	}
 	if err := os.MkdirAll(c.cacheDir(), 0o755); err != nil {
-		return nil, fmt.Errorf("worker: make data directory: %w", err)
+		return nil, fmt.Errorf("worker: cannot create the data directory: %w", err)
 	}
 	exec, err := clearExec(c.DataDir)
 	if err != nil {

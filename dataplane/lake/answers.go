@@ -59,7 +59,7 @@ func ReadAnswers(ctx context.Context, b Blobs, dataset, multiSkill string) (*Ans
 // readManifestFor reads the manifest of a dataset whose answers are to be merged as multiSkill says.
 func readManifestFor(ctx context.Context, b Blobs, dataset, multiSkill string) (*Manifest, error) {
 	if multiSkill != Combine && multiSkill != Repeat && multiSkill != First {
-		return nil, fmt.Errorf("multi_skill %q is unknown, use combine, repeat or first", multiSkill)
+		return nil, fmt.Errorf("multi_skill %q is unknown; use combine, repeat or first", multiSkill)
 	}
 	return ReadManifest(ctx, b, dataset)
 }

@@ -80,10 +80,10 @@ func (e *Events) BeginFile() { e.files++ }
 // Add adds an event. It copies the event's texts.
 func (e *Events) Add(v dataplane.Event) error {
 	if v.Student == "" || len(v.Student) > dataplane.MaxStudent {
-		return fmt.Errorf("a masked student id of %d bytes", len(v.Student))
+		return fmt.Errorf("a masked student id of %d bytes is empty or too long", len(v.Student))
 	}
 	if v.Elapsed < 0 || v.Elapsed > dataplane.MaxElapsed {
-		return fmt.Errorf("a response time of %d ms", v.Elapsed)
+		return fmt.Errorf("a response time of %d ms is out of range", v.Elapsed)
 	}
 	place := e.placeOf(v.Student)
 	item, _ := e.items.Add(v.Item)

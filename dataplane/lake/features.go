@@ -149,7 +149,7 @@ func (s *FeatureSet) check() error {
 			parts = dataplane.Parts
 		}
 		if len(t.Parts) != parts {
-			return fmt.Errorf("table %s has %d parts, want %d", t.Name, len(t.Parts), parts)
+			return fmt.Errorf("table %s has %d parts; expected %d", t.Name, len(t.Parts), parts)
 		}
 		if len(t.Keys) == 0 || len(t.Keys) > len(t.Columns) {
 			return fmt.Errorf("table %s has %d keys for %d columns", t.Name, len(t.Keys), len(t.Columns))
@@ -164,7 +164,7 @@ func (s *FeatureSet) check() error {
 }
 
 // errPassed ends a visit of sorted rows when the wanted ones have passed.
-var errPassed = errors.New("past what was looked for")
+var errPassed = errors.New("the scan has passed the requested rows")
 
 // StudentRows has a student's rows of one table.
 type StudentRows struct {

@@ -209,7 +209,7 @@ func checkFooter(f *file.Reader, rows, size int64) error {
 				return fmt.Errorf("%w: Parquet: %w", ErrCorrupt, err)
 			}
 			if g.NumRows() < 0 || chunk.NumValues() != g.NumRows() {
-				return fmt.Errorf("%w: Parquet: column %d of %d rows has %d values", ErrCorrupt, c, g.NumRows(), chunk.NumValues())
+				return fmt.Errorf("%w: Parquet: column %d has %d rows, but %d values", ErrCorrupt, c, g.NumRows(), chunk.NumValues())
 			}
 			at, length := chunk.DataPageOffset(), chunk.TotalCompressedSize()
 			if chunk.HasDictionaryPage() {
@@ -221,7 +221,7 @@ func checkFooter(f *file.Reader, rows, size int64) error {
 		}
 	}
 	if left != 0 || f.NumRows() != rows {
-		return fmt.Errorf("%w: Parquet: %d rows, the manifest has %d", ErrCorrupt, f.NumRows(), rows)
+		return fmt.Errorf("%w: Parquet: the file has %d rows, but the manifest lists %d", ErrCorrupt, f.NumRows(), rows)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func WriteShards(ctx context.Context, b Blobs, dataset, multiSkill string, shard
 
 func checkShards(shards int) error {
 	if shards < 1 || shards > dataplane.MaxShards {
-		return fmt.Errorf("%d shards, want 1 to %d", shards, dataplane.MaxShards)
+		return fmt.Errorf("cannot use %d shards: the number must be from 1 to %d", shards, dataplane.MaxShards)
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func (s *Sample) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	if in.Size < 0 || in.Size > maxSample || in.Of < 0 {
-		return fmt.Errorf("a sample of %d students of %d", in.Size, in.Of)
+		return fmt.Errorf("a sample of %d students out of %d is not valid", in.Size, in.Of)
 	}
 	*s = Sample{Of: in.Of}
 	u := unpacker{b: in.Students}
@@ -66,7 +66,7 @@ func (s *Sample) UnmarshalJSON(text []byte) error {
 		s.Students = append(s.Students, v)
 	}
 	if len(u.b) != 0 {
-		return fmt.Errorf("%d bytes follow a sample", len(u.b))
+		return fmt.Errorf("%d unexpected bytes follow a sample", len(u.b))
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (u *unpacker) cell(last cell, first bool) cell {
 		return c
 	}
 	if step > recentDays || skill > maxCount || c.n == 0 || c.n > maxCount || c.right > c.n {
-		u.err = errors.New("a cell out of range")
+		u.err = errors.New("a cell is out of range")
 		return c
 	}
 	if step == 0 {
@@ -153,7 +153,7 @@ func (u *unpacker) uint32() uint32 {
 	case n <= 0:
 		u.err = errShort
 	case v >= 1<<32, n > 1 && v>>(7*(n-1)) == 0:
-		u.err = errors.New("a number out of range")
+		u.err = errors.New("a number is out of range")
 	default:
 		u.b = u.b[n:]
 		return uint32(v)

@@ -60,17 +60,17 @@ func DecodeProfile(data []byte) (*Profile, error) {
 
 func (p *Profile) check() error {
 	if p.Version != profileVersion {
-		return fmt.Errorf("version %d, this binary reads %d", p.Version, profileVersion)
+		return fmt.Errorf("it has version %d, but this binary reads version %d", p.Version, profileVersion)
 	}
 	if p.At < 0 || p.At > latest {
-		return fmt.Errorf("its run's time is %d", p.At)
+		return fmt.Errorf("the run time %d is out of range", p.At)
 	}
 	for k, s := range p.Skills {
 		if k > 0 && dataplane.Shortlex(p.Skills[k-1].Name, s.Name) >= 0 {
 			return fmt.Errorf("skill %d is out of order", k)
 		}
 		if s.Events < 1 || s.Right < 0 || s.Right > s.Events {
-			return fmt.Errorf("skill %d has %d right of %d", k, s.Right, s.Events)
+			return fmt.Errorf("skill %d has invalid counts: %d correct answers out of %d", k, s.Right, s.Events)
 		}
 	}
 	if err := p.Whole.check(wholeDay, wholeDay, len(p.Skills)); err != nil {
@@ -86,12 +86,12 @@ func (p *Profile) check() error {
 // out of range.
 func (s *Sample) check(from, to int32, skills int) error {
 	if len(s.Students) > maxSample || int64(len(s.Students)) > s.Of {
-		return fmt.Errorf("a sample of %d students of %d", len(s.Students), s.Of)
+		return fmt.Errorf("a sample of %d students out of %d is not valid", len(s.Students), s.Of)
 	}
 	for _, v := range s.Students {
 		for _, c := range v.cells {
 			if c.day < from || c.day > to || int(c.skill) >= skills {
-				return fmt.Errorf("a cell of day %d and skill %d of %d", c.day, c.skill, skills)
+				return fmt.Errorf("the cell for day %d and skill %d of %d is out of range", c.day, c.skill, skills)
 			}
 		}
 	}

@@ -140,7 +140,7 @@ func (a *attemptLog) readSegment(ctx context.Context, s dataplane.Segment, visit
 	}
 	now, sealErr := a.seal(ctx, s.First-1)
 	if sealErr != nil {
-		return fmt.Errorf("look for attempts %d to %d: %w", s.First, s.Last, sealErr)
+		return fmt.Errorf("cannot look up attempts %d to %d: %w", s.First, s.Last, sealErr)
 	}
 	for _, successor := range now {
 		if successor.First == s.First && successor.Last == s.Last && successor.Hash != s.Hash {

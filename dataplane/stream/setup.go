@@ -110,7 +110,7 @@ func (c *Conn) findStreams(ctx context.Context, replicas int) error {
 			return fmt.Errorf("find stream %s: %w", name, err)
 		}
 		if have := s.CachedInfo().Config.Replicas; have != replicas {
-			return fmt.Errorf("find stream %s: it has %d copies, not yet %d", name, have, replicas)
+			return fmt.Errorf("stream %s is not ready: it has %d copies, but needs %d", name, have, replicas)
 		}
 	}
 	return nil

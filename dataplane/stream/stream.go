@@ -18,7 +18,7 @@ import (
 )
 
 // ErrMissing means that the stream does not hold the whole shard.
-var ErrMissing = errors.New("shard not in the stream")
+var ErrMissing = errors.New("the shard is not in the stream")
 
 // Limits of the streams. Sizes are in bytes.
 const (
@@ -115,7 +115,7 @@ func (c *Conn) FetchShard(ctx context.Context, set string, shard, count int) ([]
 		messages = append(messages, m.Data)
 	}
 	if len(messages) != count {
-		return nil, fmt.Errorf("%w: shard %d of %s: %d of %d messages", ErrMissing, shard, set, len(messages), count)
+		return nil, fmt.Errorf("%w: shard %d of %s: found %d of %d messages", ErrMissing, shard, set, len(messages), count)
 	}
 	return messages, nil
 }

@@ -48,7 +48,7 @@ func joinTensors(prefix string, s kernels.Shape, c *contents) ([]float32, error)
 			begin, at = got.Offsets[0], got.Offsets[0]
 		}
 		if !ok || !slices.Equal(got.Shape, want.Size) || got.Offsets[0] != at {
-			return nil, fmt.Errorf("%w: tensor %q is %v at %d, want %v at %d",
+			return nil, fmt.Errorf("%w: tensor %q has shape %v at offset %d; expected shape %v at offset %d",
 				ErrCorrupt, prefix+want.Name, got.Shape, got.Offsets[0], want.Size, at)
 		}
 		at = got.Offsets[1]
@@ -105,7 +105,7 @@ func ReadState(r io.Reader) (*dkt.State, error) {
 	meta := c.meta
 	var rest scalars
 	if meta["format"] != "cohort-state" || !isKnownVersion(meta["version"]) {
-		return nil, fmt.Errorf("%w: format %q, version %q", ErrCorrupt, meta["format"], meta["version"])
+		return nil, fmt.Errorf("%w: format %q, version %q is not supported", ErrCorrupt, meta["format"], meta["version"])
 	}
 	if err := json.Unmarshal([]byte(meta["state"]), &rest); err != nil {
 		return nil, fmt.Errorf("%w: state: %w", ErrCorrupt, err)
@@ -199,7 +199,7 @@ func ReadWeights(r io.Reader) (*kernels.Params, Model, error) {
 	meta := c.meta
 	var m Model
 	if meta["format"] != "cohort-weights" || !isKnownVersion(meta["version"]) {
-		return nil, m, fmt.Errorf("%w: format %q, version %q", ErrCorrupt, meta["format"], meta["version"])
+		return nil, m, fmt.Errorf("%w: format %q, version %q is not supported", ErrCorrupt, meta["format"], meta["version"])
 	}
 	if err := json.Unmarshal([]byte(meta["model"]), &m); err != nil {
 		return nil, m, fmt.Errorf("%w: model: %w", ErrCorrupt, err)

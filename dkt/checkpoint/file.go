@@ -86,7 +86,7 @@ func (f *File) Seek(offset int64, whence int) (int64, error) {
 		return 0, fmt.Errorf("seek checkpoint: whence %d", whence)
 	}
 	if offset < 0 {
-		return 0, errors.New("seek checkpoint: before its beginning")
+		return 0, errors.New("seek checkpoint: the offset is negative")
 	}
 	f.at = offset
 	return offset, nil

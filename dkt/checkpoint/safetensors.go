@@ -116,7 +116,7 @@ func readHeader(r io.Reader) (map[string]json.RawMessage, error) {
 	}
 	n := binary.LittleEndian.Uint64(size[:])
 	if n > maxHeader {
-		return nil, fmt.Errorf("%w: a header of %d bytes", ErrCorrupt, n)
+		return nil, fmt.Errorf("%w: a header of %d bytes is too large", ErrCorrupt, n)
 	}
 	text, err := io.ReadAll(io.LimitReader(r, int64(n))) // a wrong length takes no memory
 	if err == nil && uint64(len(text)) < n {
@@ -138,7 +138,7 @@ func (c *contents) size() (at int64, err error) {
 	names := make([]string, 0, len(c.entries))
 	for name, e := range c.entries {
 		if !e.isConsistent() {
-			return 0, fmt.Errorf("%w: tensor %q is %s %v at %v", ErrCorrupt, name, e.Type, e.Shape, e.Offsets)
+			return 0, fmt.Errorf("%w: tensor %q has an invalid type, shape or offsets: %s %v at %v", ErrCorrupt, name, e.Type, e.Shape, e.Offsets)
 		}
 		names = append(names, name)
 	}
@@ -174,7 +174,7 @@ func (c *contents) readData(r io.Reader, size int64) error {
 		p := piece[:min(left, window)]
 		switch _, err := io.ReadFull(r, p); {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-			return fmt.Errorf("%w: less than %d bytes of data", ErrCorrupt, size)
+			return fmt.Errorf("%w: it has less than %d bytes of data", ErrCorrupt, size)
 		case err != nil:
 			return fmt.Errorf("read checkpoint: %w", err)
 		}
@@ -189,12 +189,12 @@ func (c *contents) readData(r io.Reader, size int64) error {
 	}
 	switch _, err := io.ReadFull(r, piece[:1]); {
 	case err == nil:
-		return fmt.Errorf("%w: more than %d bytes of data", ErrCorrupt, size)
+		return fmt.Errorf("%w: it has more than %d bytes of data", ErrCorrupt, size)
 	case !errors.Is(err, io.EOF):
 		return fmt.Errorf("read checkpoint: %w", err)
 	}
 	if got := hex.EncodeToString(sum.Sum(nil)); got != c.meta[hashKey] {
-		return fmt.Errorf("%w: its data hash to %s, not %q", ErrCorrupt, got, c.meta[hashKey])
+		return fmt.Errorf("%w: the hash of its data is %s, not %q", ErrCorrupt, got, c.meta[hashKey])
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func ParseCell(name string) (Cell, error) {
 	case LSTM, GRU, RNN:
 		return c, nil
 	}
-	return "", fmt.Errorf("cell %q is unknown; known: lstm, gru, rnn", name)
+	return "", fmt.Errorf("cell %q is unknown; expected lstm, gru or rnn", name)
 }
 
 // gates returns how many of an LSTM's gates the cell uses.

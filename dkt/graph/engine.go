@@ -29,13 +29,13 @@ type Engine struct {
 // Windows of 500 answers need no more.
 const maxGraphs = 32
 
-var errPlaces = errors.New("graph: sums of another shape, or without a place for all that occurs")
+var errPlaces = errors.New("graph: the gradient sums have the wrong shape, or lack an entry for an input in the batch")
 
 // New returns an engine that computes with so many threads. It refuses models with kinds or
 // levels.
 func New(s kernels.Shape, c Cell, threads int) (*Engine, error) {
 	if s.Kinds != 0 || s.Levels != 0 {
-		return nil, fmt.Errorf("graph: shape %+v takes more than skill and correctness", s)
+		return nil, fmt.Errorf("graph: shape %+v has additional inputs, but this engine supports only skill and correctness", s)
 	}
 	e, err := cpu.New(s, cpu.Options{Path: cpu.Portable})
 	if err != nil {
@@ -159,7 +159,7 @@ func maskOf(d kernels.Dropout) Mask {
 // of the asked answers. The error is a *kernels.NonFiniteError if one is not finite.
 func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 	if e.forward.p == nil || len(z) != len(seqs) {
-		return errors.New("graph: Load comes first, and there must be room for the logits of each sequence")
+		return errors.New("graph: Load must be called first, and there must be room for the logits of each sequence")
 	}
 	var group errgroup.Group
 	group.SetLimit(e.threads)

@@ -39,7 +39,7 @@ func New(p *kernels.Params, window int, path cpu.Path) (*Model, error) {
 // NewWithInputs is like New, for a model that takes the inputs that m reads; nil means none.
 func NewWithInputs(p *kernels.Params, window int, path cpu.Path, m *input.Mapping) (*Model, error) {
 	if window < 2 {
-		return nil, fmt.Errorf("window is %d answers, want at least 2", window)
+		return nil, fmt.Errorf("window is %d answers; it must be at least 2", window)
 	}
 	predictor, err := cpu.NewPredictor(p, path)
 	if err != nil {

@@ -72,7 +72,7 @@ var ErrFewStudents = errors.New("fewer than 10 students were tested")
 // interval of that.
 func (in Influence) Difference(other Influence) (difference, low, high float64, err error) {
 	if len(in.Students) != len(other.Students) {
-		return 0, 0, 0, errors.New("the models were tested on other students")
+		return 0, 0, 0, errors.New("the two models were tested on different students")
 	}
 	if len(in.Students) < fewestStudents {
 		return 0, 0, 0, ErrFewStudents

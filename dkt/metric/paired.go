@@ -36,7 +36,7 @@ type Gain struct {
 
 // ErrFewResamples says that most resamples had only right or only wrong answers, so that there are
 // no bounds.
-var ErrFewResamples = errors.New("too few students answer both rightly and wrongly to bound the gain")
+var ErrFewResamples = errors.New("cannot compute a confidence interval for the gain: too few students have both correct and wrong answers")
 
 // Bootstrap returns the gain with bounds from the percentiles of a bootstrap. It resamples whole
 // students, since the answers of one student depend on each other, and uses the same resamples for
@@ -75,7 +75,7 @@ func (p Paired) Bootstrap(seed uint32, resamples int) (Gain, error) {
 func (p Paired) students() (int, error) {
 	n := len(p.Right)
 	if len(p.Candidate) != n || len(p.Baseline) != n || len(p.Student) != n {
-		return 0, fmt.Errorf("%d and %d logits for %d answers of %d students",
+		return 0, fmt.Errorf("the lengths differ: %d candidate logits, %d baseline logits, %d answers and %d student indices",
 			len(p.Candidate), len(p.Baseline), n, len(p.Student))
 	}
 	if n == 0 {

@@ -88,13 +88,13 @@ func checkModel(p *kernels.Params, m checkpoint.Model, window int) error {
 	case s.Kinds > 0 || s.Levels > 0:
 		return ErrInputs
 	case len(p.Data) != s.ParamCount():
-		return fmt.Errorf("onnx: %d weights of a shape with %d", len(p.Data), s.ParamCount())
+		return fmt.Errorf("onnx: the model has %d weights, but its shape requires %d", len(p.Data), s.ParamCount())
 	case len(m.Skills) != s.Skills:
-		return fmt.Errorf("onnx: %d names of %d skills", len(m.Skills), s.Skills)
+		return fmt.Errorf("onnx: got %d names for %d skills", len(m.Skills), s.Skills)
 	case len(m.Items) != s.Items:
-		return fmt.Errorf("onnx: %d names of %d items", len(m.Items), s.Items)
+		return fmt.Errorf("onnx: got %d names for %d items", len(m.Items), s.Items)
 	case s.Architecture == rekt.Name && window < 2:
-		return fmt.Errorf("onnx: window is %d answers, want at least 2", window)
+		return fmt.Errorf("onnx: window is %d answers; it must be at least 2", window)
 	case s.ParamCount() > maxFile/4:
 		return ErrLarge
 	}

@@ -62,12 +62,12 @@ func TestModelsThatCannotBeExportedAreRefused(t *testing.T) {
 	short := kernels.NewParams(plain)
 	short.Data = short.Data[1:]
 	for want, write := range map[string]func() error{
-		"1 names of 2 skills": func() error { return onnx.Write(io.Discard, kernels.NewParams(plain), skills(1), nil) },
+		"1 names for 2 skills": func() error { return onnx.Write(io.Discard, kernels.NewParams(plain), skills(1), nil) },
 		`key "skills"`: func() error {
 			return onnx.Write(io.Discard, kernels.NewParams(plain), skills(2), map[string]string{"skills": ""})
 		},
-		"weights of a shape with": func() error { return onnx.Write(io.Discard, short, skills(2), nil) },
-		"has an empty part":       func() error { return onnx.Write(io.Discard, &kernels.Params{}, nil, nil) },
+		"weights, but its shape requires":                 func() error { return onnx.Write(io.Discard, short, skills(2), nil) },
+		"needs at least one skill, hidden unit and layer": func() error { return onnx.Write(io.Discard, &kernels.Params{}, nil, nil) },
 		"io: read/write on closed pipe": func() error {
 			r, w := io.Pipe()
 			r.Close() //nolint:errcheck // it is a pipe's end

@@ -115,10 +115,10 @@ func TestModelsWithoutAGraphAreRefused(t *testing.T) {
 		t.Errorf("rekt by its skills alone: %v", err)
 	}
 	for want, err := range map[string]error{
-		"its cell is gru":     onnx.WriteModel(io.Discard, plain, checkpoint.Model{Skills: skills(7), Cell: "gru"}, 200, nil),
-		"0 names of 20 items": onnx.WriteModel(io.Discard, m.Params, checkpoint.Model{Skills: m.Skills}, 200, nil),
-		"window is 0 answers": onnx.WriteModel(io.Discard, m.Params, m.Model, 0, nil),
-		`key "memory"`:        onnx.WriteModel(io.Discard, m.Params, m.Model, 200, map[string]string{"memory": ""}),
+		"its cell is gru":      onnx.WriteModel(io.Discard, plain, checkpoint.Model{Skills: skills(7), Cell: "gru"}, 200, nil),
+		"0 names for 20 items": onnx.WriteModel(io.Discard, m.Params, checkpoint.Model{Skills: m.Skills}, 200, nil),
+		"window is 0 answers":  onnx.WriteModel(io.Discard, m.Params, m.Model, 0, nil),
+		`key "memory"`:         onnx.WriteModel(io.Discard, m.Params, m.Model, 200, map[string]string{"memory": ""}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", want, err)

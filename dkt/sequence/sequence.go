@@ -68,7 +68,7 @@ func BuildOf(histories []dataplane.History, window int, v kernels.Vocabulary) (*
 // alone. Sequences without a predicted answer are left out.
 func Cut(histories []dataplane.History, o Options) (*Set, error) {
 	if o.Window < 2 {
-		return nil, fmt.Errorf("window is %d answers, want at least 2", o.Window)
+		return nil, fmt.Errorf("window is %d answers; it must be at least 2", o.Window)
 	}
 	sorted := slices.Clone(histories)
 	slices.SortFunc(sorted, func(a, b dataplane.History) int { return cmp.Compare(a.Student, b.Student) })
@@ -92,7 +92,7 @@ func checkHistory(h dataplane.History, v kernels.Vocabulary) error {
 	}
 	for _, skill := range h.Skill {
 		if skill < 0 || int(skill) >= v.Skills {
-			return fmt.Errorf("student %s: skill %d of %d", h.Student, skill, v.Skills)
+			return fmt.Errorf("student %s: skill %d is out of range for %d skills", h.Student, skill, v.Skills)
 		}
 	}
 	for _, extra := range []struct {
@@ -101,12 +101,12 @@ func checkHistory(h dataplane.History, v kernels.Vocabulary) error {
 		n      int
 	}{{"level", h.Level, v.Levels}, {"pace", h.Pace, v.Paces}} {
 		if want := min(extra.n, 1) * len(h.Skill); len(extra.values) != want {
-			return fmt.Errorf("student %s has %d %ss of %d answers, want %d",
+			return fmt.Errorf("student %s has %d %ss for %d answers; expected %d",
 				h.Student, len(extra.values), extra.name, len(h.Skill), want)
 		}
 		for _, x := range extra.values {
 			if int(x) >= extra.n {
-				return fmt.Errorf("student %s: %s %d of %d", h.Student, extra.name, x, extra.n)
+				return fmt.Errorf("student %s: %s %d is out of range; it must be below %d", h.Student, extra.name, x, extra.n)
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func checkHistory(h dataplane.History, v kernels.Vocabulary) error {
 		of   []uint8
 	}{{"of further skills", h.Again}, {"of answers given together", h.Together}} {
 		if marks.of != nil && len(marks.of) != len(h.Skill) {
-			return fmt.Errorf("student %s has %d answers, and %d marks %s", h.Student, len(h.Skill), len(marks.of), marks.name)
+			return fmt.Errorf("student %s has %d answers, but %d marks %s", h.Student, len(h.Skill), len(marks.of), marks.name)
 		}
 	}
 	return nil

@@ -68,21 +68,21 @@ func (p *Predictor) Check(r *Run) error {
 	d := p.e.d
 	for t, x := range r.In {
 		if x < 0 || int(x) >= d.Rows() {
-			return fmt.Errorf("interaction %d, at %d, is not below %d", x, t, d.Rows())
+			return fmt.Errorf("interaction %d at position %d is out of range for %d interaction codes", x, t, d.Rows())
 		}
 	}
 	for t, ask := range r.Ask {
 		if ask < -1 || int(ask) >= d.Asks() {
-			return fmt.Errorf("asked %d, at %d, is not below %d", ask, t, d.Asks())
+			return fmt.Errorf("asked skill %d at position %d is out of range for %d outputs", ask, t, d.Asks())
 		}
 	}
 	switch {
 	case r.Ask != nil && len(r.Ask) != len(r.In) || len(r.Ask) != len(r.Before):
-		return fmt.Errorf("%d interactions, %d asked, room for %d", len(r.In), len(r.Ask), len(r.Before))
+		return fmt.Errorf("the lengths differ: %d interactions, %d asked skills and room for %d predictions", len(r.In), len(r.Ask), len(r.Before))
 	case r.Logits != nil && len(r.Logits) != d.Asks():
-		return fmt.Errorf("room for %d logits, there are %d", len(r.Logits), d.Asks())
+		return fmt.Errorf("there is room for %d logits, but the model has %d outputs", len(r.Logits), d.Asks())
 	case r.From != nil && len(r.From) != p.StateLen(), r.To != nil && len(r.To) != p.StateLen():
-		return fmt.Errorf("a state of %d and %d, want %d", len(r.From), len(r.To), p.StateLen())
+		return fmt.Errorf("the input state has %d values and the output state has %d; expected %d", len(r.From), len(r.To), p.StateLen())
 	case len(r.In) == 0 && r.From == nil && r.To != nil:
 		return fmt.Errorf("an output state requires an input state or at least one interaction")
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	errShape     = errors.New("cpu: parameters or sums have another shape")
+	errShape     = errors.New("cpu: the parameters or gradient sums do not match the model's shape")
 	errNotLoaded = errors.New("cpu: Load must be called first")
 )
 

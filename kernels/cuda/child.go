@@ -93,7 +93,7 @@ func serveParent(args []string, open func(Options) (Device, error)) error {
 	memory := os.NewFile(3, "memory")
 	staging, err := mapFile(memory, stagingBytes)
 	if err := errors.Join(badOrdinal, badShare, err, memory.Close()); err != nil {
-		return fmt.Errorf("only a worker starts %s: %w", childWord, err)
+		return fmt.Errorf("%s can be started only by a worker: %w", childWord, err)
 	}
 	s := server{staging: staging}
 	if s.device, s.failed = open(Options{ordinal, share, args[4]}); s.failed == nil {

@@ -106,7 +106,7 @@ func openGPU(o Options) (Device, error) {
 	}
 	g := &gpu{loaded: map[string]cu.Module{}, functions: map[string]cu.Function{}}
 	if g.context, err = d.MakeContext(cu.SchedAuto); err != nil {
-		return nil, fmt.Errorf("GPU %d: a context: %w", o.Ordinal, explainResult(err))
+		return nil, fmt.Errorf("GPU %d: cannot create a CUDA context: %w", o.Ordinal, explainResult(err))
 	}
 	if err := g.do(func() error { return g.open(d, o) }); err != nil {
 		return nil, errors.Join(fmt.Errorf("GPU %d: %w", o.Ordinal, err), g.Close())
@@ -248,7 +248,7 @@ func (g *gpu) function(name string) (cu.Function, error) {
 		return f, err
 	}
 	if r := C.cuFuncSetAttribute(handle(f), C.CU_FUNC_ATTRIBUTE_MAX_DYNAMIC_SHARED_SIZE_BYTES, C.int(g.limits.Shared)); r != 0 {
-		return f, fmt.Errorf("%d bytes of shared memory: %w", g.limits.Shared, result(r))
+		return f, fmt.Errorf("cannot reserve %d bytes of shared memory: %w", g.limits.Shared, result(r))
 	}
 	g.functions[name] = f
 	return f, nil
@@ -297,7 +297,7 @@ func (g *gpu) Launch(kernel string, blocks, threads, shared int, args []byte) er
 		return f.Launch(blocks, 1, 1, threads, 1, 1, shared, cu.Stream{}, words)
 	})
 	if err != nil {
-		return fmt.Errorf("kernel %s, %d blocks of %d threads with %d bytes: %w", kernel, blocks, threads, shared, err)
+		return fmt.Errorf("cannot launch kernel %s (%d blocks of %d threads, %d bytes of shared memory): %w", kernel, blocks, threads, shared, err)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func explainResult(err error) error {
 	case code == 801: // which is also what a trampoline without a target returns
 		return fmt.Errorf("%w: the driver lacks a function: %s", err, neededDriver(oldestISA))
 	case code == 803:
-		return fmt.Errorf("%w: the driver's library and its kernel module differ in version, as after an update without a reboot", err)
+		return fmt.Errorf("%w: the driver's library and its kernel module differ in version; this can happen after a driver update without a reboot", err)
 	}
 	return err
 }

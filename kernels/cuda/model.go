@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	errShape     = errors.New("cuda: parameters or sums have another shape")
+	errShape     = errors.New("cuda: the parameters or gradient sums do not match the model's shape")
 	errNotLoaded = errors.New("cuda: Load must be called first")
 	errUnsettled = errors.New("cuda: Settle must be called before other parameters are loaded")
 )

@@ -60,7 +60,7 @@ func readModules(files fs.FS, capability, isa int) ([]module, error) {
 		}
 		header := ptxHeader.FindSubmatch(text)
 		if header == nil {
-			return nil, fmt.Errorf("%s names no version and target", name)
+			return nil, fmt.Errorf("%s does not declare a PTX version and target", name)
 		}
 		m := module{file: name, text: text}
 		m.isa, _ = strconv.Atoi(string(header[1]) + string(header[2]))

@@ -85,9 +85,9 @@ func TestTheGPURefusesWhatHasNoPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	for why, err := range map[string]error{
-		"without a place for all": e.Gradients([]kernels.Sequence{good}, kernels.Dropout{}, other),
-		"interaction 18":          e.Gradients([]kernels.Sequence{good, wide}, kernels.Dropout{}, g),
-		"neither 0 nor 1":         e.Gradients([]kernels.Sequence{odd}, kernels.Dropout{}, g),
+		"lack an entry for an input": e.Gradients([]kernels.Sequence{good}, kernels.Dropout{}, other),
+		"interaction 18":             e.Gradients([]kernels.Sequence{good, wide}, kernels.Dropout{}, g),
+		"neither 0 nor 1":            e.Gradients([]kernels.Sequence{odd}, kernels.Dropout{}, g),
 	} {
 		if err == nil || !strings.Contains(err.Error(), why) {
 			t.Errorf("want %q, got %v", why, err)

@@ -266,12 +266,12 @@ func TestTheGPURefusesWhatTheProcessorDoesInReKT(t *testing.T) {
 			t.Fatal(err)
 		}
 		for why, err := range map[string]error{
-			"Load must be called first": early,
-			"not of the step":           e.Gradients(c.seqs, c.drop, alone),
-			"item -1":                   e.Gradients([]kernels.Sequence{negative}, c.drop, alone),
-			"and 0 answers":             e.Gradients([]kernels.Sequence{unanswered}, c.drop, alone),
-			"room for the logits":       e.Logits(c.seqs, nil),
-			"has no mean gradient":      errors.Join(e.Gradients(nil, c.drop, alone), e.Reduce(alone)),
+			"Load must be called first":           early,
+			"does not belong to the current step": e.Gradients(c.seqs, c.drop, alone),
+			"item -1":                             e.Gradients([]kernels.Sequence{negative}, c.drop, alone),
+			"and 0 answers":                       e.Gradients([]kernels.Sequence{unanswered}, c.drop, alone),
+			"room for the logits":                 e.Logits(c.seqs, nil),
+			"has no mean gradient":                errors.Join(e.Gradients(nil, c.drop, alone), e.Reduce(alone)),
 		} {
 			if !strings.Contains(fmt.Sprint(err), why) {
 				t.Errorf("%T: want %q, got %v", e, why, err)

@@ -30,14 +30,14 @@ type Engine struct {
 }
 
 var (
-	errShape     = errors.New("rekt: parameters or moments have another shape")
+	errShape     = errors.New("rekt: the parameters or optimizer moments do not match the model's shape")
 	errNotLoaded = errors.New("rekt: Load must be called first")
 )
 
 // New returns an engine for models of shape s. Close must be called to end its goroutines.
 func New(s kernels.Shape, o Options) (*Engine, error) {
 	if s.Architecture != Name {
-		return nil, fmt.Errorf("rekt: a shape of architecture %q", s.Architecture)
+		return nil, fmt.Errorf("rekt: the shape has architecture %q; expected rekt", s.Architecture)
 	}
 	if err := s.Check(); err != nil {
 		return nil, err

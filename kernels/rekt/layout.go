@@ -44,12 +44,12 @@ type architecture struct{}
 // Check implements kernels.Architecture.
 func (architecture) Check(s kernels.Shape) error {
 	if s.Skills < 1 || s.Items < 0 || s.Hidden < 1 || s.Hidden%unitGroup != 0 {
-		return fmt.Errorf("model shape %+v: want a skill or more, and a multiple of %d units", s, unitGroup)
+		return fmt.Errorf("model shape %+v needs at least one skill, and a hidden size that is a multiple of %d units", s, unitGroup)
 	}
 	plain := s
 	plain.Clocks, plain.Floor = NoClock, false
 	if plain != NewShape(s.Skills, s.Items, s.Hidden) || s.Clocks < NoClock || s.Clocks > TwoClocks || s.Floor && s.Clocks == NoClock {
-		return fmt.Errorf("model shape %+v has sizes that are not those of a model rekt", s)
+		return fmt.Errorf("model shape %+v has sizes that are not valid for a rekt model", s)
 	}
 	return nil
 }

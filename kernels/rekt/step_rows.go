@@ -85,7 +85,7 @@ func (s *StepRows) Covers(seqs []kernels.Sequence) error {
 			missing = missing || int(id) <= s.shape.Items && s.items.Find(id) < 0
 		}
 		if missing {
-			return fmt.Errorf("rekt: sequence %d is not of the step that has begun", q.ID)
+			return fmt.Errorf("rekt: sequence %d does not belong to the current step", q.ID)
 		}
 	}
 	return nil
@@ -104,11 +104,11 @@ func (s *StepRows) Check(seqs []kernels.Sequence) error {
 			return err
 		}
 		if s.shape.Clocks != NoClock && (len(q.Asked) != len(q.Items) || len(q.Answered) != len(q.Items)) {
-			return fmt.Errorf("sequence %d has %d answers, and %d and %d times of them", q.ID, len(q.Items), len(q.Asked), len(q.Answered))
+			return fmt.Errorf("sequence %d has %d answers, but %d question times and %d answer times", q.ID, len(q.Items), len(q.Asked), len(q.Answered))
 		}
 		for t, n := range q.Items {
 			if n < 0 {
-				return fmt.Errorf("sequence %d, answer %d: item %d", q.ID, t, n)
+				return fmt.Errorf("sequence %d, answer %d: item %d is negative", q.ID, t, n)
 			}
 		}
 	}
@@ -118,12 +118,12 @@ func (s *StepRows) Check(seqs []kernels.Sequence) error {
 // checkKnown returns an error if Known is not as kernels.Sequence says.
 func checkKnown(q *kernels.Sequence) error {
 	if q.Known != nil && len(q.Known) != len(q.In) {
-		return fmt.Errorf("sequence %d has %d interactions, and says of %d what is known", q.ID, len(q.In), len(q.Known))
+		return fmt.Errorf("sequence %d has %d interactions, but Known has %d entries", q.ID, len(q.In), len(q.Known))
 	}
 	least := int32(0)
 	for t, n := range q.Known {
 		if n < least || int(n) > t+1 {
-			return fmt.Errorf("sequence %d, answer %d: %d answers are known, want %d to %d", q.ID, t+1, n, least, t+1)
+			return fmt.Errorf("sequence %d, answer %d: %d answers are known; expected %d to %d", q.ID, t+1, n, least, t+1)
 		}
 		least = n
 	}

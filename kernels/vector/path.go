@@ -40,7 +40,7 @@ func OpsOf(p Path) (Ops, error) {
 	o, known := all[p]
 	switch {
 	case !known:
-		return nil, fmt.Errorf("unknown kernel path %q, want avx512, avx2 or portable", p)
+		return nil, fmt.Errorf("unknown kernel path %q; expected avx512, avx2 or portable", p)
 	case !slices.Contains(Paths(), p):
 		return nil, fmt.Errorf("this CPU cannot run the %s kernels: it supports %v", p, Paths())
 	}

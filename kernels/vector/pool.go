@@ -8,7 +8,7 @@ import (
 )
 
 // ErrFloatMode means that foreign code in the process has changed how a thread rounds.
-var ErrFloatMode = errors.New("cpu: this thread does not round to nearest or drops subnormals")
+var ErrFloatMode = errors.New("cpu: this thread has the wrong floating-point mode: it must round to nearest and keep subnormals")
 
 // Pool runs a phase of work on several threads at once: on the caller's goroutine and on others
 // that live as long as the pool, so that a phase starts none and allocates nothing. Its methods are

@@ -123,7 +123,7 @@ func (h *header) check() error {
 	}
 	if h.kind != kindData {
 		if h.values != 0 || h.wide != 0 || h.phase != phaseNone {
-			return fmt.Errorf("%w: payload on kind %d", ErrFrame, h.kind)
+			return fmt.Errorf("%w: a frame of kind %d must not have a payload", ErrFrame, h.kind)
 		}
 		return nil
 	}
@@ -131,10 +131,10 @@ func (h *header) check() error {
 		return fmt.Errorf("%w: phase %d", ErrFrame, h.phase)
 	}
 	if blocks := (h.values + blockVals - 1) / blockVals; h.values == 0 || h.values > chunkVals || uint64(h.wide)>>blocks != 0 {
-		return fmt.Errorf("%w: %d values, wide blocks %b", ErrFrame, h.values, h.wide)
+		return fmt.Errorf("%w: the header has an invalid size (%d values, wide blocks %b)", ErrFrame, h.values, h.wide)
 	}
 	if uint64(h.offset)+uint64(h.values) > uint64(h.total) || h.total > maxTotal {
-		return fmt.Errorf("%w: %d values at %d of %d", ErrFrame, h.values, h.offset, h.total)
+		return fmt.Errorf("%w: %d values at offset %d are out of range for a total of %d", ErrFrame, h.values, h.offset, h.total)
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func readFrame(r io.Reader, b []byte) (header, error) {
 		return header{}, fmt.Errorf("payload: %w", err)
 	}
 	if want, got := binary.NativeEndian.Uint32(b), checksum(b); want != got {
-		return header{}, fmt.Errorf("%w: checksum %08x, not %08x", ErrFrame, got, want)
+		return header{}, fmt.Errorf("%w: the checksum is %08x, not %08x", ErrFrame, got, want)
 	}
 	return h, nil
 }

@@ -86,7 +86,7 @@ func (g *Group) checkUsable(ctx context.Context, n int) error {
 		return err
 	}
 	if n >= maxTotal {
-		return fmt.Errorf("reduce %d values: at most %d", n, maxTotal-1)
+		return fmt.Errorf("cannot reduce %d values: the maximum is %d", n, maxTotal-1)
 	}
 	select {
 	case <-g.failed:

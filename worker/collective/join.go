@@ -18,7 +18,7 @@ import (
 // closes the group.
 func Join(ctx context.Context, c Config) (*Group, error) {
 	if c.Rank < 0 || c.Rank >= len(c.Round.Members) || len(c.Round.Members) > 1<<15 {
-		return nil, fmt.Errorf("join round %d: rank %d of %d members", c.Round.Number, c.Rank, len(c.Round.Members))
+		return nil, fmt.Errorf("cannot join round %d: rank %d of %d members is out of range", c.Round.Number, c.Rank, len(c.Round.Members))
 	}
 	g := &Group{
 		rank: c.Rank, stage: stageKey(c.Round.Job, c.Round.Stage), round: c.Round.Number,
@@ -201,7 +201,7 @@ func (g *Group) exchangeHello(ctx context.Context, conn net.Conn, rank int) erro
 		return err
 	}
 	if h.stage != g.stage || h.round != g.round || int(h.rank) != rank || int(h.offset) != g.rank || int(h.total) != len(g.members) {
-		return fmt.Errorf("%w: hello of another round", ErrFrame)
+		return fmt.Errorf("%w: the hello frame belongs to another round", ErrFrame)
 	}
 	return nil
 }
@@ -210,7 +210,7 @@ func (g *Group) exchangeHello(ctx context.Context, conn net.Conn, rank int) erro
 func readHello(conn net.Conn) (header, error) {
 	h, err := readFrame(conn, make([]byte, frameLen))
 	if err == nil && h.kind != kindHello {
-		err = fmt.Errorf("%w: kind %d before hello", ErrFrame, h.kind)
+		err = fmt.Errorf("%w: received a frame of kind %d before the hello frame", ErrFrame, h.kind)
 	}
 	return h, err
 }

@@ -101,7 +101,7 @@ func (g *Group) fillTarget(p *peer, h *header, b []byte) error {
 	n, want := int(h.values), &t.h
 	if h.call != want.call || h.epoch != want.epoch || h.step != want.step ||
 		h.total != want.total || h.phase != want.phase || int(h.offset) != t.at || n > len(t.span) {
-		return fmt.Errorf("%w: member %d is at epoch %d step %d (%d values), this one at epoch %d step %d (%d values)",
+		return fmt.Errorf("%w: member %d is at epoch %d step %d (%d values), but this member is at epoch %d step %d (%d values)",
 			ErrDiverged, p.rank, h.epoch, h.step, h.total, want.epoch, want.step, want.total)
 	}
 	unpackValues(t.span[:n], b[headerLen:], h.wide, h.phase == phaseScatter)

@@ -62,12 +62,12 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 	}
 	e, err := train.NewEngine(c.env, c.a, p.Shape, engineSpec(m), c.s.Train)
 	if err != nil {
-		return nil, fmt.Errorf("test of the model in production: %w", err)
+		return nil, fmt.Errorf("cannot test the model in production: %w", err)
 	}
 	defer e.Close() //nolint:errcheck // nothing to lose
 	logits, err := correctedLogits(e, p, t.set, train.CorrectionsOf(m, t.names, t.items))
 	if err != nil {
-		return nil, fmt.Errorf("test of the model in production: %w", err)
+		return nil, fmt.Errorf("cannot test the model in production: %w", err)
 	}
 	for k, position := range t.positions {
 		z[position] = logits[k]
@@ -242,7 +242,7 @@ func (c *comparison) addFromEvents(
 ) (names []string, err error) {
 	answers, err := lake.ReadAnswers(ctx, c.env.Blobs, c.data.Set.Dataset, c.data.Set.MultiSkill)
 	if err != nil {
-		return nil, fmt.Errorf("read answers for the model in production: %w", err)
+		return nil, fmt.Errorf("cannot read answers for the model in production: %w", err)
 	}
 	mapping, err := c.mappingOf(ctx, in, answers.Items)
 	if err != nil {
@@ -273,7 +273,7 @@ func (c *comparison) mappingOf(ctx context.Context, in *dataplane.Inputs, names 
 	}
 	items, err := lake.ReadDifficulties(ctx, c.env.Blobs, in)
 	if err != nil {
-		return nil, fmt.Errorf("items of the model in production: %w", err)
+		return nil, fmt.Errorf("cannot read the items of the model in production: %w", err)
 	}
 	return input.NewMapping(in, itemsByName(items, names)), nil
 }

@@ -157,11 +157,11 @@ func addEarlierFindings(ctx context.Context, env train.Env, in map[string]string
 	}
 	text, err := lake.Read(ctx, env.Blobs, hash)
 	if err != nil {
-		return fmt.Errorf("report of the data checks: %w", err)
+		return fmt.Errorf("cannot read the report of the data checks: %w", err)
 	}
 	found, err := quality.DecodeReport(text)
 	if err != nil {
-		return fmt.Errorf("report of the data checks: %w", err)
+		return fmt.Errorf("cannot read the report of the data checks: %w", err)
 	}
 	if e.Quality = found.Failure; found.OK {
 		e.Quality = wire.QualityPassed

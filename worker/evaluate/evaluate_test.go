@@ -163,7 +163,7 @@ func TestACandidateIsComparedWithTheModelInProduction(t *testing.T) {
 		t.Errorf("numbers read as a GRU's weights predict as an LSTM's: %+v", g)
 	}
 	if _, err := Evaluate(t.Context(), r.env(0), r.evaluation(map[string]string{"weights": weights, "production": celled("tree")})); train.CauseOf(err) != wire.CauseFatal ||
-		!strings.Contains(err.Error(), "test of the model in production: model.cell") {
+		!strings.Contains(err.Error(), "cannot test the model in production: model.cell") {
 		t.Errorf("weights of an unknown cell: %v", err)
 	}
 	same, _, _ := r.evaluate(map[string]string{"weights": old, "production": old})

@@ -82,7 +82,7 @@ func (c *comparison) findOverlap(ctx context.Context) (o *wire.Overlap, unseen m
 		o.Cause = wire.OverlapUnknown
 		return o, nil, nil
 	case err != nil:
-		return nil, nil, fmt.Errorf("training data of the model in production: %w", err)
+		return nil, nil, fmt.Errorf("cannot read the training data of the model in production: %w", err)
 	case len(unseen) == o.Students:
 		return nil, nil, nil
 	}

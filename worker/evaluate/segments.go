@@ -27,7 +27,7 @@ func (c *comparison) measure(e *wire.Evaluation) (metric.Binary, error) {
 	}
 	baseline, err := metric.Compute(p.Baseline, p.Right)
 	if err != nil {
-		return candidate, fmt.Errorf("test of the baseline: %w", err)
+		return candidate, fmt.Errorf("cannot compute the baseline's test metrics: %w", err)
 	}
 	e.Of, e.Against = wire.Measures(candidate), wire.Measures(baseline)
 	gain, err := p.Bootstrap(c.s.Train.Seed, resamples)

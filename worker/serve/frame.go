@@ -181,7 +181,7 @@ func (m *model) parseColumns(field string, text []byte) ([]history, error) {
 	count := jsonscan.Len(columns[0])
 	for c, column := range columns {
 		if (c < len(requiredColumns()) || !isAbsent(column)) && jsonscan.Len(column) != count {
-			return nil, badRequest("%s: the columns are not of the same length", field)
+			return nil, badRequest("%s: the columns do not have the same length", field)
 		}
 	}
 	f := m.newFrame()

@@ -39,10 +39,10 @@ var _ = registerNetwork(rekt.Name, openReKT)
 
 func openReKT(c Config, m stored, observe func(int)) (network, error) {
 	if m.window < 2 {
-		return nil, fmt.Errorf("window is %d answers, want at least 2", m.window)
+		return nil, fmt.Errorf("window is %d answers; it must be at least 2", m.window)
 	}
 	if m.Shape.Items != len(m.info.Items) {
-		return nil, fmt.Errorf("its weights have rows for %d items, and names for %d", m.Shape.Items, len(m.info.Items))
+		return nil, fmt.Errorf("its weights have rows for %d items, but there are %d item names", m.Shape.Items, len(m.info.Items))
 	}
 	predictor, err := rekt.NewPredictor(m.Params, m.path)
 	if err != nil {

@@ -286,7 +286,7 @@ func TestWrongRequestsAreNamed(t *testing.T) {
 		`{"inputs": [{"skills": []}]}`:          "inputs[0] is empty",
 		`{"inputs": [[NaN]]}`:                   "inputs[0][0] is null; expected",
 		`{"inputs": {"student": ["x"], "skill": ["7"]}}`:                                                           `inputs: column "correct" is missing`,
-		`{"inputs": {"student": ["x"], "skill": ["7"], "correct": []}}`:                                            "inputs: the columns are not of the same length",
+		`{"inputs": {"student": ["x"], "skill": ["7"], "correct": []}}`:                                            "inputs: the columns do not have the same length",
 		`{"inputs": {"student": ["secret"], "skill": ["7"], "correct": [null]}}`:                                   "inputs, row 0, column correct is empty; expected 0 or 1",
 		`{"instances": [{"skills": ["b"], "correct": [1]}]}`:                                                       `instances[0].skills[0]: skill "b" is not one of the 4`,
 		`{"instances": [[1], {"skills": ["7"], "correct": []}]}`:                                                   "instances[1] has 1 skills but 0 values of correct",
@@ -381,7 +381,7 @@ func TestAModelThatIsNotAsItWasSignedIsNotServed(t *testing.T) {
 		"items": {other(func(k *storedModel) {
 			ofReKT(k)
 			k.items = k.items[1:]
-		}), "rows for 3 items, and names for 2"},
+		}), "rows for 3 items, but there are 2 item names"},
 	} {
 		k := c.make(t)
 		r, err := serve.Start(t.Context(), k.config(t))

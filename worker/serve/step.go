@@ -135,7 +135,7 @@ func (m *model) readAttempts(q wire.StepRequest) ([]answer, error) {
 	case q.From > 1<<60:
 		return nil, badRequest("from: %d is not a position in a log", q.From)
 	case q.Recall > q.From:
-		return nil, badRequest("recall: %d, but only %d answers come before from", q.Recall, q.From)
+		return nil, badRequest("recall: %d, but only %d answers precede the position given in the field from", q.Recall, q.From)
 	}
 	answers := make([]answer, len(q.Attempts))
 	for k, a := range q.Attempts {

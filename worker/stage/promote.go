@@ -111,7 +111,7 @@ func promotionResult(env Env, model string, out promoted) (r wire.TaskResult, er
 func findRegistered(ctx context.Context, env Env, model, manifest string) (int, error) {
 	all, err := env.Registry.Versions(ctx, model)
 	if err != nil {
-		return 0, fmt.Errorf("versions of model %s: %w", model, err)
+		return 0, fmt.Errorf("cannot list the versions of model %s: %w", model, err)
 	}
 	for _, v := range all {
 		if v.Manifest == manifest {

@@ -26,7 +26,7 @@ func awaitServing(ctx context.Context, env Env, model string, version int, start
 	for {
 		d, next, err := env.Registry.Deployment(ctx, model, index)
 		if err != nil {
-			return fmt.Errorf("deployment of model %s: %w", model, err)
+			return fmt.Errorf("cannot read the deployment of model %s: %w", model, err)
 		}
 		if index = next; index >= started { // a new leader may not have applied the start yet
 			serves, waiting, failure := servingState(d, version)

@@ -86,7 +86,7 @@ func settingsOf[T any](s wire.Stage) (t T, err error) {
 		return t, nil
 	}
 	if err := json.Unmarshal(s.Settings, &t); err != nil {
-		return t, inputf("settings of stage %s: %v", s.Name, err)
+		return t, inputf("invalid settings of stage %s: %v", s.Name, err)
 	}
 	return t, nil
 }

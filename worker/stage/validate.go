@@ -101,10 +101,10 @@ func (v *validator) startCheck(ctx context.Context) (err error) {
 	if hash := v.in["reference"]; hash != "" && hash != wire.ErasedFile {
 		data, err := lake.Read(ctx, v.env.Blobs, hash)
 		if err != nil {
-			return fmt.Errorf("profile of the last accepted dataset: %w", err)
+			return fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
 		}
 		if in.Reference, err = quality.DecodeProfile(data); err != nil {
-			return fmt.Errorf("profile of the last accepted dataset: %w", err)
+			return fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
 		}
 	}
 	if v.check, err = quality.New(in); err != nil {

@@ -82,10 +82,10 @@ func superviseCommand(ctx context.Context, c Command) Outcome {
 // command must not have: new privileges, inherited files and core dumps.
 func adoptOrphans() error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("become the parent of orphans: %w", err)
+		return fmt.Errorf("cannot become a child subreaper: %w", err)
 	}
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("give up new privileges: %w", err)
+		return fmt.Errorf("cannot set no_new_privs: %w", err)
 	}
 	// The command must not use other files that this process has inherited. An old kernel does not
 	// have this call; Go opens its own files close-on-exec anyway.

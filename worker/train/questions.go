@@ -28,7 +28,7 @@ func sumQuestions(e dkt.Predictor, p *kernels.Params, c *Corpus) ([]checkpoint.Q
 		set := c.Parts[part]
 		z, err := dkt.Predict(e, p, set)
 		if err != nil {
-			return nil, fmt.Errorf("predict what the model has learnt from: %w", err)
+			return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
 		}
 		k := 0
 		for n := range set.Seqs {

@@ -14,7 +14,7 @@ func (c *Corpus) skillsOnly() bool {
 // checkSkillsOnly returns an *InputError if this version of the stage requires items and the data names none.
 func (c *Corpus) checkSkillsOnly(version int) error {
 	if c.skillsOnly() && version < skillsOnlyRules {
-		return inputf("the data names no items, and model.kind rekt requires items until the cluster upgrade is finished; " +
+		return inputf("the data has no items, and model.kind rekt requires items until the cluster upgrade is finished; " +
 			"run cohort operator upgrade, or set model.kind: dkt")
 	}
 	return nil

@@ -130,7 +130,7 @@ func CauseOf(err error) wire.Cause {
 // SettingsOf decodes a stage's settings.
 func SettingsOf[T any](s wire.Stage) (t T, err error) {
 	if err := json.Unmarshal(s.Settings, &t); err != nil {
-		return t, inputf("settings of stage %s: %v", s.Name, err)
+		return t, inputf("invalid settings of stage %s: %v", s.Name, err)
 	}
 	return t, nil
 }

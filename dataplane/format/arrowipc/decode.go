@@ -98,23 +98,23 @@ func checkHistory(h dataplane.History) error {
 	e := optionalColumnsOf(h)
 	for _, column := range append(e.pointers(&h), &h.Correct) {
 		if len(*column) != len(h.Skill) {
-			return fmt.Errorf("%w: %d skills, %d answers", ErrFormat, len(h.Skill), len(*column))
+			return fmt.Errorf("%w: a history has %d skills, but %d answers", ErrFormat, len(h.Skill), len(*column))
 		}
 	}
 	if e.item && len(h.Item) != len(h.Skill) {
-		return fmt.Errorf("%w: %d skills, %d items", ErrFormat, len(h.Skill), len(h.Item))
+		return fmt.Errorf("%w: a history has %d skills, but %d items", ErrFormat, len(h.Skill), len(h.Item))
 	}
 	for _, times := range e.times(&h) {
 		if len(*times) != len(h.Skill) {
-			return fmt.Errorf("%w: %d skills, %d times", ErrFormat, len(h.Skill), len(*times))
+			return fmt.Errorf("%w: a history has %d skills, but %d times", ErrFormat, len(h.Skill), len(*times))
 		}
 	}
 	if slices.ContainsFunc(h.Item, func(item int32) bool { return item < 0 }) {
-		return fmt.Errorf("%w: an item below 0", ErrFormat)
+		return fmt.Errorf("%w: an item number is negative", ErrFormat)
 	}
 	for i, s := range h.Skill {
 		if s < 0 || h.Correct[i] > 1 {
-			return fmt.Errorf("%w: skill %d, answer %d", ErrFormat, s, h.Correct[i])
+			return fmt.Errorf("%w: skill %d or answer %d is out of range", ErrFormat, s, h.Correct[i])
 		}
 		if h.Again != nil && h.Again[i] > 1 {
 			return fmt.Errorf("%w: again is %d", ErrFormat, h.Again[i])

@@ -85,26 +85,26 @@ func (c *Encoder) Finish() ([][]byte, error) {
 // check returns an error unless a history has these columns, all of the same length.
 func (e optionalColumns) check(v *dataplane.History) error {
 	if len(v.Skill) != len(v.Correct) {
-		return fmt.Errorf("student %s: %d skills, %d answers", v.Student, len(v.Skill), len(v.Correct))
+		return fmt.Errorf("student %s has %d skills, but %d answers", v.Student, len(v.Skill), len(v.Correct))
 	}
 	if optionalColumnsOf(*v) != e {
 		return fmt.Errorf("student %s has different columns from the previous student", v.Student)
 	}
 	for k, extra := range e.pointers(v) {
 		if len(*extra) != len(v.Skill) {
-			return fmt.Errorf("student %s: %s of %d of %d answers", v.Student, e.names()[k], len(*extra), len(v.Skill))
+			return fmt.Errorf("student %s: column %s has %d values for %d answers", v.Student, e.names()[k], len(*extra), len(v.Skill))
 		}
 	}
 	if e.item && len(v.Item) != len(v.Skill) {
-		return fmt.Errorf("student %s: item of %d of %d answers", v.Student, len(v.Item), len(v.Skill))
+		return fmt.Errorf("student %s has %d items for %d answers", v.Student, len(v.Item), len(v.Skill))
 	}
 	for _, times := range e.times(v) {
 		if len(*times) != len(v.Skill) {
-			return fmt.Errorf("student %s: times of %d of %d answers", v.Student, len(*times), len(v.Skill))
+			return fmt.Errorf("student %s has %d times for %d answers", v.Student, len(*times), len(v.Skill))
 		}
 	}
 	if len(v.Student) > dataplane.MaxStudent {
-		return fmt.Errorf("masked student id of %d bytes", len(v.Student))
+		return fmt.Errorf("masked student id of %d bytes is too long", len(v.Student))
 	}
 	return nil
 }

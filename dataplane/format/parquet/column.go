@@ -133,7 +133,7 @@ func (c *columnReader) startV1(p *file.DataPageV1) (err error) {
 // cutLevels divides data into the levels that it begins with, which are at most most, and the rest.
 func cutLevels(data []byte, e parquet.Encoding, most uint32) (levels *Runs, rest []byte, err error) {
 	if e != parquet.Encodings.RLE {
-		return nil, nil, fmt.Errorf("%w: levels of encoding %v", errDamaged, e)
+		return nil, nil, fmt.Errorf("%w: the levels use the unsupported encoding %v", errDamaged, e)
 	}
 	part, rest, err := cutSized(data)
 	return NewRuns(part, levelWidth(most)), rest, err
@@ -186,7 +186,7 @@ func (c *columnReader) start(p file.Page, e parquet.Encoding, data []byte) (err 
 func (c *columnReader) readDict(p *file.DictionaryPage) error {
 	n := int(p.NumValues())
 	if c.dict != nil || n > len(p.Data()) {
-		return fmt.Errorf("%w: a dictionary of %d values", errDamaged, n)
+		return fmt.Errorf("%w: a dictionary of %d values is repeated or larger than its page", errDamaged, n)
 	}
 	values, err := newPlain(c.text, parquet.Encodings.Plain, p.Data(), n)
 	if err != nil {

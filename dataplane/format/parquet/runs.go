@@ -121,7 +121,7 @@ type indexed struct {
 
 func newIndexed(texts []string, data []byte, width int) (*indexed, error) {
 	if width > 32 {
-		return nil, fmt.Errorf("%w: numbers of %d bits", errDamaged, width)
+		return nil, fmt.Errorf("%w: dictionary indices of %d bits are too wide", errDamaged, width)
 	}
 	return &indexed{texts, NewRuns(data, width), nil}, nil
 }
@@ -136,7 +136,7 @@ func (x *indexed) read(texts []string) error {
 	}
 	for k, n := range number {
 		if int(n) >= len(x.texts) {
-			return fmt.Errorf("%w: value %d of a dictionary of %d", errDamaged, n, len(x.texts))
+			return fmt.Errorf("%w: index %d is out of range for a dictionary of %d values", errDamaged, n, len(x.texts))
 		}
 		texts[k] = x.texts[n]
 	}

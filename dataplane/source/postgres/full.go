@@ -107,7 +107,7 @@ func (s *pgSession) summarizeAll(ctx context.Context) (plan pgFullPlan, err erro
 	rows, err := strconv.ParseInt(row[0], 10, 64)
 	sum, ok := new(big.Int).SetString(row[1], 10)
 	if err != nil || !ok {
-		return plan, fmt.Errorf("%s: the server's counts are not understood", t.name)
+		return plan, fmt.Errorf("%s: cannot parse the server's counts", t.name)
 	}
 	sum.And(sum, new(big.Int).SetUint64(math.MaxUint64))
 	return pgFullPlan{Version: pgFullVersion, Source: t.id.Source, Rows: rows, Sum: sum.Uint64()}, nil

@@ -51,7 +51,7 @@ func (s *pgSession) summary(ctx context.Context, t *pgTarget, before *pgPlan) (*
 	var n [4]int64
 	for k := range n {
 		if n[k], err = strconv.ParseInt(row[k], 10, 64); err != nil {
-			return nil, fmt.Errorf("%s: the server's counts are not understood", t.name)
+			return nil, fmt.Errorf("%s: cannot parse the server's counts", t.name)
 		}
 	}
 	sum := &pgSummary{rows: n[0], oldRows: n[1], sum: row[4], oldSum: row[5], first: row[7], last: row[8], hasRange: pgHasMin(t.keyOID)}
@@ -122,7 +122,7 @@ func (s *pgSession) plan(t *pgTarget, sum *pgSummary, before *pgPlan) *pgPlan {
 // if a key is not unique.
 func (s *pgSession) ranges(ctx context.Context, t *pgTarget, sum *pgSummary, plan *pgPlan) error {
 	if len(plan.Taken.Also) > pgMaxSpans {
-		return fmt.Errorf("%s: more than %d transactions have written rows since a transaction that is still open began: end "+
+		return fmt.Errorf("%s: a transaction is still open, and more than %d transactions have written rows since it began: end "+
 			"the open transaction (see xact_start in pg_stat_activity)", t.name, pgMaxSpans)
 	}
 	long := max(int64(s.p.spec.Batch), (plan.New+pgMaxRanges-1)/pgMaxRanges)
@@ -141,7 +141,7 @@ SELECT k, row_number() OVER w AS n, k = lag(k) OVER w AS twice FROM (SELECT %s A
 		}
 		n, err := strconv.ParseInt(string(row[0]), 10, 64)
 		if err != nil {
-			return errors.New("the server's row numbers are not understood")
+			return errors.New("cannot parse the server's row numbers")
 		}
 		if (n-1)%long == 0 {
 			plan.Ranges = append(plan.Ranges, pgRange{First: string(row[1]), Rows: min(long, plan.New-n+1)})
@@ -150,7 +150,7 @@ SELECT k, row_number() OVER w AS n, k = lag(k) OVER w AS twice FROM (SELECT %s A
 		return nil
 	})
 	if err == nil && seen != plan.New {
-		err = fmt.Errorf("%s: the server counts %d rows, then %d", t.name, plan.New, seen)
+		err = fmt.Errorf("%s: the server first counted %d rows, but then returned %d", t.name, plan.New, seen)
 	}
 	return err
 }

@@ -41,7 +41,7 @@ type pgSnapshot struct {
 func parsePgSnapshot(text, age string) (s pgSnapshot, err error) {
 	parts := strings.Split(text, ":")
 	if len(parts) != 3 {
-		return s, errors.New("the server's snapshot is not understood")
+		return s, errors.New("cannot parse the server's snapshot")
 	}
 	var errs [3]error
 	s.xmin, errs[0] = strconv.ParseInt(parts[0], 10, 64)
@@ -49,7 +49,7 @@ func parsePgSnapshot(text, age string) (s pgSnapshot, err error) {
 	three, err := strconv.ParseInt(age, 10, 32)
 	errs[2] = err
 	if errors.Join(errs[:]...) != nil || s.xmin < 3 || s.xmax < s.xmin {
-		return s, errors.New("the server's snapshot is not understood")
+		return s, errors.New("cannot parse the server's snapshot")
 	}
 	low := uint32(three) + 3                      // lower half of the newest id
 	s.newest = s.xmax + int64(low-uint32(s.xmax)) // the newest id is not below xmax
@@ -124,7 +124,7 @@ func parsePgIDs(text string) ([]int64, error) {
 	for k, p := range parts {
 		id, err := strconv.ParseInt(p, 10, 64)
 		if err != nil {
-			return nil, errors.New("the server's list of transactions is not understood")
+			return nil, errors.New("cannot parse the server's list of transactions")
 		}
 		ids[k] = id
 	}

@@ -76,7 +76,7 @@ func openVault(whose string, getenv func(string) string) (*vault, error) {
 	}
 	roots, err := readRoots(setting("CACERT"))
 	if err != nil {
-		return nil, fmt.Errorf("the file of VAULT_CACERT: %w", err)
+		return nil, fmt.Errorf("cannot load the file of VAULT_CACERT: %w", err)
 	}
 	// Agents write a new token before the last one expires, so it is read for each secret. Errors
 	// leave out the file's name, which may be the token by mistake.

@@ -175,7 +175,7 @@ func (f *Fetcher) readStream(ctx context.Context, set string, k int, info lake.S
 	}
 	for n, m := range messages {
 		if got := lake.Hash(m); got != info.Messages[n].Hash {
-			return nil, fmt.Errorf("%w: message %d has another hash", stream.ErrMissing, n)
+			return nil, fmt.Errorf("%w: message %d does not match its hash", stream.ErrMissing, n)
 		}
 	}
 	return messages, nil

@@ -46,7 +46,7 @@ type Engine struct {
 // New leaves it open.
 func New(s kernels.Shape, d cuda.Device) (*Engine, error) {
 	if s.Architecture != rekt.Name || s.Hidden > mostUnits {
-		return nil, fmt.Errorf("rektcuda: a shape of architecture %q with %d units, want rekt and at most %d", s.Architecture, s.Hidden, mostUnits)
+		return nil, fmt.Errorf("rektcuda: the shape has architecture %q and %d units; expected rekt with at most %d units", s.Architecture, s.Hidden, mostUnits)
 	}
 	if err := s.Check(); err != nil {
 		return nil, err
