@@ -82,7 +82,7 @@ func (r *auditReader) fill(ctx context.Context) error {
 		for _, text := range page.Lines {
 			var line wire.AuditLine
 			if err := json.Unmarshal(text, &line); err != nil {
-				return fmt.Errorf("decode line of audit trail: %w", err)
+				return fmt.Errorf("cannot decode a line of the audit trail: %w", err)
 			}
 			r.lines = append(r.lines, line)
 		}

@@ -119,8 +119,8 @@ func (p *program) benchKernels(c *cli.Context) error {
 func (p *program) benchTrainCommand() *cli.Command {
 	flags := benchFlags(append(append(logFlags(), gpuFlags()...), kindFlag(), hiddenFlag(),
 		&cli.IntFlag{Name: "skills", Value: 124, Usage: "simulate `N` skills"},
-		&cli.BoolFlag{Name: "direct", Usage: "train the input table directly, without an embedding layer (model.embed: direct)"},
-		&cli.BoolFlag{Name: "lazy", Usage: "use lazy Adam (train.lazy)"},
+		&cli.BoolFlag{Name: "direct", Usage: "feed one-hot inputs to the LSTM instead of embeddings (model.embed: direct)"},
+		&cli.BoolFlag{Name: "lazy", Usage: "use lazy Adam, which updates only the embedding rows in each batch (train.lazy)"},
 		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "use `N` sequences per simulated epoch"},
 	)...)
 	c := p.command("train", "", "benchmark a training epoch, including the optimizer and validation", flags, p.benchTrain)

@@ -17,7 +17,7 @@ import (
 func (p *program) benchPeersCommand() *cli.Command {
 	flags := []cli.Flag{
 		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`DIR` that contains dkt.py and the compiled onednn program"},
-		&cli.StringFlag{Name: "python", Value: "python3", Usage: "Python `PROGRAM` that has PyTorch installed"},
+		&cli.StringFlag{Name: "python", Value: "python3", Usage: "`PROGRAM` to use as the Python interpreter; it must have PyTorch installed"},
 		&cli.StringFlag{Name: "events", Usage: "event log, a CSV `FILE` with the ASSISTments columns (default: simulated students)"},
 		&cli.StringFlag{Name: "split", Usage: "read each student's fold from `FILE:COLUMN` (default: split by student)"},
 		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` of 5 for testing, and the next fold for validation"},

@@ -35,7 +35,7 @@ func (p *program) demoCommand() *cli.Command {
 		&cli.StringFlag{Name: "events", Usage: "train on this CSV `FILE` of answers, optionally gzipped (default: simulated students)"},
 		&cli.StringFlag{Name: "split", Usage: "read each student's fold from `FILE:COLUMN` (default: split by student, 20 % test and 20 % validation)"},
 		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` for testing and the next fold for validation; without --split, N seeds the random split"},
-		&cli.IntFlag{Name: "folds", Value: 5, Usage: "the --split file has `N` folds"},
+		&cli.IntFlag{Name: "folds", Value: 5, Usage: "number `N` of folds in the --split file"},
 		&cli.IntFlag{Name: "epochs", Usage: "train for at most `N` epochs"},
 		&cli.IntFlag{Name: "shards", Value: 16, Usage: "store the data in `N` shards; does not affect the trained weights"},
 		&cli.StringFlag{Name: "inputs", Usage: "comma-separated `NAMES` of additional model inputs: difficulty, elapsed"},

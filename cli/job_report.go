@@ -60,7 +60,7 @@ func (p *program) printUnvalidated(j wire.JobView, skills []wire.TestedSkill) er
 	if found := j.Result["dataset"]; found != nil {
 		var members map[string]json.RawMessage
 		if err := json.Unmarshal(found, &members); err != nil {
-			return fmt.Errorf("read result dataset of job %s: %w", j.ID, err)
+			return fmt.Errorf("cannot decode the dataset result of job %s: %w", j.ID, err)
 		}
 		for key, value := range members {
 			shown[key] = value

@@ -298,7 +298,7 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, damage er
 
 func (p *program) snapshotRestoreCommand() *cli.Command {
 	dry := &cli.BoolFlag{Name: "dry-run", Usage: "check the snapshot and the cluster without restoring"}
-	list := &cli.StringFlag{Name: "forgotten", Usage: "also erase the students listed in `FILE`, the output of \"cohort student forgotten -o json\"; students on the erasure lists stored in WHERE are always erased"}
+	list := &cli.StringFlag{Name: "forgotten", Usage: "also erase the students in `FILE`, which \"cohort student forgotten -o json\" writes. Erasures that the backup location records are always applied"}
 	incomplete := &cli.BoolFlag{Name: "allow-incomplete", Usage: "accept a snapshot that is missing blobs because the cluster had lost them"}
 	c := p.command("restore", "WHERE", "restore a snapshot into an empty cluster", clientFlags(snapshotFlag(), snapshotKeyFlag(), list, incomplete, dry), p.restoreSnapshot)
 	c.Description = placeHelp + `

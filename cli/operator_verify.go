@@ -15,7 +15,7 @@ import (
 )
 
 func (p *program) operatorVerifyCommand() *cli.Command {
-	from := &cli.StringFlag{Name: "from", Usage: "repair lost blobs from the backup at `WHERE`"}
+	from := &cli.StringFlag{Name: "from", Usage: "backup location (`WHERE`) from which to repair lost blobs"}
 	c := p.command("verify", "", "check every blob on every coordinator, and repair corrupt or missing ones", clientFlags(from, snapshotKeyFlag()), p.verifyBlobs)
 	c.Description = `Each coordinator reads all of its blobs, and replaces each corrupt or missing blob with a copy
 from another coordinator. If no coordinator has an intact copy of a blob that the cluster needs,

@@ -13,7 +13,7 @@ func (p *program) scheduleBackfillCommand() *cli.Command {
 		&cli.StringFlag{Name: "to", Usage: "end `TIME` of the backfill range (exclusive)"},
 		&cli.IntFlag{Name: "parallel", Value: 1, Usage: "run at most `N` jobs at a time"},
 		&cli.IntFlag{Name: "priority", Usage: "`PRIORITY` of the runs (default: 50 below the schedule's priority)"},
-		&cli.BoolFlag{Name: "stop-on-failure", Usage: "start no more runs after a run fails"},
+		&cli.BoolFlag{Name: "stop-on-failure", Usage: "stop starting new runs as soon as a run fails"},
 		&cli.StringFlag{Name: "stop", Usage: "stop the backfill with this `ID` and its running jobs, instead of starting a backfill"},
 		&cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason for --stop"},
 	)

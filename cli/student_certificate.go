@@ -21,9 +21,9 @@ const verifyWord = "verify"
 func (p *program) studentCertificateCommand() *cli.Command {
 	flags := clientFlags(
 		&cli.StringFlag{Name: "to", Usage: "write the certificate to `FILE` (default: stdout)"},
-		&cli.StringFlag{Name: "id", Usage: "with verify, check that the certificate is for the student with this `ID`"},
-		&cli.StringFlag{Name: "data", Usage: "with verify, retrain on this machine from the answers in `FILE` and compare the weights"},
-		&cli.StringFlag{Name: "key", Usage: "with verify, read the cluster's public keys from `FILE`, a saved GET /v1/keys response (default: ask the cluster)"},
+		&cli.StringFlag{Name: "id", Usage: "for \"verify\": check that the certificate is for the student with this `ID`"},
+		&cli.StringFlag{Name: "data", Usage: "for \"verify\": retrain on this machine from the answers in `FILE`, and compare the weights"},
+		&cli.StringFlag{Name: "key", Usage: "for \"verify\": `FILE` with the cluster's public keys, as returned by GET /v1/keys (default: ask the cluster)"},
 	)
 	c := p.command("certificate", "ID|verify [FILE]", "issue or verify a student's erasure certificate", flags, p.studentCertificate)
 	c.Description = `"cohort student certificate ID" prints the signed certificate for an erased student. If the

@@ -79,7 +79,7 @@ func (r Rate) Validate() error {
 		faults = append(faults, fmt.Errorf("learning rate is %g; it must be above 0", r.Base))
 	}
 	if r.Falls < 0 || r.Falls > 0 && r.Cosine {
-		faults = append(faults, fmt.Errorf("the learning rate falls over %d epochs (cosine: %t); the number of epochs must not be negative, and must be 0 with a cosine schedule", r.Falls, r.Cosine))
+		faults = append(faults, fmt.Errorf("invalid linear decay of %d epochs (cosine: %t): the length must not be negative, and must be 0 with a cosine schedule", r.Falls, r.Cosine))
 	}
 	if r.Restarts && r.Falls == 0 {
 		faults = append(faults, errors.New("restarts require a decaying learning rate"))

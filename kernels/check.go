@@ -25,7 +25,7 @@ func (c *Check) Sequences(seqs []Sequence) error {
 	rows, asks := uint32(c.shape.Rows()), uint32(c.shape.Asks())
 	for _, s := range seqs {
 		if len(s.In) == 0 || len(s.In) != len(s.Ask) {
-			return fmt.Errorf("sequence %d has %d interactions and %d asked skills", s.ID, len(s.In), len(s.Ask))
+			return fmt.Errorf("sequence %d has %d interactions, but %d target skills", s.ID, len(s.In), len(s.Ask))
 		}
 		for t, in := range s.In {
 			if uint32(in) >= rows || uint32(s.Ask[t]) >= asks {
@@ -47,7 +47,7 @@ func (c *Check) Answers(seqs []Sequence, g *Sums) error {
 		}
 		for t, right := range s.Right {
 			if right > Unasked {
-				return fmt.Errorf("sequence %d, step %d: answer %d is neither 0 nor 1, nor %d for unasked",
+				return fmt.Errorf("sequence %d, step %d: label %d is invalid; it must be 0, 1 or %d (kernels.Unasked)",
 					s.ID, t, right, Unasked)
 			}
 		}
@@ -90,11 +90,11 @@ func (p *Places) assign(ids []int32) bool {
 // Room returns an error unless z has a slice for each sequence, with one entry for each step.
 func (c *Check) Room(seqs []Sequence, z [][]float32) error {
 	if len(z) != len(seqs) {
-		return fmt.Errorf("there is room for the logits of %d sequences, but the batch has %d sequences", len(z), len(seqs))
+		return fmt.Errorf("the output buffer holds the logits of %d sequences, but the batch has %d sequences", len(z), len(seqs))
 	}
 	for k, s := range seqs {
 		if len(z[k]) != len(s.In) {
-			return fmt.Errorf("sequence %d has %d steps, but room for %d logits", s.ID, len(s.In), len(z[k]))
+			return fmt.Errorf("sequence %d has %d steps, but its output buffer holds %d logits", s.ID, len(s.In), len(z[k]))
 		}
 	}
 	return nil

@@ -45,11 +45,22 @@ func writeJobs(t *testing.T, b *strings.Builder) {
 	spec.Tune, spec.Gates, spec.Deploy = jobfile.DefaultTune(), jobfile.DefaultGates(), jobfile.DefaultDeploy()
 	b.WriteString(backquoted(jobsIntroduction))
 	newKeyWriter(t, b).writeFile(reflect.ValueOf(spec), "##", [][2]string{
-		{"data", "Input data and columns"}, {"mask", "Masking student IDs"}, {"split", "Train, validation and test split"},
-		{"model", "Model architecture"}, {"train", "Training hyperparameters"}, {"mastered", "Mastery threshold"},
-		{"source", "Kafka, PostgreSQL and object storage sources"}, {"validate", "Data validation and drift"}, {"features", "Features"},
-		{"tune", "Hyperparameter search"}, {"cross_validate", "Cross-validation"}, {"gates", "Evaluation gates"},
-		{"register", "Model registry"}, {"deploy", "Deployment, canaries and rollback"}, {"schedule", "Cron schedule"}, {"stages", "Custom stages"},
+		{"data", "Input data and columns"},
+		{"mask", "Masking student IDs"},
+		{"split", "Train, validation and test split"},
+		{"model", "Model architecture"},
+		{"train", "Training hyperparameters"},
+		{"mastered", "Mastery threshold"},
+		{"source", "Kafka, PostgreSQL and object storage sources"},
+		{"validate", "Data validation and drift"},
+		{"features", "Features"},
+		{"tune", "Hyperparameter search"},
+		{"cross_validate", "Cross-validation"},
+		{"gates", "Evaluation gates"},
+		{"register", "Model registry"},
+		{"deploy", "Deployment, canaries and rollback"},
+		{"schedule", "Cron schedule"},
+		{"stages", "Custom stages"},
 	})
 }
 
@@ -84,8 +95,14 @@ func writeConfiguration(t *testing.T, b *strings.Builder) {
 	coordinator.ID, coordinator.DataDir = "", ""
 	fmt.Fprintf(b, "\n## Coordinator configuration file\n\n```yml\n%s```\n", coordinatorExample)
 	w.writeFile(reflect.ValueOf(coordinator), "###", [][2]string{
-		{"tls", "TLS"}, {"login", "Single sign-on"}, {"cors", "CORS"}, {"at_rest", "Encryption at rest"}, {"backup", "Scheduled backups"},
-		{"retention", "Retention of jobs"}, {"audit", "Audit log"}, {"alerts", "Alert rules and receivers"},
+		{"tls", "TLS"},
+		{"login", "Single sign-on"},
+		{"cors", "CORS"},
+		{"at_rest", "Encryption at rest"},
+		{"backup", "Scheduled backups"},
+		{"retention", "Retention of jobs"},
+		{"audit", "Audit log"},
+		{"alerts", "Alert rules and receivers"},
 	})
 
 	parsed(t, node.ReadWorkerFile, workerExample)

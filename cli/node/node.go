@@ -203,7 +203,7 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	for _, n := range nodes {
 		if !here[n.ID] && n.Status == wire.NodeReady {
 			if err := c.api.Drain(ctx, n.ID); err != nil {
-				return fmt.Errorf("drain worker %s, which no longer exists: %w", n.ID, err)
+				return fmt.Errorf("cannot drain worker %s, because it no longer exists: %w", n.ID, err)
 			}
 		}
 	}

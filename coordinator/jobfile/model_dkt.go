@@ -38,7 +38,7 @@ func checkDKT(d *decoder, s *ModelSpec) {
 	case s.Engine == "graph" && len(s.Inputs) > 0:
 		d.at("model.inputs", "requires engine: kernels; the graph engine uses only skill and correctness")
 	case s.Engine != "graph" && (s.Cell == "gru" || s.Cell == "rnn"):
-		d.at("model.cell", "%s is not supported by the kernels engine: set engine: graph, which is slower and has a different hash class", s.Cell)
+		d.at("model.cell", "%s is not supported by the kernels engine: set engine: graph, which is slower and produces slightly different weights", s.Cell)
 	}
 	if s.Embed != Direct {
 		d.between("model.embed", float64(s.Embed), 1, 4096)

@@ -129,17 +129,17 @@ func (d *decoder) checkCorrect(c Correct) {
 	const path = "data.columns.correct"
 	switch {
 	case (c.Right == "") != (c.Wrong == ""):
-		d.at(path, "needs both right and wrong; omit both if the column contains 0 and 1")
+		d.at(path, "needs both \"right\" and \"wrong\"; omit both if the column contains 0 and 1")
 	case c.Right != "" && c.Equals != "":
-		d.at(path, "has both right and equals; set only one of them")
+		d.at(path, "sets both \"right\" and \"equals\"; set only one of them")
 	case c.Threshold < 0:
 		d.at(path, "has threshold %v; it is the minimum credit for a correct answer and must be greater than 0", c.Threshold)
 	case c.Right != "" && c.Right == c.Wrong:
-		d.at(path, "uses %q for both right and wrong", c.Right)
+		d.at(path, "uses %q for both \"right\" and \"wrong\"", c.Right)
 	}
 	for _, v := range c.Drop {
 		if v != "" && (v == c.Right || v == c.Wrong) {
-			d.at(path, "drops %q, which is also the value of right or wrong", v)
+			d.at(path, "drops %q, which is also the value of \"right\" or \"wrong\"", v)
 		}
 	}
 }

@@ -139,7 +139,7 @@ func (d *decoder) checkDomain(name string, t *TuneDomain, sampler string) {
 
 func (d *decoder) checkValues(path string, t *TuneDomain) {
 	if t.Low != nil || t.High != nil || t.Step != 0 || t.Log || t.Int {
-		d.at(path, "has values and a range (low, high, step, log, int): choose one")
+		d.at(path, "has both a list of values and a range (low, high, step, log, int): choose one")
 	}
 	if len(t.Values) > mostValues {
 		d.at(path, "has %d values; at most %d are allowed", len(t.Values), mostValues)

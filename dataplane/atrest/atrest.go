@@ -70,7 +70,7 @@ func (s Setting) Open(dir, process string, log *slog.Logger) (*Keyring, error) {
 			return nil, err
 		}
 	case errors.Is(err, ErrUnknownKey):
-		return nil, fmt.Errorf("%s does not contain the key %s, which wraps the keys in %s: add that key's line again", s.Key, wrapID, r.path)
+		return nil, fmt.Errorf("the key file %s is missing key %s, which is needed to decrypt %s: restore that key's line in the file", s.Key, wrapID, r.path)
 	case err != nil:
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func (r *Keyring) Refresh() error {
 		return err
 	}
 	if _, err := secrets.find(r.wrapID); err != nil {
-		return fmt.Errorf("%s does not contain the key %s, which wraps the keys in %s: add that key's line again", r.ref, r.wrapID, r.path)
+		return fmt.Errorf("the key file %s is missing key %s, which is needed to decrypt %s: restore that key's line in the file", r.ref, r.wrapID, r.path)
 	}
 	return r.wrap(secrets)
 }

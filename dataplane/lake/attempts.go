@@ -75,7 +75,7 @@ func ReadAttempts(ctx context.Context, blobs Blobs, s dataplane.Segment, visit f
 		return fmt.Errorf("read segment %d to %d: %w", s.First, s.Last, err)
 	}
 	if next != s.Last+1 {
-		return fmt.Errorf("%w: segment %d to %d is corrupt: it ends before %d", ErrCorrupt, s.First, s.Last, next)
+		return fmt.Errorf("%w: segment %d to %d is corrupt: it ends before attempt %d", ErrCorrupt, s.First, s.Last, next)
 	}
 	_, err = io.Copy(io.Discard, rc) // the hash is checked at the end
 	return err

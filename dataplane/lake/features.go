@@ -164,7 +164,7 @@ func (s *FeatureSet) check() error {
 }
 
 // errPassed ends a visit of sorted rows when the wanted ones have passed.
-var errPassed = errors.New("the scan has passed the requested rows")
+var errPassed = errors.New("the scan is already beyond the requested rows")
 
 // StudentRows has a student's rows of one table.
 type StudentRows struct {

@@ -188,7 +188,7 @@ func (s ShardInfo) Cut(all []byte) ([][]byte, error) {
 	var messages [][]byte
 	for _, m := range s.Messages {
 		if m.Bytes < 0 || m.Bytes > int64(len(all)) {
-			return nil, fmt.Errorf("%w: shard %s is shorter than its messages", ErrCorrupt, s.Hash)
+			return nil, fmt.Errorf("%w: shard %s is truncated", ErrCorrupt, s.Hash)
 		}
 		messages, all = append(messages, all[:m.Bytes]), all[m.Bytes:]
 	}

@@ -70,10 +70,10 @@ func WriteLearned(ctx context.Context, b lake.Blobs, began, position uint64, s L
 	slices.SortFunc(l.Questions, func(a, b LearnedQuestion) int { return strings.Compare(a.Item, b.Item) })
 	text, err := json.Marshal(l)
 	if err != nil {
-		return "", fmt.Errorf("encode the per-question sums: %w", err)
+		return "", fmt.Errorf("cannot encode the item statistics: %w", err)
 	}
 	if hash, err = lake.Write(ctx, b, text); err != nil {
-		return "", fmt.Errorf("store the per-question sums: %w", err)
+		return "", fmt.Errorf("cannot store the item statistics: %w", err)
 	}
 	return hash, nil
 }
@@ -82,11 +82,11 @@ func WriteLearned(ctx context.Context, b lake.Blobs, began, position uint64, s L
 func ReadLearned(ctx context.Context, b lake.Blobs, hash string) (*Learned, error) {
 	text, err := lake.Read(ctx, b, hash)
 	if err != nil {
-		return nil, fmt.Errorf("read the per-question sums: %w", err)
+		return nil, fmt.Errorf("cannot read the item statistics: %w", err)
 	}
 	l := &Learned{}
 	if err := json.Unmarshal(text, l); err != nil {
-		return nil, fmt.Errorf("%w: cannot decode the per-question sums %s: %w", ErrCorrupt, hash, err)
+		return nil, fmt.Errorf("%w: cannot decode the item statistics %s: %w", ErrCorrupt, hash, err)
 	}
 	return l, nil
 }

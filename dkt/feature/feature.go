@@ -40,10 +40,10 @@ const (
 // Validate returns an error for a setting that is out of range.
 func (s Settings) Validate() error {
 	if s.Recent < 1 || s.Recent > maxRecent {
-		return fmt.Errorf("recent is %d answers; it must be from 1 to %d", s.Recent, maxRecent)
+		return fmt.Errorf("features.recent is %d answers; it must be from 1 to %d", s.Recent, maxRecent)
 	}
 	if s.Gap < 1 {
-		return fmt.Errorf("gap is %d µs; it must be more than 0", s.Gap)
+		return fmt.Errorf("features.gap is %d µs; it must be more than 0", s.Gap)
 	}
 	return nil
 }

@@ -159,13 +159,13 @@ func maskOf(d kernels.Dropout) Mask {
 // of the asked answers. The error is a *kernels.NonFiniteError if one is not finite.
 func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 	if e.forward.p == nil || len(z) != len(seqs) {
-		return errors.New("graph: Load must be called first, and there must be room for the logits of each sequence")
+		return errors.New("graph: Load must be called first, and the output needs one slice of logits for each sequence")
 	}
 	var group errgroup.Group
 	group.SetLimit(e.threads)
 	for k, s := range seqs {
 		if len(z[k]) != len(s.In) || len(s.Ask) != len(s.In) {
-			return fmt.Errorf("graph: sequence %d has %d steps, %d asked skills and room for %d logits",
+			return fmt.Errorf("graph: the lengths differ: sequence %d has %d steps and %d target skills, and its output buffer holds %d logits",
 				s.ID, len(s.In), len(s.Ask), len(z[k]))
 		}
 		group.Go(func() error { return e.forward.logits(s, z[k]) })

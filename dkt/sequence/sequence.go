@@ -115,7 +115,7 @@ func checkHistory(h dataplane.History, v kernels.Vocabulary) error {
 		of   []uint8
 	}{{"of further skills", h.Again}, {"of answers given together", h.Together}} {
 		if marks.of != nil && len(marks.of) != len(h.Skill) {
-			return fmt.Errorf("student %s has %d answers, but %d marks %s", h.Student, len(h.Skill), len(marks.of), marks.name)
+			return fmt.Errorf("student %s has %d answers, but %d flags %s", h.Student, len(h.Skill), len(marks.of), marks.name)
 		}
 	}
 	return nil

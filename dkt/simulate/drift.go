@@ -41,7 +41,7 @@ func (d Drift) check(c Config, week int) error {
 	if week < 0 || week >= maxWeeks {
 		faults = append(faults, fmt.Errorf("week is %d; it must be from 0 to %d", week, maxWeeks-1))
 	} else if c.Students > math.MaxUint32/(week+1) {
-		faults = append(faults, fmt.Errorf("%d students per week add up to too many students by week %d", c.Students, week))
+		faults = append(faults, fmt.Errorf("with %d new students per week, the simulation has too many students by week %d", c.Students, week))
 	}
 	return errors.Join(faults...)
 }

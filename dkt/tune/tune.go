@@ -91,7 +91,7 @@ func (s Study) checkSpace() error {
 	before := ""
 	for _, p := range s.Space {
 		if p.Name <= before {
-			faults = append(faults, fmt.Errorf("space: %q after %q, want names ascending", p.Name, before))
+			faults = append(faults, fmt.Errorf("the search space lists %q after %q, but its names must be sorted", p.Name, before))
 		}
 		before = p.Name
 		if err := p.Check(); err != nil {

@@ -80,7 +80,7 @@ func (p *Predictor) Check(r *Run) error {
 	case r.Ask != nil && len(r.Ask) != len(r.In) || len(r.Ask) != len(r.Before):
 		return fmt.Errorf("the lengths differ: %d interactions, %d asked skills and room for %d predictions", len(r.In), len(r.Ask), len(r.Before))
 	case r.Logits != nil && len(r.Logits) != d.Asks():
-		return fmt.Errorf("there is room for %d logits, but the model has %d outputs", len(r.Logits), d.Asks())
+		return fmt.Errorf("the output buffer holds %d logits, but the model has %d outputs", len(r.Logits), d.Asks())
 	case r.From != nil && len(r.From) != p.StateLen(), r.To != nil && len(r.To) != p.StateLen():
 		return fmt.Errorf("the input state has %d values and the output state has %d; expected %d", len(r.From), len(r.To), p.StateLen())
 	case len(r.In) == 0 && r.From == nil && r.To != nil:

@@ -44,7 +44,7 @@ func measureBaselines(ctx context.Context, env train.Env, c *train.Corpus, seed 
 func addItems(ctx context.Context, env train.Env, c *train.Corpus, learnt, test *sequence.Set) (known int, err error) {
 	answers, err := lake.ReadAnswers(ctx, env.Blobs, c.Set.Dataset, c.Set.MultiSkill)
 	if err != nil {
-		return 0, fmt.Errorf("read items for the baseline: %w", err)
+		return 0, fmt.Errorf("cannot read the items for the baseline: %w", err)
 	}
 	byStudent := make(map[string][]int32, len(answers.Students))
 	for k := range answers.Students {

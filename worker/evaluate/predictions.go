@@ -36,7 +36,7 @@ func readAnswers(ctx context.Context, env train.Env, data *train.Corpus) (*lake.
 	}
 	answers, err := lake.ReadAnswers(ctx, env.Blobs, data.Set.Dataset, data.Set.MultiSkill)
 	if err != nil {
-		return nil, fmt.Errorf("read items and times of the answers: %w", err)
+		return nil, fmt.Errorf("cannot read the answers' items and times: %w", err)
 	}
 	return answers, nil
 }

@@ -113,7 +113,7 @@ func loadWeights(ctx context.Context, env train.Env, hash string, c *train.Corpu
 		return nil, m, inputf("weights %s expect different inputs than the data has: %+v, %+v", hash, p.Shape, want)
 	}
 	if !slices.Equal(m.Items, c.Items) {
-		return nil, m, inputf("weights %s were trained on %d items, but the training part of the data has a different list of %d items", hash, len(m.Items), len(c.Items))
+		return nil, m, inputf("weights %s were trained on %d items, but the training set has a different list of %d items", hash, len(m.Items), len(c.Items))
 	}
 	return p, m, nil
 }

@@ -61,7 +61,7 @@ func loadModel(ctx context.Context, c Config, s wire.ServeSettings, observe func
 	case m.Model != s.Model:
 		return nil, refuse("its manifest belongs to model %s", m.Model)
 	case m.Engine != "" && m.Engine != "kernels":
-		return nil, refuse("it uses engine %s, but replicas can serve only models of engine kernels", m.Engine)
+		return nil, refuse("it was trained with model.engine: %s, but replicas require model.engine: kernels", m.Engine)
 	case m.Weights != c.Stage.Inputs["weights"]:
 		return nil, refuse("its weights do not match its manifest")
 	}

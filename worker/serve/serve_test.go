@@ -368,7 +368,7 @@ func TestAModelThatIsNotAsItWasSignedIsNotServed(t *testing.T) {
 		}, "it is not signed with"},
 		"another model":   {other(func(k *storedModel) { k.manifest.Model = "n" }), "its manifest belongs to model n"},
 		"format":          {other(func(k *storedModel) { k.manifest.FormatVersion = 2 }), "format 2"},
-		"engine":          {other(func(k *storedModel) { k.manifest.Engine = "graph" }), "engine graph"},
+		"engine":          {other(func(k *storedModel) { k.manifest.Engine = "graph" }), "model.engine: graph"},
 		"another weights": {other(func(k *storedModel) { k.manifest.Weights = strings.Repeat("0", 64) }), "its weights do not match its manifest"},
 		"other numbers":   {other(func(k *storedModel) { k.manifest.WeightsHash = "abc" }), "its weights hash to"},
 		"other skills":    {other(func(k *storedModel) { k.manifest.Skills = []string{"1", "2", "3", "4"} }), "different skills"},

@@ -48,7 +48,7 @@ func (x *extractor) checkMask(ctx context.Context, dataset string) error {
 		return err
 	}
 	if m.Mask != x.mask.Fingerprint() {
-		return inputf("mask key %s differs from the key that the recorded students were masked with",
+		return inputf("mask key %s differs from the key of the recorded extraction",
 			cmp.Or(x.s.MaskKey, "(none)"))
 	}
 	return nil

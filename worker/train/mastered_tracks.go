@@ -26,7 +26,7 @@ type track struct {
 func predictTracks(p *kernels.Params, path vector.Path, threads int, c *Corpus, histories []dataplane.History) ([]track, error) {
 	predictor, err := rekt.NewPredictor(p, path)
 	if err != nil {
-		return nil, fmt.Errorf("predict the mastery of skills: %w", err)
+		return nil, fmt.Errorf("cannot predict the mastery of skills: %w", err)
 	}
 	pauses, threads := verdict.Pauses, max(threads, 1)
 	if p.Shape.Clocks == rekt.NoClock {

@@ -54,7 +54,7 @@ func (a *api) createToken(w http.ResponseWriter, r *http.Request) error {
 		return invalidRequest("the name %q is reserved for the cluster's first token: choose another name", t.Name)
 	}
 	if (t.Role == wire.AccessNode) != (t.Node != "") {
-		return invalidRequest("a token with the role node must specify whether it is for a coordinator or a worker; tokens with other roles must not specify this")
+		return invalidRequest("a node token must specify whether it is for a coordinator or a worker; other tokens must not")
 	}
 	t.ID, t.By, t.Created = access.TokenID(t.Hash), access.Of(r.Context()).Name, time.Now().UnixMilli()
 	return a.proposeForID(w, r, wire.CmdPutToken, wire.PutToken{Token: t})

@@ -22,7 +22,7 @@ type Config struct {
 	Issuer string `yaml:"issuer"`
 	// ClientID is the client ID under which the cluster is registered with the provider.
 	ClientID string `yaml:"client_id"`
-	// ClientSecret is a secret reference to the client secret. A public client has no secret.
+	// ClientSecret says where to read the OIDC client secret, such as `env:NAME`. A public client has no secret.
 	ClientSecret string `yaml:"client_secret"`
 	// Scopes lists the scopes to request. By default, cohort requests `openid`, `profile`, `email` and `groups` if the
 	// provider supports them.

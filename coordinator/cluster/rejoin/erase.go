@@ -27,7 +27,7 @@ func EraseAttempts(dir string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("remove the data that was set aside: %w", err)
+		return fmt.Errorf("cannot remove the provisional cluster's archived data: %w", err)
 	}
 	return nil
 }

@@ -149,7 +149,7 @@ func (s *server) checkWritable(at string) (string, error) {
 	case at == "":
 		return "", missingField("path")
 	case version != nil || isModelFolder(v, parts):
-		return "", service.Invalid("%q belongs to a version that a pipeline registered; cohort generates those files, so they are read-only", at)
+		return "", service.Invalid("%q is read-only, because cohort generates the files of a version that a pipeline registered", at)
 	case len(parts) > 1 && parts[0] == tracking.DefaultExperiment && findTraining(v, parts[1]) != nil:
 		return "", refuseTraining(parts[1])
 	}

@@ -54,7 +54,7 @@ func (s *server) checkErased() error {
 		return nil
 	}
 	return cmp.Or(journal.CheckNotWaiting(v),
-		service.Conflict("the journal was restored, and runs with data of students who were erased in the meantime are being removed: try again shortly"))
+		service.Conflict("the cluster was restored from a backup and is still removing the runs of erased students: try again shortly"))
 }
 
 // purge commits a purge if it finds anything, and has the journal forget what is gone.

@@ -85,7 +85,7 @@ func Needed(ctx context.Context, v *state.View, blobs lake.Blobs, known func(has
 		next := m.queue[len(m.queue)-1]
 		m.queue = m.queue[:len(m.queue)-1]
 		if err := m.follow(ctx, next); err != nil {
-			return nil, fmt.Errorf("find the blobs that blob %s references: %w", next.hash, err)
+			return nil, fmt.Errorf("cannot list the references of blob %s: %w", next.hash, err)
 		}
 	}
 	needed := make(map[string]bool, len(m.seen))

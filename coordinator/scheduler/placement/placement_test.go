@@ -364,10 +364,10 @@ func TestBadGraphsAreNamed(t *testing.T) {
 		return jobfile.GraphNode{Name: name, Kind: stagekind.Noop, After: after}
 	}
 	for want, nodes := range map[string][]jobfile.GraphNode{
-		"twice":   {node("a"), node("a")},
+		"twice":       {node("a"), node("a")},
 		"not a stage": {node("a", "b")},
-		"cycle": {node("x"), node("a", "b"), node("b", "a")},
-		"empty":   {},
+		"cycle":       {node("x"), node("a", "b"), node("b", "a")},
+		"empty":       {},
 	} {
 		if _, err := placement.Expand(jobfile.Spec{Kind: "graph", Stages: nodes}, placement.Run{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)

@@ -90,7 +90,7 @@ const (
 func removeOldIndexes(dir string, names []string) error {
 	for _, name := range names {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("remove an index that has a different format: %w", err)
+			return fmt.Errorf("cannot remove an attempt index that has an outdated format: %w", err)
 		}
 	}
 	return nil

@@ -244,7 +244,7 @@ func TestWrongAttemptsAreRefusedByTheirField(t *testing.T) {
 		`null`:                                  "not a JSON object",
 		`{"attempts":[]}`:                       "attempts must be a list of at least one",
 		`{"attempts":7}`:                        "attempts must be a list of at least one",
-		`{"attempts":[],"id":"1"}`:              `id is not allowed next to attempts`,
+		`{"attempts":[],"id":"1"}`:              `id is not allowed together with the field attempts`,
 		`{"attempts":[7]}`:                      "attempts[0] must be an attempt",
 		many:                                    "maximum per request is 1000",
 		`{"skill":"s","correct":true}`:          "id is missing",

@@ -77,7 +77,7 @@ func parseAttempts(w http.ResponseWriter, r *http.Request) (student string, all 
 	}
 	for field := range fields {
 		if field != "attempts" {
-			return "", nil, invalidRequest("field %.40s is not allowed next to attempts", field)
+			return "", nil, invalidRequest("field %.40s is not allowed together with the field attempts", field)
 		}
 	}
 	var list []json.RawMessage

@@ -84,7 +84,7 @@ func (q questions) request() (r wire.StepRequest) {
 }
 
 // errOvertaken means that a student has answered again since the history was read.
-var errOvertaken = errors.New("a replica has newer answers from the student")
+var errOvertaken = errors.New("a replica has already seen newer answers from this student")
 
 // askAbout is askModel for a request that only reads, with a history that has all answers of its moment. A replica can't go back
 // to before an answer that has come in since, except by computing everything again. So the history is then read once more.

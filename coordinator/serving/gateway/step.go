@@ -38,7 +38,7 @@ func (g *Gateway) requestStep(
 		case ok && len(reply.Asked) != len(ask.list):
 			return nil, errors.New("a replica runs an older release that cannot predict specific questions: finish the upgrade")
 		case ok && reply.Position != seen.end():
-			return nil, fmt.Errorf("a replica responded for position %d instead of %d", reply.Position, seen.end())
+			return nil, fmt.Errorf("a replica responded for position %d in the student's history instead of position %d", reply.Position, seen.end())
 		case ok && reply.Recalled == recall:
 			a.answer = &modelAnswer{stepReply: reply, seen: seen, from: from - recall}
 			return a, nil

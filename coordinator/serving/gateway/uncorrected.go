@@ -28,7 +28,7 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 		return nil, err
 	}
 	if seen.Scope().Key() != history.Scope().Key() {
-		return nil, fmt.Errorf("the history is not in the scope of %s@%d; the model's manifest may be unreadable", name, version)
+		return nil, fmt.Errorf("the student's history was loaded for a different course or model than %s@%d; the model's manifest may be unreadable", name, version)
 	}
 	places, from := make([]uint64, len(seqs)), uint64(math.MaxUint64)
 	for k, seq := range seqs {

@@ -144,7 +144,7 @@ func (c *columnReader) startV2(p *file.DataPageV2) error {
 	data := p.Data()
 	repetition, definition := int(p.RepetitionLevelByteLen()), int(p.DefinitionLevelByteLen())
 	if repetition < 0 || definition < 0 || repetition+definition > len(data) {
-		return fmt.Errorf("%w: a page is smaller than its levels", errDamaged)
+		return fmt.Errorf("%w: a page is too short for its repetition and definition levels", errDamaged)
 	}
 	if c.isList {
 		c.repetitions = NewRuns(data[:repetition], 1)
@@ -186,7 +186,7 @@ func (c *columnReader) start(p file.Page, e parquet.Encoding, data []byte) (err 
 func (c *columnReader) readDict(p *file.DictionaryPage) error {
 	n := int(p.NumValues())
 	if c.dict != nil || n > len(p.Data()) {
-		return fmt.Errorf("%w: a dictionary of %d values is repeated or larger than its page", errDamaged, n)
+		return fmt.Errorf("%w: a dictionary of %d values occurs twice, or does not fit in its page", errDamaged, n)
 	}
 	values, err := newPlain(c.text, parquet.Encodings.Plain, p.Data(), n)
 	if err != nil {

@@ -30,7 +30,7 @@ func levelWidth(most uint32) int { return bits.Len32(most) }
 // cutSized divides data into the part whose length it begins with, and the rest.
 func cutSized(data []byte) (part, rest []byte, err error) {
 	if len(data) < 4 || uint64(binary.LittleEndian.Uint32(data)) > uint64(len(data)-4) {
-		return nil, nil, fmt.Errorf("%w: a part is longer than its page", errDamaged)
+		return nil, nil, fmt.Errorf("%w: an encoded section extends beyond the end of its page", errDamaged)
 	}
 	end := 4 + int(binary.LittleEndian.Uint32(data))
 	return data[4:end], data[end:], nil

@@ -314,7 +314,7 @@ func TestPostgresRowsThatChanged(t *testing.T) {
 		"first":     {short.with(select3, pgReply{rows: [][]any{{"6", "u", "s", "1", int64(7)}}}), true, "1 planned rows"},
 		"more":      {short.with(select3, pgReply{rows: append(append([][]any(nil), threeRows()[7].reply.rows...), []any{"10", "u", "s", "1", int64(1)})}), true, "1 planned rows"},
 		"noEvent":   {short.with(select3, pgReply{rows: [][]any{{"5", nil, "s", "1", int64(7)}}}), true, `public.attempts, id 5, column "student"`},
-		"oddValue":  {short.with(select3, pgReply{rows: [][]any{{"5", "u", "s", "1", "xyz"}}}), false, "public.attempts, id 5: the server's value is not of its type"},
+		"oddValue":  {short.with(select3, pgReply{rows: [][]any{{"5", "u", "s", "1", "xyz"}}}), false, "public.attempts, id 5: the server sent a value that does not match the column's type"},
 		"lost":      {short.with(select3, pgReply{rows: gone.rows[:1], code: "57P02"}), false, "the server has crashed"},
 		"recreated": {short.with("to_regclass", pgReply{rows: [][]any{{"7", "7", "public.attempts", "r"}}}), true, "dropped and recreated"},
 		"noColumn":  {short.with("SELECT q.* FROM", pgReply{names: []string{"id", "studnt"}}), true, `column "student": no such column, for columns.student; did you mean "studnt"? The columns are id, studnt`},

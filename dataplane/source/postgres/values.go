@@ -43,7 +43,7 @@ const (
 	pgBinary int16 = 1
 )
 
-var errPgValue = errors.New("the server's value is not of its type")
+var errPgValue = errors.New("the server sent a value that does not match the column's type")
 
 // pgAppend appends a value to dst as text, in the form that Values requires.
 type pgAppend func(dst, value []byte) ([]byte, error)

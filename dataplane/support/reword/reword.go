@@ -11,7 +11,7 @@ import "strings"
 func Stored(text string) string { return phrases.Replace(text) }
 
 // phrases lists each stored phrase, followed by its wording for display.
-var phrases = strings.NewReplacer(
+var phrases = strings.NewReplacer( //nolint:gochecknoglobals // a constant table
 	// Reasons why a row is rejected.
 	"the value is neither 1 nor 0, nor a word such as true or false: say data",
 	"the value is not 1, 0 or a word such as true or false: set data",
