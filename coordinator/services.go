@@ -145,7 +145,7 @@ func (n *Node) diskOfStudents(kept *retention.Service) erasure.Disk {
 		Clean: []func(ctx context.Context, v *state.View, through uint64) error{
 			func(context.Context, *state.View, uint64) error {
 				if !n.members.Plan.IsFinished() {
-					return errors.New("this coordinator has not yet resent the writes that it made to a provisional cluster")
+					return errors.New("this coordinator ran a temporary cluster before it rejoined, and has not yet resent the writes from that period")
 				}
 				return nil
 			},

@@ -18,7 +18,7 @@ import (
 // lines, compressed with zstd.
 func WriteAttempts(ctx context.Context, blobs Blobs, attempts []dataplane.Attempt) (s dataplane.Segment, err error) {
 	if len(attempts) == 0 {
-		return s, errors.New("the segment has no attempts")
+		return s, errors.New("cannot write an empty segment of the attempt log")
 	}
 	var b bytes.Buffer
 	z, err := zstd.NewWriter(&b, zstd.WithEncoderConcurrency(1))
@@ -62,7 +62,7 @@ func ReadAttempts(ctx context.Context, blobs Blobs, s dataplane.Segment, visit f
 	for ; lines.Scan(); next++ {
 		var a dataplane.Attempt
 		if err := json.Unmarshal(lines.Bytes(), &a); err != nil || a.Seq != next || next > s.Last {
-			return fmt.Errorf("%w: segment %d to %d is corrupt: attempt %d is not where it should be", ErrCorrupt, s.First, s.Last, next)
+			return fmt.Errorf("%w: attempt log segment %d to %d is corrupt: attempt %d is unreadable or out of sequence", ErrCorrupt, s.First, s.Last, next)
 		}
 		if err := visit(a); err != nil {
 			return err
@@ -75,7 +75,7 @@ func ReadAttempts(ctx context.Context, blobs Blobs, s dataplane.Segment, visit f
 		return fmt.Errorf("read segment %d to %d: %w", s.First, s.Last, err)
 	}
 	if next != s.Last+1 {
-		return fmt.Errorf("%w: segment %d to %d is corrupt: it ends before attempt %d", ErrCorrupt, s.First, s.Last, next)
+		return fmt.Errorf("%w: attempt log segment %d to %d is corrupt: it ends before attempt %d", ErrCorrupt, s.First, s.Last, next)
 	}
 	_, err = io.Copy(io.Discard, rc) // the hash is checked at the end
 	return err

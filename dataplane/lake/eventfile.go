@@ -157,7 +157,7 @@ func (g *eventGroup) write(out *fileBuffer, meta *metadata.RowGroupMetaDataBuild
 // and largest one, see writeTexts.
 func writeDictionaryColumn(to file.PageWriter, chunk *metadata.ColumnChunkMetaDataBuilder, c *dictionaryColumn, hasValue bool) (int64, error) {
 	if len(c.dictionary()) >= dictionaryBytes {
-		return 0, fmt.Errorf("the column's distinct values take %d bytes in one of %d parts, which exceeds Parquet's limit", len(c.dictionary()), dataplane.Parts)
+		return 0, fmt.Errorf("the column's distinct values take %d bytes in one of the dataset's %d parts, which exceeds the size limit of a Parquet dictionary", len(c.dictionary()), dataplane.Parts)
 	}
 	props := writerProperties()
 	total, err := to.WriteDictionaryPage(file.NewDictionaryPage(memory.NewBufferBytes(c.dictionary()), int32(c.entries()), props.DictionaryPageEncoding()))

@@ -91,7 +91,7 @@ func (a *attemptLog) Plan(ctx context.Context, last json.RawMessage) (json.RawMe
 	next := attemptPlan{Version: attemptPlanVersion, Segments: []attemptSegment{}}
 	for _, s := range segments {
 		if s.First != after+1 {
-			return nil, false, attemptFault("attempts up to %d were extracted, but the log continues at %d: the log was replaced, or part of it is lost", after, s.First)
+			return nil, false, attemptFault("attempts up to %d were read earlier, but the next attempt in the log is %d: the log was replaced, or part of it is lost", after, s.First)
 		}
 		after = s.Last
 		next.Segments = append(next.Segments, attemptSegment{s.First, s.Last, s.Hash})

@@ -103,7 +103,7 @@ func TestAnExtractionOfTheAttemptLogReadsEachAttemptOnce(t *testing.T) {
 	l.last, l.segments = 20, nil
 	l.add("ann", "x", "s1", true)
 	var fault *dataplane.InputError
-	if _, _, err := b.extractFolder(s, base, last, ""); !errors.As(err, &fault) || !strings.Contains(err.Error(), "continues at 21") {
+	if _, _, err := b.extractFolder(s, base, last, ""); !errors.As(err, &fault) || !strings.Contains(err.Error(), "the next attempt in the log is 21") {
 		t.Errorf("another log: %v", err)
 	}
 	b.env.Attempts = nil

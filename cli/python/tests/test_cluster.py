@@ -106,7 +106,7 @@ class ClusterTest(unittest.TestCase):
             client.train(self.answers, "a b")
         with self.assertRaisesRegex(ValueError, "either skills or items"):
             client.next_question("ada")
-        with self.assertRaisesRegex(cohort.InvalidRequest, "at is"):
+        with self.assertRaisesRegex(cohort.InvalidRequest, '"at" is'):
             client.student("ada", at="soon")
         with self.assertRaisesRegex(cohort.InvalidRequest, 'job: kind "trian" is unknown; did you mean train'):
             client.submit({"name": "x", "kind": "trian"})

@@ -24,7 +24,7 @@ import (
 // of its own, then the state.
 func (s *Service) serveSnapshot(w http.ResponseWriter, r *http.Request) error {
 	if s.Files == nil {
-		return service.Conflict("coordinator %s has no local blobs to list", s.ID)
+		return service.Conflict("coordinator %s has no local blob store, so it cannot list blobs", s.ID)
 	}
 	if err := s.Barrier(r.Context()); err != nil {
 		return err
@@ -130,7 +130,7 @@ func (s *Service) serveRestore(w http.ResponseWriter, r *http.Request) error {
 	}
 	index, err := strconv.ParseUint(r.URL.Query().Get("index"), 10, 64)
 	if err != nil {
-		return service.Invalid("parameter index is not a valid snapshot index")
+		return service.Invalid("parameter \"index\" must be the snapshot's Raft index, a non-negative integer")
 	}
 	reply, err := s.restore(r.Context(), r.Body, index, r.URL.Query().Get("sha256"))
 	if err != nil {

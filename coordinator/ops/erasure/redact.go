@@ -184,7 +184,7 @@ func (f *finder) noteManifests(ctx context.Context) error {
 			err = f.redactor.noteExtraction(ctx, m.Extraction)
 		}
 		if err != nil && !isGone(err) {
-			return fmt.Errorf("redact the extraction of model %s@%d: %w", v.Model, v.Version, err)
+			return fmt.Errorf("redact the extracted source data of model %s@%d: %w", v.Model, v.Version, err)
 		}
 	}
 	return nil

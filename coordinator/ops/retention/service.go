@@ -260,7 +260,7 @@ func (s *Service) serveClean(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if s.Files == nil {
-		return service.Conflict("coordinator %s has no local files", s.ID)
+		return service.Conflict("coordinator %s has no local blob store", s.ID)
 	}
 	reply, err := s.clean(r.Context(), q.DryRun)
 	if err != nil {

@@ -55,7 +55,7 @@ func (s *scrubber) listWrittenOff() (all []wire.LostBlob) {
 }
 
 func (s *scrubber) errNoBlobs() error {
-	return service.Conflict("coordinator %s has no local blobs to verify", s.ID)
+	return service.Conflict("coordinator %s has no local blob store, so it cannot verify blobs", s.ID)
 }
 
 // stepAll has the coordinators that have not finished take a step, all at the same time.

@@ -51,7 +51,7 @@ func (s *Service) serveWriteOff(w http.ResponseWriter, r *http.Request) error {
 	case !lake.ValidHash(hash):
 		return service.Invalid("%q is not the hash of a blob: give all 64 hexadecimal digits, as \"cohort operator verify\" prints them", hash)
 	case q.Reason == "" && !q.DryRun:
-		return service.Invalid("reason is empty: say why the blob is written off; the audit trail records the reason")
+		return service.Invalid("reason is empty: explain, for the audit trail, why you are declaring the blob permanently lost")
 	case len(q.Reason) > maxReasonBytes:
 		return service.Invalid("reason has %d bytes: the maximum is %d", len(q.Reason), maxReasonBytes)
 	}
@@ -96,7 +96,7 @@ func (s *Service) writeOff(ctx context.Context, hash string, q wire.WriteOffRequ
 			return reply, err
 		}
 		if placeholder.Hash == hash {
-			return reply, service.Conflict("blob %s needs no write-off: it contained only empty attempts and has been rewritten", hash)
+			return reply, service.Conflict("blob %s does not need to be declared lost: it contained only empty attempts and has been recreated", hash)
 		}
 		c.Placeholder = &placeholder
 	}
@@ -111,14 +111,14 @@ func (s *Service) writeOff(ctx context.Context, hash string, q wire.WriteOffRequ
 // checkLost returns nil only if every coordinator has responded, and none has a good copy of a blob.
 func (s *Service) checkLost(ctx context.Context, hash string) error {
 	if s.Files == nil {
-		return service.Conflict("coordinator %s has no local blobs to check", s.ID)
+		return service.Conflict("coordinator %s has no local blob store, so it cannot check whether the blob is lost", s.ID)
 	}
 	holder, err := s.Files.FindGoodCopy(ctx, hash)
 	switch {
 	case holder != "":
 		return service.Conflict("blob %s is not lost: coordinator %s has a good copy; run \"cohort operator verify\" to repair the other copies", hash, holder)
 	case err != nil:
-		return service.Conflict("blob %s was not written off, because a good copy may still exist: %v. "+
+		return service.Conflict("blob %s was not declared lost, because a good copy may still exist: %v. "+
 			"Start that coordinator, or remove it from the cluster if it is gone for good", hash, err)
 	}
 	return nil

@@ -49,10 +49,10 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 		return nil, errors.New("model.kind and gates.logistic require a finished cluster upgrade; run cohort operator upgrade finish")
 	}
 	if (spec.Data.HasForms() || spec.Source.HasForms()) && run.Level < stagekind.DataForms || spec.Data.HasNames() && run.Level < stagekind.LocalTimes {
-		return nil, errors.New("data or source has keys that require a finished cluster upgrade; run cohort operator upgrade finish")
+		return nil, errors.New("some keys under \"data\" or \"source\" require a finished cluster upgrade; run cohort operator upgrade finish")
 	}
 	if spec.Mastered.Right > 0 && run.Level < stagekind.Clocks {
-		return nil, errors.New("the key mastered requires a finished cluster upgrade; run cohort operator upgrade finish")
+		return nil, errors.New("the key \"mastered\" requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}
 	if percent, _ := spec.GPUNeed(); percent > 0 && spec.Model.Kind == jobfile.ReKT && run.Level < stagekind.ReKTOnGPUs {
 		return nil, errors.New("train.gpu for a model of kind rekt requires a finished cluster upgrade; run cohort operator upgrade finish")
@@ -64,7 +64,7 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 		return nil, fmt.Errorf("%s requires a finished cluster upgrade; run cohort operator upgrade finish", rules[0])
 	}
 	if spec.Course != "" && run.Level < wire.LevelCourses {
-		return nil, errors.New("the key course requires a finished cluster upgrade; run cohort operator upgrade finish")
+		return nil, errors.New("the key \"course\" requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}
 	if trains := spec.Kind == "train" || spec.Kind == "pipeline"; trains && spec.Model.ReadsItems() && spec.Data.Columns.Item == "" &&
 		!strings.HasPrefix(spec.Data.Events, "dataset:") && run.Level < stagekind.ReliablePredictions {
@@ -103,7 +103,7 @@ func expandTrain(spec jobfile.Spec) ([]wire.Stage, error) {
 	data := map[string]string{}
 	if id, ok := strings.CutPrefix(spec.Data.Events, "dataset:"); ok {
 		if spec.Split.File != "" {
-			return nil, errors.New("split.file requires data.events to be a file, because the fold table is masked when the events are imported")
+			return nil, errors.New("split.file requires data.events to be a file, because the student ids in split.file can be masked only while the events are imported")
 		}
 		data[dataset] = id
 	} else {

@@ -45,7 +45,7 @@ func (l *Log) addToIndex(to index, all []wire.Attempt) (err error) {
 }
 
 // errStaleIndex is returned to callers whose results must be the same on every coordinator.
-var errStaleIndex = errors.New("the attempt index is being rebuilt, because a lost segment was written off")
+var errStaleIndex = errors.New("the attempt index is being rebuilt, because part of the attempt log was declared permanently lost")
 
 // isStale reports whether the index may have attempts of a segment that was written off.
 func (l *Log) isStale() bool { return l.lost.Load() != l.State.Read().AttemptLog().Lost }

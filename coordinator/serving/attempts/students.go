@@ -38,7 +38,7 @@ func (l *Log) MaskedID(student string) string {
 func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.StudentsReply, err error) {
 	from, err := hex.DecodeString(after)
 	if err != nil || len(from) != 0 && len(from) != access.MaskBytes {
-		return r, apiError(wire.CodeInvalid, "parameter after is not a masked student id: pass the value of \"next\" from the previous response")
+		return r, apiError(wire.CodeInvalid, "parameter \"after\" is not a masked student id: pass the value of \"next\" from the previous response")
 	}
 	v := l.State.Read()
 	key := v.AuditKey()

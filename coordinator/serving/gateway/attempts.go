@@ -78,7 +78,7 @@ func (g *Gateway) sealAttempts(w http.ResponseWriter, r *http.Request) error {
 	if text := r.URL.Query().Get("after"); text != "" {
 		var err error
 		if after, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return invalidRequest("parameter after is not a position in the attempt log")
+			return invalidRequest("parameter \"after\" must be a position in the attempt log: a non-negative integer")
 		}
 	}
 	if err := g.Attempts.Seal(r.Context()); err != nil {

@@ -13,7 +13,7 @@ func parseDate(text, zone string, now time.Time) (time.Time, error) {
 	case err != nil:
 		return now, invalidRequest("%v", err)
 	case at.Before(now.Truncate(time.Second)):
-		return now, invalidRequest("the value of at is %s, which is in the past: use today's date or a later one", text)
+		return now, invalidRequest("the value of \"at\" is %s, which is in the past: use today's date or a later one", text)
 	}
 	return at, nil
 }

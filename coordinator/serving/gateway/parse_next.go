@@ -167,7 +167,7 @@ func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 		slices.Sort(after[skill])
 		after[skill] = slices.Compact(after[skill])
 		if n += len(needs); n > maxNeeded {
-			return nil, invalidRequest("field after has more than %d prerequisite skills", maxNeeded)
+			return nil, invalidRequest("field \"after\" has more than %d prerequisite skills", maxNeeded)
 		}
 	}
 	return after, nil

@@ -58,7 +58,7 @@ func (g *Gateway) requestStep(
 }
 
 // errNeedsMore means that a replica refuses a step although it got what it asked for.
-var errNeedsMore = errors.New("a replica requested more answers than fit in its window")
+var errNeedsMore = errors.New("a replica requested more of the student's history than fits in the model's context window")
 
 // sendStep sends a replica the student's answers from a place on, and asks it to recall some before them.
 func (g *Gateway) sendStep(

@@ -59,7 +59,7 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 	case a.status != http.StatusOK:
 		return nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(a))
 	case !a.answer.Uncorrected:
-		return nil, errors.New("a replica runs an older release that cannot predict without corrections: finish the upgrade")
+		return nil, errors.New("a replica runs an older release that cannot return uncorrected predictions: finish the upgrade")
 	}
 	before, last := make([]attempts.Prediction, len(places)), uint64(0)
 	for k, place := range places {

@@ -55,7 +55,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	before := uint64(math.MaxUint64)
 	if text := r.URL.Query().Get("before"); text != "" {
 		if before, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return invalidRequest("parameter before must be the position of an answer: a non-negative integer")
+			return invalidRequest("parameter \"before\" must be the position of an answer: a non-negative integer")
 		}
 	}
 	page := func(t *timeline) (begin, end uint64) {

@@ -69,7 +69,7 @@ func (s *Service) items(ctx context.Context, v *state.View, m wire.ServedModel) 
 		return reply, err
 	}
 	if len(trained.all) == 0 {
-		return reply, service.Conflict("%s@%d has no item difficulties; train a model of kind rekt on a log that names items (data.columns.item)", m.Name, m.Version)
+		return reply, service.Conflict("%s@%d has no item difficulties; train a model of kind rekt on data that has an item column (data.columns.item)", m.Name, m.Version)
 	}
 	q, ok := v.Questions(m.Name, m.Version)
 	if !ok || q.Blob == "" {

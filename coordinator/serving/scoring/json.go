@@ -27,7 +27,7 @@ func SplitFrame(frame []byte) (columns, data []byte) {
 
 func (c *counter) countJSON(body []byte) (err error) {
 	if jsonscan.HasLongerThan(body, MaxAnswers) {
-		return fmt.Errorf("a list, object or string is longer than %d (the maximum number of answers): split the request", MaxAnswers)
+		return fmt.Errorf("a list, object or string exceeds the maximum length of %d, which is the limit on answers per request: split the request", MaxAnswers)
 	}
 	formats := Formats()
 	values := make([][]byte, len(formats))

@@ -186,7 +186,7 @@ func (c *columnReader) start(p file.Page, e parquet.Encoding, data []byte) (err 
 func (c *columnReader) readDict(p *file.DictionaryPage) error {
 	n := int(p.NumValues())
 	if c.dict != nil || n > len(p.Data()) {
-		return fmt.Errorf("%w: a dictionary of %d values occurs twice, or does not fit in its page", errDamaged, n)
+		return fmt.Errorf("%w: a dictionary page of %d values is truncated, or is the second dictionary in its column chunk", errDamaged, n)
 	}
 	values, err := newPlain(c.text, parquet.Encodings.Plain, p.Data(), n)
 	if err != nil {

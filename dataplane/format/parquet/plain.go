@@ -42,7 +42,7 @@ func newPlain(t valueText, e parquet.Encoding, data []byte, n int) (textReader, 
 	case e == parquet.Encodings.DeltaByteArray && t.appendInt == nil:
 		p.next, err = newPrefixes(data, n)
 	default:
-		err = fmt.Errorf("values of encoding %v cannot be read", e)
+		err = fmt.Errorf("the value encoding %v is not supported", e)
 	}
 	return p, err
 }

@@ -66,7 +66,7 @@ func appendAnswers(to []Answer, r arrow.Record) ([]Answer, error) {
 		item, ok2 := texts[columnItem](row)
 		skill, ok3 := texts[columnSkill](row)
 		if !ok1 || !ok2 || !ok3 {
-			return nil, fmt.Errorf("%w: row %d refers to a name that is missing", ErrFormat, row)
+			return nil, fmt.Errorf("%w: row %d refers to a student, item or skill name that is missing from the file", ErrFormat, row)
 		}
 		a := Answer{Student: student, Item: item, Skill: skill, Logit: logits.Value(row), Right: rights.Value(row)}
 		if times.IsValid(row) {

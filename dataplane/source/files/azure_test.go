@@ -199,7 +199,7 @@ func TestALoginForAzureIsSentWhereTheWorkerSays(t *testing.T) {
 		"azblob://lake/x?storage_account=host.org/":    {nil, "3 to 24 lower-case letters"},
 		"azblob://lake/x?storage_account=other":        {token, "for another storage account"},
 		"azblob://lake/x":                              {nil, "the storage account is not known"},
-		"azblob:///x":                                  {key, "names no container"},
+		"azblob:///x":                                  {key, "has no container name"},
 		"azblob://lake/x?domain=127.0.0.1&protocol=s3": {key, "protocol must be http or https"},
 	} {
 		setAzureLogin(t, c.login)

@@ -95,7 +95,7 @@ func (f *fetcher) checkEnd(ctx context.Context, part *kmsg.FetchResponseTopicPar
 		f.next = f.End
 		return nil
 	}
-	return f.retry(ctx, fmt.Errorf("kafka: the broker does not return offsets %d to %d", f.next, f.End))
+	return f.retry(ctx, fmt.Errorf("kafka: the broker returned no committed records for offsets %d to %d", f.next, f.End))
 }
 
 // request sends one fetch request to the partition's leader.

@@ -148,7 +148,7 @@ func continueSpans(now, done []span) error {
 	for _, d := range done {
 		at, ok := slices.BinarySearchFunc(now, d, func(a, b span) int { return cmp.Compare(a.Partition, b.Partition) })
 		if !ok {
-			return d.fault("the partition no longer exists: its topic was recreated after offset %d was planned", d.End)
+			return d.fault("the partition no longer exists: its topic was recreated after a job planned to read up to offset %d", d.End)
 		}
 		d.Start = d.End
 		if err := checkOffsets(now[at], d); err != nil {
@@ -164,7 +164,7 @@ func continueSpans(now, done []span) error {
 func checkOffsets(has, want span) error {
 	switch {
 	case has.id != "" && want.id != "" && has.id != want.id:
-		return want.fault("the topic was deleted and recreated after offset %d was planned, so its offsets now refer to different rows", want.End)
+		return want.fault("the topic was deleted and recreated after a job planned to read up to offset %d, so its offsets now refer to different rows", want.End)
 	case want.Start < has.Start:
 		return want.fault("offset %d is needed, but retention has deleted the offsets below %d", want.Start, has.Start)
 	case want.End > has.End:

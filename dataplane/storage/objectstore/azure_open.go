@@ -67,7 +67,7 @@ func (l *azureLogin) check(u *url.URL) error {
 	q.Del("storage_account")
 	switch {
 	case u.Host == "":
-		return errors.New("the URL names no container: use azblob://CONTAINER/PREFIX")
+		return errors.New("the URL has no container name: use azblob://CONTAINER/PREFIX")
 	case asked == "" && l.account == "":
 		return errors.New("the storage account is not known: add ?storage_account=… to the URL, or set AZURE_STORAGE_ACCOUNT in the worker's environment")
 	case asked != "" && !azureAccount.MatchString(asked):
