@@ -45,7 +45,7 @@ func (p *program) alertListCommand() *cli.Command {
 				return []string{a.ID, a.Rule, alertStatus(a), fmt.Sprint(a.Count), timeAgo(a.Since, now), valueOrDash(formatLabels(a.Labels)), clipText(oneLine(a.Text))}
 			})
 	})
-	c.Description = "The default alert rules are active unless the configuration file defines other rules. Adding receivers enables notifications, but does not change which rules are active."
+	c.Description = "The default alert rules are active unless the configuration file defines its own rules. To get notifications, add receivers (notification destinations). Receivers do not affect which rules are active."
 	return c
 }
 
@@ -127,6 +127,6 @@ func (p *program) alertAckCommand() *cli.Command {
 		}
 		return p.printChange(r, "acknowledged")
 	})
-	c.Description = "An acknowledged incident sends no more reminders. Receivers are still notified when it is resolved."
+	c.Description = "Acknowledging an incident stops its reminders. Receivers are still notified when the incident is resolved."
 	return c
 }

@@ -56,7 +56,7 @@ func (p *program) apply(c *cli.Context) error {
 			continue
 		}
 		if err := changes[k].Do(c.Context); err != nil {
-			return fmt.Errorf("%w; the earlier changes were applied, so run the command again to apply the rest", err)
+			return fmt.Errorf("%w; any changes before the failed change were applied; run the command again to apply the rest", err)
 		}
 	}
 	if err := p.printChanges(changes); err != nil {

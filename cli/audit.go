@@ -53,7 +53,7 @@ func (p *program) auditTrails(c *cli.Context) ([]auditTrail, error) {
 }
 
 func (p *program) auditVerifyCommand() *cli.Command {
-	since := &cli.StringFlag{Name: "since", Usage: "ignore missing records that are older than this `DURATION`, such as 24h"}
+	since := &cli.StringFlag{Name: "since", Usage: "do not report missing records if they are older than this `DURATION`, such as 24h"}
 	c := p.command("verify", "", "check that no audit record was modified or removed", clientFlags(since), func(c *cli.Context) error {
 		after, err := sinceFlag(c)
 		if err != nil {

@@ -29,7 +29,7 @@ func (p *program) auditTailCommand() *cli.Command {
 		&cli.StringFlag{Name: "student", Usage: "show only records about the student with this `ID`"},
 		&cli.StringFlag{Name: "since", Usage: fmt.Sprintf("show all records from the last `DURATION`, such as 24h (default: the last %d records)", tailLines)},
 	)
-	c := p.command("tail", "", "print recent audit records of changes and of access to student data", flags, p.auditTail)
+	c := p.command("tail", "", "print recent audit records (changes and student data access)", flags, p.auditTail)
 	c.Description = `Merges the audit trails of all coordinators in time order. Every coordinator records each
 change, but the change is printed only once. The trail stores hashes of student IDs; pass the
 plain ID to --student, and the coordinators hash it.`

@@ -29,7 +29,7 @@ are measured in the same run.`
 
 func benchFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
-		&cli.IntFlag{Name: "count", Value: 5, Usage: "run `N` repetitions of each benchmark, interleaved"},
+		&cli.IntFlag{Name: "count", Value: 5, Usage: "run each benchmark `N` times, alternating between the benchmarks"},
 		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads"},
 	)
 }
@@ -85,7 +85,7 @@ func benchLoads(c *cli.Context, of ...func(hidden int) bench.Load) ([]bench.Load
 
 func (p *program) benchKernelsCommand() *cli.Command {
 	c := p.command("kernels", "", "benchmark each phase of a training step with each kernel implementation", benchFlags(append(gpuFlags(), kindFlag(), hiddenFlag(), &cli.StringFlag{Name: "batch", Value: "64", Usage: "comma-separated batch `SIZES`"})...), p.benchKernels)
-	c.Description = "Uses dense batches of 200-step sequences with 124 skills.\n\n" + benchFormat
+	c.Description = "The benchmark uses synthetic data with 124 skills. Every sequence has 200 steps, so batches have no padding.\n\n" + benchFormat
 	return c
 }
 
@@ -124,7 +124,7 @@ func (p *program) benchTrainCommand() *cli.Command {
 		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "use `N` sequences per simulated epoch"},
 	)...)
 	c := p.command("train", "", "benchmark a training epoch, including the optimizer and validation", flags, p.benchTrain)
-	c.Description = "Trains on dense and on ragged (variable-length) sequences, and reports where the time is spent.\n\n" + benchFormat
+	c.Description = "Trains on both dense (fixed-length) and ragged (variable-length) sequences, and reports where the time is spent.\n\n" + benchFormat
 	return c
 }
 
@@ -176,8 +176,8 @@ func (p *program) benchTrain(c *cli.Context) error {
 
 func logFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "events", Usage: "also benchmark an epoch of this event log, a CSV `FILE` with the ASSISTments columns"},
-		&cli.StringFlag{Name: "split", Usage: "read each student's fold from `FILE:COLUMN` (default: split by student)"},
+		&cli.StringFlag{Name: "events", Usage: "also benchmark an epoch on the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset"},
+		&cli.StringFlag{Name: "split", Usage: "read each student's cross-validation fold from `FILE:COLUMN` (default: split the students randomly)"},
 		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` of 5 for testing, and the next fold for validation"},
 	}
 }

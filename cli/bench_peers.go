@@ -18,8 +18,8 @@ func (p *program) benchPeersCommand() *cli.Command {
 	flags := []cli.Flag{
 		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`DIR` that contains dkt.py and the compiled onednn program"},
 		&cli.StringFlag{Name: "python", Value: "python3", Usage: "`PROGRAM` to use as the Python interpreter; it must have PyTorch installed"},
-		&cli.StringFlag{Name: "events", Usage: "event log, a CSV `FILE` with the ASSISTments columns (default: simulated students)"},
-		&cli.StringFlag{Name: "split", Usage: "read each student's fold from `FILE:COLUMN` (default: split by student)"},
+		&cli.StringFlag{Name: "events", Usage: "train on the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset (default: simulated students)"},
+		&cli.StringFlag{Name: "split", Usage: "read each student's cross-validation fold from `FILE:COLUMN` (default: split the students randomly)"},
 		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` of 5 for testing, and the next fold for validation"},
 		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the LSTM"},
 		&cli.IntFlag{Name: "count", Value: 5, Usage: "run `N` rounds; each implementation runs once per round"},

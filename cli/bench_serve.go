@@ -23,7 +23,7 @@ func (p *program) benchServeCommand() *cli.Command {
 		&cli.IntFlag{Name: "clients", Value: 16, Usage: "use `N` concurrent clients in the closed-loop scenarios"},
 		&cli.Float64Flag{Name: "rate", Value: 1000, Usage: "send `N` requests per second in the open-loop scenarios"},
 		&cli.DurationFlag{Name: "time", Value: 2 * time.Second, Usage: "`DURATION` of each repetition"},
-		&cli.BoolFlag{Name: "known", Usage: "initialize each student with a history from the model's training data"},
+		&cli.BoolFlag{Name: "known", Usage: "start each student with their past answers from the model's training data"},
 		&cli.StringFlag{Name: "only", Usage: "run only the scenarios whose names match `REGEXP`, such as 'student|next'"},
 	)
 	c := p.command("serve", "", "benchmark serving latency and throughput", flags, p.benchServe)

@@ -26,7 +26,7 @@ func columnFlags() []cli.Flag {
 		&cli.StringFlag{Name: "item", Value: d.Item, Usage: "`COLUMN` with the item (question) ID"},
 		&cli.StringFlag{Name: "skill", Value: d.Skill, Usage: "`COLUMN` with the skill"},
 		&cli.StringFlag{Name: "correct", Value: d.Correct.Column, Usage: "`COLUMN` that indicates whether the answer is correct"},
-		&cli.StringFlag{Name: "time", Value: d.Time, Usage: "`COLUMN` with the time or order of the answer"},
+		&cli.StringFlag{Name: "time", Value: d.Time, Usage: "`COLUMN` with the answer's timestamp or sequence number"},
 	}
 }
 
@@ -57,7 +57,7 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 	setColumns(c, &s.Columns)
 	for _, f := range columnFields(&s.Columns) {
 		if *f.column == "" && f.flag != "item" {
-			return s, fmt.Errorf("%s: cannot tell from the column names which column is the %s: pass --%s COLUMN or, if each row holds all answers of a student, --set data.layout=wide. The file has %s",
+			return s, fmt.Errorf("%s: cannot detect the %s column from the column names: pass --%s COLUMN. If each row holds all of a student's answers, pass --set data.layout=wide instead. The file has these columns: %s",
 				filepath.Base(path), f.flag, f.flag, strings.Join(header, ", "))
 		}
 	}

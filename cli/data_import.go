@@ -16,7 +16,7 @@ func (p *program) dataImportCommand() *cli.Command {
 	flags := append(columnFlags(),
 		&cli.StringFlag{Name: "name", Usage: "`NAME` of the dataset (default: the file name)"},
 		setFlag(),
-		&cli.StringFlag{Name: "mask-key", Usage: "secret `KEY` that masks student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD; the worker reads it"},
+		&cli.StringFlag{Name: "mask-key", Usage: "secret `KEY` for masking student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD; the reference is resolved on the worker"},
 	)
 	c := p.command("import", "FILE", "import an event log as a dataset", clientFlags(flags...), p.dataImport)
 	c.Description = `FILE is a CSV (separated by commas, semicolons or tabs), JSON Lines, Parquet or Excel file,

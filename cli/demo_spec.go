@@ -199,5 +199,5 @@ func canTrain(t jobfile.TrainSpec) error {
 	} else if err == nil {
 		_, err = cuda.Open(0, 0)
 	}
-	return fmt.Errorf("train.gpu: %q and train.precision: %q require a GPU on this machine: %w", t.GPU, t.Precision, err)
+	return fmt.Errorf("a job with train.gpu set to %q and train.precision set to %q requires a GPU on this machine: %w", t.GPU, t.Precision, err)
 }

@@ -37,7 +37,7 @@ const loose = " --epochs 2 --set gates.auc=0.3 --set gates.improvement=0 --set g
 // No GPU will join a cluster in one process, so nothing waits for one.
 func TestADemoThatWantsAGPUSaysThatThereIsNone(t *testing.T) {
 	t.Parallel()
-	cohort(t, "", nil, "demo", "--set", "train.gpu=0.5").expect(t, 1, `train.gpu: "0.5" and train.precision: "fp32" require a GPU on this machine: this binary was built without GPU support`)
+	cohort(t, "", nil, "demo", "--set", "train.gpu=0.5").expect(t, 1, `a job with train.gpu set to "0.5" and train.precision set to "fp32" requires a GPU on this machine: this binary was built without GPU support`)
 }
 
 // The whole pipeline, and then a model that answers. A second demo in the same

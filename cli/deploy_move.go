@@ -13,7 +13,7 @@ import (
 func (p *program) deployPromoteCommand() *cli.Command {
 	flags := clientFlags(
 		&cli.UintFlag{Name: "percent", Value: 100, Usage: "`PERCENT` of traffic for the new version; the current version keeps the rest"},
-		&cli.BoolFlag{Name: "force", Usage: "override failed gates (admin only; requires --reason)"},
+		&cli.BoolFlag{Name: "force", Usage: "proceed even if the version failed its quality gates (admin only; requires --reason)"},
 		reasonFlag(), deployCheckFlag(),
 	)
 	c := p.command("promote", "MODEL", "shift traffic to the version that is being rolled out", flags, p.deployPromote)

@@ -28,7 +28,7 @@ func (p *program) deployStartCommand() *cli.Command {
 		&cli.DurationFlag{Name: "for", Usage: "roll back only after a threshold has been exceeded for this `DURATION`"},
 		&cli.BoolFlag{Name: "manual", Usage: "only start the replicas; shift traffic yourself with \"cohort deploy promote\""},
 		&cli.BoolFlag{Name: "default", Usage: "use this model for requests that do not name a model"},
-		&cli.BoolFlag{Name: "force", Usage: "override failed gates (admin only; requires --reason)"},
+		&cli.BoolFlag{Name: "force", Usage: "proceed even if the version failed its quality gates (admin only; requires --reason)"},
 		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "exit without waiting for the rollout"},
 		reasonFlag(), deployCheckFlag(),
 	)

@@ -24,9 +24,9 @@ type finding struct {
 }
 
 func (p *program) doctorCommand() *cli.Command {
-	flags := clientFlags(&cli.StringFlag{Name: "data-dir", Value: os.TempDir(), Usage: "check `DIR` as a node's data directory"})
+	flags := clientFlags(&cli.StringFlag{Name: "data-dir", Value: os.TempDir(), Usage: "check that the data directory `DIR` is writable and has enough free space"})
 	c := p.command("doctor", "", "check this machine and its connection to the cluster", flags, p.doctor)
-	c.Description = "Exit codes: 0 no check failed, 1 this machine failed a check, 7 the cluster at --addr is unreachable."
+	c.Description = "The exit code is 0 if no check failed, 1 if this machine failed a check, and 7 if the cluster at --addr is unreachable."
 	return c
 }
 

@@ -29,5 +29,5 @@ func execFiles(spec *jobfile.Spec) []clientFile {
 
 // execFlag allows commands on workers in the process.
 func execFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "exec", Usage: "allow exec stages to run `PROGRAM`, given as a name or an absolute path pattern (repeatable)"}
+	return &cli.StringSliceFlag{Name: "exec", Usage: "allow \"exec\" stages to run `PROGRAM`, given as a name or as a pattern that matches absolute paths (repeatable)"}
 }

@@ -114,7 +114,7 @@ func (p *program) maskFor(fingerprint, student, ref string) (string, error) {
 	case ref == "":
 		return "", usagef("the feature set's student IDs are masked with a custom key: pass it with --key " + secret.Forms + ", or give a masked ID")
 	}
-	return "", usagef("--key %s is not the key that masks the feature set's student IDs (its fingerprint is %s, but the set has %s)", ref, m.Fingerprint(), fingerprint)
+	return "", usagef("--key %s is not the key that masks the feature set's student IDs (the given key has fingerprint %s, but the set's key has fingerprint %s)", ref, m.Fingerprint(), fingerprint)
 }
 
 // maskKey reads a key of this machine's.

@@ -19,7 +19,7 @@ import (
 const longestReport = 16 << 20
 
 func (p *program) jobReportCommand() *cli.Command {
-	c := p.command("report", "JOB", "show a job's data quality report and a breakdown of its model's test results", clientFlags(), p.jobReport)
+	c := p.command("report", "JOB", "show a job's data quality report and detailed test results", clientFlags(), p.jobReport)
 	c.Description = `If the job has a "validate" stage, the report lists every data quality gate with its measured
 value and its threshold. Otherwise, it lists the rows that were left out, with the reasons. If
 the job tested a model, the report lists the skills with the lowest AUC. If the job has an
@@ -60,7 +60,7 @@ func (p *program) printUnvalidated(j wire.JobView, skills []wire.TestedSkill) er
 	if found := j.Result["dataset"]; found != nil {
 		var members map[string]json.RawMessage
 		if err := json.Unmarshal(found, &members); err != nil {
-			return fmt.Errorf("cannot decode the dataset result of job %s: %w", j.ID, err)
+			return fmt.Errorf("cannot decode the \"dataset\" field in the result of job %s: %w", j.ID, err)
 		}
 		for key, value := range members {
 			shown[key] = value

@@ -14,7 +14,7 @@ import (
 )
 
 func (p *program) jobStatusCommand() *cli.Command {
-	stages := &cli.StringFlag{Name: "stages", Value: "200", Usage: "show at most `N` stages, the most relevant first; \"all\" shows every stage"}
+	stages := &cli.StringFlag{Name: "stages", Value: "200", Usage: "show at most `N` stages, preferring failed and running stages; \"all\" shows every stage"}
 	c := p.command("status", "JOB", "show a job's status, stages and results", clientFlags(stages), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {

@@ -31,7 +31,7 @@ func (p *program) printDataset(j wire.JobView) error {
 	}
 	var d datasetResult
 	if err := json.Unmarshal(raw, &d); err != nil {
-		return fmt.Errorf("cannot decode the dataset result of job %s: %w", j.ID, err)
+		return fmt.Errorf("cannot decode the \"dataset\" field in the result of job %s: %w", j.ID, err)
 	}
 	if j.Kind == "import" {
 		p.printf("\ndata %s of %s on %s\n", plural(d.Events, "event"), plural(d.Students, "student"), plural(d.Skills, "skill"))

@@ -33,7 +33,7 @@ func (p *program) replaceFirstToken(c *cli.Context, addrs []string, first string
 	if reply, ok := errors.AsType[*wire.Error](err); err == nil || ok && reply.Code == wire.CodeNotFound {
 		return me, nil
 	}
-	return me, fmt.Errorf("you are logged in, but the bootstrap admin token may still be valid; log in again or run \"cohort token revoke %s\": %w", id, err)
+	return me, fmt.Errorf("you are logged in, but revoking the bootstrap admin token failed, so that token may still be valid; log in again or run \"cohort token revoke %s\": %w", id, err)
 }
 
 // ownAdminToken returns the token that an interrupted login of this kind has left, or makes one.

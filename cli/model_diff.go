@@ -40,7 +40,7 @@ func (p *program) modelDiffCommand() *cli.Command {
 		}
 		return p.printModelDiff(d)
 	})
-	c.Description = "A and B each name a model version, in the same way as MODEL below. B can also be @VERSION, which selects another version of A's model.\n\n" + refHelp
+	c.Description = "A and B are model versions and use the MODEL syntax described below. To compare two versions of the same model, you can shorten B to @VERSION.\n\n" + refHelp
 	return c
 }
 

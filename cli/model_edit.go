@@ -70,6 +70,6 @@ func (p *program) modelAliasCommand() *cli.Command {
 		}
 		return p.modelChanged(out, "%s@%s is %s@%d", q.Model, q.Alias, q.Model, q.Version)
 	})
-	c.Description = "MODEL is NAME@VERSION, or NAME with --drop. If the alias already exists, it is moved to this version."
+	c.Description = "MODEL is NAME@VERSION. If the alias already exists, it is moved to that version. With --drop, MODEL can be just NAME."
 	return c
 }

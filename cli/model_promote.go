@@ -12,7 +12,7 @@ import (
 func (p *program) modelPromoteCommand() *cli.Command {
 	flags := clientFlags(
 		&cli.StringFlag{Name: "stage", Value: string(wire.Production), Usage: "target `STAGE`: production, staging, development or archived"},
-		&cli.BoolFlag{Name: "force", Usage: "override failed gates (admin only; requires --reason)"},
+		&cli.BoolFlag{Name: "force", Usage: "proceed even if the version failed its quality gates (admin only; requires --reason)"},
 		reasonFlag(), modelCheckFlag(),
 	)
 	c := p.command("promote", "MODEL", "move a model version to production or to another stage", flags, p.promoteModel)
