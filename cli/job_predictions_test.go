@@ -87,5 +87,5 @@ func TestPredictionsHaveTheAUCOfTheJob(t *testing.T) {
 	until(t, "the audit trail has it", func() bool { return strings.Contains(run("audit", "tail").out, "/v1/jobs/{job}/predictions") })
 
 	run("student", "forget", "7", "--wait").expect(t, 0, "")
-	run("job", "predictions", "weekly").expect(t, 5, "students in its data were erased: run it again")
+	run("job", "predictions", "weekly").expect(t, 5, "students in its data were erased: run the job again")
 }

@@ -10,7 +10,7 @@ import (
 
 func (p *program) modelLiveCommand() *cli.Command {
 	days := &cli.UintFlag{Name: "days", Value: 28, Usage: "show the last `N` days"}
-	c := p.command("live", "MODEL", "show a deployed model's prediction quality on live answers", clientFlags(days), func(c *cli.Context) error {
+	c := p.command("live", "MODEL", "show how well a deployed model predicts live student answers", clientFlags(days), func(c *cli.Context) error {
 		name, version, err := splitRef(c.Args().First())
 		if err != nil {
 			return err

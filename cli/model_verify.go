@@ -157,7 +157,7 @@ func checkNumbers(weights []byte, v *wire.ModelVersion) error {
 		return fmt.Errorf("weights %s: %w", v.Weights, err)
 	}
 	if m.Hash != v.WeightsHash {
-		return fmt.Errorf("weights %s: the values have the hash %s, but the registered hash is %s", v.Weights, m.Hash, v.WeightsHash)
+		return fmt.Errorf("weights %s: the tensor values have the hash %s, but the registered hash is %s", v.Weights, m.Hash, v.WeightsHash)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ func (p *program) leaderCommand() *cli.Command {
 }
 
 func (p *program) leaderTransferCommand() *cli.Command {
-	c := p.command("transfer", "[COORDINATOR]", "transfer leadership to another coordinator without an election pause", clientFlags(), p.transferLeadership)
+	c := p.command("transfer", "[COORDINATOR]", "transfer Raft leadership to another coordinator without an election timeout", clientFlags(), p.transferLeadership)
 	c.Description = `If COORDINATOR is omitted, any fully caught-up coordinator takes over. A leader that shuts down
 gracefully (SIGTERM) transfers leadership automatically.`
 	return c

@@ -75,7 +75,7 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 		err = backup.SaveForgotten(c.Context, where, keys, forgotten.Students)
 	}
 	if err != nil {
-		return errors.Join(s.Incomplete(), fmt.Errorf("the snapshot was saved, but the list of erased students could not be saved beside it: %w", err))
+		return errors.Join(s.Incomplete(), fmt.Errorf("the snapshot was saved, but the list of erased students could not be saved to the same location: %w", err))
 	}
 	p.warnOfDamage(s.Manifest)
 	switch {
@@ -90,7 +90,7 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 		p.printBlobs("missing", s.Missing)
 	}
 	if err := s.Incomplete(); err != nil {
-		return fmt.Errorf("%w. No coordinator has a good copy: repair from an earlier backup with \"cohort operator verify --from WHERE\", then save again", err)
+		return fmt.Errorf("%w. No coordinator has a good copy: repair the blobs from an earlier backup with \"cohort operator verify --from WHERE\", then save a new snapshot", err)
 	}
 	return nil
 }
@@ -298,8 +298,8 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, damage er
 
 func (p *program) snapshotRestoreCommand() *cli.Command {
 	dry := &cli.BoolFlag{Name: "dry-run", Usage: "check the snapshot and the cluster without restoring"}
-	list := &cli.StringFlag{Name: "forgotten", Usage: "also erase the students in `FILE`, which \"cohort student forgotten -o json\" writes. Erasures that the backup location records are always applied"}
-	incomplete := &cli.BoolFlag{Name: "allow-incomplete", Usage: "accept a snapshot that is missing blobs because the cluster had lost them"}
+	list := &cli.StringFlag{Name: "forgotten", Usage: "also erase the students listed in `FILE` (the output of \"cohort student forgotten -o json\"). Students recorded as erased at the backup location are always erased"}
+	incomplete := &cli.BoolFlag{Name: "allow-incomplete", Usage: "accept an incomplete snapshot, which lacks blobs that were already lost when it was saved"}
 	c := p.command("restore", "WHERE", "restore a snapshot into an empty cluster", clientFlags(snapshotFlag(), snapshotKeyFlag(), list, incomplete, dry), p.restoreSnapshot)
 	c.Description = placeHelp + `
 

@@ -15,7 +15,7 @@ import (
 )
 
 func (p *program) operatorVerifyCommand() *cli.Command {
-	from := &cli.StringFlag{Name: "from", Usage: "backup location (`WHERE`) from which to repair lost blobs"}
+	from := &cli.StringFlag{Name: "from", Usage: "repair lost blobs from the backup at `WHERE`, a directory or bucket"}
 	c := p.command("verify", "", "check every blob on every coordinator, and repair corrupt or missing ones", clientFlags(from, snapshotKeyFlag()), p.verifyBlobs)
 	c.Description = `Each coordinator reads all of its blobs, and replaces each corrupt or missing blob with a copy
 from another coordinator. If no coordinator has an intact copy of a blob that the cluster needs,
@@ -190,7 +190,7 @@ func (v *verification) verdict(triedBackup bool) error {
 	case len(v.Lost) == 0:
 		return &exitError{code: exitUnavailable, text: errors.Join(unchecked...).Error() + "; verify again when the coordinator is back"}
 	case len(unchecked) > 0:
-		return fmt.Errorf("%s lost, but %w; verify again when the coordinator is back, or repair from a backup with --from WHERE",
+		return fmt.Errorf("%s lost, but %w; verify again when the coordinator is back, or repair the blobs from a backup with --from WHERE",
 			plural(len(v.Lost), "blob"), errors.Join(unchecked...))
 	case triedBackup:
 		return errors.New(lost + ", and neither does the backup: try another backup or, as a last resort, run \"cohort operator write-off HASH --reason TEXT\"")

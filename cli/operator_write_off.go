@@ -28,7 +28,7 @@ func (p *program) writeOff(c *cli.Context) error {
 		return usagef("%q is not the hash of a blob: give all 64 hexadecimal digits, as \"cohort operator verify\" prints them", hash)
 	}
 	if strings.TrimSpace(q.Reason) == "" && !c.Bool("dry-run") {
-		return usagef("--reason is required: explain why the blob is written off; the audit trail records the reason")
+		return usagef("--reason is required: explain why you are marking the blob as permanently lost; the audit trail records the reason")
 	}
 	api, err := p.client(c)
 	if err != nil {
@@ -69,7 +69,7 @@ func (p *program) confirmWriteOff(c *cli.Context) error {
 	case c.Bool("yes"):
 		return nil
 	case !onTerminal(p.in):
-		return usagef("nothing was changed: pass --yes to write off the blob without confirmation")
+		return usagef("nothing was changed: pass --yes to mark the blob as permanently lost without confirmation")
 	case !p.agrees(c.Context, "Write off this blob?"):
 		return &exitError{code: exitFailed, text: "nothing was changed"}
 	}

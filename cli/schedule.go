@@ -110,7 +110,7 @@ func (p *program) schedulePauseCommand() *cli.Command {
 		func(api *client.Client, c *cli.Context, name string) (wire.SubmitReply, error) {
 			return api.PauseSchedule(c.Context, name, checkRequest(c))
 		})
-	c.Description = "While the schedule is paused, its runs are skipped. They are not started after the schedule resumes."
+	c.Description = "While the schedule is paused, its runs are skipped. Resuming it does not start the skipped runs."
 	return c
 }
 

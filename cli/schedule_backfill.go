@@ -12,7 +12,7 @@ func (p *program) scheduleBackfillCommand() *cli.Command {
 		&cli.StringFlag{Name: "from", Usage: "start `TIME` of the backfill range: YYYY-MM-DD in the schedule's time zone, or RFC 3339"},
 		&cli.StringFlag{Name: "to", Usage: "end `TIME` of the backfill range (exclusive)"},
 		&cli.IntFlag{Name: "parallel", Value: 1, Usage: "run at most `N` jobs at a time"},
-		&cli.IntFlag{Name: "priority", Usage: "`PRIORITY` of the runs (default: 50 below the schedule's priority)"},
+		&cli.IntFlag{Name: "priority", Usage: "`PRIORITY` of the runs (default: the schedule's priority minus 50)"},
 		&cli.BoolFlag{Name: "stop-on-failure", Usage: "stop starting new runs as soon as a run fails"},
 		&cli.StringFlag{Name: "stop", Usage: "stop the backfill with this `ID` and its running jobs, instead of starting a backfill"},
 		&cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason for --stop"},

@@ -18,9 +18,9 @@ import (
 
 func (p *program) studentForgetCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringSliceFlag{Name: "mask-key", Usage: "additional mask `KEY` that the coordinators do not have, given as env:NAME, file:PATH or vault:PATH#FIELD"},
+		&cli.StringSliceFlag{Name: "mask-key", Usage: "additional `KEY` that was used to mask student ids and that the coordinators do not have, given as env:NAME, file:PATH or vault:PATH#FIELD"},
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"},
-		&cli.BoolFlag{Name: "unseen", Usage: "also accept students who have no data yet, and exclude them from future data"},
+		&cli.BoolFlag{Name: "unseen", Usage: "also accept students who have no data yet, and discard any data that arrives for them later"},
 		&cli.BoolFlag{Name: "wait", Usage: "wait until the data is erased from every coordinator"})
 	c := p.command("forget", "STUDENT...", "permanently erase all data of one or more students", flags, p.forgetStudents)
 	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as

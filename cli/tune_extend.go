@@ -15,7 +15,7 @@ func detachFlag() cli.Flag {
 }
 
 func (p *program) tuneExtendCommand() *cli.Command {
-	flags := clientFlags(&cli.UintFlag{Name: "trials", Usage: "run `N` trials in total; must be more than the study already has"}, detachFlag())
+	flags := clientFlags(&cli.UintFlag{Name: "trials", Usage: "extend the study to `N` trials in total; N must exceed the current number of trials"}, detachFlag())
 	c := p.command("extend", "JOB", "add trials to a study by running its job again", flags, p.tuneExtend)
 	c.Description = "Submits a new job from the same job file. Existing trials are not run again; their results are reused."
 	return c
@@ -33,7 +33,7 @@ func (p *program) tuneExtend(c *cli.Context) error {
 	}
 	n := int(c.Uint("trials"))
 	if n <= s.Trials {
-		return usagef("--trials %d is too low: the study of %s already has %d trials", n, old, s.Trials)
+		return usagef("--trials %d is too low: the study of job %s already has %d trials", n, old, s.Trials)
 	}
 	j, _, err := api.Job(c.Context, old, 0, 0)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 func (p *program) tuneShowCommand() *cli.Command {
-	c := p.command("show", "JOB", "show a study's best hyperparameters and their importance", clientFlags(), p.tuneShow)
+	c := p.command("show", "JOB", "show a study's best hyperparameter values and hyperparameter importances", clientFlags(), p.tuneShow)
 	c.Description = `IMPORTANCE is the fraction of the variance between trials that a hyperparameter explains. It is
 available after the study ends.`
 	return c

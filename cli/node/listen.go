@@ -32,7 +32,7 @@ func checkAddress(name, addr string, insecure bool) error {
 	}
 	ip := net.ParseIP(host)
 	if !insecure && host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return fmt.Errorf("%s %s is reachable from other machines without TLS: use 127.0.0.1, set join_token to enable TLS, or set insecure: true if the network is trusted", name, addr)
+		return fmt.Errorf("%s %s is reachable from other machines without TLS: listen on 127.0.0.1, set join_token to enable TLS, or set insecure: true if the network is trusted", name, addr)
 	}
 	return nil
 }

@@ -219,7 +219,7 @@ func (c *Cluster) Close() error {
 		select {
 		case c.closed = <-done:
 		case <-time.After(closeWait):
-			c.closed = fmt.Errorf("some components had not stopped after %v", closeWait)
+			c.closed = fmt.Errorf("shutdown timed out: some components were still running after %v", closeWait)
 		}
 	})
 	return c.closed

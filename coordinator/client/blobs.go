@@ -118,7 +118,7 @@ func (c *checked) Read(p []byte) (int, error) {
 	c.sum.Write(p[:n])
 	if errors.Is(err, io.EOF) {
 		if got := hex.EncodeToString(c.sum.Sum(nil)); got != c.want {
-			return n, fmt.Errorf("%w: requested %s, but the content has the hash %s", c.not, c.want, got)
+			return n, fmt.Errorf("%w: requested %s, but the downloaded content has the hash %s", c.not, c.want, got)
 		}
 	}
 	return n, err

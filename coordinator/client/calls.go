@@ -94,7 +94,7 @@ func (c *Client) listJobPages(ctx context.Context, limit int, firstPage func(siz
 			return nil, err
 		}
 		if len(jobs) > 0 && len(page) > 0 && page[0].CreateIndex >= jobs[len(jobs)-1].CreateIndex {
-			return nil, fmt.Errorf("the coordinator cannot list jobs page by page: upgrade it, or use a limit of at most %d", wire.MaxListLimit)
+			return nil, fmt.Errorf("the coordinator does not support paginated job lists: upgrade the coordinator, or use a limit of at most %d", wire.MaxListLimit)
 		}
 		if jobs = append(jobs, page...); len(page) < size || len(jobs) >= limit {
 			return jobs, nil

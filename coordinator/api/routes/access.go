@@ -54,7 +54,7 @@ func (a *api) createToken(w http.ResponseWriter, r *http.Request) error {
 		return invalidRequest("the name %q is reserved for the cluster's first token: choose another name", t.Name)
 	}
 	if (t.Role == wire.AccessNode) != (t.Node != "") {
-		return invalidRequest("a node token must specify whether it is for a coordinator or a worker; other tokens must not")
+		return invalidRequest("field \"node\" (coordinator or worker) is required for a node token and is not allowed for other tokens")
 	}
 	t.ID, t.By, t.Created = access.TokenID(t.Hash), access.Of(r.Context()).Name, time.Now().UnixMilli()
 	return a.proposeForID(w, r, wire.CmdPutToken, wire.PutToken{Token: t})

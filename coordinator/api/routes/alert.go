@@ -119,7 +119,7 @@ func checkSilence(q wire.SilenceRequest) error {
 	case q.ForMS < 1 || q.ForMS > longestSilence.Milliseconds():
 		return invalidRequest("the maximum duration of a silence is %d hours, got %d ms", int(longestSilence.Hours()), q.ForMS)
 	case q.All != (q.Rule == "" && len(q.Labels) == 0):
-		return invalidRequest("specify which alerts to silence: a rule, labels, or all")
+		return invalidRequest("specify which alerts to silence: set either \"all\", or at least one of \"rule\" and \"labels\"")
 	}
 	for name := range q.Labels {
 		if !slices.Contains(jobfile.AlertLabels(), name) {

@@ -51,7 +51,7 @@ func (a *api) readBackfill(r *http.Request) (b wire.Backfill, times []int64, err
 		b.Priority = *q.Priority
 	}
 	if q.Parallel < 1 || q.Parallel > mostParallel {
-		return b, nil, invalidRequest("parallel is %d, but must be between 1 and %d", q.Parallel, mostParallel)
+		return b, nil, invalidRequest("\"parallel\" is %d, but must be between 1 and %d", q.Parallel, mostParallel)
 	}
 	if b.Priority < -100 || b.Priority > 100 {
 		return b, nil, invalidRequest("priority must be between -100 and 100, got %d", b.Priority)
@@ -73,10 +73,10 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 		return nil, invalidRequest("to: %v", err)
 	}
 	if b.From >= b.To {
-		return nil, invalidRequest("the range is empty: to (%s) must be later than from (%s)", q.To, q.From)
+		return nil, invalidRequest("the range is empty: \"to\" (%s) must be later than \"from\" (%s)", q.To, q.From)
 	}
 	if b.To > time.Now().UnixMilli() {
-		return nil, invalidRequest("the end of the range, to (%s), is in the future: a backfill can only cover the past", q.To)
+		return nil, invalidRequest("the end of the range (\"to\": %s) is in the future: a backfill can only cover the past", q.To)
 	}
 	line, err := when.Line()
 	if err != nil {

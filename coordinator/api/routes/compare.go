@@ -20,7 +20,7 @@ const mostCompared = 500
 func (a *api) compareJobs(w http.ResponseWriter, r *http.Request) error {
 	refs, name, curves := r.URL.Query()["job"], r.URL.Query().Get("name"), r.URL.Query().Get("epochs") != "no"
 	if (len(refs) == 0) == (name == "") || len(refs) > mostCompared {
-		return invalidRequest("parameter job is given %d times: specify 1 to %d jobs to compare, each with job=JOB, or use name=NAME to compare all runs with that name", len(refs), mostCompared)
+		return invalidRequest("parameter \"job\" is given %d times: either specify 1 to %d jobs to compare, each with job=JOB, or use name=NAME to compare all runs with that name", len(refs), mostCompared)
 	}
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {
 		refs := refs

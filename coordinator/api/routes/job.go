@@ -196,7 +196,7 @@ func (a *api) listJobs(w http.ResponseWriter, r *http.Request) error {
 	within := time.Duration(0)
 	if s := q.Get("since"); s != "" {
 		if within, err = time.ParseDuration(s); err != nil || within <= 0 {
-			return invalidRequest("parameter since %q is not a positive duration such as 24h", s)
+			return invalidRequest("parameter \"since\": %q is not a positive duration such as 24h", s)
 		}
 	}
 	return a.readState(w, r, func(v *state.View, on *state.Watch) (any, error) {

@@ -101,7 +101,7 @@ func (a *api) getHistory(w http.ResponseWriter, r *http.Request) error {
 	if s := r.URL.Query().Get("at"); s != "" {
 		t, err := time.Parse(time.RFC3339, s)
 		if err != nil {
-			return invalidRequest("parameter at %q is not a time such as 2006-01-02T15:04:05Z", s)
+			return invalidRequest("parameter \"at\": %q is not a time such as 2006-01-02T15:04:05Z", s)
 		}
 		at = t.UnixMilli()
 	}
@@ -186,7 +186,7 @@ func (a *api) setNotes(w http.ResponseWriter, r *http.Request) error {
 	}
 	q.Model, q.Alias, q.Drop, q.AnyAlias = r.PathValue("model"), "", false, false
 	if q.Notes == nil || len(*q.Notes) > service.LongestNotes {
-		return invalidRequest("notes must be a string of at most %d bytes", service.LongestNotes)
+		return invalidRequest("\"notes\" must be a string of at most %d bytes", service.LongestNotes)
 	}
 	return a.proposeForOutcome(w, r, wire.CmdSetModel, q)
 }

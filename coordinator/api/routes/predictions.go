@@ -72,15 +72,15 @@ func predictionsOf(v *state.View, j *wire.Job) (files []string, err error) {
 		hash := s.Outputs["predictions"]
 		switch {
 		case s.Status != wire.Done && !j.Status.Final():
-			return refuse("has not been tested yet: wait for it with \"cohort job wait %s\"", j.ID)
+			return refuse("has not tested its model yet: wait for the job with \"cohort job wait %s\"", j.ID)
 		case s.Status != wire.Done:
-			return refuse("ended before stage %s tested its model: resume it with \"cohort job retry %s\"", s.Name, j.ID)
+			return refuse("ended before stage %s tested the model: resume the job with \"cohort job retry %s\"", s.Name, j.ID)
 		case hash == wire.ErasedFile:
-			return refuse("no longer has predictions because students in its data were erased: run it again")
+			return refuse("no longer has predictions because students in its data were erased: run the job again")
 		case hash == "" && v.Level() < stagekind.Predictions:
-			return refuse("has no predictions because the cluster upgrade is not finished: finish it with \"cohort operator upgrade\", then run the job again")
+			return refuse("has no predictions because the cluster upgrade is not finished: run \"cohort operator upgrade finish\", then run the job again")
 		case hash == "":
-			return refuse("was tested by an earlier release, which did not keep its predictions: run it again")
+			return refuse("ran on an earlier release of cohort, which did not store predictions: run the job again")
 		}
 		files = append(files, hash)
 	}

@@ -53,7 +53,7 @@ func TestPredictionsComeFromAllTestsOfAJob(t *testing.T) {
 	b.submit("folds", stagekind.Test, stagekind.Cross, stagekind.Evaluate)
 	b.end("folds/test0", b.put([]byte("first ")))
 	b.end("folds/cross-validate1", "")
-	refused("folds", `has not been tested yet: wait for it with "cohort job wait folds"`)
+	refused("folds", `has not tested its model yet: wait for the job with "cohort job wait folds"`)
 	b.end("folds/evaluate2", b.put([]byte("second")))
 	if text, err := read("folds"); text != "first second" || err != nil {
 		t.Errorf("%q, %v", text, err)
@@ -66,7 +66,7 @@ func TestPredictionsComeFromAllTestsOfAJob(t *testing.T) {
 	refused("import", "does not test a model")
 	b.submit("earlier", stagekind.Test)
 	b.end("earlier/test0", "")
-	refused("earlier", "was tested by an earlier release, which did not keep its predictions: run it again")
+	refused("earlier", "ran on an earlier release of cohort, which did not store predictions: run the job again")
 	b.submit("erased", stagekind.Test)
 	b.end("erased/test0", wire.ErasedFile)
 	refused("erased", "students in its data were erased: run it again")

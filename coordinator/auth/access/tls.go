@@ -93,5 +93,5 @@ func FindAuthority(ctx context.Context, dialer *net.Dialer, addr string) (id str
 			return AuthorityID(c.Raw), nil
 		}
 	}
-	return "", errors.New("the server's certificate is signed neither by a certificate authority (CA) that this machine trusts nor by the cluster's own CA")
+	return "", errors.New("the server's certificate is not signed by the cluster's certificate authority (CA) or by any CA that this machine trusts")
 }

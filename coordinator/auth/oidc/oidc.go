@@ -60,7 +60,7 @@ const discoveryAge = time.Hour
 // first login does.
 func NewVerifier(c Config) (*Verifier, error) {
 	if c.IsZero() {
-		return nil, errors.New("login is missing: this section configures the OpenID Connect provider for single sign-on")
+		return nil, errors.New("login is missing: add a \"login\" section that configures the OpenID Connect provider for single sign-on")
 	}
 	if err := c.Validate(); err != nil {
 		return nil, err

@@ -38,7 +38,7 @@ func (v *Verifier) identify(token *gooidc.IDToken) (Person, error) {
 		}
 	}
 	if p.Name == "" {
-		return Person{}, errors.New("the ID token does not identify a user: email, preferred_username and sub are missing or contain spaces")
+		return Person{}, errors.New("the ID token does not identify a user: the claims \"email\", \"preferred_username\" and \"sub\" are missing or contain spaces")
 	}
 	role, err := v.findRole(p.Name, all)
 	p.Role = role

@@ -31,7 +31,7 @@ func (n *Node) Compact(ctx context.Context, before uint64) error {
 		}
 	}
 	if at := n.snapshotIndex(); at < before {
-		return fmt.Errorf("take a snapshot: the latest snapshot ends at entry %d, but must reach entry %d", at, before)
+		return fmt.Errorf("take a snapshot: the latest snapshot ends at Raft log entry %d, but must include entry %d", at, before)
 	}
 	first, err := n.logs.FirstIndex()
 	if err == nil && first != 0 && first < before {

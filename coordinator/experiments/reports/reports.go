@@ -135,7 +135,7 @@ func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*s
 func (s *reports) serveDifferences(w http.ResponseWriter, r *http.Request) error {
 	refs, v := r.URL.Query()["job"], s.State.Read()
 	if len(refs) == 0 || len(refs) > mostCompared {
-		return service.Invalid("parameter job is given %d times: specify 1 to %d jobs, each with job=JOB", len(refs), mostCompared)
+		return service.Invalid("parameter \"job\" is given %d times: specify 1 to %d jobs, each with job=JOB", len(refs), mostCompared)
 	}
 	var first *summary
 	all := []wire.TestDifference{}

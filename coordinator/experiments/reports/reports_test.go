@@ -155,7 +155,7 @@ func TestDifferencesTellWorseRunsFromChance(t *testing.T) {
 	if !strings.Contains(got[0].Reason, "predictions of job damaged") || got[48].Interval == nil || got[49].Reason != "not among the first 50 runs" {
 		t.Errorf("%+v", got)
 	}
-	for query, want := range map[string]string{"": "job is given 0 times", "job=best&job=none": `no job "none"`} {
+	for query, want := range map[string]string{"": "\"job\" is given 0 times", "job=best&job=none": `no job "none"`} {
 		if fault := c.get("/v1/compare/differences?"+query, &got); !strings.Contains(fault, want) {
 			t.Errorf("%q: %q, want %q", query, fault, want)
 		}
