@@ -173,8 +173,8 @@ func TestInvocations_UnreadableTimeAffectsOneStudent(t *testing.T) {
 func TestInvocations_RejectBadDates(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofClocks).config(t))
 	for body, want := range map[string]string{
-		`{"inputs": [[1]], "params": {"at": "soon"}}`:                         `at is "soon"`,
-		`{"inputs": [[1]], "params": {"at": 5}}`:                              `at is "5"`,
+		`{"inputs": [[1]], "params": {"at": "soon"}}`:                         `"at" is "soon"`,
+		`{"inputs": [[1]], "params": {"at": 5}}`:                              `"at" is "5"`,
 		`{"inputs": [[1]], "params": {"zone": "Asia/Tokyo"}}`:                 "in the query",
 		`{"instances": [{"skills": ["7"], "correct": [1], "times": [1, 2]}]}`: "2 values of time",
 	} {
