@@ -79,10 +79,10 @@ func (r Rate) Validate() error {
 		faults = append(faults, fmt.Errorf("learning rate is %g; it must be above 0", r.Base))
 	}
 	if r.Falls < 0 || r.Falls > 0 && r.Cosine {
-		faults = append(faults, fmt.Errorf("invalid linear decay of %d epochs (cosine: %t): the length must not be negative, and must be 0 with a cosine schedule", r.Falls, r.Cosine))
+		faults = append(faults, fmt.Errorf("invalid linear learning rate decay over %d epochs (cosine: %t): the number of epochs must be 0 or more, and exactly 0 with a cosine schedule", r.Falls, r.Cosine))
 	}
 	if r.Restarts && r.Falls == 0 {
-		faults = append(faults, errors.New("restarts require a decaying learning rate"))
+		faults = append(faults, errors.New("learning rate restarts require a linear decay schedule"))
 	}
 	if r.Cosine && (r.Cycle < 1 || r.Mult < 0 || !(r.Min >= 0) || r.Min > r.Base) {
 		faults = append(faults, fmt.Errorf("invalid cosine schedule: cycle %d, multiplier %d, minimum rate %g", r.Cycle, r.Mult, r.Min))

@@ -160,7 +160,7 @@ func (r *retryingReader) reopen(err error) error {
 			continue
 		}
 		if skipped.Sum64() != r.sum.Sum64() {
-			return fmt.Errorf("%w: the first bytes of %s changed after reconnecting", lake.ErrCorrupt, r.hash)
+			return fmt.Errorf("%w: after reconnecting, the bytes already read from blob %s have changed", lake.ErrCorrupt, r.hash)
 		}
 		return nil
 	}

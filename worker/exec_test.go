@@ -149,7 +149,7 @@ func TestAWorkerAllowsNoCommandsByItself(t *testing.T) {
 	}
 	cfg := testConfig(t, c)
 	cfg.Exec = []string{"*"}
-	if _, err := Start(context.Background(), cfg); err == nil || !strings.Contains(err.Error(), `exec: "*" is neither`) {
+	if _, err := Start(context.Background(), cfg); err == nil || !strings.Contains(err.Error(), `exec: "*" must be a program name`) {
 		t.Errorf("error %v", err)
 	}
 }

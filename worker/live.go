@@ -22,7 +22,7 @@ func (n *Node) Live() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if silence := time.Since(n.lastRound); !n.lastRound.IsZero() && silence > longestRound {
-		return fmt.Errorf("worker %s has not tried to contact its coordinators for %v", n.cfg.ID, silence.Round(time.Second))
+		return fmt.Errorf("worker %s is stuck: it has not tried to contact its coordinators for %v", n.cfg.ID, silence.Round(time.Second))
 	}
 	return nil
 }

@@ -83,7 +83,7 @@ type Listen func(ctx context.Context) (l net.Listener, addr string, err error)
 
 // Causes with which a task's context ends.
 var (
-	errRevoked = errors.New("the assignment no longer belongs to this worker")
+	errRevoked = errors.New("the task is no longer assigned to this worker")
 	errDrained = errors.New("the worker is draining")
 	errClosed  = errors.New("the worker is shutting down")
 )

@@ -53,7 +53,7 @@ func (s *Server) leaveCluster() error {
 	if s.joined {
 		s.stop()
 		if err := os.RemoveAll(s.folder(true)); err != nil {
-			return fmt.Errorf("stream server: leave the cluster: %w", err)
+			return fmt.Errorf("stream server: cannot leave the cluster: %w", err)
 		}
 		s.joined = false
 	}

@@ -44,7 +44,7 @@ func (s *Server) ensureStreams(ctx context.Context, replicas int) error {
 	}
 	if s.joined {
 		if err := s.moveLogs(ctx, conn); err != nil {
-			return fmt.Errorf("move logs to the cluster: %w", err)
+			return fmt.Errorf("cannot move the local logs to the cluster: %w", err)
 		}
 	}
 	s.mu.Lock()

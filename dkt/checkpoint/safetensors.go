@@ -174,7 +174,7 @@ func (c *contents) readData(r io.Reader, size int64) error {
 		p := piece[:min(left, window)]
 		switch _, err := io.ReadFull(r, p); {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-			return fmt.Errorf("%w: it has less than %d bytes of data", ErrCorrupt, size)
+			return fmt.Errorf("%w: the tensor data is shorter than the expected %d bytes", ErrCorrupt, size)
 		case err != nil:
 			return fmt.Errorf("read checkpoint: %w", err)
 		}
@@ -189,12 +189,12 @@ func (c *contents) readData(r io.Reader, size int64) error {
 	}
 	switch _, err := io.ReadFull(r, piece[:1]); {
 	case err == nil:
-		return fmt.Errorf("%w: it has more than %d bytes of data", ErrCorrupt, size)
+		return fmt.Errorf("%w: the tensor data is longer than the expected %d bytes", ErrCorrupt, size)
 	case !errors.Is(err, io.EOF):
 		return fmt.Errorf("read checkpoint: %w", err)
 	}
 	if got := hex.EncodeToString(sum.Sum(nil)); got != c.meta[hashKey] {
-		return fmt.Errorf("%w: the hash of its data is %s, not %q", ErrCorrupt, got, c.meta[hashKey])
+		return fmt.Errorf("%w: the hash of the tensor data is %s; expected %q", ErrCorrupt, got, c.meta[hashKey])
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ type Model struct {
 // answer than skill and correctness needs NewWithInputs.
 func New(p *kernels.Params, window int, path cpu.Path) (*Model, error) {
 	if p.Shape.Kinds+p.Shape.Levels > 0 {
-		return nil, errors.New("the model takes additional inputs (difficulty or elapsed), but their encoding is not known")
+		return nil, errors.New("the model takes additional inputs (difficulty or elapsed time), but no encoding was given for these inputs")
 	}
 	return NewWithInputs(p, window, path, nil)
 }

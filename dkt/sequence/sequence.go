@@ -101,7 +101,7 @@ func checkHistory(h dataplane.History, v kernels.Vocabulary) error {
 		n      int
 	}{{"level", h.Level, v.Levels}, {"pace", h.Pace, v.Paces}} {
 		if want := min(extra.n, 1) * len(h.Skill); len(extra.values) != want {
-			return fmt.Errorf("student %s has %d %ss for %d answers; expected %d",
+			return fmt.Errorf("student %s has %d %s values for %d answers; expected %d",
 				h.Student, len(extra.values), extra.name, len(h.Skill), want)
 		}
 		for _, x := range extra.values {
@@ -113,7 +113,7 @@ func checkHistory(h dataplane.History, v kernels.Vocabulary) error {
 	for _, marks := range []struct {
 		name string
 		of   []uint8
-	}{{"of further skills", h.Again}, {"of answers given together", h.Together}} {
+	}{{"that mark additional skills", h.Again}, {"that mark answers given together", h.Together}} {
 		if marks.of != nil && len(marks.of) != len(h.Skill) {
 			return fmt.Errorf("student %s has %d answers, but %d flags %s", h.Student, len(h.Skill), len(marks.of), marks.name)
 		}

@@ -271,7 +271,7 @@ func TestFaultyStudiesAreRefused(t *testing.T) {
 		"rungs: 0 epochs after 0":                func(s *tune.Study) { s.Rungs = []int{0, 2} },
 		"the space is empty":                     func(s *tune.Study) { s.Space = nil },
 		`"cell" after "drop"`:                    func(s *tune.Study) { s.Space = []tune.Param{mixedSpace()[1], mixedSpace()[0]} },
-		"a grid needs values":                    func(s *tune.Study) { s.Sampler = tune.Grid },
+		"a grid search needs a list of values":   func(s *tune.Study) { s.Sampler = tune.Grid },
 		"the range from 2 to 1 is not valid":     param(tune.Param{Name: "x", Low: 2, High: 1}),
 		"the range from NaN":                     param(tune.Param{Name: "x", Low: math.NaN(), High: 1}),
 		"a logarithmic range cannot start":       param(tune.Param{Name: "x", High: 1, Log: true}),

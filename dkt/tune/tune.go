@@ -97,7 +97,7 @@ func (s Study) checkSpace() error {
 		if err := p.Check(); err != nil {
 			faults = append(faults, err)
 		} else if s.Sampler == Grid && newDomain(p).count() == 0 {
-			faults = append(faults, fmt.Errorf("space: %s: a grid needs values or a step", p.Name))
+			faults = append(faults, fmt.Errorf("space: %s: a grid search needs a list of values or a step size", p.Name))
 		}
 	}
 	if len(faults) == 0 && s.Sampler == Grid && gridSize(s.domains()) > maxGrid {

@@ -171,7 +171,7 @@ func (e *Engine) Mean(g *kernels.Sums, derived *kernels.Derived, out *kernels.Gr
 		return errShape
 	}
 	if answers := g.Counters()[kernels.CountAnswers]; answers <= 0 {
-		return fmt.Errorf("cpu: a step of %d answers has no mean gradient", answers)
+		return fmt.Errorf("cpu: cannot average the gradient: the step has %d answers", answers)
 	}
 	out.Reset(g)
 	e.derive.scale = kernels.Scale(g.Counters()[kernels.CountAnswers])

@@ -73,12 +73,12 @@ func (p *Predictor) Check(r *Run) error {
 	}
 	for t, ask := range r.Ask {
 		if ask < -1 || int(ask) >= d.Asks() {
-			return fmt.Errorf("asked skill %d at position %d is out of range for %d outputs", ask, t, d.Asks())
+			return fmt.Errorf("target skill %d at position %d is out of range for %d outputs", ask, t, d.Asks())
 		}
 	}
 	switch {
 	case r.Ask != nil && len(r.Ask) != len(r.In) || len(r.Ask) != len(r.Before):
-		return fmt.Errorf("the lengths differ: %d interactions, %d asked skills and room for %d predictions", len(r.In), len(r.Ask), len(r.Before))
+		return fmt.Errorf("the lengths differ: %d interactions, %d target skills and an output buffer for %d predictions", len(r.In), len(r.Ask), len(r.Before))
 	case r.Logits != nil && len(r.Logits) != d.Asks():
 		return fmt.Errorf("the output buffer holds %d logits, but the model has %d outputs", len(r.Logits), d.Asks())
 	case r.From != nil && len(r.From) != p.StateLen(), r.To != nil && len(r.To) != p.StateLen():

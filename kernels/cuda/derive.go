@@ -90,7 +90,7 @@ func (e *Engine) Mean(g *kernels.Sums, derived *kernels.Derived, out *kernels.Gr
 	}
 	answers := g.Counters()[kernels.CountAnswers]
 	if answers <= 0 {
-		return fmt.Errorf("cuda: a step of %d answers has no mean gradient", answers)
+		return fmt.Errorf("cuda: cannot average the gradient: the step has %d answers", answers)
 	}
 	out.Reset(g)
 	if !g.Stays {

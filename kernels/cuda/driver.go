@@ -61,7 +61,7 @@ func countGPUs() (int, error) {
 func checkOrdinal(ordinal int) error {
 	n, err := countGPUs()
 	if err == nil && ordinal >= n {
-		return fmt.Errorf("there is no GPU %d: the driver reports %d", ordinal, n)
+		return fmt.Errorf("there is no GPU %d: the driver reports %d GPUs", ordinal, n)
 	}
 	return err
 }
@@ -137,7 +137,7 @@ func (g *gpu) open(d cu.Device, o Options) error {
 		return err
 	}
 	if len(g.modules) == 0 {
-		return fmt.Errorf("its compute capability is %d.%d: 7.0 or later is needed", major, minor)
+		return fmt.Errorf("the GPU has compute capability %d.%d, but 7.0 or later is required", major, minor)
 	}
 	for _, event := range []*cu.Event{&g.begin, &g.end} {
 		if *event, err = cu.MakeEvent(cu.DefaultEvent); err != nil {

@@ -28,7 +28,7 @@ func (g *gpu) loadModuleOf(kernel string) (cu.Module, error) {
 		if _, none := moduleOf(g.modules, kernel); none == nil {
 			return g.loadModuleOf(kernel)
 		}
-		return loaded, fmt.Errorf("the driver's compiler is too old: %s", neededDriver(m.isa))
+		return loaded, fmt.Errorf("the driver's PTX compiler is too old: %s", neededDriver(m.isa))
 	}
 	if err != nil {
 		return loaded, fmt.Errorf("%s: %w", m.file, err)

@@ -65,7 +65,7 @@ func startProcess(ctx context.Context, o Options, grace time.Duration) (*process
 	cmd.Args[0], cmd.Stderr, cmd.Cancel, cmd.WaitDelay = os.Args[0], &p.stderr, nil, grace
 	if err := p.spawn(); err != nil {
 		p.release()
-		return nil, fmt.Errorf("GPU %d: cannot start its process: %w", o.Ordinal, err)
+		return nil, fmt.Errorf("GPU %d: cannot start the GPU subprocess: %w", o.Ordinal, err)
 	}
 	if _, err := p.call(request{op: opLimits}); err != nil {
 		return nil, errors.Join(err, p.Close())

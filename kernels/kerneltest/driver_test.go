@@ -105,7 +105,7 @@ func TestTheGPUWorksWithWhatADriverHas(t *testing.T) {
 		{name: "EMULATED_COMPILER", value: "11080", compiled: "7.8", clusters: all},
 		{name: "EMULATED_COMPILER", value: "11040", err: "compiler is too old: NVIDIA's driver 520"},
 		{name: "EMULATED_CAPABILITY", value: "86", compiled: "7.8", clusters: [4]int{132}},
-		{name: "EMULATED_CAPABILITY", value: "61", err: "capability is 6.1: 7.0 or later is needed"},
+		{name: "EMULATED_CAPABILITY", value: "61", err: "capability 6.1, but 7.0 or later is required"},
 		{name: "EMULATED_CLUSTER", value: "4", compiled: "8.1", clusters: [4]int{132, 66, 31}},
 		{name: "EMULATED_LACKS", value: "cuOccupancyMaxActiveClusters cuLinkCreate", compiled: "8.1", clusters: [4]int{132}},
 		{name: "EMULATED_LACKS", value: "cuMemGetInfo", err: "lacks a function: NVIDIA's driver 520"},

@@ -271,7 +271,7 @@ func TestTheGPURefusesWhatTheProcessorDoesInReKT(t *testing.T) {
 			"item -1":                             e.Gradients([]kernels.Sequence{negative}, c.drop, alone),
 			"and 0 answers":                       e.Gradients([]kernels.Sequence{unanswered}, c.drop, alone),
 			"room for the logits":                 e.Logits(c.seqs, nil),
-			"has no mean gradient":                errors.Join(e.Gradients(nil, c.drop, alone), e.Reduce(alone)),
+			"cannot average the gradient":         errors.Join(e.Gradients(nil, c.drop, alone), e.Reduce(alone)),
 		} {
 			if !strings.Contains(fmt.Sprint(err), why) {
 				t.Errorf("%T: want %q, got %v", e, why, err)

@@ -126,7 +126,7 @@ func (e *Engine) Reduce(r kernels.Reduction) error {
 	}
 	answers := e.Counters()[kernels.CountAnswers]
 	if answers <= 0 {
-		return fmt.Errorf("rekt: a step of %d answers has no mean gradient", answers)
+		return fmt.Errorf("rekt: cannot average the gradient: the step has %d answers", answers)
 	}
 	s, scale, n := &e.step, kernels.Scale(answers), e.pool.Threads()
 	err := e.pool.Run(func(k int) error {

@@ -123,7 +123,7 @@ func checkKnown(q *kernels.Sequence) error {
 	least := int32(0)
 	for t, n := range q.Known {
 		if n < least || int(n) > t+1 {
-			return fmt.Errorf("sequence %d, answer %d: %d answers are known; expected %d to %d", q.ID, t+1, n, least, t+1)
+			return fmt.Errorf("sequence %d, answer %d: Known (the number of earlier answers visible to the model) is %d; expected %d to %d", q.ID, t+1, n, least, t+1)
 		}
 		least = n
 	}

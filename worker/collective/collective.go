@@ -22,7 +22,7 @@ var (
 	ErrLeft = errors.New("member left the round")
 	// ErrDiverged says that members do not reduce the same vector: a bug, or members of different
 	// versions.
-	ErrDiverged = errors.New("members disagree about the step")
+	ErrDiverged = errors.New("members of the training round disagree about the current step")
 	// ErrFrame says that what another member sent is not a frame of the protocol.
 	ErrFrame = errors.New("bad frame")
 	// ErrStale says that this worker has already joined this round or a newer one of the stage.

@@ -131,7 +131,7 @@ func (h *header) check() error {
 		return fmt.Errorf("%w: phase %d", ErrFrame, h.phase)
 	}
 	if blocks := (h.values + blockVals - 1) / blockVals; h.values == 0 || h.values > chunkVals || uint64(h.wide)>>blocks != 0 {
-		return fmt.Errorf("%w: the header has an invalid size (%d values, wide blocks %b)", ErrFrame, h.values, h.wide)
+		return fmt.Errorf("%w: the header has an invalid size (%d values, wide-block bitmask %b)", ErrFrame, h.values, h.wide)
 	}
 	if uint64(h.offset)+uint64(h.values) > uint64(h.total) || h.total > maxTotal {
 		return fmt.Errorf("%w: %d values at offset %d are out of range for a total of %d", ErrFrame, h.values, h.offset, h.total)

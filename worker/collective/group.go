@@ -11,7 +11,7 @@ import (
 )
 
 // errReported is the cause of a loss that this member knows from another member only.
-var errReported = errors.New("reported lost by another member")
+var errReported = errors.New("another member reported the lost connection")
 
 // Group is this member's connections to the other members of a round. Reduce and HandOver are for
 // one goroutine at a time; the other methods may be called from any goroutine, at any time.

@@ -242,7 +242,7 @@ func (c *comparison) addFromEvents(
 ) (names []string, err error) {
 	answers, err := lake.ReadAnswers(ctx, c.env.Blobs, c.data.Set.Dataset, c.data.Set.MultiSkill)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read answers for the model in production: %w", err)
+		return nil, fmt.Errorf("cannot read the answers needed to test the model in production: %w", err)
 	}
 	mapping, err := c.mappingOf(ctx, in, answers.Items)
 	if err != nil {

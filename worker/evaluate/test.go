@@ -110,7 +110,7 @@ func loadWeights(ctx context.Context, env train.Env, hash string, c *train.Corpu
 		return nil, m, inputf("weights %s were trained on %d skills, but the data has %d", hash, p.Shape.Skills, len(c.Skills))
 	}
 	if want := input.Vocabulary(len(c.Skills), c.Inputs).Shape(p.Shape); p.Shape != want {
-		return nil, m, inputf("weights %s expect different inputs than the data has: %+v, %+v", hash, p.Shape, want)
+		return nil, m, inputf("weights %s expect different inputs than the data has: their shape is %+v, but the data requires %+v", hash, p.Shape, want)
 	}
 	if !slices.Equal(m.Items, c.Items) {
 		return nil, m, inputf("weights %s were trained on %d items, but the training set has a different list of %d items", hash, len(m.Items), len(c.Items))

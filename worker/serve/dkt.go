@@ -30,7 +30,7 @@ func openDKT(c Config, from stored, observe func(int)) (network, error) {
 		mapping = input.NewMapping(from.info.Inputs, from.items)
 	}
 	if from.Shape != input.Vocabulary(len(from.info.Skills), from.info.Inputs).Shape(from.Shape) {
-		return nil, fmt.Errorf("its weights have shape %+v, which does not match its skills and inputs", from.Shape)
+		return nil, fmt.Errorf("the model's weights have shape %+v, which does not match its skills and inputs", from.Shape)
 	}
 	m, err := infer.NewWithInputs(from.Params, from.window, from.path, mapping)
 	if err != nil {

@@ -90,7 +90,7 @@ func readModel(
 	}
 	switch {
 	case info.Hash != m.WeightsHash:
-		return nil, refuse("its weights hash to %s, not %s as its manifest says", info.Hash, m.WeightsHash)
+		return nil, refuse("its weights hash to %s, but its manifest records %s", info.Hash, m.WeightsHash)
 	case !slices.Equal(info.Skills, m.Skills) || p.Shape.Skills != len(m.Skills):
 		return nil, refuse("its weights and its manifest list different skills")
 	}

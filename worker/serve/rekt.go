@@ -42,7 +42,7 @@ func openReKT(c Config, m stored, observe func(int)) (network, error) {
 		return nil, fmt.Errorf("window is %d answers; it must be at least 2", m.window)
 	}
 	if m.Shape.Items != len(m.info.Items) {
-		return nil, fmt.Errorf("its weights have rows for %d items, but there are %d item names", m.Shape.Items, len(m.info.Items))
+		return nil, fmt.Errorf("the model has weights for %d items, but lists %d item names", m.Shape.Items, len(m.info.Items))
 	}
 	predictor, err := rekt.NewPredictor(m.Params, m.path)
 	if err != nil {

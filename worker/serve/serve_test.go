@@ -381,7 +381,7 @@ func TestAModelThatIsNotAsItWasSignedIsNotServed(t *testing.T) {
 		"items": {other(func(k *storedModel) {
 			ofReKT(k)
 			k.items = k.items[1:]
-		}), "rows for 3 items, but there are 2 item names"},
+		}), "weights for 3 items, but lists 2 item names"},
 	} {
 		k := c.make(t)
 		r, err := serve.Start(t.Context(), k.config(t))

@@ -48,7 +48,7 @@ func (x *extractor) checkMask(ctx context.Context, dataset string) error {
 		return err
 	}
 	if m.Mask != x.mask.Fingerprint() {
-		return inputf("mask key %s differs from the key of the recorded extraction",
+		return inputf("mask key %s differs from the key that was used when the recorded dataset was extracted",
 			cmp.Or(x.s.MaskKey, "(none)"))
 	}
 	return nil

@@ -78,7 +78,7 @@ func comparisonErrors(
 	if m.Extraction != "" {
 		e, err := lake.ReadExtraction(ctx, env.Blobs, m.Extraction)
 		if err != nil && !errors.Is(err, lake.ErrNotFound) { // it is erased if it named a student's file
-			return nil, fmt.Errorf("cannot read the model's extraction: %w", err)
+			return nil, fmt.Errorf("cannot read the record of how the model's training data was extracted: %w", err)
 		}
 		if err == nil && e.Rules < orderedRules {
 			corrected = "its log was read by a rule that has since been corrected (the old rule used correctness to tell " +

@@ -23,7 +23,7 @@ func CheckExec(list []string) error {
 			faults = append(faults, fmt.Errorf("exec: %q is not a valid pattern", p))
 		case path.IsAbs(p):
 		case p == "" || strings.ContainsAny(p, "/*?["):
-			faults = append(faults, fmt.Errorf("exec: %q is neither a program's name nor a pattern of absolute paths", p))
+			faults = append(faults, fmt.Errorf("exec: %q must be a program name, an absolute path, or a glob pattern that starts with /", p))
 		}
 	}
 	return errors.Join(faults...)

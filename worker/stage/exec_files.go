@@ -80,7 +80,7 @@ func (w *workFolder) fetch(ctx context.Context, env Env, inputs map[string]strin
 			return err
 		}
 		if !lake.ValidHash(inputs[name]) {
-			return inputf("exec: input %s refers to an output that its stage does not have", name)
+			return inputf("exec: input %s refers to an output that the upstream stage did not produce", name)
 		}
 		if err := w.fetchOne(ctx, env.Blobs, name, inputs[name]); err != nil {
 			return fmt.Errorf("exec: input %s: %w", name, err)

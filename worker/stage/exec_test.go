@@ -145,7 +145,7 @@ func TestInputsThatAreNotThereAreNamed(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	_, err = b.run(stagekind.Exec, script("true"), map[string]string{"words": ""})
-	if err == nil || !strings.Contains(err.Error(), "input words refers to an output that its stage does not have") {
+	if err == nil || !strings.Contains(err.Error(), "input words refers to an output that the upstream stage did not produce") {
 		t.Errorf("error %v", err)
 	}
 	b.env.Exec = nil

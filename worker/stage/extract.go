@@ -253,7 +253,7 @@ func (x *extractor) continueFrom(ctx context.Context, base string) error {
 		return err
 	}
 	if m.Mask != x.mask.Fingerprint() {
-		return inputf("mask key %s differs from the key of the previous extraction: to read the whole source again, set fresh: true", cmp.Or(x.s.MaskKey, "(none)"))
+		return inputf("mask key %s differs from the key used when the source was last read: to read the whole source again, set fresh: true", cmp.Or(x.s.MaskKey, "(none)"))
 	}
 	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
 	x.made.Rows, x.made.Kept, x.made.Rejected = b.Rows, b.Kept, b.Rejected

@@ -22,7 +22,7 @@ func (f *featureBuilder) buildStudentTables(ctx context.Context) error {
 		}
 	}
 	if f.unknown > 0 {
-		return inputf("split: %d of %d students have no fold in the fold file, including the student masked as %s", f.unknown,
+		return inputf("split: %d of %d students have no fold in the fold file, including the student with the masked ID %s", f.unknown,
 			f.set.Students, f.example)
 	}
 	return nil

@@ -19,7 +19,7 @@ func addInputs(
 	ctx context.Context, env Env, in map[string]string, s wire.ShardSettings, a *lake.Answers,
 ) (*dataplane.Inputs, error) {
 	if s.Split == nil {
-		return nil, inputf("settings: inputs %v need a split that selects the training students", s.Inputs)
+		return nil, inputf("settings: inputs %v need a split, because their encoding is fitted on the training students only", s.Inputs)
 	}
 	env.Progress(wire.Progress{Message: "fitting the model's inputs"})
 	o := input.DefaultOptions()

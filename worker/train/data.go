@@ -82,8 +82,8 @@ func LoadCorpus(
 			return nil, fmt.Errorf("cut windows: %w", err)
 		}
 		if len(c.Parts[part].Seqs) == 0 && slices.ContainsFunc(parts[part], func(h dataplane.History) bool { return slices.Contains(h.Together, 1) }) {
-			return nil, inputf("split: the %s part has no answer to predict. All answers of each student count as given together, "+
-				"because they have the same time or came in one request without times. Add times, or set data.columns.together", sequence.Part(part))
+			return nil, inputf("split: the %s part has no answer to predict. Each student's answers are treated as simultaneous, "+
+				"because they have the same timestamp or arrived in one request without timestamps. Add timestamps, or set data.columns.together", sequence.Part(part))
 		}
 		if len(c.Parts[part].Seqs) == 0 {
 			return nil, inputf("split: the %s part (%s) has no student with two or more answers: it contains %d of %d students",
@@ -185,7 +185,7 @@ func splitHistories(
 		return p, nil
 	})
 	if missing > 0 {
-		return parts, inputf("split: %d of %d students have no fold in the fold file, including the student masked as %s",
+		return parts, inputf("split: %d of %d students have no fold in the fold file, including the student with the masked ID %s",
 			missing, len(histories), example)
 	}
 	return parts, err

@@ -139,7 +139,7 @@ func receiveState(ctx context.Context, g *collective.Group, from int, behind []i
 		return nil, g.HandOver(ctx, from, behind, nil)
 	}
 	if size[0] < 0 || size[0] > math.MaxInt32*8 {
-		return nil, fmt.Errorf("%w: a state of %d bytes is out of range", collective.ErrFrame, size[0])
+		return nil, fmt.Errorf("%w: the size of the received training state (%d bytes) is out of range", collective.ErrFrame, size[0])
 	}
 	v := make([]int64, (size[0]+7)/8)
 	if err := g.HandOver(ctx, from, behind, v); err != nil {

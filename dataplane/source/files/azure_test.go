@@ -194,7 +194,7 @@ func TestALoginForAzureIsSentWhereTheWorkerSays(t *testing.T) {
 		"azblob://lake":                                {token, ""},
 		"azblob://lake/?storage_account=account":       {token, ""},
 		"azblob://lake/?domain=127.0.0.1":              {key, ""},
-		"azblob://lake/x?domain=127.0.0.1":             {token, "azblob://lake/x: the URL accepts only storage_account"},
+		"azblob://lake/x?domain=127.0.0.1":             {token, "azblob://lake/x: the URL accepts only the storage_account parameter"},
 		"azblob://lake/x?storage_account=a&cdn=true":   {nil, "3 to 24 lower-case letters"},
 		"azblob://lake/x?storage_account=host.org/":    {nil, "3 to 24 lower-case letters"},
 		"azblob://lake/x?storage_account=other":        {token, "for another storage account"},

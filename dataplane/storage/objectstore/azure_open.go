@@ -75,7 +75,7 @@ func (l *azureLogin) check(u *url.URL) error {
 	case asked != "" && l.account != "" && asked != l.account && (l.key != "" || l.token != "" || len(l.connection) > 0):
 		return errors.New("the credentials in this worker's environment are for another storage account")
 	case len(q) > 0 && !l.withKey():
-		return errors.New("the URL accepts only storage_account, unless the worker logs in with AZURE_STORAGE_ACCOUNT and " +
+		return errors.New("the URL accepts only the storage_account parameter, unless the worker authenticates with AZURE_STORAGE_ACCOUNT and " +
 			"AZURE_STORAGE_KEY: set other options, such as AZURE_STORAGE_DOMAIN, in the worker's environment")
 	}
 	return nil

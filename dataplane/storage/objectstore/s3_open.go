@@ -142,7 +142,7 @@ var (
 	directoryBucket = regexp.MustCompile(`--([a-z0-9-]+)--x-s3$`)
 )
 
-var errRegion = errors.New("the region is not a valid name such as eu-central-1")
+var errRegion = errors.New("the region is not a valid name; expected a name such as eu-central-1")
 
 // address returns the address of a bucket, and the service for which its requests are signed.
 func (o *s3Options) address(ctx context.Context, name string, config aws.Config) (address, service string, err error) {

@@ -68,7 +68,7 @@ func openVault(whose string, getenv func(string) string) (*vault, error) {
 	}
 	address := setting("ADDR")
 	if address == "" {
-		return nil, fmt.Errorf("%s has no VAULT_ADDR, the URL of the Vault server", whose)
+		return nil, fmt.Errorf("%s has no VAULT_ADDR: set it to the URL of the Vault server", whose)
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
@@ -76,7 +76,7 @@ func openVault(whose string, getenv func(string) string) (*vault, error) {
 	}
 	roots, err := readRoots(setting("CACERT"))
 	if err != nil {
-		return nil, fmt.Errorf("cannot load the file of VAULT_CACERT: %w", err)
+		return nil, fmt.Errorf("cannot load the CA certificate file in VAULT_CACERT: %w", err)
 	}
 	// Agents write a new token before the last one expires, so it is read for each secret. Errors
 	// leave out the file's name, which may be the token by mistake.
@@ -108,7 +108,7 @@ func readRoots(file string) (*x509.CertPool, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
-		return nil, errors.New("it contains no PEM certificate")
+		return nil, errors.New("the file contains no PEM certificate")
 	}
 	return roots, nil
 }
@@ -117,7 +117,7 @@ func readRoots(file string) (*x509.CertPool, error) {
 // the request has the token.
 func checkRedirect(to *http.Request, via []*http.Request) error {
 	if len(via) > 1 || via[0].URL.Scheme == "https" && to.URL.Scheme != "https" {
-		return errors.New("it redirects more than once, or from https to http")
+		return errors.New("the server redirects more than once, or from https to http")
 	}
 	return nil
 }

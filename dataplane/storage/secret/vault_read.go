@@ -44,7 +44,7 @@ func (v *vault) readFields(ctx context.Context, name string) (map[string]json.Ra
 
 // errBehind means that a standby server has yet to hear of the token from the active one. Vault answers so with status
 // 412, which clients should send again (its manual's "eventual consistency").
-var errBehind = fmt.Errorf("%w: it lags behind the active server and does not know the token yet", ErrUnavailable)
+var errBehind = fmt.Errorf("%w: this standby server lags behind the active server and has not received the token yet", ErrUnavailable)
 
 // firstPause is before the second request to a server that is behind. Each further pause is twice as long.
 const firstPause = 20 * time.Millisecond
@@ -113,7 +113,7 @@ func textOf(field json.RawMessage) (string, error) {
 	var number json.Number
 	switch {
 	case field == nil:
-		return "", errors.New("the path has no such field")
+		return "", errors.New("the secret at this path has no such field")
 	case json.Unmarshal(field, &text) == nil:
 		return text, nil
 	case json.Unmarshal(field, &number) == nil:

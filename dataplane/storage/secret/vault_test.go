@@ -124,7 +124,7 @@ func TestFaultsOfVaultNameTheirCause(t *testing.T) {
 		"unreachable":   {ref: ref, want: "not available: dial tcp", again: true, env: map[string]string{"VAULT_ADDR": closed.URL}},
 		"foreign_ca":    {ref: ref, want: "certificate", again: true, env: map[string]string{"VAULT_CACERT": ""}},
 		"no_ca":         {ref: ref, want: "VAULT_CACERT: no such file", env: map[string]string{"VAULT_CACERT": "/no/such"}},
-		"empty_ca":      {ref: ref, want: "VAULT_CACERT: it contains no PEM certificate", env: map[string]string{"VAULT_CACERT": write(t, "ca", "")}},
+		"empty_ca":      {ref: ref, want: "VAULT_CACERT: the file contains no PEM certificate", env: map[string]string{"VAULT_CACERT": write(t, "ca", "")}},
 		"no_token":      {ref: ref, want: "VAULT_TOKEN_FILE is not set", env: map[string]string{"VAULT_TOKEN_FILE": "", "HOME": t.TempDir()}},
 		"token_itself":  {ref: ref, want: "VAULT_TOKEN_FILE: no such file", env: map[string]string{"VAULT_TOKEN_FILE": token}},
 		"many_tokens":   {ref: ref, want: "more than a token", env: map[string]string{"VAULT_TOKEN_FILE": write(t, "t", token+"\n"+token)}},
@@ -136,7 +136,7 @@ func TestFaultsOfVaultNameTheirCause(t *testing.T) {
 		"no_path":       {ref: "vault:secret/none#key", want: "has no such path"},
 		"no_old_path":   {ref: "vault:old/none#key", want: "has no such path"},
 		"deleted":       {ref: "vault:secret/deleted#key", want: "has no such path"},
-		"no_field":      {ref: other + "none", want: "the path has no such field"},
+		"no_field":      {ref: other + "none", want: "the secret at this path has no such field"},
 		"empty_field":   {ref: other + "empty", want: "the field is empty"},
 		"list":          {ref: other + "list", want: "neither text nor a number"},
 	} {

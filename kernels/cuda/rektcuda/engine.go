@@ -168,7 +168,7 @@ func (e *Engine) Reduce(r kernels.Reduction) error {
 	}
 	answers := e.Counters()[kernels.CountAnswers]
 	if answers <= 0 {
-		return fmt.Errorf("rekt: a step of %d answers has no mean gradient", answers)
+		return fmt.Errorf("rekt: cannot average the gradient: the step has %d answers", answers)
 	}
 	if !e.alone {
 		cuda.Write(e.Queue, e.sums.At(), shared)
