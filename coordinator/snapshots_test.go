@@ -201,7 +201,7 @@ func TestACoordinatorGoesOnAloneWithItsFolder(t *testing.T) {
 		t.Errorf("attempts %q, had %q", got, had)
 	}
 	attemptsOf(t, api, "ann", "a3")
-	if _, err := membership.PlanRecovery(t.Context(), t.TempDir(), "", nil, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "contains no Raft log") {
+	if _, err := membership.PlanRecovery(t.Context(), t.TempDir(), "", nil, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "does not contain a coordinator's Raft log") {
 		t.Errorf("an empty folder: %v", err)
 	}
 }

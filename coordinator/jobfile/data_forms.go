@@ -87,7 +87,7 @@ func (d *decoder) checkLookup(s *DataSpec) {
 	}
 	for _, name := range l.Take {
 		if !slices.Contains([]string{c.Skill, c.Correct.Equals}, name) {
-			d.at("data.lookup.take", "%q is neither data.columns.skill nor data.columns.correct.equals", name)
+			d.at("data.lookup.take", "%q must be the column named by data.columns.skill or data.columns.correct.equals", name)
 		}
 	}
 }

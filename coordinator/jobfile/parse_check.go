@@ -52,7 +52,7 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.checkData(&s.Data)
 		d.checkMask(s.Mask)
 		if strings.HasPrefix(s.Data.Events, "dataset:") {
-			d.at("data.events", "is a dataset that is already imported")
+			d.at("data.events", "is a dataset that is already imported: an import job needs a file")
 		}
 	case "graph":
 		d.checkGraph(s.Stages)
@@ -112,12 +112,12 @@ func (d *decoder) checkSource(path, value, prefix string) {
 	for _, p := range []string{"sha256:", prefix} {
 		hash, ok := strings.CutPrefix(value, p)
 		if ok && hash == Erased {
-			d.at(path, "referred to a file that was deleted because it contained an erased student: submit the job with a "+
+			d.at(path, "referred to a file that was deleted because the file contained an erased student: submit the job with a "+
 				"file that does not contain the student")
 			continue
 		}
 		if ok && p != "" && !contentHash.MatchString(hash) {
-			d.at(path, "is %s with %q; the hash must have 64 hex digits", p, hash)
+			d.at(path, "has %s followed by %q; the hash must have 64 hex digits", p, hash)
 		}
 	}
 	if m := scheme.FindStringSubmatch(value); m != nil {
@@ -133,13 +133,13 @@ func (d *decoder) checkCorrect(c Correct) {
 	case c.Right != "" && c.Equals != "":
 		d.at(path, "sets both \"right\" and \"equals\"; set only one of them")
 	case c.Threshold < 0:
-		d.at(path, "has threshold %v; it is the minimum credit for a correct answer and must be greater than 0", c.Threshold)
+		d.at(path, "has threshold %v; the threshold is the minimum score that counts as correct and must be greater than 0", c.Threshold)
 	case c.Right != "" && c.Right == c.Wrong:
 		d.at(path, "uses %q for both \"right\" and \"wrong\"", c.Right)
 	}
 	for _, v := range c.Drop {
 		if v != "" && (v == c.Right || v == c.Wrong) {
-			d.at(path, "drops %q, which is also the value of \"right\" or \"wrong\"", v)
+			d.at(path, "lists %q under \"drop\", but it is also the value of \"right\" or \"wrong\"", v)
 		}
 	}
 }
@@ -166,7 +166,7 @@ func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
 	}
 	d.checkSource("split.file", s.File, "")
 	if strings.HasPrefix(data.Events, "dataset:") {
-		d.at("split.file", "needs data.events to be a file: folds are masked when events are imported")
+		d.at("split.file", "needs data.events to be a file, not a dataset: the student IDs in both files are masked together during the import")
 	}
 	if s.Column == "" {
 		d.at("split.column", "is missing: name the column that contains the fold number")
@@ -180,7 +180,7 @@ func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
 	}{{"split.test", s.Test}, {"split.valid", s.Valid}} {
 		switch {
 		case !d.has(f.path):
-			d.at(f.path, "is missing: choose a fold of split.file")
+			d.at(f.path, "is missing: set it to one of the fold numbers in split.file")
 		case f.fold != math.Trunc(f.fold) || math.Abs(f.fold) > maxFold:
 			d.at(f.path, "is %v; with split.file it must be a fold number", f.fold)
 		}

@@ -89,7 +89,7 @@ func (d *decoder) checkKind(path string, g *GraphNode) {
 		return
 	}
 	if g.Run != Batch || g.Tasks != 1 {
-		d.at(path+".run", "must be batch, with one task, for an exec stage")
+		d.at(path+".run", "must be \"batch\" for a stage of kind exec, and the stage must have exactly one task")
 	}
 	d.checkExec(path+".exec", &g.Exec)
 }

@@ -35,7 +35,7 @@ func (d *decoder) checkModelStages(s *Spec) {
 	d.checkGates(s.Gates)
 	if d.has("deploy") {
 		if !s.Register.Promote && !d.bad["register.promote"] {
-			d.at("deploy", "needs register.promote: true (or leave it out, and use cohort deploy start)")
+			d.at("deploy", "needs register.promote: true (or remove the deploy section and run \"cohort deploy start\" later)")
 		}
 		d.checkServable(s)
 		s.Deploy.check(func(key, format string, args ...any) { d.at("deploy."+key, format, args...) })
@@ -108,7 +108,7 @@ func (d *decoder) checkCourse(s *Spec) {
 	switch {
 	case !s.KeepHistory || d.bad["course"]:
 	case s.Course == "":
-		d.at("keep_history", "requires course: a model without a course keeps its history anyway")
+		d.at("keep_history", "requires the key \"course\": without a course, the model's history is always kept")
 	case s.Register.Model == "":
 		d.at("keep_history", "requires register.model: name the model whose history is kept")
 	}

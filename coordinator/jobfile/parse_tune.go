@@ -109,7 +109,7 @@ func (d *decoder) checkRungs(t *TuneSpec, epochs int) {
 		path := fmt.Sprintf("tune.rungs[%d]", k)
 		switch {
 		case r < 1 || r >= epochs:
-			d.at(path, "is %d; a rung must be at least 1 and less than the %d epochs of a trial", r, epochs)
+			d.at(path, "is %d; a rung is an epoch number, which must be at least 1 and less than the %d epochs of a trial", r, epochs)
 		case k > 0 && r <= t.Rungs[k-1]:
 			d.at(path, "is %d; it must be greater than the previous rung, %d", r, t.Rungs[k-1])
 		}
@@ -157,7 +157,7 @@ func (d *decoder) checkValues(path string, t *TuneDomain) {
 
 func (d *decoder) checkRange(path string, t *TuneDomain, sampler string) {
 	if t.Low == nil || t.High == nil {
-		d.at(path, "needs values, or both low and high")
+		d.at(path, "needs a list of values, or a range with both \"low\" and \"high\"")
 		return
 	}
 	low, high := *t.Low, *t.High
@@ -165,9 +165,9 @@ func (d *decoder) checkRange(path string, t *TuneDomain, sampler string) {
 	case low >= high:
 		d.at(path, "has low %v, which must be less than high %v", low, high)
 	case t.Log && low <= 0:
-		d.at(path, "has low %v, which must be greater than 0 with log", low)
+		d.at(path, "has low %v, which must be greater than 0 with log: true", low)
 	case t.Log && t.Step != 0:
-		d.at(path, "has both log and step: choose one")
+		d.at(path, "sets both \"log\" and \"step\": remove one of them")
 	case t.Step < 0 || t.Step > high-low:
 		d.at(path, "has step %v, which does not fit in the range %v to %v", t.Step, low, high)
 	case t.Step > 0 && (high-low)/t.Step > 1<<31:

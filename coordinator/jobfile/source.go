@@ -50,7 +50,7 @@ func (d *decoder) checkEvents(s *Spec) {
 	if src.Kind == "" {
 		d.checkData(&s.Data)
 		if strings.HasPrefix(s.Data.Events, "dataset:") {
-			d.at("data.events", "is already a dataset, but a pipeline extracts its own: name a file or configure a source")
+			d.at("data.events", "is already a dataset, but a pipeline builds a new dataset from raw events: name a file or configure a source")
 		}
 		return
 	}
@@ -60,7 +60,7 @@ func (d *decoder) checkEvents(s *Spec) {
 	d.setAttemptColumns(s)
 	d.checkColumns(&s.Data)
 	if s.Split.File != "" {
-		d.at("split.file", "needs data.events to be a file: with a source, students are split by hash")
+		d.at("split.file", "needs data.events to be a file: when events come from a source, students are split by a hash of their ID")
 	}
 	all := sourceKinds()
 	if k := slices.IndexFunc(all, func(k sourceKind) bool { return k.name == src.Kind }); k >= 0 {

@@ -40,7 +40,7 @@ func checkTopicColumns(d *decoder, k *KafkaSpec, all Columns) {
 			{"item", c.Item, all.Item}, {"id", c.ID, all.ID}, {"elapsed", c.Elapsed, all.Elapsed}, {"order", c.Order, all.Order},
 		} {
 			if f.here != "" && f.all == "" {
-				d.at(path+"."+f.name, "overrides data.columns.%s, which is not set: set it to the column that the other topics use", f.name)
+				d.at(path+"."+f.name, "overrides data.columns.%s, which is not set: set that key to the column that the other topics use", f.name)
 			}
 		}
 	}

@@ -28,6 +28,6 @@ func checkPostgres(d *decoder, s *Spec) {
 	}
 	d.between("source.postgres.batch", float64(p.Batch), 0, 1<<20)
 	if key := cmp.Or(p.Key, "id"); key == s.Data.Columns.Student {
-		d.at("source.postgres.key", "is %s, the student column; choose another key, because keys are stored unmasked in extraction plans", key)
+		d.at("source.postgres.key", "is %s, the student column; choose another column, because values of the key column are stored unmasked to record which rows to read", key)
 	}
 }

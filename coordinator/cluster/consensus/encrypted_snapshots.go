@@ -130,7 +130,7 @@ func (s *encryptedSnapshots) encryptOld(transport raft.Transport, log *slog.Logg
 			kept = true
 		}
 		if err := os.RemoveAll(filepath.Join(s.dir, m.ID)); err != nil {
-			return fmt.Errorf("remove snapshot %s, which is not encrypted: %w", m.ID, err)
+			return fmt.Errorf("remove unencrypted snapshot %s: %w", m.ID, err)
 		}
 	}
 	return nil

@@ -35,7 +35,7 @@ type Survivor struct {
 // call Close.
 func OpenSurvivor(dir string, keys *atrest.Keyring, log *slog.Logger) (s *Survivor, err error) {
 	if _, err := os.Stat(filepath.Join(dir, logFile)); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s contains no Raft log of a coordinator: %w", dir, err)
+		return nil, fmt.Errorf("%s does not contain a coordinator's Raft log: %w", dir, err)
 	}
 	s = &Survivor{State: state.New(), log: log}
 	if s.stores, err = openStores(Config{Dir: dir, Keys: keys, Logger: log}); err != nil {
@@ -82,7 +82,7 @@ func (s *Survivor) replay() error {
 		return err == nil && replica.Restore(r) == nil
 	})
 	if newest < 0 && len(all) > 0 {
-		return errors.New("no snapshot of the state can be read")
+		return errors.New("none of the Raft snapshots can be read")
 	}
 	if newest >= 0 {
 		s.Index = all[newest].Index

@@ -70,7 +70,7 @@ type addresses struct {
 	find atomic.Pointer[func(id string) string] // see FindMembers; nil: it was not called
 }
 
-var errNoAddress = errors.New("no address is known other than the address in the Raft configuration")
+var errNoAddress = errors.New("the member's only known address is the one in the Raft configuration")
 
 // ServerAddr returns a member's current address. Raft calls it before each message to a member,
 // and uses the configuration's address after an error.

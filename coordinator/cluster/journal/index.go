@@ -164,7 +164,7 @@ func (x *index) catchUp(v *state.View) (map[uint64]result, error) {
 	for last := v.Journal(x.name).Last; x.tail.last < last; {
 		e, ok := v.JournalEntry(x.name, x.tail.last+1)
 		if !ok {
-			return nil, fmt.Errorf("entry %d was sealed by another leader", x.tail.last+1)
+			return nil, fmt.Errorf("journal entry %d was already compacted into a blob by another leader", x.tail.last+1)
 		}
 		if x.tail.last++; x.tail.last == x.tail.first {
 			x.tail.began = x.Now()

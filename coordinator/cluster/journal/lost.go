@@ -14,7 +14,7 @@ import (
 // memory, because it cannot erase students from the segments.
 func CheckNotWaiting(v *state.View) error {
 	if hash := v.AwaitedSegment(); hash != "" {
-		return service.Conflict("the journal is stopped because its blob %s was written off: "+
+		return service.Conflict("the journal is stopped because its blob %s was written off as permanently lost: "+
 			"an admin must restore that blob with \"cohort operator verify --from BACKUP\"", hash)
 	}
 	return nil

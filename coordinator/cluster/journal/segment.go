@@ -88,7 +88,7 @@ func writeSegment(ctx context.Context, blobs lake.Blobs, first, last uint64, row
 		}
 		var err error
 		if *hash, _, err = blobs.Put(ctx, bytes.NewReader(content)); err != nil {
-			return nil, fmt.Errorf("store the segment from %d to %d: %w", first, last, err)
+			return nil, fmt.Errorf("store journal entries %d to %d as a blob: %w", first, last, err)
 		}
 	}
 	return newSegment(s, rows), nil
@@ -123,7 +123,7 @@ func encodeRows(rows []row) []byte {
 func decodeRows(data []byte) (rows []row, err error) {
 	rest, ok := bytes.CutPrefix(data, []byte(recordsHeader))
 	if !ok {
-		return nil, fmt.Errorf("the segment does not begin with %q", recordsHeader)
+		return nil, fmt.Errorf("the journal blob does not begin with the header %q", recordsHeader)
 	}
 	takeLength := func() int {
 		n, size := binary.Uvarint(rest)

@@ -82,7 +82,7 @@ func apiAddresses(all []wire.Coordinator, except string) (addrs []string) {
 // everything that it has acknowledged is in them.
 func (n *Node) SetAside() error {
 	if n.rejoinPlan == nil {
-		return fmt.Errorf("coordinator %s has not rejoined an older cluster", n.ID)
+		return fmt.Errorf("coordinator %s has no data to archive, because it is not rejoining an older cluster", n.ID)
 	}
 	return n.rejoinPlan.Start(n.DataDir, n.State.Read())
 }

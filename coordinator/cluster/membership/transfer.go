@@ -43,7 +43,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) (leader string
 	}
 	next := n.awaitSuccessor(ctx, voters)
 	if next == "" {
-		return "", service.Conflict("no other coordinator caught up within %v: %s remains the leader", transferTimeout, n.ID)
+		return "", service.Conflict("no other coordinator caught up with the Raft log within %v: %s remains the leader", transferTimeout, n.ID)
 	}
 	if err := n.Consensus.TransferLeadership(ctx, next); err != nil {
 		return "", err

@@ -58,7 +58,7 @@ func (p *Plan) SendAttempts(
 func (p *Plan) readState() (*state.View, error) {
 	f, err := os.Open(filepath.Join(p.asideFolder(), stateFile))
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the provisional cluster's archived state: %w", err)
+		return nil, fmt.Errorf("cannot read the archived state of the temporary (provisional) cluster that this coordinator left: %w", err)
 	}
 	defer f.Close() //nolint:errcheck // read only
 	s := state.New()
@@ -67,7 +67,7 @@ func (p *Plan) readState() (*state.View, error) {
 		err = s.Restore(plain)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the provisional cluster's archived state: %w", err)
+		return nil, fmt.Errorf("cannot read the archived state of the temporary (provisional) cluster that this coordinator left: %w", err)
 	}
 	return s.Read(), nil
 }

@@ -27,7 +27,7 @@ func EraseAttempts(dir string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("cannot remove the provisional cluster's archived data: %w", err)
+		return fmt.Errorf("cannot remove the archived data of the temporary (provisional) cluster that this coordinator left: %w", err)
 	}
 	return nil
 }

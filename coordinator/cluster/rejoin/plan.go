@@ -60,7 +60,7 @@ type Plan struct {
 func (p Plan) Start(dir string, v *state.View) error {
 	p.dir, p.Moved = dir, false
 	if err := os.MkdirAll(p.asideFolder(), 0o700); err != nil {
-		return fmt.Errorf("cannot archive the provisional cluster's data: %w", err)
+		return fmt.Errorf("cannot archive the data of the temporary (provisional) cluster that this coordinator is leaving: %w", err)
 	}
 	err := durable.Replace(durable.OS{}, filepath.Join(p.asideFolder(), stateFile), func(w io.Writer) error {
 		encrypted, err := p.Keys.Keys().NewWriter(w)
@@ -133,7 +133,7 @@ func (p *Plan) moveFolders() error {
 		return err
 	}
 	if err := errors.Join(durable.SyncFolder(p.asideFolder()), durable.SyncFolder(p.dir)); err != nil {
-		return fmt.Errorf("cannot archive the provisional cluster's data: %w", err)
+		return fmt.Errorf("cannot archive the data of the temporary (provisional) cluster that this coordinator is leaving: %w", err)
 	}
 	p.Moved = true
 	return p.save()
@@ -150,7 +150,7 @@ func (p *Plan) moveNextFiles() error {
 		err = errors.Join(err, os.Rename(filepath.Join(next, f.Name()), filepath.Join(p.dir, f.Name())))
 	}
 	if err := errors.Join(err, os.Remove(next)); err != nil {
-		return fmt.Errorf("cannot switch to the older cluster's files: %w", err)
+		return fmt.Errorf("cannot move the files for rejoining the older cluster into the data directory: %w", err)
 	}
 	return nil
 }

@@ -100,7 +100,7 @@ func readWrites(path string) (all []Write, err error) {
 func CountWrites(dir string) (n int, err error) {
 	files, err := filepath.Glob(filepath.Join(dir, Folder, "*", WritesFile))
 	if err != nil {
-		return 0, fmt.Errorf("cannot list the provisional cluster's archived writes: %w", err)
+		return 0, fmt.Errorf("cannot list the archived writes of the temporary (provisional) cluster that this coordinator left: %w", err)
 	}
 	for _, path := range files {
 		all, err := readWrites(path)

@@ -149,7 +149,7 @@ func (s *server) checkWritable(at string) (string, error) {
 	case at == "":
 		return "", missingField("path")
 	case version != nil || isModelFolder(v, parts):
-		return "", service.Invalid("%q is read-only, because cohort generates the files of a version that a pipeline registered", at)
+		return "", service.Invalid("%q is read-only, because cohort generates the artifacts of model versions registered by a pipeline", at)
 	case len(parts) > 1 && parts[0] == tracking.DefaultExperiment && findTraining(v, parts[1]) != nil:
 		return "", refuseTraining(parts[1])
 	}

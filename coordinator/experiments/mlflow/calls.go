@@ -175,7 +175,7 @@ func commitChange[T any](ctx context.Context, s *server, c tracking.Change, what
 	}
 	record, ok := result.(T)
 	if !ok {
-		return record, fmt.Errorf("a change returned the unexpected type %T", result)
+		return record, fmt.Errorf("an update of the tracking store returned the unexpected type %T", result)
 	}
 	return record, nil
 }

@@ -76,7 +76,7 @@ func checkExperimentName(field, name string) error {
 // checkLocation takes any address to which paths can be appended. The server opens none: clients do.
 func checkLocation(location string) error {
 	if u, err := url.Parse(location); err == nil && (u.Fragment != "" || slices.Contains(strings.Split(u.Path, "/"), "..")) {
-		return service.Invalid("Invalid value %.300q for parameter 'artifact_location' supplied: it has a fragment or '..'", location)
+		return service.Invalid("Invalid value %.300q for parameter 'artifact_location' supplied: it must not contain a URL fragment (#) or a '..' path element", location)
 	}
 	return checkCharacters("artifact_location", location, longestAddress)
 }

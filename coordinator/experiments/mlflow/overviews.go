@@ -74,9 +74,9 @@ func parseSteps(query url.Values) (isOutside func(tracking.Point) bool, err erro
 	case !query.Has("start_step") && !query.Has("end_step"):
 		return func(tracking.Point) bool { return false }, nil
 	case badFirst != nil || badLast != nil:
-		return nil, service.Invalid("If either start step or end step are specified, both must be specified. They are whole numbers.")
+		return nil, service.Invalid("If either start step or end step are specified, both must be specified. Both must be integers.")
 	case first > last:
-		return nil, service.Invalid("end_step must be greater than start_step. They are %d and %d.", last, first)
+		return nil, service.Invalid("end_step must be greater than start_step. Got end_step=%d and start_step=%d.", last, first)
 	}
 	return func(p tracking.Point) bool { return p.Step < first || p.Step > last }, nil
 }

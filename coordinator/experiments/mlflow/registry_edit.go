@@ -137,7 +137,7 @@ func (s *server) setAlias(q *request, v *modelVersion) (any, error) {
 		return nil, err
 	}
 	if m, ok := q.view.Model(nil, q.Name); ok && isGatedAlias(m, q.Alias) {
-		return nil, service.Invalid("in model %s, the alias %s always points to the pipeline version in that stage: promote a version to the stage instead, so that the version's gates are checked", q.Name, q.Alias)
+		return nil, service.Invalid("in model %s, the alias %s cannot be set directly, because it follows the stage of the same name: promote a version to that stage instead, which checks the version's gates", q.Name, q.Alias)
 	}
 	c := wire.SetModel{Model: q.Name, Version: v.Version, Alias: q.Alias, AnyAlias: wire.CheckAlias(q.Alias) != nil}
 	return struct{}{}, s.commit(q, wire.CmdSetModel, c)

@@ -27,7 +27,7 @@ func findTraining(v *state.View, id string) *wire.Job {
 }
 
 func refuseTraining(id string) error {
-	return service.Invalid("run %s is a cohort training run, which is read-only for MLflow clients: to add notes or delete it, see \"cohort job --help\"", id)
+	return service.Invalid("run %s is a cohort training run, which is read-only for MLflow clients: to annotate or delete the run, see \"cohort job --help\"", id)
 }
 
 // runArtifacts returns where the files of a job's run are, below artifactScheme.

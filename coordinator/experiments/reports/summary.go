@@ -22,7 +22,7 @@ const (
 	mostAnswers = 10_000_000
 )
 
-var errTooMany = errors.New("more than 10 million answers were tested")
+var errTooMany = errors.New("the test set has more than 10 million answers")
 
 // summary is what is kept of the predictions of a test. It has no ids of students.
 type summary struct {

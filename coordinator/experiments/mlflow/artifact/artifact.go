@@ -136,7 +136,7 @@ func (r *Reader) load(p Part) error {
 	}
 	data, ok := bytes.CutPrefix(blob, []byte(header))
 	if !ok || int64(len(data)) != p.Size {
-		return fmt.Errorf("blob %s is not an artifact part of %d bytes", p.Hash, p.Size)
+		return fmt.Errorf("blob %s is not the expected %d-byte part of an artifact", p.Hash, p.Size)
 	}
 	r.loaded, r.data = p.Hash, data
 	return nil

@@ -71,7 +71,7 @@ func (*Store) Decode(key string, data []byte) (journal.Record, error) {
 	case "erased":
 		r = &erasedDataset{}
 	default:
-		return nil, fmt.Errorf("records of kind %q are unknown", kind)
+		return nil, fmt.Errorf("unknown record kind %q", kind)
 	}
 	if err := json.Unmarshal(data, r); err != nil {
 		return nil, fmt.Errorf("decode a record of kind %s: %w", kind, err)
