@@ -2,6 +2,7 @@ package coordinator_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -138,6 +139,38 @@ func TestCourses_DoNotMix(t *testing.T) {
 				view, err := api.Student(t.Context(), model, "ann")
 				return err == nil && view.Answers == 0
 			})
+		}
+	})
+}
+
+func TestCourses_KeepAttemptsThatNameNoModelWhileNoneIsDeployed(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newStoringCluster(t)
+		defer w.close()
+		api := w.client("laptop")
+		sendWhileStopped := func(id string, models ...string) error {
+			for _, model := range models {
+				if _, err := api.StopDeployment(t.Context(), model, wire.UndeployRequest{}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			_, err := api.SendAttempts(t.Context(), "", "ann", []wire.Attempt{{ID: id, Skill: "a0", Correct: true}})
+			return err
+		}
+		w.serveSubject(api, "algebra", 1, "a", "course: algebra\n")
+		if err := sendWhileStopped("1", "algebra"); err != nil {
+			t.Fatal(err)
+		}
+		w.deployVersion(api, "algebra", 1)
+		if got := w.viewAnn(api, "algebra").Answers; got != 1 {
+			t.Errorf("the only course has %d answers, want the 1 that was acknowledged", got)
+		}
+
+		w.serveSubject(api, "french", 1, "f", "course: french\n")
+		err := sendWhileStopped("2", "algebra", "french")
+		if e, ok := errors.AsType[*wire.Error](err); !ok || e.Code != wire.CodeNotFound {
+			t.Errorf("an attempt of an unknown course: got %v, want a refusal with %s", err, wire.CodeNotFound)
 		}
 	})
 }

@@ -19,7 +19,11 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	recorded, err := g.Attempts.Record(r.Context(), g.scopeFor(r.Context(), modelOf(r), student), student, all)
+	scope, err := g.scopeFor(r.Context(), modelOf(r), student)
+	if err != nil {
+		return err
+	}
+	recorded, err := g.Attempts.Record(r.Context(), scope, student, all)
 	if err != nil {
 		return err
 	}
@@ -33,7 +37,11 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	recorded, err := g.Attempts.Correct(r.Context(), g.scopeFor(r.Context(), modelOf(r), a.Student), a.Student, a)
+	scope, err := g.scopeFor(r.Context(), modelOf(r), a.Student)
+	if err != nil {
+		return err
+	}
+	recorded, err := g.Attempts.Correct(r.Context(), scope, a.Student, a)
 	if err != nil {
 		return err
 	}

@@ -13,22 +13,51 @@ const invalidModel = "(invalid name)"
 
 // historyOf returns the attempts of a student that a model sees. An empty name means the default model.
 func (g *Gateway) historyOf(ctx context.Context, name, student string) (*attempts.Recorded, error) {
-	return g.Attempts.HistoryOf(ctx, g.scopeFor(ctx, name, student), student)
+	scope, err := g.scopeFor(ctx, name, student)
+	if err != nil {
+		return nil, err
+	}
+	return g.Attempts.HistoryOf(ctx, scope, student)
 }
 
 // scopeFor returns the scope of the version that a student is routed to. An empty name means the default model. A model
 // that is not serving has a scope too, because attempts are accepted at any time.
-func (g *Gateway) scopeFor(ctx context.Context, name, student string) *attempts.Scope {
+func (g *Gateway) scopeFor(ctx context.Context, name, student string) (*attempts.Scope, error) {
 	if m, err := g.find(name); err == nil {
 		if versions := m.orderVersions(shareOf(student)); len(versions) > 0 {
-			return g.scopeOf(ctx, m.name, versions[0])
+			return g.scopeOf(ctx, m.name, versions[0]), nil
 		}
 		name = m.name
 	}
-	if _, err := checkName("model", name, maxName); name != "" && err != nil {
+	if name == "" {
+		return g.scopeWithoutDefault(ctx)
+	}
+	if _, err := checkName("model", name, maxName); err != nil {
 		name = invalidModel
 	}
-	return g.scopeOf(ctx, name, g.expectedVersion(name))
+	return g.scopeOf(ctx, name, g.expectedVersion(name)), nil
+}
+
+// scopeWithoutDefault returns the scope of a request that names no model while none is deployed. If all registered models
+// have one course, it is that course's. If their courses differ, the request is refused: an attempt that is stored in the
+// wrong course would be acknowledged and then never be seen.
+func (g *Gateway) scopeWithoutDefault(ctx context.Context) (*attempts.Scope, error) {
+	view := g.State.Read()
+	var chosen *wire.ModelVersion
+	for _, m := range view.Models(nil) {
+		v, ok := view.Version(nil, m.Name, g.expectedVersion(m.Name))
+		if !ok {
+			continue
+		}
+		if chosen != nil && chosen.Course != v.Course {
+			return nil, apiError(wire.CodeNotFound, "no model is deployed, and the registered models belong to different courses: name the model with ?model=NAME")
+		}
+		chosen = v
+	}
+	if chosen == nil || chosen.Course == "" {
+		return g.scopeOf(ctx, "", 0), nil
+	}
+	return g.scopeOf(ctx, chosen.Model, chosen.Version), nil
 }
 
 // expectedVersion returns the version that is most likely to serve a model that has no traffic, or 0 if there is none.
