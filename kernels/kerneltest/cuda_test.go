@@ -87,7 +87,7 @@ func TestTheGPURefusesWhatHasNoPlace(t *testing.T) {
 	for why, err := range map[string]error{
 		"lack an entry for an input": e.Gradients([]kernels.Sequence{good}, kernels.Dropout{}, other),
 		"interaction 18":             e.Gradients([]kernels.Sequence{good, wide}, kernels.Dropout{}, g),
-		"neither 0 nor 1":            e.Gradients([]kernels.Sequence{odd}, kernels.Dropout{}, g),
+		"label 3 is invalid":         e.Gradients([]kernels.Sequence{odd}, kernels.Dropout{}, g),
 	} {
 		if err == nil || !strings.Contains(err.Error(), why) {
 			t.Errorf("want %q, got %v", why, err)

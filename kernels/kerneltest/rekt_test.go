@@ -270,7 +270,7 @@ func TestTheGPURefusesWhatTheProcessorDoesInReKT(t *testing.T) {
 			"does not belong to the current step": e.Gradients(c.seqs, c.drop, alone),
 			"item -1":                             e.Gradients([]kernels.Sequence{negative}, c.drop, alone),
 			"and 0 answers":                       e.Gradients([]kernels.Sequence{unanswered}, c.drop, alone),
-			"room for the logits":                 e.Logits(c.seqs, nil),
+			"holds the logits of 0 sequences":     e.Logits(c.seqs, nil),
 			"cannot average the gradient":         errors.Join(e.Gradients(nil, c.drop, alone), e.Reduce(alone)),
 		} {
 			if !strings.Contains(fmt.Sprint(err), why) {
