@@ -120,7 +120,7 @@ class ClusterTest(unittest.TestCase):
 
     def test_a_job_that_fails_says_why(self) -> None:
         bad = pd.DataFrame({"student": ["a"], "skill": ["s"], "correct": ["perhaps"], "time": [1]})
-        with self.assertRaisesRegex(cohort.JobFailed, 'column "correct": the value is neither 1 nor 0'):
+        with self.assertRaisesRegex(cohort.JobFailed, 'column "correct": the value is not 1, 0 or a word'):
             self.model.client.train(bad, "bad", progress=False)
 
     def test_what_is_awaited_is_the_same(self) -> None:
