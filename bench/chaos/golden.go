@@ -21,7 +21,7 @@ type Model struct {
 func Models() []Model {
 	return []Model{
 		{"dkt", "{cell: lstm, embed: 32, hidden: 96, layers: 1, dropout: 0.1}", "97bd56975caa5ae83c579ed83189d4d48ec4951b7262278a68dbcdcccb0c293c"},
-		{"rekt", "{kind: rekt}", "f04f109f24c0e29617056a6fcd1106d4325341478c1c73829124a43e98dc63ee"},
+		{"rekt", "{kind: rekt}", "6102f754373dfe7e490b51965097ecef6a8a88de6b7adfa1afa699e76a424d61"},
 	}
 }
 

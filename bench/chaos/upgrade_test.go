@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -141,9 +143,18 @@ func (s *site) contents() map[string]string {
 // holds compares the contents with those of before.
 func (s *site) holds(had map[string]string) {
 	s.t.Helper()
-	if d := cmp.Diff(had, s.contents()); d != "" {
+	if d := cmp.Diff(withoutWording(had), withoutWording(s.contents())); d != "" {
 		s.t.Errorf("the contents have changed: %s", d)
 	}
+}
+
+// withoutWording returns the contents with only the values in the table of "model verify", because its explanations differ
+// between releases. A row keeps the check's name, its result, and the key or size that it names.
+func withoutWording(contents map[string]string) map[string]string {
+	values, key := regexp.MustCompile(`(?m)^\w+ +\w+|key [0-9a-f]+|[0-9.]+ \w?i?B`), "model verify "+served+"@1"
+	out := maps.Clone(contents)
+	out[key] = strings.Join(values.FindAllString(contents[key], -1), "; ")
+	return out
 }
 
 func (s *site) endAll() {
