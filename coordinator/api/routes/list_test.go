@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -34,6 +35,10 @@ func TestAListHasWhatIsAskedFor(t *testing.T) {
 	b.trainedJob("demo-a1", "demo", "lr: 0.01", 2)
 	b.trainedJob("demo-a2", "demo", "lr: 0.02", 3)
 	b.trainedJob("other-a1", "other", "lr: 0.02", 3)
+	// Jobs have their time in milliseconds, so the last job is within since=1ns until the clock has moved on.
+	for submitted := time.Now().UnixMilli(); time.Now().UnixMilli() <= submitted+1; {
+		runtime.Gosched()
+	}
 	for query, want := range map[string]struct{ ids, result, stages int }{
 		"":                                {3, 1, 0},
 		"?name=demo":                      {2, 1, 2},

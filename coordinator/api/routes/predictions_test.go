@@ -69,7 +69,7 @@ func TestPredictionsComeFromAllTestsOfAJob(t *testing.T) {
 	refused("earlier", "ran on an earlier release of cohort, which did not store predictions: run the job again")
 	b.submit("erased", stagekind.Test)
 	b.end("erased/test0", wire.ErasedFile)
-	refused("erased", "students in its data were erased: run it again")
+	refused("erased", "students in its data were erased: run the job again")
 	if _, err := read("nobody"); code(err) != wire.CodeNotFound {
 		t.Errorf("an unknown job: %v", err)
 	}

@@ -312,7 +312,7 @@ func TestARestoreIsSeenAndALostSegmentIsNoEmptyJournal(t *testing.T) {
 	l.resign()
 	l.Blobs = lake.NewMemory()
 	l.elect()
-	if _, err := l.append("s 3"); err == nil || service.Fault(err).Code != wire.CodeInternal || !strings.Contains(err.Error(), "journal entries 1 to 1") {
+	if _, err := l.append("s 3"); err == nil || service.Fault(err).Code != wire.CodeInternal || !strings.Contains(err.Error(), "segment from 1 to 1") {
 		t.Errorf("without its blobs: %v", err)
 	}
 }
