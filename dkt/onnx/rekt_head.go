@@ -27,10 +27,11 @@ func (b rektBuilder) logits(q questions, planned, embedded value, r reading) val
 	a = b.op("Add", a, b.op("Gather", b.matrix("Ts"), b.gapRows(r, rows[studentStream], rows[skillStream])))
 	a = b.op("Add", a, b.op("Gather", b.matrix("Ti"), b.op("Where", noItem, b.unknownItem(), b.gapRows(r, rows[studentStream], rows[itemStream]))))
 
-	w := b.matrix("w")
+	weights := b.tensors["w"]
 	if b.shape.Floor {
-		w = b.floats("zeros", []int{1, h}, make([]float32, h)...) // becomes −D
+		weights = make([]float32, h) // so that w becomes −D
 	}
+	w := b.rowsOf("w", weights)
 	if b.shape.Clocks != rekt.NoClock {
 		for k, stream := range streamNames() {
 			lengths := b.pauseLengths(q.asked, planned, r, rows[k])
