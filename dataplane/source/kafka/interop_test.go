@@ -290,7 +290,7 @@ func loadTLS(t *testing.T, server *servers.Kafka) {
 	fails(func(s *settings.Kafka) { s.TLS.CA = kafkatest.NewIdentity(t).CA }, "TLS failed: the broker's certificate is not signed by a CA")
 	fails(func(s *settings.Kafka) { s.TLS.Cert, s.TLS.Key = "", "" }, "TLS failed: the broker refused")
 	fails(func(s *settings.Kafka) { s.TLS.ServerName = "" }, "TLS failed: the broker's certificate is for another host")
-	fails(func(s *settings.Kafka) { s.TLS = settings.TLS{} }, "TLS failed: the broker wants it")
+	fails(func(s *settings.Kafka) { s.TLS = settings.TLS{} }, "TLS failed: the broker requires TLS")
 	fails(func(s *settings.Kafka) { s.Brokers = []string{server.Plain} }, "TLS")
 }
 
