@@ -32,7 +32,7 @@ PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-all soak suites lint build install dist packages check fmt bench clean
+.PHONY: help run test test-all soak suites lint build image install dist packages check fmt bench clean
 
 help: ## list these targets
 	@grep -hE '^[a-z-]+:.*##' Makefile | sed -E 's/:[^#]*## /\t/' | expand -t 10
@@ -58,8 +58,18 @@ suites: bin/runner ## list the suites
 bin/runner: $(wildcard .ci/runner/*.go)
 	@$(GO) build -o $@ ./.ci/runner
 
-build: ## the one static binary, bin/cohort
+build: bin/rootfs.tar ## the one static binary, bin/cohort
 	CGO_ENABLED=0 $(GO) build -ldflags "$(LINK)" -o bin/cohort ./cli/cohort
+
+# The image builder runs on this machine, even when the binary is cross-compiled.
+IMAGE_BUILDER = GOOS= GOARCH= $(GO) run ./cli/package/image
+IMAGE ?= cohort:latest
+image: build ## the container image as bin/cohort-image.tar, for `docker load`; needs no Docker
+	$(IMAGE_BUILDER) -binary bin/cohort -tag $(IMAGE) -o bin/cohort-image.tar
+
+# The Dockerfile adds this archive.
+bin/rootfs.tar: go.mod $(wildcard cli/package/container/*.go cli/package/image/*.go)
+	@$(IMAGE_BUILDER) -rootfs -o $@
 
 TARGET = $(DESTDIR)$(patsubst ~%,$(HOME)%,$(PREFIX))
 install: $(BUILD) ## the binary and its shell completion, below PREFIX: make install PREFIX=~/.local
