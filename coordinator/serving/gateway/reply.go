@@ -23,15 +23,26 @@ type stepReply struct {
 
 // decodeStep decodes a replica's reply. The result refers to text.
 func decodeStep(text []byte) (s stepReply, err error) {
-	if short, ok := s.cutLongFields(text); ok {
-		text = short
-	} else {
-		s = stepReply{}
+	// The long fields refer to text, so they are set last: json.Unmarshal would overwrite them in place.
+	var long stepReply
+	short, ok := long.cutLongFields(text)
+	if !ok {
+		short, long = text, stepReply{}
 	}
-	if err := json.Unmarshal(text, &s); err != nil {
+	if err := json.Unmarshal(short, &s); err != nil {
 		return s, fmt.Errorf("decode a replica's step: %w", err)
 	}
+	s.Before, s.After = preferSet(long.Before, s.Before), preferSet(long.After, s.After)
+	s.P, s.Mastery = preferSet(long.P, s.P), preferSet(long.Mastery, s.Mastery)
 	return s, nil
+}
+
+// preferSet returns first, or second if first is nil.
+func preferSet[S ~[]E, E any](first, second S) S {
+	if first != nil {
+		return first
+	}
+	return second
 }
 
 // cutLongFields sets the fields that have lines of their own, without reading them, and returns an object of the others. ok is
@@ -93,7 +104,7 @@ func (n numbers) text(k uint64) []byte {
 // value returns number k; -1 if there is none.
 func (n numbers) value(k uint64) float64 {
 	p, err := strconv.ParseFloat(string(n.text(k)), 64)
-	if err != nil {
+	if err != nil || p < 0 {
 		return -1
 	}
 	return p

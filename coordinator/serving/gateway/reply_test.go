@@ -38,6 +38,8 @@ func TestAStepIsTheSameInAnyLayout(t *testing.T) {
 func FuzzDecodeStep(f *testing.F) {
 	f.Add([]byte("{\"position\":2\n,\"before\":[-1,0.5]\n,\"after\":[]\n,\"p\":{}\n,\"mastery\":{}\n}\n"))
 	f.Add([]byte(`{"before":[null,"a"]}`))
+	f.Add([]byte("{\"position\":2\n,\"before\":[+0.5,-0.5, -0.5]\n}\n"))
+	f.Add([]byte("{\"p\":1,\"before\":[7]\n,\"before\":[0.5]\n,\"p\":{}\n}\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		had := string(text)
 		s, _ := decodeStep(text)
