@@ -175,3 +175,21 @@ func (w *simCluster) moveToAnother(api *client.Client) *simCluster {
 	})
 	return other
 }
+
+func TestLiveAnswers_CountFromTheMomentOfDeployment(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newStoringCluster(t)
+		defer w.close()
+		api := w.client("laptop")
+		w.serveReKT(api)
+		w.answerRound(api, 0, 1)
+		w.await("the start of the item statistics", time.Minute, func() bool {
+			_, begun := w.coordinators[w.leader()].State().Read().Questions("tutor", 1)
+			return begun
+		})
+		if q, _ := w.coordinators[w.leader()].State().Read().Questions("tutor", 1); q.Began != 0 {
+			t.Errorf("the first %d answers after the deployment do not count", q.Began)
+		}
+	})
+}

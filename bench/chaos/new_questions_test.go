@@ -147,7 +147,9 @@ func TestNewQuestionsAreLearnt(t *testing.T) {
 	needProcesses(t)
 	q := &newQuestions{answers: readAssist2009(t), folds: map[string]string{}}
 	q.site = newSite(t)
-	q.ctx = t.Context() // on a busy machine, the stream takes longer than the deadline of a site
+	ctx, cancel := context.WithTimeout(t.Context(), 12*time.Minute) // on a busy machine, the stream outlasts the deadline of a site
+	defer cancel()
+	q.ctx = ctx
 	q.drawFolds(rand.New(rand.NewPCG(1, 1)))
 	retrained, frozen := q.trainModel("retrained", false), q.trainModel("frozen", true)
 	q.do("deploy", "start", "frozen", "--replicas", "1")

@@ -75,7 +75,7 @@ func (s *Service) Declare() service.Service {
 			{Pattern: "GET /v1/items", Leader: true, Serve: s.serveItems},
 			{Pattern: "GET /v1/models/{model}/live", Leader: true, Serve: s.serveLive},
 		},
-		Lead: []func(context.Context){s.learn},
+		Lead: []func(context.Context){s.beginWithTraffic, s.learn},
 	}
 }
 
@@ -86,13 +86,40 @@ const (
 	pauseFactor = 10
 )
 
+// beginWithTraffic records the end of the attempt log as soon as a version first receives traffic, while this coordinator leads.
+// Only later answers count for the version, so this must not wait for a round of learn.
+func (s *Service) beginWithTraffic(ctx context.Context) {
+	for ctx.Err() == nil {
+		v, change := s.State.Read(), &state.Watch{}
+		for _, d := range v.Deployments(change) {
+			for _, r := range d.Routes {
+				if _, begun := v.Questions(d.Model, r.Version); !begun && r.Percent > 0 && s.isTracked(ctx, v, d.Model, r.Version) {
+					s.Try(ctx, wire.CmdPutQuestions, wire.PutQuestions{Model: d.Model, Version: r.Version})
+				}
+			}
+		}
+		retry, cancel := context.WithTimeout(ctx, learnEvery)
+		_ = change.Wait(retry) // the timeout retries commands that were not committed
+		cancel()
+	}
+}
+
+// isTracked reports whether the cluster's feature level can store statistics of a version's live answers.
+func (s *Service) isTracked(ctx context.Context, v *state.View, model string, version int) bool {
+	switch {
+	case v.Level() >= wire.LevelLiveCounts:
+		return true
+	case v.Level() < wire.CmdPutQuestions.Level():
+		return false
+	}
+	known, err := s.trainedOf(ctx, v, model, version)
+	return err == nil && len(known.all) > 0
+}
+
 // learn adds sealed attempts to what the versions with traffic know, while this coordinator leads.
 func (s *Service) learn(ctx context.Context) {
 	for sleep.For(ctx, learnEvery) {
 		v := s.State.Read()
-		if v.Level() < wire.CmdPutQuestions.Level() {
-			continue
-		}
 		for _, d := range v.Deployments(nil) {
 			for _, r := range d.Routes {
 				if r.Percent == 0 {
@@ -112,16 +139,12 @@ func (s *Service) learn(ctx context.Context) {
 // catchUp adds the sealed attempts of a state that do not count yet to a version's sums and counts.
 func (s *Service) catchUp(ctx context.Context, v *state.View, model string, version int) error {
 	had, begun := v.Questions(model, version)
-	if begun && len(v.AttemptSegments(had.Position)) == 0 {
+	if !begun || len(v.AttemptSegments(had.Position)) == 0 {
 		return nil
 	}
 	known, err := s.trainedOf(ctx, v, model, version)
 	if err != nil || len(known.all) == 0 && v.Level() < wire.LevelLiveCounts {
 		return err
-	}
-	if !begun {
-		s.Try(ctx, wire.CmdPutQuestions, wire.PutQuestions{Model: model, Version: version})
-		return nil
 	}
 	l := learner{had: had, trained: known, counts: v.Level() >= wire.LevelLiveCounts}
 	if err := l.read(ctx, s.Blobs); err != nil {
