@@ -307,7 +307,10 @@ func (n *Node) SetAside() error {
 
 // PrepareStop spares the cluster and the next start what an end without notice costs. The node goes on answering until
 // Close.
-func (n *Node) PrepareStop(ctx context.Context) { n.members.PrepareStop(ctx) }
+func (n *Node) PrepareStop(ctx context.Context) {
+	n.server.stopping.Store(true)
+	n.members.PrepareStop(ctx)
+}
 
 // IsLeader reports whether the node thinks that it leads.
 func (n *Node) IsLeader() bool { return n.consensus.IsLeader() }

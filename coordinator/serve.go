@@ -23,7 +23,8 @@ import (
 // server is a coordinator's HTTP server, whose handler changes when the coordinator has started.
 type server struct {
 	http.Server
-	api atomic.Pointer[http.Handler]
+	api      atomic.Pointer[http.Handler]
+	stopping atomic.Bool
 }
 
 // serve starts the HTTP server, which answers that the node is starting until serveAPI is called: to
@@ -83,7 +84,7 @@ func (n *Node) serveAPI() {
 		ID: n.cfg.ID, Version: n.cfg.Version, State: n.core.State, Consensus: leaderAPI{n.consensus, n.leader.Leadership},
 		LeaderURL: n.members.LeaderURL, Transport: n.members.Transport, Blobs: n.core.Blobs, Copies: copies, Members: n.members,
 		Majority: n.members.Majority, DiskFull: func() bool { return machine.IsDiskFull(n.cfg.DataDir) },
-		Logs: logs, Leases: n.leader, Progress: progress, RoundRequests: n.leader, Live: n.live(),
+		Stopping: n.server.stopping.Load, Logs: logs, Leases: n.leader, Progress: progress, RoundRequests: n.leader, Live: n.live(),
 		StreamURLs: urls, Alive: n.isAlive, Logger: n.core.Log, Sign: n.core.Sign, Key: keys.PublicKey(n.core.Sign, n.cfg.ID),
 		AdminToken: n.cfg.AdminToken, Login: n.cfg.Login, Origins: n.cfg.Origins, Parts: n.routes(), Audit: n.audit,
 		Metrics: machine.Handler(registry, n.core.Log), Now: n.cfg.Now,

@@ -26,3 +26,19 @@ func (n *Node) Live() error {
 	}
 	return nil
 }
+
+// CheckReady returns an error until the node has registered, and again once it drains. Losing contact with the
+// coordinators is not an error, because the node's replicas keep serving.
+func (n *Node) CheckReady() error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.draining {
+		return fmt.Errorf("worker %s is shutting down", n.cfg.ID)
+	}
+	select {
+	case <-n.ready:
+		return nil
+	default:
+		return fmt.Errorf("worker %s has not registered with a coordinator yet", n.cfg.ID)
+	}
+}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"time"
@@ -12,7 +13,7 @@ import (
 	"cohort/worker"
 )
 
-// serveMetrics answers scrapes of a worker until the server is closed. With TLS it asks who scrapes.
+// serveMetrics serves a worker's metrics and probes until the server is closed. With TLS, the metrics require a token.
 func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 	mux, log := http.NewServeMux(), c.Logger
 	handler := machine.Handler(machine.Registry(c.DataDir, node.Metrics()), log)
@@ -21,6 +22,8 @@ func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 		handler = (&scrapeGuard{coordinators: c.Coordinators, credentials: p.credentials}).wrap(handler)
 	}
 	mux.Handle("GET /metrics", handler)
+	mux.Handle("GET /live", probeHandler(node.Live))
+	mux.Handle("GET /ready", probeHandler(node.CheckReady))
 	s := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ErrorLog: panics.ServerLog(log)}
 	go func() { // ends with Close
 		if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
@@ -28,4 +31,15 @@ func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 		}
 	}()
 	return s
+}
+
+// probeHandler responds with status 200, or with 503 and the reason if check fails.
+func probeHandler(check func() error) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if err := check(); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		_, _ = io.WriteString(w, "ok\n") // it fails only if the client has gone
+	})
 }

@@ -324,6 +324,12 @@ type LiveReply struct {
 	Starting bool   `json:"starting,omitempty"` // it is still reading its data directory
 }
 
+// ServingReply reports that a coordinator can serve predictions, with or without a leader.
+type ServingReply struct {
+	Serving bool   `json:"serving"`
+	Node    string `json:"node"`
+}
+
 // TransferRequest asks the leader to transfer leadership to another coordinator.
 type TransferRequest struct {
 	From string `json:"from,omitempty"` // id of the expected leader; if another coordinator is the leader, nothing is done

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"cohort/coordinator/api/service"
@@ -85,6 +86,7 @@ type Deps struct {
 	Members       Members
 	Majority      func() *Majority // counted while no leader is known; nil, or a nil result: not counted
 	DiskFull      func() bool      // whether this coordinator can't write; nil: never
+	Stopping      func() bool      // whether this coordinator is shutting down; nil: never
 	Logs          Logs
 	Leases        Leases
 	Progress      *Progress
@@ -112,6 +114,8 @@ type api struct {
 	underWay underWay
 	warnings jobWarnings
 	counter  *datasets.Counter
+
+	hasServed atomic.Bool // whether /serving has succeeded since the start
 }
 
 // maxWait bounds the wait of a blocking query.
@@ -131,6 +135,7 @@ func newAPI(d Deps) *api {
 	a.handle("GET /v1/status", a.getStatus)
 	a.handle("GET /live", a.getLive)
 	a.handle("GET /ready", a.getReady)
+	a.handle("GET /serving", a.getServing)
 	a.serveBlobs("/v1/blobs", a.Blobs)
 	if a.Copies != nil {
 		a.serveBlobs("/v1/copies", a.Copies)

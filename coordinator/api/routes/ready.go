@@ -54,14 +54,43 @@ func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
 	if a.DiskFull != nil && a.DiskFull() {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it cannot accept writes"}
 	}
+	reply, err := a.catchUp(r)
+	if err != nil {
+		return err
+	}
+	return writeAnswer(w, 0, reply)
+}
+
+// getServing reports whether a load balancer should send requests to this node. Once the node has caught up, the
+// result does not depend on other nodes, because predictions need no quorum.
+func (a *api) getServing(w http.ResponseWriter, r *http.Request) error {
+	if a.Stopping != nil && a.Stopping() {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + a.ID + " is shutting down"}
+	}
+	if !a.hasServed.Load() {
+		// Without a leader, the last commit index that this node received is the only measure of its state.
+		if leader, _ := a.Consensus.Leader(); leader != "" || !a.Consensus.CaughtUp() {
+			if _, err := a.catchUp(r); err != nil {
+				return err
+			}
+		}
+		a.hasServed.Store(true)
+	}
+	return writeAnswer(w, 0, wire.ServingReply{Serving: true, Node: a.ID})
+}
+
+// catchUp waits up to catchUpWait until this node has applied every entry that the leader has applied.
+func (a *api) catchUp(r *http.Request) (wire.ReadyReply, error) {
 	if _, leads := a.Consensus.Serving(); leads { //nolint:contextcheck // only whether it leads is asked
-		return writeAnswer(w, 0, wire.ReadyReply{Ready: true, Leader: a.ID, Index: a.State.Read().Index()})
+		return wire.ReadyReply{Ready: true, Leader: a.ID, Index: a.State.Read().Index()}, nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), catchUpWait)
 	defer cancel()
-	reply, err := a.askLeader(ctx, r)
+	probe := r.Clone(ctx)
+	probe.URL.Path = "/ready"
+	reply, err := a.askLeader(ctx, probe)
 	if err != nil {
-		return err
+		return wire.ReadyReply{}, err
 	}
 	defer reply.Body.Close() //nolint:errcheck // read only
 	var ready struct {
@@ -70,15 +99,15 @@ func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
 	}
 	switch err := json.NewDecoder(reply.Body).Decode(&ready); {
 	case err == nil && reply.StatusCode != http.StatusOK && ready.Message != "":
-		return &ready.Error // the leader knows why
+		return wire.ReadyReply{}, &ready.Error // the leader knows why
 	case err != nil || reply.StatusCode != http.StatusOK:
-		return a.noLeader()
+		return wire.ReadyReply{}, a.noLeader()
 	}
 	if !a.Consensus.CaughtUp() || a.State.AwaitIndex(ctx, ready.Index) != nil {
-		return &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf(
+		return wire.ReadyReply{}, &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf(
 			"coordinator %s is behind: it has applied log entry %d, and the leader has applied entry %d", a.ID, a.State.Read().Index(), ready.Index)}
 	}
-	return writeAnswer(w, 0, ready.ReadyReply)
+	return ready.ReadyReply, nil
 }
 
 // getLive answers that this node runs. It asks no other, so that a supervisor does not end a node for what the
