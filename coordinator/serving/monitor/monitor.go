@@ -93,14 +93,21 @@ func (s *Service) beginWithTraffic(ctx context.Context) {
 		v, change := s.State.Read(), &state.Watch{}
 		for _, d := range v.Deployments(change) {
 			for _, r := range d.Routes {
-				if _, begun := v.Questions(d.Model, r.Version); !begun && r.Percent > 0 && s.isTracked(ctx, v, d.Model, r.Version) {
-					s.Try(ctx, wire.CmdPutQuestions, wire.PutQuestions{Model: d.Model, Version: r.Version})
+				if r.Percent > 0 {
+					s.begin(ctx, v, d.Model, r.Version)
 				}
 			}
 		}
 		retry, cancel := context.WithTimeout(ctx, learnEvery)
 		_ = change.Wait(retry) // the timeout retries commands that were not committed
 		cancel()
+	}
+}
+
+// begin starts a version's statistics at the end of the attempt log, unless they have started already.
+func (s *Service) begin(ctx context.Context, v *state.View, model string, version int) {
+	if _, begun := v.Questions(model, version); !begun && s.isTracked(ctx, v, model, version) {
+		s.Try(ctx, wire.CmdPutQuestions, wire.PutQuestions{Model: model, Version: version})
 	}
 }
 

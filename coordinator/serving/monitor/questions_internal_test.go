@@ -136,6 +136,7 @@ func (c *cluster) seal() {
 // learnNow does what the leader does each second.
 func (c *cluster) learnNow() {
 	c.t.Helper()
+	c.begin(c.t.Context(), c.State.Read(), "m", 1)
 	c.check(c.catchUp(c.t.Context(), c.State.Read(), "m", 1))
 }
 
@@ -197,7 +198,7 @@ func TestWhatWasAnsweredBeforeTheDeploymentDoesNotCount(t *testing.T) {
 	all := drawAnswers(60, 2)
 	c.answer(all[:50]...)
 	c.restoreWith(map[string]any{"versions": wire.ModelVersion{Model: "m", Version: 2, Weights: c.weights()}})
-	c.check(c.catchUp(t.Context(), c.State.Read(), "m", 2))
+	c.begin(t.Context(), c.State.Read(), "m", 2)
 	c.answer(all[50:]...)
 	c.seal()
 	c.check(c.catchUp(t.Context(), c.State.Read(), "m", 2))
