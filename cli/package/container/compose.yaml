@@ -4,7 +4,7 @@
 name: cohort
 x-node: &node
   image: cohort
-  build: {context: ../../.., dockerfile: cli/package/container/Dockerfile}
+  pull_policy: never
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
@@ -14,6 +14,8 @@ x-node: &node
 services:
   c1:
     <<: *node
+    # Only this service builds the image, because concurrent builds of one tag conflict.
+    build: {context: ../../.., dockerfile: cli/package/container/Dockerfile}
     command: [coordinator, --config, /etc/cohort/c1.yaml]
     volumes: ["./nodes:/etc/cohort:ro", "c1:/home/nonroot"]
     ports: ["127.0.0.1:7070:7070"]

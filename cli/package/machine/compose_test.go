@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,42 +18,58 @@ import (
 	"cohort/cli/package/machine"
 )
 
-// service is what the tests heed of a service in the Compose file.
+// service holds the fields of a Compose service that the tests use.
 type service struct {
-	Command  []string
-	ReadOnly bool `json:"read_only"`
-	Tmpfs    []string
-	Volumes  []struct{ Type, Source, Target string }
+	Image      string
+	Build      *struct{ Dockerfile string }
+	PullPolicy string `json:"pull_policy"`
+	Command    []string
+	ReadOnly   bool `json:"read_only"`
+	Tmpfs      []string
+	Volumes    []struct{ Type, Source, Target string }
 }
 
-// image is what the Dockerfile says of the image.
+// image is an unpacked container image.
 type image struct {
-	root       string // its files
-	user       string // UID:GID
-	entrypoint []string
+	root       string // the directory with its files
+	User       string // UID:GID
+	WorkingDir string
+	Entrypoint []string
 }
 
-// buildImage does what the Dockerfile says, on an image that has only the folders of its base.
-func buildImage(t *testing.T) (i image) {
+func readJSON(t *testing.T, path string, value any) {
 	t.Helper()
-	text, err := os.ReadFile("../container/Dockerfile")
+	text, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(text, value)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := func(instruction string) string {
-		m := regexp.MustCompile(`(?m)^` + instruction + ` (.*)$`).FindSubmatch(text)
-		if m == nil {
-			t.Fatalf("the Dockerfile has no %s", instruction)
-		}
-		return string(m[1])
+}
+
+func composeServices(t *testing.T) map[string]service {
+	t.Helper()
+	var project struct{ Services map[string]service }
+	readJSON(t, prepared(t, "compose.json"), &project)
+	return project.Services
+}
+
+// unpackImage unpacks the archive that "make image" wrote.
+func unpackImage(t *testing.T) image {
+	t.Helper()
+	archive, dir := prepared(t, "one/bin/cohort-image.tar"), t.TempDir()
+	i := image{root: t.TempDir()}
+	i.run(t, "tar", "-xf", archive, "-C", dir)
+	var manifests [1]struct {
+		Config string
+		Layers []string
 	}
-	i.root, i.user = t.TempDir(), of("USER")
-	if err := json.Unmarshal([]byte(of("ENTRYPOINT")), &i.entrypoint); err != nil {
-		t.Fatal(err)
+	readJSON(t, filepath.Join(dir, "manifest.json"), &manifests)
+	readJSON(t, filepath.Join(dir, manifests[0].Config), &struct{ Config *image }{&i})
+	for _, layer := range manifests[0].Layers {
+		i.run(t, "tar", "--numeric-owner", "-xpf", filepath.Join(dir, layer), "-C", i.root)
 	}
-	from, to, _ := strings.Cut(of("COPY"), " ")
-	i.run(t, "install", "-D", prepared(t, "one/"+from), i.root+to)
-	i.run(t, "mkdir", "-p", i.root+"/etc/cohort", i.root+"/home/nonroot", i.root+"/tmp")
 	return i
 }
 
@@ -65,15 +80,22 @@ func (i image) run(t *testing.T, words ...string) {
 	}
 }
 
+// command returns a command line that runs the entry point as the image's user, in the image's working directory.
+func (i image) command(args ...string) []string {
+	uid, gid, _ := strings.Cut(i.User, ":")
+	enter := []string{"setpriv", "--no-new-privs", "unshare", "--root", i.root, "--wd", i.WorkingDir, "--setuid", uid, "--setgid", gid}
+	return slices.Concat(enter, i.Entrypoint, args)
+}
+
 // start runs a service as a container engine does, but for its network and its processes: with the image's files, those
 // of the volumes, and no others.
 func (i image) start(t *testing.T, namespace string, s service) {
 	t.Helper()
 	mounts := []string{"mount --bind $ROOT $ROOT"}
 	for _, v := range s.Volumes {
-		if v.Type == "volume" { // a new one belongs to whom the folder in the image does
-			v.Source = t.TempDir()
-			i.run(t, "chown", i.user, v.Source)
+		if v.Type == "volume" { // a new volume gets the owner and the mode of the image's directory
+			v.Source = filepath.Join(t.TempDir(), "volume")
+			i.run(t, "cp", "-a", i.root+v.Target, v.Source)
 		}
 		mounts = append(mounts, fmt.Sprintf("mount --bind '%s' $ROOT%s", v.Source, v.Target))
 	}
@@ -83,8 +105,8 @@ func (i image) start(t *testing.T, namespace string, s service) {
 	if s.ReadOnly {
 		mounts = append(mounts, "mount -o remount,bind,ro $ROOT")
 	}
-	script := strings.Join(mounts, " && ") + ` && exec setpriv --no-new-privs chroot --groups= --userspec=` + i.user + ` $ROOT "$@"`
-	words := slices.Concat([]string{"netns", "exec", namespace, "unshare", "--mount", "sh", "-c", script, "sh"}, i.entrypoint, s.Command)
+	script := strings.Join(mounts, " && ") + ` && exec "$@"`
+	words := slices.Concat([]string{"netns", "exec", namespace, "unshare", "--mount", "sh", "-c", script, "sh"}, i.command(s.Command...))
 	cmd := exec.CommandContext(t.Context(), "ip", words...)
 	var log bytes.Buffer
 	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PATH=" + os.Getenv("PATH"), "ROOT=" + i.root}, &log, &log
@@ -100,17 +122,43 @@ func (i image) start(t *testing.T, namespace string, s service) {
 	})
 }
 
+// The image has no zone files, so the zones must come from the binary.
+func TestImage_KnowsNamedTimeZones(t *testing.T) {
+	i := unpackImage(t)
+	cohort := func(args ...string) ([]byte, error) {
+		words := i.command(args...)
+		return exec.CommandContext(t.Context(), words[0], words[1:]...).CombinedOutput()
+	}
+	i.run(t, i.command("data", "simulate", "events.csv", "--students", "60", "--skills", "5", "--answers", "12")...)
+	if err := os.WriteFile(filepath.Join(i.root, i.WorkingDir, "small.yaml"), []byte(smallJob), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for zone, want := range map[string]bool{"Europe/Berlin": true, "Europe/Atlantis": false} {
+		if out, err := cohort("job", "validate", "small.yaml", "--set", "data.columns.time_zone="+zone); (err == nil) != want {
+			t.Errorf("%s: got error %v, want valid=%t\n%s", zone, err, want, out)
+		}
+	}
+}
+
+func TestCompose_BuildsTheImageOnce(t *testing.T) {
+	builds := 0
+	for name, s := range composeServices(t) {
+		if s.Build != nil {
+			builds++
+		}
+		if s.Image != "cohort" || s.PullPolicy != "never" {
+			t.Errorf("%s has the image %q and the pull policy %q, want cohort and never", name, s.Image, s.PullPolicy)
+		}
+	}
+	if builds != 1 {
+		t.Errorf("%d services build the image, want 1", builds)
+	}
+}
+
 // The services of the Compose file find each other and train, each with its command, user, folders and read-only root.
 func TestTheServicesOfTheComposeFileAreACluster(t *testing.T) {
-	text, err := os.ReadFile(prepared(t, "compose.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var project struct{ Services map[string]service }
-	if err := json.Unmarshal(text, &project); err != nil {
-		t.Fatal(err)
-	}
-	names := slices.Sorted(maps.Keys(project.Services))
+	services := composeServices(t)
+	names := slices.Sorted(maps.Keys(services))
 	addresses, hosts := map[string]string{}, "127.0.0.1 localhost\n"
 	for k, name := range names {
 		addresses[name] = "10.78.0." + strconv.Itoa(k+1)
@@ -125,15 +173,15 @@ func TestTheServicesOfTheComposeFileAreACluster(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	i := buildImage(t)
+	i := unpackImage(t)
 	if err := os.WriteFile(i.root+"/etc/hosts", []byte(hosts), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range names {
-		i.start(t, network.Namespace(name), project.Services[name])
+		i.start(t, network.Namespace(name), services[name])
 	}
 	cohort := func(args ...string) string { // within the first container, or where its port is published
-		words := append([]string{"netns", "exec", network.Namespace("c1"), i.root + i.entrypoint[0]}, args...)
+		words := append([]string{"netns", "exec", network.Namespace("c1"), i.root + i.Entrypoint[0]}, args...)
 		out, err := exec.CommandContext(t.Context(), "ip", words...).CombinedOutput()
 		if err != nil {
 			return err.Error() + "\n" + string(out)

@@ -25,7 +25,7 @@ func prepared(t *testing.T, name string) string {
 
 func TestTwoBuildsOfACommitHaveTheSameBytes(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"cohort.deb", "cohort.rpm"} {
+	for _, name := range []string{"cohort.deb", "cohort.rpm", "cohort-image.tar"} {
 		one, err := os.ReadFile(filepath.Join(prepared(t, "one"), "bin", name))
 		if err != nil {
 			t.Fatal(err)
@@ -171,16 +171,46 @@ func TestAnInstalledProgramRunsTheMainJob(t *testing.T) {
 	}
 }
 
-// installCommands returns the commands by which the manual installs a package and starts its services.
-func installCommands(t *testing.T) string {
+// manualCommands returns the manual's block of commands that starts with the prefix.
+func manualCommands(t *testing.T, prefix string) string {
 	t.Helper()
+	block := regexp.MustCompile("(?s)\n```\n(" + regexp.QuoteMeta(prefix) + ".*?)\n```\n")
 	for _, p := range docs.Pages() {
-		if m := regexp.MustCompile("(?s)\n```\n(apt install .*?)\n```\n").FindStringSubmatch(p.Text); m != nil {
+		if m := block.FindStringSubmatch(p.Text); m != nil {
 			return m[1]
 		}
 	}
-	t.Fatal("the manual does not say how to install a package")
+	t.Fatalf("the manual has no commands that start with %q", prefix)
 	return ""
+}
+
+// A copy of /dev/null stands in for the GPU's device file, and a script stands in for the driver's program that creates it.
+func TestWorkerUnit_GPUDropInExposesDevices(t *testing.T) {
+	h := host{machine.Boot(t, prepared(t, "debian")), 1}
+	h.copyPackage(t, "one")
+	h.Shell(manualCommands(t, "apt install "))
+	if got := h.Run("systemctl", "show", "-P", "OOMPolicy", worker); got != "continue\n" {
+		t.Errorf("OOMPolicy is %q, want continue", got)
+	}
+	h.Shell(`printf '#!/bin/sh\ncp -a /dev/null /dev/nvidia0\n' > /usr/bin/nvidia-smi && chmod +x /usr/bin/nvidia-smi && nvidia-smi`)
+	workerSeesDevice := func() bool {
+		_, err := h.Try("test", "-c", fmt.Sprintf("/proc/%d/root/dev/nvidia0", h.Process(worker)))
+		return err == nil
+	}
+	if workerSeesDevice() {
+		t.Error("the worker sees /dev/nvidia0 without the drop-in")
+	}
+	h.Run("rm", "/dev/nvidia0")
+	h.Shell(manualCommands(t, "mkdir -p /etc/systemd/system/cohort-worker"))
+	if !workerSeesDevice() {
+		t.Error("the worker does not see /dev/nvidia0 with the drop-in")
+	}
+	if got := h.Run("systemctl", "show", "-P", "DeviceAllow", worker); strings.TrimSpace(got) != "" {
+		t.Errorf("DeviceAllow is %q, want no list, because a list blocks all other devices", got)
+	}
+	if out := h.Run("systemd-analyze", "verify", "--man=no", worker+".service"); out != "" {
+		t.Errorf("systemd-analyze verify reports:\n%s", out)
+	}
 }
 
 // The units are as strict as "systemd-analyze security" calls OK. They take a new configuration over, and a node that is
@@ -189,7 +219,7 @@ func TestAStuckNodeIsStartedAgain(t *testing.T) {
 	h := host{machine.Boot(t, prepared(t, "debian")), 1}
 	h.Shell("mkdir -p /run/systemd/system/cohort-.service.d && printf '[Service]\nWatchdogSec=3s\nRestartSec=0\n' > /run/systemd/system/cohort-.service.d/test.conf && systemctl daemon-reload")
 	h.copyPackage(t, "one")
-	h.Shell(installCommands(t))
+	h.Shell(manualCommands(t, "apt install "))
 	for _, unit := range []string{coordinator, worker} {
 		h.Run("systemd-analyze", "security", "--threshold=20", unit)
 		before := h.Process(unit)
