@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -26,6 +27,7 @@ func nodeFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "config", Usage: "configuration `FILE` (required)"},
 		&cli.StringFlag{Name: "node-id", Usage: "node `ID`; overrides the id in the configuration file"},
+		&cli.StringFlag{Name: "advertise", Usage: "`HOST` at which other nodes reach this node; overrides advertise in the configuration file"},
 		logFlag("info"), logFormatFlag(),
 	}
 }
@@ -43,6 +45,7 @@ func configPath(c *cli.Context, kind string) (string, error) {
 func readCoordinatorFile(c *cli.Context) (f node.CoordinatorFile, path string, err error) {
 	if path, err = configPath(c, "coordinator"); err == nil {
 		f, err = node.ReadCoordinatorFile(path, c.String("node-id"))
+		f.Advertise = cmp.Or(c.String("advertise"), f.Advertise)
 	}
 	return f, path, err
 }

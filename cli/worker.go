@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"runtime"
 
 	"github.com/urfave/cli/v2"
@@ -20,6 +21,7 @@ Ctrl-C, the worker returns its tasks to the cluster and exits.`
 func readWorkerFile(c *cli.Context) (f node.WorkerFile, path string, err error) {
 	if path, err = configPath(c, "worker"); err == nil {
 		f, err = node.ReadWorkerFile(path, c.String("node-id"))
+		f.Advertise = cmp.Or(c.String("advertise"), f.Advertise)
 	}
 	return f, path, err
 }

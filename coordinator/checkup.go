@@ -3,7 +3,6 @@ package coordinator
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -22,7 +21,7 @@ const portTimeout = time.Second
 func (n *Node) checkupParts() []routes.Part {
 	return []routes.Part{{Pattern: "GET /v1/checkup", Serve: func(w http.ResponseWriter, r *http.Request) error {
 		c := n.checkUp()
-		if r.URL.Query().Get("ports") != "false" {
+		if r.URL.Query().Get("ports") != "false" && n.cfg.Probe != nil {
 			c.Unreachable = n.findUnreachable(r.Context())
 			c.Time = time.Now().UnixMilli() // connections may have taken a while
 		}
@@ -61,7 +60,7 @@ func (n *Node) findUnreachable(ctx context.Context) []string {
 				continue
 			}
 			calls.Go(func() {
-				conn, err := new(net.Dialer).DialContext(ctx, "tcp", port[1])
+				conn, err := n.cfg.Probe(ctx, "tcp", port[1])
 				if err == nil {
 					_ = conn.Close() // nothing was sent
 					return

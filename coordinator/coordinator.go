@@ -73,8 +73,11 @@ type Config struct {
 	Blobs  lake.Blobs       // one store that all coordinators share, instead of Own
 	Stream *stream.Server   // has the node's name; nil: logs are kept in memory, shards are read from the lake
 
-	Dial   func(ctx context.Context, network, addr string) (net.Conn, error) // to other nodes; nil: TCP
-	Lease  time.Duration                                                     // see DefaultLease; 0: the default
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error) // to other nodes; nil: TCP
+	// Probe opens the TCP connections that check whether the ports of other nodes are reachable. If it is nil, as in
+	// simulations, no ports are checked.
+	Probe  func(ctx context.Context, network, addr string) (net.Conn, error)
+	Lease  time.Duration // see DefaultLease; 0: the default
 	Logger *slog.Logger
 
 	// Credentials are those by which the connections that the node is given are protected; nil: they

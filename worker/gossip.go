@@ -30,8 +30,35 @@ func (n *Node) startGossip(ctx context.Context) error {
 		return err
 	}
 	n.gossipClient = &gossipClient{gossip: g}
-	n.wg.Go(func() { g.KeepJoining(ctx, n.gossipClient.joinAddresses) })
+	n.wg.Go(func() {
+		if n.Ready(ctx) == nil { // the registration provides the addresses to join
+			g.KeepJoining(ctx, func() []string { return n.missingCoordinators(ctx) })
+		}
+	})
 	return nil
+}
+
+// missingCoordinators returns the gossip addresses to join. The addresses from the registration are obsolete
+// if all coordinators have moved since, so it asks for the current addresses.
+func (n *Node) missingCoordinators(ctx context.Context) []string {
+	known := n.gossipClient.joinAddresses()
+	if len(known) == 0 || n.cfg.ListCoordinators == nil {
+		return known
+	}
+	ctx, cancel := context.WithTimeout(ctx, reportWait)
+	defer cancel()
+	all, _ := n.cfg.ListCoordinators(ctx) // after an error, the known addresses are tried
+	var current []string
+	for _, c := range all {
+		if c.Alive && c.Gossip != "" {
+			current = append(current, c.Gossip)
+		}
+	}
+	if len(current) == 0 {
+		return known
+	}
+	n.gossipClient.setCoordinators(current)
+	return current
 }
 
 // setCoordinators sets the addresses at which the coordinators gossip.

@@ -73,6 +73,10 @@ type Config struct {
 	Timings   collective.Timings
 	Gossip    *gossip.Config // with Transport, or Bind and Port; nil: the worker does not gossip
 	Logger    *slog.Logger
+
+	// ListCoordinators returns the current coordinators. The worker calls it while gossip reaches none of them. If it
+	// is nil, the worker knows only the addresses from its last registration.
+	ListCoordinators func(ctx context.Context) ([]wire.Coordinator, error)
 }
 
 // OpenGPU opens a GPU for a task that runs under ctx.

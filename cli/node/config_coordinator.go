@@ -30,7 +30,8 @@ type CoordinatorFile struct {
 	// Join lists the `http` addresses of other coordinators of the cluster to join. Without it, a coordinator with an
 	// empty data directory bootstraps a new cluster.
 	Join []string `yaml:"join"`
-	// Advertise is the host at which other nodes reach this coordinator when it listens on 0.0.0.0.
+	// Advertise is the host at which other nodes reach this coordinator when it listens on 0.0.0.0. Use a host name
+	// if the IP address can change. By default, the coordinator advertises an IP address of its machine.
 	Advertise string `yaml:"advertise"`
 	// Insecure allows the coordinator to run without TLS even if other machines can reach it. Everyone on the network
 	// then has full access.

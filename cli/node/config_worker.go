@@ -19,7 +19,8 @@ type WorkerFile struct {
 	// Listen is the listen address and port for other workers during distributed training. The value `own` selects a free
 	// port on the address at which other nodes reach this machine.
 	Listen string `yaml:"listen"`
-	// Advertise is the `HOST:PORT` at which other workers reach `listen`. Default: the `listen` address.
+	// Advertise is the host at which other nodes reach this worker, or the `HOST:PORT` at which other workers reach
+	// `listen`. By default, the worker advertises the address from which it reaches the coordinators.
 	Advertise string `yaml:"advertise"`
 	// Serve is the listen address and port of model replicas. The value `own` has the same meaning as in `listen`.
 	Serve string `yaml:"serve"`

@@ -55,6 +55,7 @@ type Coordinator struct {
 	Retention                  wire.Retention // zero: wire.DefaultRetention
 	Audit                      audit.Rules
 	keys                       *atrest.Keyring
+	resolver                   *net.Resolver // nil: the system's
 }
 
 // StartCoordinator locks the data folder, opens listeners and starts the node.
@@ -128,7 +129,7 @@ func (c Coordinator) open(ctx context.Context, since time.Time) (*opened, error)
 // anything is made on disk.
 func (c Coordinator) checkAddresses() error {
 	open := c.Insecure || c.speaksTLS()
-	faults := []error{checkAddress("http", c.HTTP, open), checkAddress("raft", c.Raft, open)}
+	faults := []error{checkAddress("http", c.HTTP, open), checkAddress("raft", c.Raft, open), checkAdvertise(c.Advertise)}
 	for _, a := range [][2]string{{"gossip", c.Gossip}, {"stream", c.Stream}, {"routes", c.Routes}} {
 		if a[1] != "" {
 			faults = append(faults, checkAddress(a[0], a[1], open))
@@ -158,6 +159,8 @@ type wiring struct {
 	since  time.Time // see Folder
 	opened []io.Closer
 	raft   string // HOST:PORT that raft listens at
+	host   string // advertised for listeners on all addresses; see findHost
+	hosts  gossip.Hosts
 
 	protection protection
 }
@@ -191,13 +194,15 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 			return config, err
 		}
 	}
+	w.host = w.findHost(ctx)
 	if w.speaksTLS() {
 		if w.protection, err = w.joinByTLS(ctx); err != nil {
 			return config, err
 		}
 		config.Credentials = w.protection.credentials
-		config.Dial = w.protection.dialer((&net.Dialer{Timeout: time.Second}).DialContext, wire.RoleCoordinator, wire.RoleWorker)
 	}
+	tcp := (&net.Dialer{Timeout: time.Second, Resolver: w.resolver}).DialContext
+	config.Dial, config.Probe = w.hosts.Dialer(w.protection.dialer(tcp, wire.RoleCoordinator, wire.RoleWorker)), w.hosts.Dialer(tcp)
 	if config.HTTP, err = w.listen(ctx, "http", w.HTTP); err != nil {
 		return config, err
 	}
@@ -219,7 +224,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		return config, err
 	}
 	w.raft = raft.Addr().String()
-	dial := w.protection.dialer(new(net.Dialer).DialContext, wire.RoleCoordinator)
+	dial := w.protection.dialer(tcp, wire.RoleCoordinator)
 	if config.Raft, err = consensus.NewTransportOver(w.protection.listener(raft, wire.RoleCoordinator), w.reached(raft), dial, w.Logger); err != nil {
 		return config, err
 	}
@@ -256,8 +261,8 @@ func (w *wiring) joinByTLS(ctx context.Context) (protection, error) {
 func (w *wiring) reached(l net.Listener) string {
 	addr := l.Addr().String()
 	at, ok := l.Addr().(*net.TCPAddr)
-	if ok && w.Advertise != "" && (at.IP.IsUnspecified() || at.IP.IsLoopback() && net.ParseIP(w.Advertise).IsLoopback()) {
-		return net.JoinHostPort(w.Advertise, strconv.Itoa(at.Port))
+	if ok && w.host != "" && (at.IP.IsUnspecified() || at.IP.IsLoopback() && net.ParseIP(w.Advertise).IsLoopback()) {
+		return net.JoinHostPort(w.host, strconv.Itoa(at.Port))
 	}
 	return addr
 }
@@ -270,12 +275,13 @@ func (w *wiring) gossip(ctx context.Context) (*gossip.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.protection.gossip(&gossip.Config{Name: w.ID, Bind: host, Port: port, Advertise: w.Advertise, Logger: w.Logger}), nil
+	config := &gossip.Config{Name: w.ID, Bind: host, Port: port, Hosts: &w.hosts, Logger: w.Logger}
+	return w.protection.gossip(config), advertiseInGossip(ctx, config, w.host, w.resolver, w.Logger)
 }
 
 func (w *wiring) startStream(ctx context.Context) (*stream.Server, error) {
 	c := stream.ServerConfig{
-		Name: w.ID, Dir: filepath.Join(w.DataDir, "stream"), Key: w.keys.Derive("stream"), Advertise: w.Advertise, Plain: w.protection.plain, Logger: w.Logger,
+		Name: w.ID, Dir: filepath.Join(w.DataDir, "stream"), Key: w.keys.Derive("stream"), Advertise: w.host, Plain: w.protection.plain, Logger: w.Logger,
 	}
 	if p := w.protection.credentials; p != nil {
 		c.TLS = p.Server(wire.RoleCoordinator, wire.RoleWorker)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,14 +25,14 @@ type route struct {
 
 // findRoute asks the system for the way to the coordinators, one on another machine if there is any. Nothing
 // is sent. The error says why none of their addresses can be used now, as when a name can't be resolved.
-func findRoute(ctx context.Context, coordinators []string) (found route, err error) {
+func findRoute(ctx context.Context, resolver *net.Resolver, coordinators []string) (found route, err error) {
 	err = errors.New("no coordinator addresses are configured")
 	for _, addr := range nodeAddresses(coordinators) {
 		addr, _, _ = strings.Cut(addr, "/")
 		if _, _, err := net.SplitHostPort(addr); err != nil {
 			addr += ":80" // as of any URL; the port makes no difference here
 		}
-		conn, fault := new(net.Dialer).DialContext(ctx, "udp", addr)
+		conn, fault := (&net.Dialer{Resolver: resolver}).DialContext(ctx, "udp", addr)
 		if fault != nil {
 			err = fault
 			continue
@@ -51,9 +52,9 @@ func findRoute(ctx context.Context, coordinators []string) (found route, err err
 }
 
 // awaitRoute calls findRoute until it succeeds: a worker may start before its machine's network does.
-func awaitRoute(ctx context.Context, coordinators []string, log *slog.Logger) (r route, err error) {
+func awaitRoute(ctx context.Context, resolver *net.Resolver, coordinators []string, log *slog.Logger) (r route, err error) {
 	for logged := false; ; logged = true {
-		if r, err = findRoute(ctx, coordinators); err == nil {
+		if r, err = findRoute(ctx, resolver, coordinators); err == nil {
 			return r, nil
 		}
 		if !logged {
@@ -67,12 +68,27 @@ func awaitRoute(ctx context.Context, coordinators []string, log *slog.Logger) (r
 
 func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
-// fillAddresses replaces OwnAddress, once the machine has a way to the coordinators.
+// advertisedHost returns the host of Advertise, which is HOST or HOST:PORT.
+func (c *Worker) advertisedHost() (host string, hasPort bool) {
+	if host, _, err := net.SplitHostPort(c.Advertise); err == nil {
+		return host, true
+	}
+	return c.Advertise, false
+}
+
+// needsRoute reports whether the worker takes one of its addresses from the route to the coordinators.
+func (c *Worker) needsRoute() bool {
+	return slices.ContainsFunc([]string{c.Listen, c.Serve, c.Gossip}, func(addr string) bool {
+		return addr == OwnAddress || c.Advertise == "" && isUnspecified(addr)
+	})
+}
+
+// fillAddresses replaces OwnAddress. It waits for a route to the coordinators if the worker needs one.
 func (c *Worker) fillAddresses(ctx context.Context, open bool) (err error) {
-	if c.Listen == OwnAddress || c.Serve == OwnAddress || c.Gossip == OwnAddress {
-		c.route, err = awaitRoute(ctx, c.Coordinators, c.Logger)
+	if c.needsRoute() {
+		c.route, err = awaitRoute(ctx, c.resolver, c.Coordinators, c.Logger)
 	} else {
-		c.route, _ = findRoute(ctx, c.Coordinators) // without one there is nothing to warn of
+		c.route, _ = findRoute(ctx, c.resolver, c.Coordinators) // without one there is nothing to warn of
 	}
 	if err == nil {
 		c.useRoute(open)
@@ -96,7 +112,7 @@ func (c *Worker) useRoute(open bool) {
 			*k.addr = net.JoinHostPort(own, "0")
 		}
 		host, _, err := net.SplitHostPort(*k.addr)
-		if err == nil && isLoopback(host) && (k.name != "listen" || c.Advertise == "") {
+		if _, proxied := c.advertisedHost(); err == nil && isLoopback(host) && (k.name != "listen" || !proxied) {
 			hidden = append(hidden, k.name)
 		}
 	}
@@ -110,6 +126,14 @@ func (c *Worker) useRoute(open bool) {
 	c.Logger.Warn("other machines cannot reach this worker because it listens on loopback", "keys", hidden, "help", help)
 }
 
+// memberAddress returns the address at which other workers reach the listener for distributed training.
+func (c *Worker) memberAddress(l net.Listener) string {
+	if _, hasPort := c.advertisedHost(); hasPort {
+		return c.Advertise
+	}
+	return c.reachedAt(l)
+}
+
 // reachedAt returns the address at which others reach a listener. One at all addresses of the machine has
 // the host that the worker advertises, or the one from which it reaches the coordinators.
 func (c *Worker) reachedAt(l net.Listener) string {
@@ -117,9 +141,9 @@ func (c *Worker) reachedAt(l net.Listener) string {
 	if !ok || at.IP.IsLoopback() {
 		return l.Addr().String()
 	}
-	host, _, err := net.SplitHostPort(c.Advertise)
+	host, _ := c.advertisedHost()
 	switch {
-	case err == nil:
+	case host != "":
 	case at.IP.IsUnspecified() && c.route.host != "":
 		host = c.route.host
 	default:

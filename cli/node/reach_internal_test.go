@@ -61,7 +61,7 @@ func TestAWorkerAtAllAddressesNamesOne(t *testing.T) {
 func TestTheWayToCoordinatorsIsFound(t *testing.T) {
 	t.Parallel()
 	for _, addr := range []string{"127.0.0.1:7070", "http://127.0.0.1:7070/", "https://127.0.0.1", "[::1"} {
-		r, err := findRoute(t.Context(), []string{"nowhere:no", addr})
+		r, err := findRoute(t.Context(), nil, []string{"nowhere:no", addr})
 		if addr == "[::1" {
 			if err == nil {
 				t.Errorf("%s: got %+v", addr, r)
@@ -72,7 +72,7 @@ func TestTheWayToCoordinatorsIsFound(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := awaitRoute(ctx, nil, slog.New(slog.DiscardHandler)); err == nil {
+	if _, err := awaitRoute(ctx, nil, nil, slog.New(slog.DiscardHandler)); err == nil {
 		t.Error("a way to no coordinator")
 	}
 }

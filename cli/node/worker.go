@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -33,7 +32,7 @@ type Worker struct {
 	ID, DataDir  string
 	Coordinators []string // HOST:PORT or URL
 	Listen       string   // HOST:PORT for members of rounds, or OwnAddress
-	Advertise    string   // HOST:PORT that the others use; empty: Listen's
+	Advertise    string   // HOST of all listeners, or HOST:PORT of Listen, that the others use; empty: detected
 	Serve        string   // HOST:PORT for replicas of models, or OwnAddress; empty: 127.0.0.1:0
 	Gossip       string   // HOST:PORT, or OwnAddress; empty: none
 	Insecure     bool     // addresses may be such that others can reach, without TLS
@@ -49,13 +48,15 @@ type Worker struct {
 	stream       *stream.Conn   // of a coordinator in the same process
 	protection   protection
 	route        route
+	resolver     *net.Resolver // nil: the system's
 }
 
 // WorkerNode is a running worker with all that it was wired to.
 type WorkerNode struct {
-	node *worker.Node
-	api  *client.Client
-	lock io.Closer
+	node  *worker.Node
+	api   *client.Client
+	lock  io.Closer
+	hosts *gossip.Hosts
 
 	metrics     *http.Server // nil: none
 	metricsAddr string
@@ -94,29 +95,31 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
-	gossipConfig, err := c.gossip(ctx)
+	hosts := new(gossip.Hosts)
+	gossipConfig, err := c.gossip(ctx, hosts)
 	if err != nil {
 		return nil, errors.Join(err, l.Close(), lock.Close())
 	}
-	api := client.New(c.Coordinators, client.Options{Actor: "worker " + c.ID, HTTP: c.protection.nodeClient()})
-	dialer := &net.Dialer{Timeout: dialTimeout, LocalAddr: ownAddress(l.Addr())}
-	dial := c.protection.dialer(dialer.DialContext, wire.RoleWorker)
+	api := client.New(c.Coordinators, client.Options{Actor: "worker " + c.ID, HTTP: c.coordinatorClient(hosts)})
+	dialer := &net.Dialer{Timeout: dialTimeout, LocalAddr: ownAddress(l.Addr()), Resolver: c.resolver}
+	dial := hosts.Dialer(c.protection.dialer(dialer.DialContext, wire.RoleWorker))
 	// The node ends by Close or Stop, not when ctx does.
 	node, err := worker.Start(context.WithoutCancel(ctx), worker.Config{
 		ID: c.ID, DataDir: c.DataDir, Keys: keys, API: api, Blobs: api.Blobs(lake.ErrNotFound, lake.ErrCorrupt),
-		Listener: c.protection.listener(l, wire.RoleWorker), Addr: cmp.Or(c.Advertise, c.reachedAt(l)), Serve: c.replicas, Stream: c.stream, Kernels: c.Kernels, Exec: c.Exec, Version: c.Version, Logger: c.Logger,
+		Listener: c.protection.listener(l, wire.RoleWorker), Addr: c.memberAddress(l), Serve: c.replicas, Stream: c.stream, Kernels: c.Kernels, Exec: c.Exec, Version: c.Version, Logger: c.Logger,
 		Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 			return dial(ctx, "tcp", addr)
 		},
-		Resources: wire.Resources{Cores: c.Cores, MemoryMB: c.MemoryMB},
-		Timings:   collective.DefaultTimings(),
-		Gossip:    gossipConfig,
-		StreamTLS: c.streamTLS(),
+		Resources:        wire.Resources{Cores: c.Cores, MemoryMB: c.MemoryMB},
+		Timings:          collective.DefaultTimings(),
+		Gossip:           gossipConfig,
+		ListCoordinators: api.Coordinators,
+		StreamTLS:        c.streamTLS(),
 	})
 	if err != nil {
 		return nil, errors.Join(err, l.Close(), lock.Close())
 	}
-	n := &WorkerNode{node: node, api: api, lock: lock}
+	n := &WorkerNode{node: node, api: api, lock: lock, hosts: hosts}
 	if c.protection.credentials != nil {
 		renewing, stop := context.WithCancel(context.WithoutCancel(ctx))
 		n.stopRenewing = stop
@@ -135,7 +138,11 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 
 // checkAddresses reports every address that may not be listened at. OwnAddress becomes one that may be.
 func (c *Worker) checkAddresses(secure bool) error {
-	var faults []error
+	host, hasPort := c.advertisedHost()
+	if hasPort && host == "" {
+		host = net.IPv4zero.String()
+	}
+	faults := []error{checkAdvertise(host)}
 	for _, a := range [][2]string{{"listen", c.Listen}, {"serve", c.Serve}, {"gossip", c.Gossip}, {"metrics", c.Metrics}} {
 		if a[1] != "" && a[1] != OwnAddress {
 			faults = append(faults, checkAddress(a[0], a[1], c.Insecure || secure))
@@ -165,13 +172,28 @@ func (c *Worker) streamTLS() *tls.Config {
 	return c.protection.credentials.Client(wire.RoleCoordinator)
 }
 
-func (c *Worker) gossip(ctx context.Context) (*gossip.Config, error) {
+// coordinatorClient returns the HTTP client with which the worker calls the coordinators. It takes their addresses
+// from gossip, because a rolling restart can replace all of them before DNS returns the first new address.
+func (c *Worker) coordinatorClient(hosts *gossip.Hosts) *http.Client {
+	tcp := &net.Dialer{Timeout: dialTimeout, Resolver: c.resolver}
+	return &http.Client{Transport: &http.Transport{
+		DialContext:         hosts.Dialer(c.protection.dialer(tcp.DialContext, wire.RoleCoordinator)),
+		MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second,
+	}}
+}
+
+func (c *Worker) gossip(ctx context.Context, hosts *gossip.Hosts) (*gossip.Config, error) {
 	if c.Gossip == "" {
 		return nil, nil //nolint:nilnil // none is an answer
 	}
 	host, port, err := probeAddress(ctx, "gossip", c.Gossip, true)
-	config := gossip.Config{Bind: host, Port: port}
-	if !isLoopback(c.route.host) {
+	if err != nil {
+		return nil, err
+	}
+	config := gossip.Config{Bind: host, Port: port, Hosts: hosts}
+	if own, hasPort := c.advertisedHost(); own != "" && !hasPort {
+		err = advertiseInGossip(ctx, &config, own, c.resolver, c.Logger)
+	} else if !isLoopback(c.route.host) {
 		config.Advertise = c.route.host
 	}
 	return c.protection.gossip(&config), err

@@ -37,16 +37,22 @@ func NewTransport(l net.Listener, addr string, log *slog.Logger) (Transport, err
 
 // NewTransportOver is NewTransport with another way to connect to members, such as by TLS.
 func NewTransportOver(l net.Listener, addr string, dial Dial, log *slog.Logger) (Transport, error) {
-	advertised, err := net.ResolveTCPAddr("tcp", addr)
-	if err != nil {
+	if _, _, err := net.SplitHostPort(addr); err != nil {
 		return nil, fmt.Errorf("raft address: %w", err)
 	}
-	s, a := &streamLayer{Listener: l, dial: dial, advertised: advertised, log: log}, &addresses{}
+	s, a := &streamLayer{Listener: l, dial: dial, advertised: hostPort(addr), log: log}, &addresses{}
 	return &transport{NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: s, MaxPool: poolSize, Timeout: rpcTimeout, Logger: adaptLogger(log, nil), ServerAddressProvider: a,
 		MaxRPCsInFlight: rpcsInFlight,
 	}), stream: s, addresses: a, quiet: newQuiet()}, nil
 }
+
+// hostPort is a member's address, HOST:PORT. A host name stays unresolved, so that the Raft configuration
+// remains valid when the members get new IP addresses.
+type hostPort string
+
+func (hostPort) Network() string  { return "tcp" }
+func (a hostPort) String() string { return string(a) }
 
 type transport struct {
 	*raft.NetworkTransport

@@ -25,7 +25,7 @@ func (g *Gossip) adaptEncryption(ctx context.Context, missing func() []string) {
 	if !g.conf.Plain || !g.current.Keys || g.closed || ctx.Err() != nil || g.shouldEncrypt(missing) == g.encrypts {
 		return
 	}
-	if err := g.reopen(); err != nil {
+	if err := g.reopen(!g.encrypts); err != nil {
 		g.log.Warn("gossip could not be restarted yet", "error", err)
 	}
 }
@@ -45,9 +45,9 @@ func (g *Gossip) shouldEncrypt(missing func() []string) bool {
 	return others > 0 || g.encrypts != (len(missing()) > 0)
 }
 
-// reopen starts this member again at the same port, as memberlist can't change what it sends. To the others that is
-// a restart of the node, which they do not miss. The caller holds g.change.
-func (g *Gossip) reopen() error {
+// reopen starts this member again at the same port, as memberlist can't change its encryption or its address. To the
+// others that is a restart of the node, which they do not miss. The caller holds g.change.
+func (g *Gossip) reopen(encrypts bool) error {
 	old := g.list.Load()
 	g.mu.Lock()
 	before := maps.Clone(g.alive)
@@ -56,9 +56,10 @@ func (g *Gossip) reopen() error {
 	if err := old.Shutdown(); err != nil {
 		return err
 	}
-	g.encrypts = !g.encrypts
+	encrypted := g.encrypts
+	g.encrypts = encrypts
 	if err := g.open(int(old.LocalNode().Port)); err != nil {
-		g.encrypts = !g.encrypts // the next call tries again
+		g.encrypts = encrypted // the next call tries again
 		return err
 	}
 	for _, m := range before {

@@ -4,12 +4,12 @@
 package gossip
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -37,6 +37,7 @@ type Meta struct {
 	Stream   string `json:"stream,omitempty"` // URL of the stream server, for workers
 	Route    string `json:"route,omitempty"`  // HOST:PORT of the stream server, for those of other coordinators
 	Keys     bool   `json:"keys,omitempty"`   // the node reads encrypted gossip; set by this package
+	Host     string `json:"host,omitempty"`   // host name that a worker advertises; set by this package
 	// Machine is how busy a coordinator's machine is. It is left out where the rest needs the space.
 	Machine wire.MachineUse `json:"machine,omitzero"`
 }
@@ -64,9 +65,14 @@ type Config struct {
 	Transport Transport // nil: UDP and TCP on Bind and Port
 	Bind      string    // IP address to listen on
 	Port      int
-	// Advertise is the host at which others reach this member. It is used only if Bind stands for
+	// Advertise is the IP address at which others reach this member. It is used only if Bind stands for
 	// all addresses, such as 0.0.0.0. Empty: a private address of the machine.
 	Advertise string
+	// Host is the name that resolved to Advertise; empty: there is none. Other members find the address in their Hosts.
+	Host string
+	// Resolve returns the address of Host, given the address in use. KeepJoining calls it regularly. Nil: the address is fixed.
+	Resolve func(ctx context.Context, current string) string
+	Hosts   *Hosts // is connected to this member; may be nil
 	// Keys encrypt gossip, once there are any; nil: it is plain. With Plain a cluster goes over to it: messages
 	// of others are read whether they are encrypted or not, see encrypt.go.
 	Keys   *Keys
@@ -82,10 +88,11 @@ type Gossip struct {
 	events chan Event
 	log    *slog.Logger
 
-	change   sync.Mutex // held while the member changes or closes; guards the fields below
-	current  Meta       // as last published
-	encrypts bool       // messages are encrypted if there are keys
-	closed   bool
+	change     sync.Mutex // held while the member changes or closes; guards the fields below
+	current    Meta       // as last published
+	encrypts   bool       // messages are encrypted if there are keys
+	closed     bool
+	advertised string // the current value of Config.Advertise
 
 	// mu guards the fields below. The live members are copied from memberlist's events, since
 	// memberlist changes the nodes that its Members method returns while they are read.
@@ -103,13 +110,16 @@ const (
 func New(c Config) (*Gossip, error) {
 	g := &Gossip{
 		conf: c, meta: &metaDelegate{}, events: make(chan Event, 256), log: c.Logger, encrypts: !c.Plain,
-		alive: map[string]Member{}, seen: map[string]bool{},
+		alive: map[string]Member{}, seen: map[string]bool{}, advertised: c.Advertise,
 	}
 	if err := g.setMeta(c.Meta); err != nil {
 		return nil, err
 	}
 	if err := g.open(c.Port); err != nil {
 		return nil, err
+	}
+	if c.Hosts != nil {
+		c.Hosts.gossip.Store(g)
 	}
 	return g, nil
 }
@@ -121,12 +131,8 @@ func (g *Gossip) open(port int) error {
 	if c.Transport == nil {
 		conf = memberlist.DefaultLocalConfig()
 		conf.BindAddr, conf.BindPort, conf.AdvertisePort = c.Bind, port, port
-		if ip := net.ParseIP(c.Bind); c.Advertise != "" && ip != nil && ip.IsUnspecified() {
-			at, err := net.ResolveIPAddr("ip", c.Advertise)
-			if err != nil {
-				return fmt.Errorf("gossip: advertised host: %w", err)
-			}
-			conf.AdvertiseAddr = at.String()
+		if c.advertises() {
+			conf.AdvertiseAddr = g.advertised
 		}
 	}
 	conf.ProbeInterval, conf.ProbeTimeout = 500*time.Millisecond, 250*time.Millisecond
@@ -149,7 +155,11 @@ func (g *Gossip) open(port int) error {
 // setMeta makes meta what this member publishes.
 func (g *Gossip) setMeta(meta Meta) error {
 	meta.Keys = g.conf.Keys != nil && len(g.conf.Keys.All()) > 0
-	if err := g.meta.set(meta); err != nil {
+	published := meta
+	if g.conf.Host != "" && g.conf.advertises() {
+		published = meta.withAddress(g.conf.Host, g.advertised)
+	}
+	if err := g.meta.set(published); err != nil {
 		return err
 	}
 	g.current = meta

@@ -9,12 +9,13 @@ import (
 const joinInterval = 2 * time.Second
 
 // KeepJoining calls Join for the gossip addresses that missing returns, at once and then every
-// two seconds until ctx ends. It also makes a cluster go over to encrypted gossip. This is needed because memberlist does not reconnect to a node
-// that it has declared dead.
+// two seconds until ctx ends. This is needed because memberlist does not reconnect to a node that it has
+// declared dead. KeepJoining also follows changes of this member's address and migrates a cluster to encrypted gossip.
 func (g *Gossip) KeepJoining(ctx context.Context, missing func() []string) {
 	ticker := time.NewTicker(joinInterval)
 	defer ticker.Stop()
 	for {
+		g.followAddress(ctx)
 		g.Join(missing()...)
 		g.adaptEncryption(ctx, missing)
 		select {

@@ -99,6 +99,12 @@ func (n *Node) RefreshPeers() (missing []string) {
 			alive[m.Name] = address{m.HTTP, m.Addr}
 		}
 	}
+	for id, old := range n.peers.all() {
+		if now, ok := alive[id]; ok && old.Gossip != "" && now.Gossip != old.Gossip {
+			// Connections are pooled by host name, and those to a machine that has vanished would hang.
+			n.Transport.CloseIdleConnections()
+		}
+	}
 	members, _ := n.Consensus.Members() // empty while this node is in no cluster, or when raft is stopping
 	n.peers.update(alive, func(id string) bool {
 		return len(members) > 0 && !slices.ContainsFunc(members, func(m consensus.Member) bool { return m.ID == id })

@@ -96,12 +96,20 @@ func (n *Node) isFinal(err error) bool {
 }
 
 // isJoined reports whether no join request is needed: one was accepted before (contacted), there
-// is a leader, and this node is a voter at its current address. It is also true if no other
-// coordinator is known.
+// is a leader that gossip knows, and this node is a voter at its current address. It is also true if
+// no other coordinator is known.
 func (n *Node) isJoined(contacted bool) bool {
 	self := n.ownMember()
 	leader, _ := n.Consensus.Leader()
-	return len(n.contacts()) == 0 || contacted && leader != "" && self.Voter && self.Addr == n.RaftAddr
+	return len(n.contacts()) == 0 || contacted && leader != "" && n.isInGossip(leader) && self.Voter && self.Addr == n.RaftAddr
+}
+
+// isInGossip reports whether gossip, if there is any, knows a coordinator to be alive. After all coordinators
+// have moved, Raft can reconnect by host names while gossip has only the previous IP addresses. The
+// response to a join request has the current addresses.
+func (n *Node) isInGossip(id string) bool {
+	_, alive := n.FindGossip(wire.RoleCoordinator, id)
+	return alive || n.gossip == nil
 }
 
 // ownMember returns this node's entry in the Raft configuration, or a zero Member if there is none.

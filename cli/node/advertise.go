@@ -1,0 +1,177 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"cohort/coordinator/cluster/gossip"
+	"cohort/dataplane/support/sleep"
+)
+
+// Timeouts for resolving the host name that a node advertises.
+const (
+	nameWait      = 2 * time.Minute // for the name to appear; DNS caches also keep negative responses
+	lookupTimeout = 5 * time.Second // for one attempt
+	lookupPause   = 500 * time.Millisecond
+)
+
+// checkAdvertise returns an error if other nodes could not connect to the advertised host.
+func checkAdvertise(host string) error {
+	if net.ParseIP(host).IsUnspecified() {
+		return fmt.Errorf("advertise: other nodes cannot connect to %s: use a host name or an IP address of this machine", host)
+	}
+	return nil
+}
+
+// isUnspecified reports whether a listener at addr, HOST:PORT, accepts connections on all addresses of the machine.
+func isUnspecified(addr string) bool {
+	host, _, err := net.SplitHostPort(addr)
+	return err == nil && (host == "" || net.ParseIP(host).IsUnspecified())
+}
+
+// machineAddresses returns the addresses of the running network interfaces, IPv4 first, without loopback and
+// link-local addresses.
+func machineAddresses() (all []netip.Addr) {
+	interfaces, _ := net.Interfaces() // after an error, the machine has no known addresses
+	for _, i := range interfaces {
+		addrs, _ := i.Addrs()
+		for _, a := range addrs {
+			if p, err := netip.ParsePrefix(a.String()); err == nil && i.Flags&net.FlagRunning != 0 && p.Addr().IsGlobalUnicast() {
+				all = append(all, p.Addr())
+			}
+		}
+	}
+	return sortIPv4First(all)
+}
+
+func sortIPv4First(all []netip.Addr) []netip.Addr {
+	slices.SortStableFunc(all, func(a, b netip.Addr) int { return a.BitLen() - b.BitLen() })
+	return all
+}
+
+// nameResolver is the part of *net.Resolver that ownName uses.
+type nameResolver interface {
+	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
+	LookupAddr(ctx context.Context, addr string) ([]string, error)
+}
+
+// ownName finds the IP address behind the host name that a node advertises.
+//
+// If the name resolves to an address that the machine does not have, either the machine is behind NAT or
+// DNS still returns the address of the node's predecessor. The node cannot tell which, so it uses that
+// address and keeps resolving the name.
+type ownName struct {
+	name     string
+	resolver nameResolver
+	local    func() []netip.Addr // the machine's addresses
+}
+
+// advertiseInGossip sets the host that a gossip member advertises. It waits until a host name resolves.
+func advertiseInGossip(ctx context.Context, c *gossip.Config, host string, r *net.Resolver, log *slog.Logger) (err error) {
+	if host == "" || net.ParseIP(host) != nil || !net.ParseIP(c.Bind).IsUnspecified() {
+		c.Advertise = host
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, nameWait)
+	defer cancel()
+	own := ownName{host, r, machineAddresses}
+	c.Host, c.Resolve = host, own.refresh
+	c.Advertise, err = own.await(ctx, log)
+	return err
+}
+
+// await resolves the name, and retries until ctx ends.
+func (n ownName) await(ctx context.Context, log *slog.Logger) (string, error) {
+	for logged := false; ; logged = true {
+		all, err := n.lookup(ctx)
+		if err == nil {
+			if !n.isLocal(all[0]) {
+				log.Info("the advertised host name resolves to an address that this machine does not have; this is expected behind NAT or while DNS is stale",
+					"host", n.name, "address", all[0])
+			}
+			return all[0].String(), nil
+		}
+		if !logged {
+			log.Warn("the advertised host name does not resolve yet", "host", n.name, "error", err)
+		}
+		if !sleep.For(ctx, lookupPause) {
+			return "", fmt.Errorf("advertise: %w; use a host name that resolves, or an IP address", err)
+		}
+	}
+}
+
+// refresh returns the address to advertise instead of current, or current itself. It keeps an address of this
+// machine without asking DNS, because another cache may still return the stale address.
+func (n ownName) refresh(ctx context.Context, current string) string {
+	ip, _ := netip.ParseAddr(current) // it is a result of lookup
+	if n.isLocal(ip) {
+		return current
+	}
+	all, err := n.lookup(ctx)
+	if err != nil || !n.isLocal(all[0]) && slices.Contains(all, ip) {
+		return current
+	}
+	return all[0].String()
+}
+
+// lookup returns the addresses of the name, best first. If the machine has one of them, it returns only that address.
+func (n ownName) lookup(ctx context.Context) ([]netip.Addr, error) {
+	forward, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	all, err := n.resolver.LookupNetIP(forward, "ip", n.name)
+	for k := range all {
+		all[k] = all[k].Unmap()
+	}
+	if k := slices.IndexFunc(sortIPv4First(all), n.isLocal); k >= 0 {
+		return all[k : k+1], nil
+	}
+	if ip, ok := n.lookupReverse(ctx); ok {
+		return []netip.Addr{ip}, nil
+	}
+	return all, err
+}
+
+// lookupReverse finds an address of this machine whose full name starts with the advertised name. Kubernetes writes
+// POD.SERVICE.NAMESPACE.svc.DOMAIN to a pod's /etc/hosts, which is never stale, but a forward lookup of the name
+// without DOMAIN goes to DNS.
+func (n ownName) lookupReverse(ctx context.Context) (netip.Addr, bool) {
+	name := strings.TrimSuffix(n.name, ".")
+	if !strings.Contains(name, ".") {
+		return netip.Addr{}, false // a single label may start the name of any address
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	for _, ip := range n.local() {
+		names, _ := n.resolver.LookupAddr(ctx, ip.String()) // most addresses have no name
+		if slices.ContainsFunc(names, func(full string) bool { return strings.HasPrefix(full+".", name+".") }) {
+			return ip, true
+		}
+	}
+	return netip.Addr{}, false
+}
+
+func (n ownName) isLocal(ip netip.Addr) bool {
+	return ip.IsLoopback() || slices.Contains(n.local(), ip)
+}
+
+// findHost returns the host that a coordinator advertises for its listeners on all addresses. Without Advertise,
+// that is the address from which it reaches the coordinators to join, or else the machine's first address.
+func (c Coordinator) findHost(ctx context.Context) string {
+	if c.Advertise != "" || !slices.ContainsFunc([]string{c.HTTP, c.Raft, c.Stream, c.Routes}, isUnspecified) {
+		return c.Advertise
+	}
+	host := "127.0.0.1"
+	if r, err := findRoute(ctx, c.resolver, c.Join); err == nil && !isLoopback(r.host) {
+		host = r.host
+	} else if all := machineAddresses(); len(all) > 0 {
+		host = all[0].String()
+	}
+	c.Logger.Info("advertising an address of this machine; set advertise if other nodes cannot reach it", "address", host)
+	return host
+}
