@@ -35,8 +35,8 @@ func LoadSigningKey(dir string, keys atrest.Keys) (ed25519.PrivateKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read signing key: %w", err)
 	}
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o077 != 0 {
-		return nil, errors.Join(fmt.Errorf("signing key %s is readable by other users: restrict it with chmod 600", path), err)
+	if err := checkKeyMode(path); err != nil {
+		return nil, err
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
@@ -48,6 +48,22 @@ func LoadSigningKey(dir string, keys atrest.Keys) (ed25519.PrivateKey, error) {
 	}
 	// The parser's error is left out, since it might contain a part of the key.
 	return nil, fmt.Errorf("signing key %s is not an ed25519 key", path)
+}
+
+// checkKeyMode returns an error if users outside the key file's group can access it. Group access is allowed, because
+// Kubernetes grants it to every file of a volume whenever a pod with fsGroup starts.
+func checkKeyMode(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return fmt.Errorf("read signing key: %w", err)
+	}
+	if info.Mode().Perm()&0o007 != 0 {
+		return fmt.Errorf("signing key %s is readable by other users: restrict it with chmod 600", path)
+	}
+	if info.Mode().Perm()&0o070 != 0 {
+		_ = os.Chmod(path, 0o600) // fails if this process has access only through the group
+	}
+	return nil
 }
 
 func generateKey() (ed25519.PrivateKey, error) {
