@@ -61,6 +61,10 @@ func (p *program) coordinator(c *cli.Context) error {
 	if config.AdminToken, err = p.nodeSecret(path, "admin_token", f.AdminToken); err != nil {
 		return err
 	}
+	resolve := func(key, reference string) (string, error) { return p.nodeSecret(path, key, reference) }
+	if config.StaticTokens, err = f.StaticTokens.Resolve(resolve); err != nil {
+		return err
+	}
 	if f.Mask.Key != "" {
 		if config.MaskKey, err = p.maskKey(f.Mask.Key); err != nil {
 			return fmt.Errorf("%s: mask.key: %w", path, err)
@@ -76,7 +80,7 @@ func (p *program) coordinator(c *cli.Context) error {
 	config.Version, config.Logger = versionText(), log.Logger
 	config.Founds = func() bool { return namesNoOthers(c) }
 	config.JoinToken = func() (string, error) { return p.nodeSecret(c.String("config"), "join_token", f.JoinToken) }
-	founds := len(f.Join) == 0 && !pki.Exists(f.DataDir)
+	founds := len(f.Join) == 0 && !pki.Exists(f.DataDir) && f.StaticTokens.Admin == ""
 	n, err := node.StartCoordinator(c.Context, config)
 	if err != nil {
 		return err

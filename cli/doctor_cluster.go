@@ -157,11 +157,14 @@ func summarizeFaults(check, fine string, faults []string) finding {
 func checkCertificates(ctx context.Context, token, addrs string) []finding {
 	_, authority := access.ParseToken(token)
 	all, err := splitAddresses(addrs)
+	ctx, cancel := context.WithTimeout(ctx, clusterWait)
+	defer cancel()
+	if err == nil && access.IsStatic(token) {
+		authority, err = access.Discover(ctx, hostAndPort(all[0]), token)
+	}
 	if authority == "" || err != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, clusterWait)
-	defer cancel()
 	var faults []string
 	first := time.Time{}
 	for _, addr := range all {

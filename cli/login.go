@@ -28,7 +28,8 @@ set COHORT_TOKEN, that token is saved. Otherwise, your browser opens the cluster
 sign-on (SSO) provider. Commands without --addr use the most recent login.
 
 The bootstrap token in the file admin.token is valid for only one login. That login exchanges the
-bootstrap token for a personal admin token.`
+bootstrap token for a personal admin token. A static admin token (static_tokens.admin) in
+--token-file also yields a personal token, but stays valid.`
 	return c
 }
 
@@ -56,8 +57,8 @@ func (p *program) login(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if me.Name == wire.FirstAdmin && c.String("token-file") != "" {
-		me, err = p.replaceFirstToken(c, addrs, token)
+	if (me.Name == wire.FirstAdmin || me.Name == access.StaticAdmin) && c.String("token-file") != "" {
+		me, err = p.replaceFirstToken(c, addrs, token, me.Name)
 	} else {
 		err = p.keepLogin(savedLogin{Addr: strings.Join(addrs, ","), Token: token})
 	}

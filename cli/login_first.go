@@ -15,9 +15,9 @@ import (
 
 // replaceFirstToken logs in a person who has the first admin's token, which lies in a file of the first
 // coordinator. They get a token of their own, and the first one ends. The new one is kept before that, so that a
-// login that fails half-way can be repeated.
-func (p *program) replaceFirstToken(c *cli.Context, addrs []string, first string) (me wire.WhoAmI, err error) {
-	own, err := p.ownAdminToken(c, p.connectAs(first, addrs...), addrs)
+// login that fails half-way can be repeated. name is the holder of that token; the static admin token is not revoked.
+func (p *program) replaceFirstToken(c *cli.Context, addrs []string, first, name string) (me wire.WhoAmI, err error) {
+	own, err := p.ownAdminToken(c, p.connectAs(first, addrs...), addrs, name)
 	if err != nil {
 		return me, err
 	}
@@ -28,6 +28,9 @@ func (p *program) replaceFirstToken(c *cli.Context, addrs []string, first string
 	if err := p.keepLogin(savedLogin{Addr: strings.Join(addrs, ","), Token: own}); err != nil {
 		return me, err
 	}
+	if name == access.StaticAdmin {
+		return me, nil
+	}
 	id := tokenID(first)
 	_, err = api.RevokeToken(c.Context, id)
 	if reply, ok := errors.AsType[*wire.Error](err); err == nil || ok && reply.Code == wire.CodeNotFound {
@@ -37,7 +40,7 @@ func (p *program) replaceFirstToken(c *cli.Context, addrs []string, first string
 }
 
 // ownAdminToken returns the token that an interrupted login of this kind has left, or makes one.
-func (p *program) ownAdminToken(c *cli.Context, api *client.Client, addrs []string) (string, error) {
+func (p *program) ownAdminToken(c *cli.Context, api *client.Client, addrs []string, by string) (string, error) {
 	l, err := p.readLogins()
 	if err != nil {
 		return "", err
@@ -45,7 +48,7 @@ func (p *program) ownAdminToken(c *cli.Context, api *client.Client, addrs []stri
 	if kept := l.loginTo(strings.Join(addrs, ",")).Token; kept != "" {
 		all, err := api.Tokens(c.Context)
 		if err != nil || slices.ContainsFunc(all, func(t wire.Token) bool {
-			return t.ID == tokenID(kept) && t.By == wire.FirstAdmin && t.Role == wire.AccessAdmin && t.Expires == 0
+			return t.ID == tokenID(kept) && t.By == by && t.Role == wire.AccessAdmin && t.Expires == 0
 		}) {
 			return kept, err
 		}

@@ -4,17 +4,19 @@ import (
 	"fmt"
 	"strings"
 
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/pki"
 	"cohort/dataplane/storage/secret"
 )
 
-// initialJoinToken resolves the join token only if the node has no certificate yet, because the secret may be removed
-// after the node has joined.
+// initialJoinToken resolves the join token. A node that has a certificate does not require it, because the secret may
+// be removed after the node has joined. Such a node keeps only a static token, with which it can join again.
 func (p *program) initialJoinToken(path, reference, dir string) (string, error) {
-	if pki.Exists(dir) {
+	token, err := p.nodeSecret(path, "join_token", reference)
+	if pki.Exists(dir) && (err != nil || !access.IsStatic(token)) {
 		return "", nil
 	}
-	return p.nodeSecret(path, "join_token", reference)
+	return token, err
 }
 
 // nodeSecret resolves a secret that a node's file names; empty: there is none.

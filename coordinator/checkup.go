@@ -32,7 +32,7 @@ func (n *Node) checkupParts() []routes.Part {
 func (n *Node) checkUp() wire.Checkup {
 	c := wire.Checkup{
 		Node: n.cfg.ID, Time: time.Now().UnixMilli(), Stream: n.cfg.Stream == nil || n.cfg.Stream.Ready(),
-		Founds: n.cfg.Founds != nil && n.cfg.Founds(), Unreachable: []string{}, Panics: n.panics.list(),
+		Founds: n.cfg.Founds != nil && n.cfg.Founds() && !n.members.RejoinsByStaticToken(), Unreachable: []string{}, Panics: n.panics.list(),
 	}
 	c.Disk, c.DiskFree = machine.DiskOf(n.cfg.DataDir)
 	if n.cfg.CertificateEnds != nil {

@@ -17,6 +17,7 @@ import (
 
 	"cohort/coordinator/api/routes"
 	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/keys"
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/auth/pki"
@@ -85,6 +86,10 @@ type Config struct {
 	Credentials *pki.Credentials
 	// CertificateEnds returns when the certificate ends that people see; nil or zero: there is none.
 	CertificateEnds func() time.Time
+	// StaticTokens are accepted in addition to the tokens in the replicated state.
+	StaticTokens access.StaticTokens
+	// PlainAPI makes requests on connections without TLS need a token, too.
+	PlainAPI bool
 
 	Login      *oidc.Verifier      // of people; nil: there are only tokens
 	Origins    []string            // whose pages may use the routes for applications, see routes.CheckOrigin
@@ -267,7 +272,7 @@ func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error
 	c := n.cfg
 	m := membership.Config{
 		Core: n.core, Version: c.Version, HTTPAddr: c.HTTPAddr, RaftAddr: string(c.Raft.LocalAddr()), Level: c.Level, Since: c.Since,
-		DataDir: c.DataDir, Keys: c.Keys, Contacts: c.Join, JoinToken: c.JoinToken, Credentials: c.Credentials, Plan: plan,
+		DataDir: c.DataDir, Keys: c.Keys, Contacts: c.Join, JoinToken: c.JoinToken, StaticToken: c.StaticTokens.Coordinator, Credentials: c.Credentials, Plan: plan,
 		Consensus: n.consensus, Gossip: c.Gossip, Transport: &http.Transport{DialContext: c.Dial, MaxIdleConnsPerHost: 16},
 		Cluster: func() lake.Blobs { return n.core.Blobs }, SyncBlobs: n.syncBlobs,
 	}

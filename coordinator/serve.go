@@ -86,6 +86,7 @@ func (n *Node) serveAPI() {
 		Majority: n.members.Majority, DiskFull: func() bool { return machine.IsDiskFull(n.cfg.DataDir) },
 		Stopping: n.server.stopping.Load, Logs: logs, Leases: n.leader, Progress: progress, RoundRequests: n.leader, Live: n.live(),
 		StreamURLs: urls, Alive: n.isAlive, Logger: n.core.Log, Sign: n.core.Sign, Key: keys.PublicKey(n.core.Sign, n.cfg.ID),
+		StaticTokens: n.cfg.StaticTokens, Credentials: n.cfg.Credentials, PlainAPI: n.cfg.PlainAPI,
 		AdminToken: n.cfg.AdminToken, Login: n.cfg.Login, Origins: n.cfg.Origins, Parts: n.routes(), Audit: n.audit,
 		Metrics: machine.Handler(registry, n.core.Log), Now: n.cfg.Now,
 	})

@@ -42,7 +42,7 @@ func (n *Node) openServices() {
 		n.members.Declare().Named("membership"),
 		keys.New(keys.Config{
 			Core: core, DataDir: n.cfg.DataDir, Credentials: n.cfg.Credentials, CaughtUp: n.consensus.CaughtUp,
-			Tokens: n.members.ClientFor(n.cfg.HTTPAddr).Tokens,
+			Tokens: n.members.ClientFor(n.cfg.HTTPAddr).Tokens, HasStaticAdmin: n.cfg.StaticTokens.Admin != "",
 		}).Named("security"),
 		n.leader.Declare(leader.Config{
 			Core: core, Level: n.cfg.Level, Coordinators: n.members.List, Events: n.members.Events(),

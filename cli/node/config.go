@@ -27,10 +27,13 @@ type TLSSection struct {
 	Cert string `yaml:"cert"`
 	// Key is the path of the private key for `tls.cert`.
 	Key string `yaml:"key"`
+	// PlainAPI makes a coordinator's API port also accept connections without TLS, for a proxy that terminates TLS.
+	// Requests on these connections need a token, except while `tls.mode` is `both`.
+	PlainAPI bool `yaml:"plain_api"`
 }
 
 func (s TLSSection) settings() TLS {
-	return TLS{Mode: s.Mode, Names: s.Names, Cert: s.Cert, Key: s.Key}
+	return TLS{Mode: s.Mode, Names: s.Names, Cert: s.Cert, Key: s.Key, PlainAPI: s.PlainAPI}
 }
 
 // readConfigFile decodes the file at path into a struct that holds the defaults, and then calls check.

@@ -37,8 +37,9 @@ type CoordinatorFile struct {
 	// then has full access.
 	Insecure bool       `yaml:"insecure"`
 	TLS      TLSSection `yaml:"tls"`
-	// JoinToken is a secret reference to a token from `cohort operator join-token --role coordinator`. If the cluster uses
-	// TLS, a joining coordinator needs the token until the coordinator has received its certificate.
+	// JoinToken is a secret reference to a token from `cohort operator join-token --role coordinator`, or to the
+	// token `static_tokens.coordinator`. If the cluster uses TLS,
+	// a joining coordinator needs the token until the coordinator has received its certificate.
 	JoinToken string `yaml:"join_token"`
 	// AdminToken is a secret reference to a token that authorizes overriding failed gates, even without TLS. It must be
 	// the same on every coordinator.
@@ -54,6 +55,8 @@ type CoordinatorFile struct {
 	Log string `yaml:"log"`
 	// LogFormat is the log format: `text` or `json`. Default: `text`.
 	LogFormat string `yaml:"log_format"`
+
+	StaticTokens StaticTokensSection `yaml:"static_tokens"`
 
 	Login  oidc.Config        `yaml:"login"`
 	CORS   CORSSection        `yaml:"cors"`
@@ -89,7 +92,7 @@ func (f *CoordinatorFile) check(note jobfile.Noter) {
 }
 
 // Coordinator converts a validated file to the argument of StartCoordinator. The caller adds the version, the logger,
-// the callbacks and the resolved secrets (AdminToken, MaskKey and TLS.JoinToken).
+// the callbacks and the resolved secrets (AdminToken, StaticTokens, MaskKey and TLS.JoinToken).
 func (f *CoordinatorFile) Coordinator() Coordinator {
 	return Coordinator{
 		ID: f.ID, DataDir: f.DataDir,

@@ -30,8 +30,8 @@ type WorkerFile struct {
 	// Insecure allows the worker to run without TLS even if other machines can reach it.
 	Insecure bool       `yaml:"insecure"`
 	TLS      TLSSection `yaml:"tls"`
-	// JoinToken is a secret reference to a token from `cohort operator join-token`. If the cluster uses TLS, the worker
-	// needs the token until the worker has received its certificate.
+	// JoinToken is a secret reference to a token from `cohort operator join-token`, or to the coordinators' token
+	// `static_tokens.worker`. If the cluster uses TLS, the worker needs the token until the worker has received its certificate.
 	JoinToken string `yaml:"join_token"`
 	// Cores is the number of CPU cores that the worker offers. Default: all.
 	Cores int `yaml:"cores"`

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cohort/coordinator"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/cluster/consensus"
@@ -44,9 +45,10 @@ type Coordinator struct {
 	TLS                        TLS
 	Version                    string
 	Logger                     *slog.Logger
-	Login                      oidc.Config        // checked; zero: people have tokens alone
-	Origins                    []string           // checked; whose pages may use the routes for applications
-	AdminToken                 string             // empty: nobody may pass over gates
+	Login                      oidc.Config // checked; zero: people have tokens alone
+	Origins                    []string    // checked; whose pages may use the routes for applications
+	AdminToken                 string      // empty: nobody may pass over gates
+	StaticTokens               access.StaticTokens
 	MaskKey                    []byte             // see coordinator.Config
 	RaftMultiplier             int                // of the timeouts between coordinators; 0: the default
 	Alerts                     jobfile.AlertsSpec // checked; without receivers and rules there are no incidents
@@ -60,7 +62,7 @@ type Coordinator struct {
 
 // StartCoordinator locks the data folder, opens listeners and starts the node.
 func StartCoordinator(ctx context.Context, c Coordinator) (n *CoordinatorNode, err error) {
-	if err := errors.Join(c.checkAddresses(), c.TLS.Validate(), checkSecret("at_rest.key", c.AtRest, "coordinator"), checkSecret("backup.key", atrest.Setting{Key: c.Backups.Key}, "coordinator")); err != nil {
+	if err := errors.Join(c.checkAddresses(), c.TLS.Validate(), c.checkAuthentication(), checkSecret("at_rest.key", c.AtRest, "coordinator"), checkSecret("backup.key", atrest.Setting{Key: c.Backups.Key}, "coordinator")); err != nil {
 		return nil, err
 	}
 	lock, err := Lock(c.DataDir)
@@ -149,7 +151,8 @@ func (c Coordinator) speaksTLS() bool {
 	reachable := slices.ContainsFunc([]string{c.HTTP, c.Raft, c.Gossip, c.Stream, c.Routes}, func(a string) bool {
 		return a != "" && checkAddress("", a, false) != nil
 	})
-	return c.TLS.enabled(c.DataDir) || c.TLS.Mode == "" && reachable && !c.Insecure && len(c.Join) == 0
+	hasTokens := c.StaticTokens != access.StaticTokens{}
+	return c.TLS.enabled(c.DataDir) || c.TLS.Mode == "" && !c.Insecure && (hasTokens || reachable && len(c.Join) == 0)
 }
 
 // wiring opens what a coordinator is handed, and remembers it in case the rest
@@ -186,6 +189,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		ID: w.ID, DataDir: w.DataDir, Keys: w.keys, Since: w.since, Version: w.Version, Logger: w.Logger, Origins: w.Origins, AdminToken: w.AdminToken, MaskKey: w.MaskKey, Rules: w.Alerts.Filled().Rules, Backups: w.Backups, Retention: w.Retention, Audit: w.Audit,
 		Timings: consensus.MultipliedTimings(cmp.Or(w.RaftMultiplier, consensus.DefaultMultiplier)),
 	}
+	config.StaticTokens, config.PlainAPI = w.StaticTokens, w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
 	if config.Receivers, err = notify.Open(w.Alerts.Receivers); err != nil {
 		return config, err
 	}
@@ -209,7 +213,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	config.HTTPAddr = w.reached(config.HTTP)
 	if c := w.protection.credentials; c != nil {
 		own := ownCertificate(w.TLS, w.Logger)
-		config.HTTP = pki.Listen(config.HTTP, c.PublicServer(own), w.protection.plain)
+		config.HTTP = pki.Listen(config.HTTP, c.PublicServer(own), w.protection.plain || config.PlainAPI)
 		config.CertificateEnds = func() time.Time {
 			if own != nil {
 				if cert := own(); cert != nil {

@@ -21,8 +21,10 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// Of a command that raft's end overtook.
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"))
+	goleak.VerifyTestMain(m,
+		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),           // of a command that raft's end overtook
+		goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"), // it ends with its own timeout
+	)
 }
 
 func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/gossip"
@@ -35,6 +36,8 @@ type TLS struct {
 	Names []string // more names and addresses by which people reach the API
 	Cert  string   // file of a certificate for people who use one of its names; empty: the cluster's alone
 	Key   string   // file of its private key
+
+	PlainAPI bool // a coordinator's API also accepts connections without TLS, and requires tokens on them
 
 	JoinToken string // for the first certificate of a node that joins a cluster
 }
@@ -99,19 +102,28 @@ func (p protection) gossip(c *gossip.Config) *gossip.Config {
 
 // obtainCertificate gets a joining node's first certificate, however long that takes: the coordinators
 // may start later. A refusal is final.
+//
+// In mode both, a node with a static token tries only once and otherwise starts without a certificate. The cluster may
+// have no certificate authority (CA) until this node's restart has finished. Once there is a CA, a coordinator signs
+// its own certificate, and a worker gets one in keepCertificate.
 func (p protection) obtainCertificate(ctx context.Context, t TLS, coordinators []string, log *slog.Logger) error {
-	select {
-	case <-p.credentials.Ready():
+	if p.credentials.AuthorityID() != "" {
 		return nil
-	default:
 	}
 	if t.JoinToken == "" {
 		return errors.New("this node has no certificate yet: create a token with \"cohort operator join-token\" and set join_token in the configuration file")
 	}
-	api := client.New(coordinators, client.Options{Token: t.JoinToken})
-	defer api.Close()
+	if !access.IsStatic(t.JoinToken) && !access.IsIssued(t.JoinToken) {
+		return fmt.Errorf("join_token is neither a token from \"cohort operator join-token\" nor a static token of at least %d characters", access.MinStaticTokenLength)
+	}
+	if p.plain && access.IsStatic(t.JoinToken) {
+		if err := p.join(ctx, t.JoinToken, coordinators); err != nil {
+			log.Info("starting without a certificate until the cluster can issue one", "reason", err)
+		}
+		return ctx.Err()
+	}
 	for logged := ""; ; {
-		err := p.credentials.Renew(ctx, api.Certificate)
+		err := p.join(ctx, t.JoinToken, coordinators)
 		reply, refused := errors.AsType[*wire.Error](err)
 		if err == nil || ctx.Err() != nil || refused && reply.Code != wire.CodeNoLeader {
 			return err
@@ -124,24 +136,59 @@ func (p protection) obtainCertificate(ctx context.Context, t TLS, coordinators [
 	}
 }
 
-// keepCertificate renews a worker's certificate until ctx ends.
-func (p protection) keepCertificate(ctx context.Context, api *client.Client, log *slog.Logger) {
-	ticker := time.NewTicker(pki.RenewalInterval)
-	defer ticker.Stop()
+// join asks each coordinator once for a certificate, with a join token.
+func (p protection) join(ctx context.Context, token string, coordinators []string) error {
+	addrs := coordinators
+	if access.IsStatic(token) { // it never expires, so it is never sent unencrypted
+		addrs = nil
+		for _, a := range nodeAddresses(coordinators) {
+			addrs = append(addrs, "https://"+a)
+		}
+	}
+	api := client.New(addrs, client.Options{Token: token, Patience: time.Nanosecond})
+	defer api.Close()
+	return p.credentials.Renew(ctx, api.Certificate)
+}
+
+// keepCertificate renews a worker's certificate until ctx ends. With a static token, it also gets the first
+// certificate of a worker that started without one.
+func (p protection) keepCertificate(ctx context.Context, api *client.Client, t TLS, coordinators []string, log *slog.Logger) {
+	isStatic := access.IsStatic(t.JoinToken)
+	for isStatic && p.credentials.AuthorityID() == "" && sleep.For(ctx, time.Second) {
+		if p.join(ctx, t.JoinToken, coordinators) == nil { // obtainCertificate has logged why it may fail
+			log.Info("the worker has received its certificate")
+			api.Close() // its idle connections are plain
+		}
+	}
 	for {
 		ca, err := api.Authorities(ctx)
 		if err == nil && len(ca.Authorities) > 0 && p.credentials.Due(ca.Authorities, time.Now()) {
 			err = p.credentials.Renew(ctx, api.Certificate)
 		}
+		if err != nil && isStatic && p.isStranded(ctx, t.JoinToken, coordinators) {
+			log.Warn("the coordinators have another certificate authority; joining again with the static token")
+			err = p.join(ctx, t.JoinToken, coordinators)
+		}
 		if err != nil && ctx.Err() == nil {
 			log.Warn("the certificate could not be renewed", "error", err)
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, pki.RenewalInterval) {
 			return
-		case <-ticker.C:
 		}
 	}
+}
+
+// isStranded reports whether a majority of the coordinators prove a CA that this worker does not trust. That happens
+// if the worker got its certificate from a provisional cluster, which was then set aside. Requiring a majority keeps
+// a worker from leaving its cluster for a single coordinator that has lost its disk.
+func (p protection) isStranded(ctx context.Context, token string, coordinators []string) bool {
+	others := 0
+	for _, addr := range nodeAddresses(coordinators) {
+		if authority, err := access.Discover(ctx, addr, token); err == nil && authority != "" && !p.credentials.Trusts(authority) {
+			others++
+		}
+	}
+	return 2*others > len(coordinators)
 }
 
 // nodeClient returns the HTTP client with which a node calls coordinators; nil: the default.

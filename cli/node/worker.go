@@ -123,7 +123,7 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 	if c.protection.credentials != nil {
 		renewing, stop := context.WithCancel(context.WithoutCancel(ctx))
 		n.stopRenewing = stop
-		n.renewing.Go(func() { c.protection.keepCertificate(renewing, api, c.Logger) })
+		n.renewing.Go(func() { c.protection.keepCertificate(renewing, api, c.TLS, c.Coordinators, c.Logger) })
 	}
 	if c.Metrics == "" {
 		return n, nil

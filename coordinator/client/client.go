@@ -50,12 +50,19 @@ type Client struct {
 // New returns a client of the coordinators at addrs, HOST:PORT or URLs. A token of a cluster with TLS
 // names its certificate authority: connections use TLS then, unless an address says http://, and only
 // that cluster is trusted, beside whom this machine trusts.
+//
+// A static token (the coordinators' key static_tokens) names no authority. It is sent only after the server has
+// proved that it knows the token, or if the system's roots vouch for the server. That check is skipped for an
+// address that says http://, and with Options.HTTP, whose transport decides whom to trust.
 func New(addrs []string, o Options) *Client {
 	c := &Client{http: o.HTTP, actor: o.Actor, token: o.Token, patience: o.Patience, onSilent: o.OnSilent}
 	scheme := "http://"
 	_, authority := access.ParseToken(o.Token)
 	if o.Authority != "" {
 		authority = o.Authority
+	}
+	if authority == "" && c.http == nil && access.IsStatic(o.Token) {
+		scheme, c.http = "https://", &http.Client{Transport: newDiscoveringTransport(o.Token, addrs)}
 	}
 	if authority != "" {
 		scheme = "https://"

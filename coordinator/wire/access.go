@@ -74,6 +74,7 @@ type PutAuthority struct {
 //	POST /v1/tokens             Token        SubmitReply (the caller draws the secret and sends its hash)
 //	POST /v1/tokens/{id}/revoke              SubmitReply
 //	GET  /v1/ca                              CAReply
+//	GET  /v1/ca/proof                        CAProof
 //	POST /v1/ca/rotate          RotateCARequest SubmitReply
 //	POST /v1/certificates       CertificateRequest CertificateReply (of a node)
 
@@ -86,6 +87,12 @@ type WhoAmI struct {
 // CAReply lists the trusted certificate authorities, newest first.
 type CAReply struct {
 	Authorities []Authority `json:"authorities"` // the CAs, without their keys
+}
+
+// CAProof tells the holder of a static token which certificate authority (CA) to trust.
+type CAProof struct {
+	Authority string `json:"authority"` // ID of the coordinator's CA; empty if the coordinator runs without TLS
+	Proof     string `json:"proof"`     // HMAC-SHA256 of the ID and the request's nonce under a key derived from the token, in hex
 }
 
 // RotateCARequest asks for a new certificate authority (CA).

@@ -23,6 +23,7 @@ func (a *api) serveAccess() {
 		return a.proposeForID(w, r, wire.CmdDeleteToken, wire.DeleteToken{ID: r.PathValue("id")})
 	})
 	a.handle("GET /v1/ca", a.listAuthorities)
+	a.handle("GET /v1/ca/proof", a.proveAuthority)
 	a.handleOnLeader("POST /v1/ca/rotate", a.rotateAuthority)
 	a.handleOnLeader("POST /v1/certificates", a.issueCertificate)
 	a.serveLogin()
@@ -53,6 +54,9 @@ func (a *api) createToken(w http.ResponseWriter, r *http.Request) error {
 	if t.Name == wire.FirstAdmin {
 		return invalidRequest("the name %q is reserved for the cluster's first token: choose another name", t.Name)
 	}
+	if t.Name == access.StaticAdmin {
+		return invalidRequest("the name %q is reserved for the token static_tokens.admin: choose another name", t.Name)
+	}
 	if (t.Role == wire.AccessNode) != (t.Node != "") {
 		return invalidRequest("field \"node\" (coordinator or worker) is required for a node token and is not allowed for other tokens")
 	}
@@ -69,6 +73,23 @@ func (a *api) listAuthorities(w http.ResponseWriter, _ *http.Request) error {
 		reply.Authorities[k].Gossip = nil
 	}
 	return writeAnswer(w, 0, reply)
+}
+
+// proveAuthority responds to access.Discover. The empty authority means "this coordinator has no TLS", and lets a
+// client send its token unencrypted. It is therefore never proved with TLS, and never for a join token.
+func (a *api) proveAuthority(w http.ResponseWriter, r *http.Request) error {
+	authority, tokens := "", []string{a.StaticTokens.Admin, a.AdminToken}
+	if a.Credentials != nil {
+		if authority = a.Credentials.AuthorityID(); authority == "" {
+			return &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + a.ID + " has no certificate yet"}
+		}
+		tokens = append(tokens, a.StaticTokens.Coordinator, a.StaticTokens.Worker)
+	}
+	proof, ok := access.Prove(r.URL.Query().Get("nonce"), r.URL.Query().Get("challenge"), authority, tokens...)
+	if !ok {
+		return &wire.Error{Code: wire.CodeUnauthenticated, Message: "the challenge was not made with a static token of this coordinator"}
+	}
+	return writeAnswer(w, 0, wire.CAProof{Authority: authority, Proof: proof})
 }
 
 // leastGrace is how long an authority stays trusted at least after another one took its place: all

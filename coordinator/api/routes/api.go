@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/api/service"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/oidc"
+	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/cluster/blobs"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/experiments/datasets"
@@ -97,13 +98,16 @@ type Deps struct {
 	Parts         []Part                 // parts of the API that other packages serve
 	Audit         *audit.Log             // records requests for students' data; nil: they are not recorded
 	Logger        *slog.Logger
-	Sign          ed25519.PrivateKey // private key that signs models
-	Key           wire.SigningKey    // record of the public key, which the leader adds to the state
-	AdminToken    string             // token of admins, who may promote against gates; empty: nobody may
-	Login         *oidc.Verifier     // of people; nil: there are only tokens
-	Origins       []string           // whose pages may use the routes for applications, see CheckOrigin
-	Metrics       http.Handler       // handler of /metrics; nil: none
-	Now           func() time.Time   // this machine's clock; nil: time.Now
+	Sign          ed25519.PrivateKey  // private key that signs models
+	Key           wire.SigningKey     // record of the public key, which the leader adds to the state
+	AdminToken    string              // token of admins, who may promote against gates; empty: nobody may
+	StaticTokens  access.StaticTokens // of the configuration file
+	Credentials   *pki.Credentials    // this coordinator's certificate; nil: it runs without TLS
+	PlainAPI      bool                // connections without TLS need a token, too
+	Login         *oidc.Verifier      // of people; nil: there are only tokens
+	Origins       []string            // whose pages may use the routes for applications, see CheckOrigin
+	Metrics       http.Handler        // handler of /metrics; nil: none
+	Now           func() time.Time    // this machine's clock; nil: time.Now
 }
 
 type api struct {

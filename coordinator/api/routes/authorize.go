@@ -3,8 +3,6 @@ package routes
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"net"
@@ -23,8 +21,7 @@ import (
 const headerFor = "Cohort-For"
 
 // admit finds out who sent a request and whether they may use a route, and returns the request with
-// their identity. Connections without TLS are those of a cluster on loopback or on a trusted network,
-// where everybody may do everything.
+// their identity.
 func (a *api) admit(pattern string, r *http.Request) (*http.Request, error) {
 	id, err := a.identify(r)
 	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNoLeader {
@@ -33,7 +30,7 @@ func (a *api) admit(pattern string, r *http.Request) (*http.Request, error) {
 	if err == nil {
 		err = checkAccess(pattern, id, r.PathValue("node"))
 	}
-	if r.TLS != nil && !id.Proven && (err != nil || strings.HasPrefix(pattern, "POST /v1/login")) {
+	if !a.isOpen(r) && !id.Proven && (err != nil || strings.HasPrefix(pattern, "POST /v1/login")) {
 		if from, _, _ := net.SplitHostPort(r.RemoteAddr); a.refusals.tooMany(from) {
 			return r, &wire.Error{Code: wire.CodeTooMany, Message: "too many requests from this address were rejected: try again in a minute"}
 		}
@@ -44,6 +41,10 @@ func (a *api) admit(pattern string, r *http.Request) (*http.Request, error) {
 	return r.WithContext(access.With(r.Context(), id)), nil
 }
 
+// isOpen reports whether a request needs no token. That holds for connections without TLS, which are meant for
+// loopback addresses and trusted networks, unless they come from a proxy that terminates TLS (tls.plain_api).
+func (a *api) isOpen(r *http.Request) bool { return r.TLS == nil && !a.PlainAPI }
+
 // identify returns who sent a request.
 func (a *api) identify(r *http.Request) (access.Identity, error) {
 	id := access.Identity{Name: r.Header.Get(wire.HeaderActor)}
@@ -52,11 +53,12 @@ func (a *api) identify(r *http.Request) (access.Identity, error) {
 	if text := r.Header.Get(headerFor); text != "" && json.Unmarshal([]byte(text), &forwarded) != nil {
 		return id, invalidRequest("the header %s is invalid", headerFor)
 	}
-	if r.TLS == nil {
+	switch role, node := peerOf(r); {
+	case a.isOpen(r):
 		id.Role, id.From = wire.AccessAdmin, cmp.Or(forwarded.From, id.From)
-	} else if role, node := pki.Peer(*r.TLS); role == wire.RoleCoordinator && r.Header.Get(headerFor) != "" {
+	case role == wire.RoleCoordinator && r.Header.Get(headerFor) != "":
 		return forwarded, nil
-	} else if role != "" {
+	case role != "":
 		return access.Identity{
 			Name: string(role) + " " + node, Role: wire.AccessNode, From: id.From, Proven: true, Node: role, NodeID: node,
 		}, nil
@@ -66,21 +68,35 @@ func (a *api) identify(r *http.Request) (access.Identity, error) {
 		return id, nil
 	}
 	proven, err := a.holderOf(r.Context(), text, id)
-	if err != nil && r.TLS == nil {
+	if err != nil && a.isOpen(r) {
 		return id, nil // only isAdmin asks for a token there
 	}
+	if proven.Joining && r.TLS == nil && a.PlainAPI {
+		return access.Identity{}, &wire.Error{Code: wire.CodeDenied, Message: "a join token requires a direct TLS connection to a coordinator"}
+	}
 	return proven, err
+}
+
+// peerOf returns the node whose certificate a request came with. The role is empty if there is none.
+func peerOf(r *http.Request) (role wire.Role, id string) {
+	if r.TLS == nil {
+		return "", ""
+	}
+	return pki.Peer(*r.TLS)
 }
 
 // holderOf returns the identity of who has a token, beginning with what is known of them already.
 func (a *api) holderOf(ctx context.Context, text string, id access.Identity) (access.Identity, error) {
 	secret, _ := access.ParseToken(text)
 	id.Proven = true
-	if a.isAdminToken(secret) {
+	t, ok := a.StaticTokens.Find(secret)
+	if !ok && access.Matches(a.AdminToken, secret) {
 		id.Role = wire.AccessAdmin
 		return id, nil
 	}
-	t, ok := a.findToken(ctx, access.HashSecret(secret))
+	if !ok {
+		t, ok = a.findToken(ctx, access.HashSecret(secret))
+	}
 	if !ok && !a.Consensus.CaughtUp() {
 		return access.Identity{}, a.noLeader()
 	}
@@ -114,13 +130,6 @@ func (a *api) findToken(ctx context.Context, hash string) (*wire.Token, bool) {
 			return nil, false
 		}
 	}
-}
-
-// isAdminToken reports whether a secret is that of the coordinators' files. Hashes have equal lengths,
-// so that the time of the comparison does not reveal the secret's length.
-func (a *api) isAdminToken(secret string) bool {
-	want, got := sha256.Sum256([]byte(a.AdminToken)), sha256.Sum256([]byte(secret))
-	return a.AdminToken != "" && subtle.ConstantTimeCompare(want[:], got[:]) == 1
 }
 
 // kindOf returns which kind of caller somebody is.

@@ -80,7 +80,10 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"GET /v1/whoami":       {known, 0, "Get the caller's identity and role", nil, nil, wire.WhoAmI{}},
 	"GET /metrics":         {readers, 0, "Get metrics in the Prometheus text format", nil, nil, text},
 	// certificates are no secret
-	"GET /v1/ca":            {anyone, 0, "List the cluster's certificate authorities (CAs)", nil, nil, wire.CAReply{}},
+	"GET /v1/ca": {anyone, 0, "List the cluster's certificate authorities (CAs)", nil, nil, wire.CAReply{}},
+	"GET /v1/ca/proof": {anyone, 0, "Get proof of the cluster's certificate authority (CA) for the holder of a static token", []parameter{
+		{"nonce", "", "Random string that the client chose."}, {"challenge", "", "HMAC of the nonce under a key derived from the token."},
+	}, nil, wire.CAProof{}},
 	"POST /v1/ca/rotate":    {admin, 0, "Rotate the certificate authority (CA)", nil, wire.RotateCARequest{}, wire.SubmitReply{}},
 	"POST /v1/certificates": {worker | coordinator | joining, 0, "Issue a certificate to a node", nil, wire.CertificateRequest{}, wire.CertificateReply{}},
 	"GET /v1/login":         {anyone, 0, "Get the single sign-on (OpenID Connect) settings", nil, nil, wire.LoginInfo{}},

@@ -9,6 +9,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"cohort/coordinator/wire"
 )
 
 // VerifyChain verifies the first certificate, for which the others may be intermediate ones. host
@@ -57,6 +59,10 @@ func verifyServer(certs []*x509.Certificate, host, authority string) error {
 	err := VerifyChain(certs, roots, host, time.Now())
 	if other, ok := errors.AsType[x509.HostnameError](err); ok {
 		return fmt.Errorf("%w: use one of these names, or add the name to tls.names in the coordinators' configuration files", other)
+	}
+	// A worker chooses the host names in its certificate, so it could otherwise pose as a coordinator and collect tokens.
+	if err == nil && slices.Contains(certs[0].Subject.OrganizationalUnit, string(wire.RoleWorker)) {
+		return errors.New("the server's certificate belongs to a worker: use the address of a coordinator")
 	}
 	return err
 }

@@ -64,7 +64,7 @@ func (s *Service) publishAuthority(ctx context.Context, v *state.View) {
 		}
 		return // the state has changed, so this is called again
 	}
-	if s.DataDir == "" || len(v.Tokens(nil)) > 0 {
+	if s.DataDir == "" || s.HasStaticAdmin || len(v.Tokens(nil)) > 0 {
 		return
 	}
 	token, err := s.drawAdminToken(all[len(all)-1].ID)

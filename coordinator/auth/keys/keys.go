@@ -16,6 +16,8 @@ type Config struct {
 	service.Core
 	DataDir     string           // empty: in memory
 	Credentials *pki.Credentials // by which the coordinator's connections are protected; nil: they are plain
+	// HasStaticAdmin is true if the configuration defines an admin token, so that none has to be created.
+	HasStaticAdmin bool
 	// CaughtUp reports whether the state has what was committed before the coordinator started.
 	CaughtUp func() bool
 	// Tokens asks the leader for the tokens that the cluster knows.

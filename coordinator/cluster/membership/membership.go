@@ -37,6 +37,7 @@ type Config struct {
 	// JoinToken returns a token of that cluster, for the case that the coordinator has founded one with an authority of
 	// its own; nil: there is none.
 	JoinToken   func() (string, error)
+	StaticToken string           // the static join token for coordinators; empty: none
 	Credentials *pki.Credentials // nil: connections are plain
 	Plan        *rejoin.Plan     // the unfinished one that was found in the data folder; nil: none
 
@@ -63,6 +64,7 @@ type Node struct {
 	superseded chan struct{}                   // see Superseded
 	rejoinPlan *rejoin.Plan                    // how to go back to an older cluster; set before superseded is closed
 	older      atomic.Pointer[http.Transport]  // to the cluster of the join token; nil: see olderClient
+	claimed    atomic.Pointer[time.Time]       // see isClaimed
 	majority   atomic.Pointer[routes.Majority] // counted while no leader is known; else nil
 	meta       gossip.Meta                     // as last published; only for maintain's goroutine
 }
@@ -105,6 +107,9 @@ func (n *Node) Declare() service.Service {
 	run := []func(context.Context){n.maintain, n.countMajority}
 	if n.Credentials != nil && n.DataDir != "" && n.JoinToken != nil && len(n.Contacts) > 0 {
 		run = append(run, n.obtainOlderCertificate)
+	}
+	if n.RejoinsByStaticToken() {
+		run = append(run, n.bridgeAuthorities)
 	}
 	if n.Plan != nil {
 		run = append(run, func(ctx context.Context) { n.finishRejoining(ctx, n.Plan) })

@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -11,7 +10,6 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/rejoin"
-	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -44,6 +42,12 @@ func (n *Node) requestOlderCertificate(ctx context.Context) error {
 	if err != nil || authority == "" || n.Credentials.Trusts(authority) {
 		return err
 	}
+	return n.useOlderCertificate(ctx, n.Contacts, token, authority)
+}
+
+// useOlderCertificate gets a certificate from the coordinators at addrs, unless one of their authority is stored
+// already, and makes olderClient use it.
+func (n *Node) useOlderCertificate(ctx context.Context, addrs []string, token, authority string) error {
 	dir := filepath.Join(n.DataDir, rejoin.NextFolder)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -53,14 +57,13 @@ func (n *Node) requestOlderCertificate(ctx context.Context) error {
 		return err
 	}
 	if !older.Trusts(authority) {
-		api := client.New(n.Contacts, client.Options{Token: token})
+		api := client.New(addrs, client.Options{Token: token, Authority: authority})
 		defer api.Close()
 		if err := older.Renew(ctx, api.Certificate); err != nil {
 			return err
 		}
 	}
-	dial := older.Dialer((&net.Dialer{Timeout: time.Second}).DialContext, false, wire.RoleCoordinator)
-	n.older.Store(&http.Transport{DialContext: dial, DisableKeepAlives: true})
+	n.older.Store(transportOf(older))
 	return nil
 }
 

@@ -126,12 +126,15 @@ func (n *Node) checkProvisional(q wire.JoinRequest) error {
 	}
 	if q.Cluster != "" && q.Cluster != n.Consensus.Cluster() {
 		n.peers.update(map[string]address{q.ID: {HTTP: q.HTTP}}, nil)
+		if n.RejoinsByStaticToken() {
+			n.claimed.Store(new(time.Now()))
+		}
 		return &wire.Error{
 			Code:    wire.CodeNoLeader,
 			Message: fmt.Sprintf("coordinator %s has bootstrapped a separate, provisional cluster", n.ID),
 		}
 	}
-	if q.Cluster == "" && n.Consensus.Claimed() {
+	if q.Cluster == "" && n.isClaimed() {
 		return &wire.Error{
 			Code: wire.CodeNoLeader,
 			Message: fmt.Sprintf("coordinator %s is a member of an older cluster: restart a quorum of that cluster's "+
