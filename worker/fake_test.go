@@ -59,6 +59,8 @@ type cluster struct {
 	lines         []string
 	last          wire.Progress
 	drained       int
+	nodeLists     int             // calls of Nodes
+	peers         []wire.NodeView // other workers
 	faults        []string
 	versions      []wire.ModelVersion
 	promotions    []wire.Promote
@@ -312,6 +314,12 @@ func (c *cluster) Ready(ctx context.Context, q wire.TaskReady) (wire.Outcome, er
 	}
 	c.readies = append(c.readies, q)
 	return wire.Outcome{Index: c.index}, nil
+}
+
+func (c *cluster) Nodes(context.Context) ([]wire.NodeView, error) {
+	var peers []wire.NodeView
+	c.update(func() { peers, c.nodeLists = c.peers, c.nodeLists+1 })
+	return peers, nil
 }
 
 func (c *cluster) Drain(ctx context.Context, _ string) error {

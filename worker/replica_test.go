@@ -195,6 +195,31 @@ func TestADrainedReplicaSaysSoFirst(t *testing.T) {
 	}
 }
 
+func TestDrain_KeepsReplicaUntilItIsReplaced(t *testing.T) {
+	c, n := startServing(t, unchanged)
+	defer closeNode(t, c, n)
+	c.await(t, "readiness", func() bool { return len(c.readies) == 1 })
+	if err := n.CheckReady(); err != nil {
+		t.Errorf("before the drain: %v", err)
+	}
+	c.update(func() { c.peers = []wire.NodeView{{Node: wire.Node{ID: "other", Status: wire.NodeReady}, Alive: true}} })
+	addr, drained := c.readies[0].Addr, make(chan error, 1)
+	go func() { drained <- n.Drain(t.Context()) }()
+	c.await(t, "the worker to wait", func() bool { return c.nodeLists >= 3 || len(c.readies) > 1 })
+	if err := queryReplica(addr); err != nil || n.CheckReady() == nil {
+		t.Errorf("while draining: the replica returns %v and the probe %v, want only the probe to fail", err, n.CheckReady())
+	}
+	c.update(func() {
+		if len(c.readies) != 1 {
+			t.Errorf("got readiness reports %+v, want the replica to stay ready", c.readies)
+		}
+		delete(c.assignments, "job/serve/0")
+	})
+	if err := <-drained; err != nil {
+		t.Error(err)
+	}
+}
+
 func TestAReplicaThatCannotServeSaysWhy(t *testing.T) {
 	for want, spoil := range map[string]func(c *Config, s *wire.ServeSettings){
 		"this worker cannot serve models":          func(c *Config, _ *wire.ServeSettings) { c.Serve = nil },

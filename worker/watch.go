@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/worker/train"
 )
@@ -89,18 +90,19 @@ func (n *Node) startTask(ctx context.Context, a wire.Assignment, earlier *task) 
 }
 
 // Drain gives the node's work back. The coordinator places nothing more here. Gang members and
-// services end at once, the coordinator recalls elastic tasks, and batch tasks may finish until ctx
-// ends. Afterwards the node is idle, and the caller closes it.
+// other services end at once, and the coordinator recalls elastic tasks. Until ctx ends, batch tasks may
+// finish, and model replicas serve until they are replaced. Afterwards the node is idle, and the caller closes it.
 func (n *Node) Drain(ctx context.Context) error {
 	n.mu.Lock()
 	n.draining = true
 	for _, t := range n.tasks {
-		if t.a.Stage.Run != jobfile.Batch && t.a.Stage.Run != jobfile.Elastic {
+		if t.a.Stage.Run != jobfile.Batch && t.a.Stage.Run != jobfile.Elastic && t.a.Stage.Kind != stagekind.Serve {
 			t.stop(errDrained)
 		}
 	}
 	n.mu.Unlock()
 	err := n.announceDrain(ctx)
+	n.handOverReplicas(ctx)
 	idle := make(chan struct{})
 	n.wg.Go(func() {
 		defer close(idle)

@@ -46,6 +46,7 @@ type Coordinator interface {
 	Progress(ctx context.Context, p wire.Progress) error
 	RequestRound(ctx context.Context, r wire.RoundRequest) error
 	Drain(ctx context.Context, node string) error
+	Nodes(ctx context.Context) ([]wire.NodeView, error)
 	// Ready reports the address at which a service's task serves; an empty one ends that.
 	Ready(ctx context.Context, r wire.TaskReady) (wire.Outcome, error)
 }
@@ -134,7 +135,10 @@ func (c *Config) fillDefaults() {
 	}
 	if c.GPUs == nil {
 		var err error
-		if c.GPUs, err = device.GPUs(); err != nil {
+		if c.GPUs, err = device.GPUs(); err == nil && len(c.GPUs) == 0 {
+			err = device.ExplainNoGPU()
+		}
+		if err != nil {
 			c.Logger.Warn("no GPU can be used", "worker", c.ID, "err", err)
 		}
 	}

@@ -23,7 +23,7 @@ import (
 
 // Bounds of a worker.
 const (
-	drainGrace  = 5 * time.Second // for its batch tasks to finish at Stop
+	drainGrace  = 5 * time.Second // at Stop, for its batch tasks to finish and its replicas to move
 	dialTimeout = 2 * time.Second // to another member
 )
 

@@ -43,3 +43,13 @@ func TestInventoryCountsWhatTheProcessMayUse(t *testing.T) {
 		t.Errorf("Inventory() = %+v with GOMAXPROCS 1", r)
 	}
 }
+
+func TestExplainNoGPU_ReportsOnlyAnUnusedDevice(t *testing.T) {
+	t.Parallel()
+	if err := explainNoGPU(fstest.MapFS{"dev/null": {}}); err != nil {
+		t.Errorf("without a device: got %v, want nil", err)
+	}
+	if explainNoGPU(fstest.MapFS{"dev/nvidiactl": {}}) == nil {
+		t.Error("with a device: got nil, want an error")
+	}
+}

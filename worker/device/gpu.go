@@ -45,3 +45,5 @@ func driverVersion() string {
 	version, _ := nvml.SystemGetDriverVersion()
 	return version
 }
+
+const noGPUReason = "CUDA found no GPU: check that libcuda.so.1 can be loaded, that this process may open /dev/nvidia*, and CUDA_VISIBLE_DEVICES"

@@ -1,0 +1,18 @@
+package device
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+)
+
+// ExplainNoGPU returns an error if the machine has an NVIDIA device. Call it when GPUs has found no GPU and
+// returned no error.
+func ExplainNoGPU() error { return explainNoGPU(os.DirFS("/")) }
+
+func explainNoGPU(root fs.FS) error {
+	if _, err := fs.Stat(root, "dev/nvidiactl"); err != nil {
+		return nil //nolint:nilerr // the machine has no NVIDIA device
+	}
+	return errors.New("/dev/nvidiactl exists, but " + noGPUReason)
+}

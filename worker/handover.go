@@ -1,0 +1,42 @@
+package worker
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
+)
+
+// handOverInterval is how often a draining worker checks whether its replicas have moved.
+const handOverInterval = 100 * time.Millisecond
+
+// handOverReplicas keeps the node's replicas serving until the leader has replaced them on other workers, which
+// ends their tasks. It stops the remaining replicas when no other worker is ready, or when ctx ends.
+func (n *Node) handOverReplicas(ctx context.Context) {
+	for len(n.activeReplicas()) > 0 && n.mayHaveSuccessor(ctx) {
+		if !sleep.For(ctx, handOverInterval) {
+			break
+		}
+	}
+	for _, t := range n.activeReplicas() {
+		t.stop(errDrained)
+	}
+}
+
+func (n *Node) activeReplicas() []*task {
+	return slices.DeleteFunc(n.activeTasks(), func(t *task) bool { return t.a.Stage.Kind != stagekind.Serve })
+}
+
+// mayHaveSuccessor reports whether another worker accepts tasks. During an election, it assumes so.
+func (n *Node) mayHaveSuccessor(ctx context.Context) bool {
+	nodes, err := n.cfg.API.Nodes(ctx)
+	if err != nil {
+		return !isFinal(err)
+	}
+	return slices.ContainsFunc(nodes, func(other wire.NodeView) bool {
+		return other.ID != n.cfg.ID && other.Status == wire.NodeReady && other.Alive
+	})
+}
