@@ -46,10 +46,24 @@ func (p *program) auditTrails(c *cli.Context) ([]auditTrail, error) {
 		return nil, err
 	}
 	var trails []auditTrail
+	relays := canRelay(c.Context, api)
 	for _, one := range all {
-		trails = append(trails, auditTrail{one.ID, p.connectAs(token, one.HTTP)})
+		if relays {
+			trails = append(trails, auditTrail{one.ID, api.ForCoordinator(one.ID)})
+		} else {
+			trails = append(trails, auditTrail{one.ID, p.connectAs(token, one.HTTP)})
+		}
 	}
 	return trails, nil
+}
+
+// canRelay reports whether the coordinator that responds relays requests to the others. Older releases do not.
+func canRelay(ctx context.Context, api *client.Client) bool {
+	status, err := api.Status(ctx)
+	if err == nil {
+		_, err = api.ForCoordinator(status.Node).MachineCheckup(ctx)
+	}
+	return err == nil
 }
 
 func (p *program) auditVerifyCommand() *cli.Command {

@@ -131,6 +131,9 @@ func checkCoordinators(all []checkup) []finding {
 			founders = append(founders, "the configuration file of "+u.id+" has no join addresses: if it loses its disk, it will bootstrap a separate cluster")
 		}
 	}
+	if len(lost) == len(all) { // the other checks have no data
+		return []finding{summarizeFaults("coordinators", "", lost)}
+	}
 	list := []finding{
 		summarizeFaults("coordinators", fmt.Sprintf("all %d respond", len(all)), lost),
 		summarizeFaults("clocks", fmt.Sprintf("within %v of this machine's clock", max(high, -low).Round(time.Millisecond)), clocks),

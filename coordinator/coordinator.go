@@ -313,11 +313,12 @@ func (n *Node) SetAside() error {
 	return n.members.SetAside()
 }
 
-// PrepareStop spares the cluster and the next start what an end without notice costs. The node goes on answering until
-// Close.
+// PrepareStop begins a graceful shutdown: it fails /serving, transfers the leadership, closes the API's listener and
+// waits for the requests in flight. Close must follow.
 func (n *Node) PrepareStop(ctx context.Context) {
 	n.server.stopping.Store(true)
 	n.members.PrepareStop(ctx)
+	n.server.drain(ctx, n.cfg.HTTP)
 }
 
 // IsLeader reports whether the node thinks that it leads.

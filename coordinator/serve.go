@@ -18,13 +18,15 @@ import (
 	"cohort/coordinator/scheduler/leader"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
+	"cohort/dataplane/support/sleep"
 )
 
 // server is a coordinator's HTTP server, whose handler changes when the coordinator has started.
 type server struct {
 	http.Server
 	api      atomic.Pointer[http.Handler]
-	stopping atomic.Bool
+	stopping atomic.Bool  // set by PrepareStop
+	inFlight atomic.Int64 // requests that drain waits for
 }
 
 // serve starts the HTTP server, which answers that the node is starting until serveAPI is called: to
@@ -37,13 +39,47 @@ func (n *Node) serve(ctx context.Context) {
 		ErrorLog: panics.ServerLog(n.core.Log),
 	}}
 	s.api.Store(&starting)
-	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { (*s.api.Load()).ServeHTTP(w, r) })
+	s.Handler = http.HandlerFunc(s.serveRequest)
 	n.server = s
 	n.loops.Go(func() {
-		if err := s.Serve(n.cfg.HTTP); !errors.Is(err, http.ErrServerClosed) {
+		if err := s.Serve(n.cfg.HTTP); !errors.Is(err, http.ErrServerClosed) && !s.stopping.Load() {
 			n.core.Log.Error("the API has stopped", "error", err)
 		}
 	})
+}
+
+// serveRequest passes a request to the current handler.
+func (s *server) serveRequest(w http.ResponseWriter, r *http.Request) {
+	if s.stopping.Load() {
+		w.Header().Set("Connection", "close") // the client's next request goes to another coordinator
+	}
+	if !isBlockingQuery(r) {
+		s.inFlight.Add(1)
+		defer s.inFlight.Add(-1)
+	}
+	(*s.api.Load()).ServeHTTP(w, r)
+}
+
+// isBlockingQuery reports whether a request waits for a change. Its client repeats it on another coordinator.
+func isBlockingQuery(r *http.Request) bool {
+	return r.URL.RawQuery != "" && r.URL.Query().Has("wait")
+}
+
+const (
+	drainTimeout  = 4 * time.Second        // maximum wait for requests in flight
+	drainInterval = 100 * time.Millisecond // between checks; the first one lets accepted connections send their requests
+)
+
+// drain stops accepting connections, and waits for the requests in flight, except for blocking queries.
+func (s *server) drain(ctx context.Context, l net.Listener) {
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
+	defer cancel()
+	_ = l.Close() // end closes the server in any case
+	for sleep.For(ctx, drainInterval) {
+		if s.inFlight.Load() == 0 {
+			return
+		}
+	}
 }
 
 // grace is how long end waits for open requests.

@@ -44,6 +44,7 @@ type Client struct {
 	token    string
 	patience time.Duration
 	onSilent func(addr string)
+	target   string        // see ForCoordinator; empty: the coordinator that responds
 	at       atomic.Uint32 // address that answered last
 }
 

@@ -146,6 +146,7 @@ func newAPI(d Deps) *api {
 		a.handle("GET /v1/copies", a.listCopies)
 	}
 	a.serveCoordinators()
+	a.serveRelays()
 	a.handleOnLeader("POST /v1/upgrade/finish", a.finishUpgrade)
 	a.handle("POST /v1/columns", a.recognizeColumns)
 	a.handleOnLeader("GET /v1/jobs", a.listJobs)
@@ -250,11 +251,15 @@ func (a *api) serve(h handler, w http.ResponseWriter, r *http.Request) error {
 // context ends when the node is no longer the leader. Before a read a majority has to confirm that it
 // leads: one that was paused still takes itself for the leader for a moment, and its state is old.
 func (a *api) handleOnLeader(pattern string, h handler) {
-	h = a.recordRequests(pattern, h)
-	a.guard(pattern, func(w http.ResponseWriter, r *http.Request) error { //nolint:contextcheck // the end of the leadership also ends it
+	a.guard(pattern, a.onLeader(a.recordRequests(pattern, h), a.forward))
+}
+
+// onLeader returns a handler that calls h on the leader, and forward on other nodes.
+func (a *api) onLeader(h, forward handler) handler {
+	return func(w http.ResponseWriter, r *http.Request) error { //nolint:contextcheck // the end of the leadership also ends it
 		leaderCtx, ok := a.Consensus.Serving()
 		if !ok {
-			return a.forward(w, r)
+			return forward(w, r)
 		}
 		ctx, cancel := context.WithCancelCause(r.Context())
 		defer cancel(nil)
@@ -265,7 +270,7 @@ func (a *api) handleOnLeader(pattern string, h handler) {
 			}
 		}
 		return h(w, r.WithContext(ctx))
-	})
+	}
 }
 
 // writeError writes the answer to an error. Internal errors are logged with the route's pattern,

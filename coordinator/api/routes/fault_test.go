@@ -35,7 +35,8 @@ func TestAnErrorIsAnsweredByWhatItIs(t *testing.T) {
 	} {
 		var log bytes.Buffer
 		s := &solo{state: state.New()}
-		h := routes.New(routes.Deps{ID: "c1", State: s.state, Consensus: s, Logger: slog.New(slog.NewTextHandler(&log, nil)), Parts: []routes.Part{{
+		noQuorum := func() *routes.Majority { return &routes.Majority{Up: 1, Voters: 3} } // so that nothing is retried
+		h := routes.New(routes.Deps{ID: "c1", Majority: noQuorum, State: s.state, Consensus: s, Logger: slog.New(slog.NewTextHandler(&log, nil)), Parts: []routes.Part{{
 			Pattern: "POST /v1/students/{student}/attempts", Leader: true,
 			Serve: func(http.ResponseWriter, *http.Request) error { return c.err },
 		}}})

@@ -10,9 +10,12 @@ func HasRow(pattern string) bool { return routes[pattern].callers != 0 }
 
 func (a *api) serveParts() {
 	for _, p := range a.Parts {
-		if p.Leader {
+		switch {
+		case p.Leader && routes[p.Pattern].traits&idempotent != 0:
+			a.handleAcrossLeaders(p.Pattern, p.Serve)
+		case p.Leader:
 			a.handleOnLeader(p.Pattern, p.Serve)
-		} else {
+		default:
 			a.handle(p.Pattern, p.Serve)
 		}
 	}

@@ -32,6 +32,7 @@ const (
 	readsStudents                     // its answers may be about students: requests are recorded, except those of nodes
 	writesStudents                    // likewise, but it is answered even if it can't be recorded
 	shared                            // pages of the origins that the coordinator's file names may use it
+	idempotent                        // it is retried if the leader changes
 )
 
 // route is all that the API and its description know of a route beside its handler.
@@ -130,13 +131,11 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 
 	"POST /v1/blobs/{hash}/write-off": {admin, 0, "Mark a blob as permanently lost. The blob must be missing or corrupt on every coordinator", nil, wire.WriteOffRequest{}, wire.WriteOffReply{}},
 
-	"GET /v1/audit": {admin, 0, "Read this coordinator's audit trail", []parameter{
-		{"from", 0, "Sequence number of the first line to return."},
-		{"last", 0, "Return only this many of the newest lines."},
-		{"since", 0, "Return only lines after this time, in Unix milliseconds."},
-		{"student", "", "Return only lines about this student."},
-		wait,
-	}, nil, wire.AuditPage{}},
+	"GET /v1/coordinators/{id}/checkup":      {readers, 0, "Relay /v1/checkup to the specified coordinator", []parameter{ports}, nil, wire.Checkup{}},
+	"GET /v1/coordinators/{id}/audit":        {admin, 0, "Relay /v1/audit to the specified coordinator", auditParameters(), nil, wire.AuditPage{}},
+	"GET /v1/coordinators/{id}/audit/verify": {admin, 0, "Relay /v1/audit/verify to the specified coordinator", nil, nil, wire.AuditCheck{}},
+
+	"GET /v1/audit":        {admin, 0, "Read this coordinator's audit trail", auditParameters(), nil, wire.AuditPage{}},
 	"GET /v1/audit/verify": {admin, 0, "Verify the integrity of this coordinator's audit trail", nil, nil, wire.AuditCheck{}},
 	"POST /v1/audit/head":  {coordinator, 0, "Commit the head of a coordinator's audit trail", nil, wire.PutAudit{}, wire.SubmitReply{}},
 
@@ -250,7 +249,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	}, anyJSON, anyJSON},
 	// one that goes back to its cluster sends those that it took meanwhile
 	"POST /v1/students/{student}/attempts": {
-		operators | app | coordinator, large | writesStudents | shared, "Record a student's answers and get the prediction after the last answer. Status 202 means that the answers were recorded but no model responded",
+		operators | app | coordinator, large | writesStudents | shared | idempotent, "Record a student's answers and get the prediction after the last answer. Status 202 means that the answers were recorded but no model responded",
 		[]parameter{model},
 		either{wire.AttemptRequest{}, struct {
 			Attempts []wire.AttemptRequest `json:"attempts"`
@@ -258,21 +257,21 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		wire.AttemptsReply{},
 	},
 	"PUT /v1/students/{student}/attempts/{id}": {
-		operators | app | coordinator, writesStudents | shared, "Correct the answer with this id, or record the answer if the id is new. Status 202 means that no model responded",
+		operators | app | coordinator, writesStudents | shared | idempotent, "Correct the answer with this id, or record the answer if the id is new. Status 202 means that no model responded",
 		[]parameter{model},
 		wire.AttemptRequest{},
 		wire.AttemptsReply{},
 	},
-	"GET /v1/students": {operators | app, readsStudents | shared, "List students with recorded answers, ordered by masked id", []parameter{limit, {"after", "", "Pagination: pass the `next` field of the previous response."}}, nil, wire.StudentsReply{}},
-	"GET /v1/students/{student}": {operators | app, readsStudents | shared, "Get a student's current mastery and answer history, newest answer first", []parameter{
+	"GET /v1/students": {operators | app, readsStudents | shared | idempotent, "List students with recorded answers, ordered by masked id", []parameter{limit, {"after", "", "Pagination: pass the `next` field of the previous response."}}, nil, wire.StudentsReply{}},
+	"GET /v1/students/{student}": {operators | app, readsStudents | shared | idempotent, "Get a student's current mastery and answer history, newest answer first", []parameter{
 		limit,
 		{"before", 0, "Pagination: pass the `older` field of the previous response."},
 		model,
 		{"at", "", "Predict for this date, such as 2027-06-14, assuming no practice until then. The default is now."},
 		{"zone", "", "Time zone of the `at` date, such as Europe/Berlin. The default is UTC."},
 	}, nil, wire.StudentView{}},
-	"POST /v1/students/{student}/next": {operators | app, readsStudents | shared, "Recommend a student's next question from a list of candidates, with the reason", []parameter{model}, wire.NextRequest{}, wire.NextReply{}},
-	"POST /v1/students/standing": {operators | app, readsStudents | shared, "Get the knowledge state of each student in a class", []parameter{
+	"POST /v1/students/{student}/next": {operators | app, readsStudents | shared | idempotent, "Recommend a student's next question from a list of candidates, with the reason", []parameter{model}, wire.NextRequest{}, wire.NextReply{}},
+	"POST /v1/students/standing": {operators | app, readsStudents | shared | idempotent, "Get the knowledge state of each student in a class", []parameter{
 		model,
 		{"at", "", "Alternative to the `at` field of the request body."},
 		{"zone", "", "Alternative to the `zone` field of the request body."},
@@ -280,7 +279,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"GET /v1/models/{model}/live": {readers, 0, "Get a model's prediction quality on live answers", []parameter{
 		{"version", 0, "Version number. The default is the version with the most traffic."}, {"days", 0, "Number of most recent days to include. The default is 28."},
 	}, nil, wire.LiveReport{}},
-	"GET /v1/items":          {operators | app, readsStudents | shared, "List live statistics for each question since deployment. Questions that deviate most from the model's predictions come first", []parameter{model, limit}, nil, wire.ItemsReply{}},
+	"GET /v1/items":          {operators | app, readsStudents | shared | idempotent, "List live statistics for each question since deployment. Questions that deviate most from the model's predictions come first", []parameter{model, limit}, nil, wire.ItemsReply{}},
 	"GET /v1/gateway/status": {readers, 0, "Get the status of this coordinator's gateway", nil, nil, wire.GatewayStatus{}},
 	"POST /v1/gateway/stats": {coordinator, 0, "Report a gateway's statistics to the leader", nil, wire.GatewayReport{}, nil},
 	"POST /v1/attempts/seal": {worker, 0, "Seal the attempt log and list its segments", []parameter{{"after", 0, "Return only segments with attempts after this position in the log."}}, nil, wire.SealReply{}},
@@ -293,4 +292,14 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 var callersOf = map[wire.Access]callers{ //nolint:gochecknoglobals // only read
 	wire.AccessAdmin: admin, wire.AccessOperator: operator, wire.AccessViewer: viewer, wire.AccessApp: app,
 	"": stranger,
+}
+
+func auditParameters() []parameter {
+	return []parameter{
+		{"from", 0, "Sequence number of the first line to return."},
+		{"last", 0, "Return only this many of the newest lines."},
+		{"since", 0, "Return only lines after this time, in Unix milliseconds."},
+		{"student", "", "Return only lines about this student."},
+		wait,
+	}
 }

@@ -1,0 +1,18 @@
+package client
+
+// ForCoordinator returns a client whose Audit, AuditCheck, Checkup and MachineCheckup calls are relayed to the
+// coordinator with the given id, so that one load-balanced address is enough. It shares c's connections.
+// Coordinators of a release that cannot relay respond with wire.CodeNotFound.
+func (c *Client) ForCoordinator(id string) *Client {
+	relayed := &Client{addrs: c.addrs, http: c.http, actor: c.actor, token: c.token, patience: c.patience, onSilent: c.onSilent, target: id}
+	relayed.at.Store(c.at.Load())
+	return relayed
+}
+
+// localPath returns the API path of a resource that each coordinator has for itself.
+func (c *Client) localPath(resource string) string {
+	if c.target == "" {
+		return "/v1" + resource
+	}
+	return "/v1/coordinators/" + escapePath(c.target) + resource
+}
