@@ -52,7 +52,7 @@ func (p *program) checkCluster(c *cli.Context) ([]finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(list, checkCoordinators(checkups), checkCertificates(c.Context, token, addr)), nil
+	return slices.Concat(list, checkCoordinators(checkups), checkWorkers(nodes), checkCertificates(c.Context, token, addr)), nil
 }
 
 // checkup is what a coordinator has answered.

@@ -124,21 +124,22 @@ func (c Config) Validate() error {
 
 // Node is a running coordinator. Its methods may be called from any goroutine.
 type Node struct {
-	cfg        Config
-	core       service.Core
-	consensus  *consensus.Node
-	members    *membership.Node
-	leader     *leader.Leader
-	replica    *blobs.Store // of the coordinators' blob store; nil: Config.Blobs is set
-	gateway    *gateway.Gateway
-	audit      *audit.Log    // nil: the node has no data folder
-	streams    *joblogs.Node // nil: it has no stream server
-	reloadable *reloadable
-	services   []service.Service
-	server     *server
-	panics     panicTimes
-	loops      sync.WaitGroup // the node's goroutines
-	close      func() error
+	cfg          Config
+	core         service.Core
+	consensus    *consensus.Node
+	members      *membership.Node
+	leader       *leader.Leader
+	reachability *leader.Reachability
+	replica      *blobs.Store // of the coordinators' blob store; nil: Config.Blobs is set
+	gateway      *gateway.Gateway
+	audit        *audit.Log    // nil: the node has no data folder
+	streams      *joblogs.Node // nil: it has no stream server
+	reloadable   *reloadable
+	services     []service.Service
+	server       *server
+	panics       panicTimes
+	loops        sync.WaitGroup // the node's goroutines
+	close        func() error
 }
 
 // Start starts a node. It runs until Close or until ctx ends; Close must be called in both cases.
@@ -226,6 +227,7 @@ func (n *Node) open(ctx context.Context) error {
 		}
 	}
 	n.leader = leader.New(n.consensus, n.core.State, c.Lease)
+	n.reachability = &leader.Reachability{State: n.core.State, Leads: n.leader.Leads, Dial: c.Probe, Log: n.core.Log}
 	if err := n.openMembership(ctx, plan); err != nil {
 		return err
 	}

@@ -124,7 +124,7 @@ func (n *Node) serveAPI() {
 		StreamURLs: urls, Alive: n.isAlive, Logger: n.core.Log, Sign: n.core.Sign, Key: keys.PublicKey(n.core.Sign, n.cfg.ID),
 		StaticTokens: n.cfg.StaticTokens, Credentials: n.cfg.Credentials, PlainAPI: n.cfg.PlainAPI,
 		AdminToken: n.cfg.AdminToken, Login: n.cfg.Login, Origins: n.cfg.Origins, Parts: n.routes(), Audit: n.audit,
-		Metrics: machine.Handler(registry, n.core.Log), Now: n.cfg.Now,
+		Metrics: machine.Handler(registry, n.core.Log), Now: n.cfg.Now, ConnectError: n.reachability.ConnectError,
 	})
 	n.server.api.Store(&api)
 }

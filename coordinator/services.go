@@ -49,6 +49,7 @@ func (n *Node) openServices() {
 			Moved: func() { n.members.RefreshPeers() }, Live: n.live().Live,
 			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(),
 		}).Named("leader"),
+		n.reachability.Declare().Named("reachability"),
 		kept.Declare().Named("retention"),
 		writeoff.New(writeoff.Config{Core: core, Files: n.replica}).Named("write-off"),
 		reports.New(core),

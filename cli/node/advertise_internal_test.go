@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -297,4 +298,22 @@ func TestOwnName_Refresh(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
+}
+
+func TestNodes_ReportsUnreachableWorker(t *testing.T) {
+	t.Parallel()
+	c := podConfig(t, "c1")
+	c.resolver = fakeDNS(func(name string) bool { return name == "c1.cohort.test" })
+	n := mustStartCoordinator(t, c)
+	for id, advertise := range map[string]string{"good": "", "hidden": "missing.cohort.test:7075"} {
+		mustStartWorker(t, Worker{ID: id, Coordinators: []string{loopbackAddress(n)}, Listen: OwnAddress, Advertise: advertise})
+	}
+	api := loopbackClient(t, n)
+	pollUntil(t, "only the hidden worker is unreachable", func(ctx context.Context) error {
+		all, err := api.Nodes(ctx)
+		if err == nil && (len(all) != 2 || len(all[0].Unreachable) != 0 || len(all[1].Unreachable) != 1) {
+			err = fmt.Errorf("got %+v", all)
+		}
+		return err
+	})
 }

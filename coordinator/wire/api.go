@@ -231,7 +231,12 @@ type NodeView struct {
 	Used    Resources   `json:"used"`
 	Machine *MachineUse `json:"machine,omitempty"`
 	Tasks   []string    `json:"tasks"`
+	// Unreachable describes each address of the worker to which the leader cannot connect.
+	Unreachable []string `json:"unreachable,omitempty"`
 }
+
+// UnreachableAdvice tells an operator what to do about the entries of NodeView.Unreachable.
+const UnreachableAdvice = "check the worker's advertise setting and the firewall"
 
 // MachineUse is the resource usage of all processes on a node's machine, averaged over the last few seconds, and the
 // machine's capacity. A node may offer less than that capacity. It is not replicated.

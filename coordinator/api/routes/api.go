@@ -108,6 +108,9 @@ type Deps struct {
 	Origins       []string            // whose pages may use the routes for applications, see CheckOrigin
 	Metrics       http.Handler        // handler of /metrics; nil: none
 	Now           func() time.Time    // this machine's clock; nil: time.Now
+
+	// ConnectError returns why the leader cannot connect to an address of a worker, or nil. If it is nil, nothing is checked.
+	ConnectError func(worker, addr string) error
 }
 
 type api struct {

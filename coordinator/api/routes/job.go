@@ -249,6 +249,9 @@ func (a *api) getJob(w http.ResponseWriter, r *http.Request) error {
 		}
 		view := a.jobView(v, on, j, stages)
 		view.Warning = a.warnings.of(j)
+		if unreachable := a.unreachableWarning(v, j); unreachable != "" {
+			view.Warning = strings.TrimSuffix(unreachable+"; "+view.Warning, "; ")
+		}
 		return view, nil
 	})
 }

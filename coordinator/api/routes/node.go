@@ -43,7 +43,9 @@ func (a *api) getNode(w http.ResponseWriter, r *http.Request) error {
 func (a *api) nodeView(v *state.View, on *state.Watch, n *wire.Node) wire.NodeView {
 	view := wire.NodeView{Node: *n, Alive: a.Alive(n.ID), Machine: a.Leases.Machine(n.ID), Tasks: []string{}}
 	view.Reason = state.DrainReason(v, on, n)
-	for _, k := range v.TasksOf(on, n.ID) {
+	tasks := v.TasksOf(on, n.ID)
+	view.Unreachable = a.unreachablePorts(n, tasks)
+	for _, k := range tasks {
 		view.Tasks = append(view.Tasks, k.ID)
 		view.Used = view.Used.Plus(k.Granted)
 	}

@@ -1,0 +1,67 @@
+package routes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// maxUnreachable is the maximum number of addresses that a job's warning lists.
+const maxUnreachable = 3
+
+// describeUnreachable says why the leader cannot connect to an address of a worker; key is the configuration key of
+// the port. It returns nil if there is no known problem.
+func (a *api) describeUnreachable(worker, key, addr string) []string {
+	if a.ConnectError == nil {
+		return nil
+	}
+	addr, _, _ = strings.Cut(addr, "/") // the address of a replica has a path
+	if err := a.ConnectError(worker, addr); err != nil {
+		return []string{fmt.Sprintf("the leader cannot reach worker %s at %s (%s port): %v", worker, addr, key, err)}
+	}
+	return nil
+}
+
+// unreachablePorts describes the unreachable addresses of a worker that runs the given tasks.
+func (a *api) unreachablePorts(n *wire.Node, tasks []*wire.Task) []string {
+	if n.Status == wire.NodeDown {
+		return nil
+	}
+	all := a.describeUnreachable(n.ID, "listen", n.Addr)
+	for _, k := range tasks {
+		all = append(all, a.describeUnreachable(n.ID, "serve", k.Addr)...)
+	}
+	return slices.Compact(all) // the replicas of a worker share one port
+}
+
+// unreachableWarning names the unreachable addresses on which a job depends: those of its replicas, and those of
+// the workers that train together. It returns an empty string if there are none.
+func (a *api) unreachableWarning(v *state.View, j *wire.Job) string {
+	if j.Status.Final() {
+		return ""
+	}
+	var all []string
+	for _, n := range v.Nodes(nil) {
+		for _, k := range v.TasksOf(nil, n.ID) {
+			if k.Job != j.ID {
+				continue
+			}
+			all = append(all, a.describeUnreachable(n.ID, "serve", k.Addr)...)
+			if s, ok := v.Stage(nil, k.Job, k.Stage); ok && (s.Run == jobfile.Gang || s.Run == jobfile.Elastic) {
+				all = append(all, a.describeUnreachable(n.ID, "listen", n.Addr)...)
+			}
+		}
+	}
+	slices.Sort(all)
+	if all = slices.Compact(all); len(all) == 0 {
+		return ""
+	}
+	if len(all) > maxUnreachable {
+		all = append(all[:maxUnreachable], fmt.Sprintf("%d more addresses are unreachable", len(all)-maxUnreachable))
+	}
+	return strings.Join(append(all, wire.UnreachableAdvice), "; ")
+}
