@@ -1,10 +1,25 @@
 # Default values for the cohort chart.
 
 image:
-  repository: cohort         # built from cli/package/container/Dockerfile
+  repository: cohort         # see "cohort docs docker"
   tag: latest
   pullPolicy: IfNotPresent
   pullSecrets: []            # names of image pull secrets
+
+auth:
+  # required: nodes use TLS, and every request needs a token.
+  # optional: nodes use TLS, but also accept plain connections without a token. This mode is a migration step.
+  # disabled: there is no TLS, and everyone who reaches the API is an admin.
+  # Empty means required, but makes the upgrade of an installation in another mode fail. See "cohort docs kubernetes".
+  mode: ""
+  # A Secret with the keys admin-token, coordinator-token and worker-token, each a different random string of at least
+  # 32 characters. If empty, the chart creates the Secret RELEASE-auth. Argo CD and "helm template" need this value,
+  # because they generate new tokens on every render.
+  existingSecret: ""
+  # In the mode required, also accept plain HTTP on the API port, for a proxy that terminates TLS. Requests still need
+  # a token. The default, null, enables this only if the Ingress is enabled.
+  plainAPI: null
+  allowUnauthenticatedIngress: false   # allow an Ingress in the modes optional and disabled
 
 coordinators:
   replicas: 3                # 1 or 3; three coordinators tolerate the loss of one
@@ -13,6 +28,10 @@ coordinators:
   resources:
     requests: {cpu: 500m, memory: 512Mi}
     limits: {memory: 2Gi}
+  minReadySeconds: 35        # pause between pods in a rolling upgrade; keep it above the TTL of the cluster's DNS records
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}               # replaces the default, which prefers a different node for each pod
   config: {}                 # extra configuration, such as backup, alerts or login; see "cohort job init coordinator"
 
 workers:
@@ -21,8 +40,12 @@ workers:
   memory: 4Gi
   storage: 20Gi
   storageClass: ""
+  autoscaling:
+    enabled: false           # ignore "replicas" and leave the number to an autoscaler; see autoscaler.yaml
+  minReadySeconds: 35        # pause between pods in a rolling upgrade, in which model replicas start again
   nodeSelector: {}
   tolerations: []
+  affinity: {}               # replaces the default, which prefers a different node for each pod
   config: {}                 # extra configuration; see "cohort job init worker"
 
 gpuWorkers:                  # workers with dedicated GPUs; their image needs the binary from "make build-gpu"
@@ -32,13 +55,33 @@ gpuWorkers:                  # workers with dedicated GPUs; their image needs th
   memory: 16Gi
   storage: 20Gi
   storageClass: ""
+  autoscaling:
+    enabled: false
+  minReadySeconds: 35
   nodeSelector: {}
   tolerations: []
+  affinity: {}
   config: {}
   image: ""                  # such as cohort-gpu:latest; empty uses image.repository and image.tag
 
 # Secrets to expose as environment variables on all nodes. Refer to a variable in the configuration as, for example, env:MASK_KEY.
 secrets: []
+
+# The account of all pods, for example for a cloud's workload identity. cohort does not call the Kubernetes API.
+serviceAccount:
+  create: false
+  name: ""                   # empty uses the release name if "create" is true, and otherwise the default account
+  annotations: {}
+
+# Additions to all pods. Use an extra volume to mount the certificate of a private CA, for example.
+podLabels: {}
+podAnnotations: {}
+extraVolumes: []
+extraVolumeMounts: []
+
+# The cluster's DNS domain, such as cluster.local. If empty, nodes resolve names through the pod's DNS search path, and
+# the API's certificate assumes cluster.local.
+clusterDomain: ""
 
 service:
   type: ClusterIP            # type of the Service for the API and the web UI (port 7070)
@@ -48,10 +91,10 @@ ingress:
   enabled: false
   className: ""
   host: cohort.example.org
-  annotations: {}
+  annotations: {}            # override the chart's annotations, which remove nginx's limit on the size of uploads
   tlsSecret: ""              # name of the Secret with the TLS certificate for the host
 
-# Traffic between nodes does not use TLS, so this NetworkPolicy allows only cohort pods to reach the internal ports.
+# This NetworkPolicy allows only cohort pods to reach the internal ports.
 # It requires a network plugin that enforces NetworkPolicies.
 networkPolicy:
   enabled: true

@@ -2,10 +2,11 @@ package machine_test
 
 import (
 	"bytes"
-	"errors"
+	"crypto/tls"
+	"encoding/base64"
 	"fmt"
-	"io"
 	"maps"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,69 +14,39 @@ import (
 	"syscall"
 	"testing"
 
-	"go.yaml.in/yaml/v3"
-
 	"cohort/cli/package/machine"
 )
 
-// object is what the test heeds of an object of Kubernetes.
-type object struct {
-	Kind     string
-	Metadata struct{ Name string }
-	Data     map[string]string
-	Spec     struct {
-		Replicas int
-		Template struct {
-			Spec struct{ Containers []struct{ Args []string } }
-		}
-	}
-}
-
-func readChart(t *testing.T) (all []object) {
-	t.Helper()
-	path := os.Getenv("COHORT_CHART")
-	if path == "" {
-		t.Skip("COHORT_CHART is not set: the suite helm renders the chart")
-	}
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	documents := yaml.NewDecoder(bytes.NewReader(text))
-	for {
-		var o object
-		switch err := documents.Decode(&o); {
-		case errors.Is(err, io.EOF):
-			return all
-		case err != nil:
-			t.Fatal(err)
-		}
-		all = append(all, o)
-	}
-}
-
-// pod is a pod that runs as a process: at an address of its own in place of a network, with folders in place of volumes.
+// pod is a pod that runs as a local process, with its own loopback address and with directories instead of volumes.
 type pod struct {
 	name, address, dir string
 	args               []string
 }
 
 // podsOf returns the pods of the chart, and writes the files that they mount.
-func podsOf(t *testing.T, all []object) (pods []pod) {
+func podsOf(t *testing.T, r release) (pods []pod) {
 	t.Helper()
 	files := map[string]string{}
-	for _, o := range all {
-		maps.Copy(files, o.Data)
-		for k := range o.Spec.Replicas {
+	maps.Copy(files, r.object(t, "ConfigMap/learn-files").Data)
+	for _, name := range statefulSets {
+		o := r.object(t, name)
+		for k := range *o.Spec.Replicas {
 			pods = append(pods, pod{
 				name: fmt.Sprintf("%s-%d", o.Metadata.Name, k), address: fmt.Sprintf("127.0.9.%d", len(pods)+1), dir: t.TempDir(),
 				args: o.Spec.Template.Spec.Containers[0].Args,
 			})
 		}
 	}
+	for key, encoded := range r.object(t, "Secret/learn-auth").Data {
+		token, err := base64.StdEncoding.DecodeString(encoded)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files[key] = string(token)
+	}
 	for k := range pods {
 		p := &pods[k]
-		in := []string{"0.0.0.0", p.address, "/data", p.dir + "/data", "/etc/cohort", p.dir, "$(NODE)", p.name}
+		in := []string{"0.0.0.0", p.address, "/data", p.dir + "/data", "/etc/cohort-auth", p.dir, "/etc/cohort", p.dir, "$(NODE)", p.name}
 		for _, other := range pods {
 			service := other.name[:strings.LastIndex(other.name, "-")]
 			in = append(in, other.name+"."+service+".school.svc", other.address)
@@ -112,9 +83,9 @@ func (p pod) start(t *testing.T, program string) {
 	})
 }
 
-// The commands of all pods, started at once, form a cluster that trains.
-func TestThePodsAreACluster(t *testing.T) {
-	pods := podsOf(t, readChart(t))
+// All pods start at once, and form a cluster that requires a token and trains a model.
+func TestChart_PodsFormACluster(t *testing.T) {
+	pods := podsOf(t, mustRender(t, chartDir, nil))
 	program, err := filepath.Abs("../../../bin/cohort")
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +95,7 @@ func TestThePodsAreACluster(t *testing.T) {
 	}
 	dir := t.TempDir()
 	cohort := func(args ...string) string {
-		cmd := exec.CommandContext(t.Context(), program, append(args, "--addr", pods[0].address+":7070")...)
+		cmd := exec.CommandContext(t.Context(), program, append(args, "--addr", pods[0].address+":7070", "--token-file", pods[0].dir+"/admin-token")...)
 		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()
 		if err != nil {
@@ -134,6 +105,24 @@ func TestThePodsAreACluster(t *testing.T) {
 	}
 	machine.Until(t, "three coordinators vote", func() bool { return threeVote(cohort("node", "coordinators")) })
 	machine.Until(t, "two workers are there", func() bool { return strings.Count(cohort("node", "list"), "ready") == 2 })
+	probes := &http.Client{Transport: &http.Transport{
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true, //nolint:gosec // the kubelet does not verify either
+	}}
+	worker := pods[len(pods)-1].address
+	for url, want := range map[string]int{
+		pods[0].address + ":7070/live": http.StatusOK, pods[0].address + ":7070/serving": http.StatusOK,
+		worker + ":7080/live": http.StatusOK, worker + ":7080/ready": http.StatusOK,
+		pods[0].address + ":7070/v1/jobs": http.StatusUnauthorized,
+	} {
+		machine.Until(t, fmt.Sprintf("%s returns %d without a token", url, want), func() bool {
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+url, http.NoBody)
+			if err != nil {
+				t.Fatal(err)
+			}
+			response, err := probes.Do(request)
+			return err == nil && response.Body.Close() == nil && response.StatusCode == want
+		})
+	}
 	if out, err := exec.CommandContext(t.Context(), program, "data", "simulate", dir+"/events.csv", "--students", "60", "--skills", "5", "--answers", "12").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -141,6 +130,6 @@ func TestThePodsAreACluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out := cohort("job", "run", "small.yaml"); !strings.Contains(out, "sha256:") {
-		t.Errorf("a training with two workers: %s", out)
+		t.Errorf("training with two workers: %s", out)
 	}
 }

@@ -1,3 +1,8 @@
+{{/*
+"helm upgrade --reuse-values" replaces values.yaml with the values of the installed chart. A template must therefore
+work when a value that the chart 1.0.0 lacked is absent, and repeats that value's default.
+*/}}
+
 {{/* All resource names start with the release name. */}}
 {{- define "cohort.name" -}}
 {{ .Release.Name | trunc 40 | trimSuffix "-" }}
@@ -8,68 +13,42 @@ app.kubernetes.io/name: cohort
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{/* The DNS name of coordinator $i. Argument: dict "root" $ "i" $i. */}}
-{{- define "cohort.host" -}}
-{{ include "cohort.name" .root }}-coordinator-{{ .i }}.{{ include "cohort.name" .root }}-coordinator.{{ .root.Release.Namespace }}.svc
+{{/* The labels that select one kind of pod. Argument: dict "root" $ "component" …. */}}
+{{- define "cohort.selector" -}}
+{{ include "cohort.labels" .root }}
+app.kubernetes.io/component: {{ .component }}
 {{- end }}
 
-{{/* A node's pod spec. Argument: dict "root" $ "image" … "kind" … "file" … "ports" … "resources" … "probes" …. */}}
-{{- define "cohort.pod" -}}
-terminationGracePeriodSeconds: 60
-automountServiceAccountToken: false
-{{- with .root.Values.image.pullSecrets }}
-imagePullSecrets: {{ range . }}[{name: {{ . | quote }}}]{{ end }}
-{{- end }}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  seccompProfile: {type: RuntimeDefault}
-containers:
-  - name: cohort
-    image: {{ .image | quote }}
-    imagePullPolicy: {{ .root.Values.image.pullPolicy }}
-    args: [{{ .kind }}, --config, {{ .file | quote }}, --node-id, $(NODE)]
-    env:
-      - name: NODE
-        valueFrom: {fieldRef: {fieldPath: metadata.name}}
-    {{- with .root.Values.secrets }}
-    envFrom:
-      {{- range . }}
-      - secretRef: {name: {{ . | quote }}}
-      {{- end }}
-    {{- end }}
-    ports:
-      {{- range $name, $port := .ports }}
-      - {name: {{ $name }}, containerPort: {{ $port }}}
-      {{- end }}
-    {{- with .probes }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    resources: {{- toYaml .resources | nindent 6 }}
-    securityContext:
-      allowPrivilegeEscalation: false
-      readOnlyRootFilesystem: true
-      capabilities: {drop: [ALL]}
-    volumeMounts:
-      - {name: data, mountPath: /data}
-      - {name: files, mountPath: /etc/cohort, readOnly: true}
-      - {name: tmp, mountPath: /tmp}
-volumes:
-  - name: files
-    configMap: {name: {{ include "cohort.name" .root }}-files}
-  - name: tmp
-    emptyDir: {}
+{{- define "cohort.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag }}
 {{- end }}
 
-{{/* The volume claim for a node's data directory. Argument: dict "size" … "class" …. */}}
+{{/* The name of the pods' ServiceAccount. It is empty if the pods use the namespace's default account. */}}
+{{- define "cohort.serviceAccount" -}}
+{{- $account := .Values.serviceAccount | default dict }}
+{{- $account.name | default (ternary (include "cohort.name" .) "" (not (empty $account.create))) }}
+{{- end }}
+
+{{/* The volume claim for a node's data directory. Argument: the values of the coordinators or workers. */}}
 {{- define "cohort.claim" -}}
 - metadata: {name: data}
   spec:
     accessModes: [ReadWriteOnce]
-    {{- with .class }}
+    {{- with .storageClass }}
     storageClassName: {{ . | quote }}
     {{- end }}
-    resources: {requests: {storage: {{ .size | quote }}}}
+    resources: {requests: {storage: {{ .storage | quote }}}}
+{{- end }}
+
+{{/* A disruption budget that lets a drain evict one pod at a time. Argument: dict "root" $ "name" … "component" …. */}}
+{{- define "cohort.budget" -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .name }}
+  labels: {{- include "cohort.labels" .root | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "cohort.selector" . | nindent 6 }}
 {{- end }}

@@ -1,48 +1,32 @@
 {{- $name := printf "%s-coordinator" (include "cohort.name" .) }}
+{{- $values := .Values.coordinators }}
+{{- $group := dict "root" . "name" $name "component" "coordinator" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "cohort.labels" . | nindent 4 }}
+  annotations:
+    cohort/auth-mode: {{ include "cohort.auth.mode" . }}
 spec:
   serviceName: {{ $name }}
-  replicas: {{ .Values.coordinators.replicas }}
+  replicas: {{ $values.replicas }}
   podManagementPolicy: Parallel   # a coordinator is not ready until it has found the others
+  minReadySeconds: {{ dig "minReadySeconds" 35 $values }}
   selector:
-    matchLabels: {{- include "cohort.labels" . | nindent 6 }}
-      app.kubernetes.io/component: coordinator
+    matchLabels: {{- include "cohort.selector" $group | nindent 6 }}
   template:
-    metadata:
-      labels: {{- include "cohort.labels" . | nindent 8 }}
-        app.kubernetes.io/component: coordinator
-      annotations:
-        checksum/files: {{ toJson .Values.coordinators | sha256sum }}
-    spec:
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {{- include "cohort.labels" . | nindent 20 }}
-                    app.kubernetes.io/component: coordinator
-      {{- $live := dict "httpGet" (dict "path" "/live" "port" "http") "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6 }}
-      {{- $ready := dict "httpGet" (dict "path" "/ready" "port" "http") "periodSeconds" 5 "timeoutSeconds" 5 }}
-      {{- include "cohort.pod" (dict "root" . "kind" "coordinator" "file" "/etc/cohort/$(NODE).yaml"
-            "image" (printf "%s:%s" .Values.image.repository .Values.image.tag)
-            "ports" (dict "http" 7070 "raft" 7071 "gossip" 7072 "stream" 7073 "routes" 7074)
-            "resources" .Values.coordinators.resources "probes" (dict "livenessProbe" $live "readinessProbe" $ready)) | nindent 6 }}
+    {{- /*
+    /serving first succeeds when a new pod has caught up with the leader, so rolling upgrades and drains keep the quorum.
+    Unlike /ready, it keeps succeeding without a quorum, so the Service keeps serving predictions.
+    */}}
+    {{- include "cohort.pod" (dict "root" . "values" $values "component" "coordinator" "role" "coordinator"
+          "file" "$(NODE).yaml" "config" (include "cohort.config.coordinator" (dict "root" . "i" 0))
+          "tokens" (list "admin-token" "coordinator-token" "worker-token")
+          "probePort" "http" "readyPath" "/serving" "image" (include "cohort.image" .)
+          "ports" (dict "http" 7070 "raft" 7071 "gossip" 7072 "stream" 7073 "routes" 7074)
+          "resources" $values.resources) | nindent 4 }}
   volumeClaimTemplates:
-    {{- include "cohort.claim" (dict "size" .Values.coordinators.storage "class" .Values.coordinators.storageClass) | nindent 4 }}
+    {{- include "cohort.claim" $values | nindent 4 }}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  labels: {{- include "cohort.labels" . | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {{- include "cohort.labels" . | nindent 6 }}
-      app.kubernetes.io/component: coordinator
+{{ include "cohort.budget" $group }}

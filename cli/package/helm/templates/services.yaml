@@ -27,28 +27,3 @@ spec:
     app.kubernetes.io/component: coordinator
   ports:
     - {name: http, port: 7070, targetPort: http}
-{{- if .Values.ingress.enabled }}
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata:
-  name: {{ $name }}
-  labels: {{- include "cohort.labels" . | nindent 4 }}
-  {{- with .Values.ingress.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  {{- with .Values.ingress.className }}
-  ingressClassName: {{ . }}
-  {{- end }}
-  {{- with .Values.ingress.tlsSecret }}
-  tls: [{hosts: [{{ $.Values.ingress.host | quote }}], secretName: {{ . | quote }}}]
-  {{- end }}
-  rules:
-    - host: {{ .Values.ingress.host | quote }}
-      http:
-        paths:
-          - path: /
-            pathType: Prefix
-            backend: {service: {name: {{ $name }}, port: {name: http}}}
-{{- end }}

@@ -1,43 +1,38 @@
-{{- $root := . }}
-{{- range $kind := list "workers" "gpuWorkers" }}
-{{- $of := get $root.Values $kind }}
-{{- if gt (int $of.replicas) 0 }}
-{{- $name := printf "%s-%s" (include "cohort.name" $root) (ternary "gpu-worker" "worker" (eq $kind "gpuWorkers")) }}
-{{- $resources := dict "requests" (dict "cpu" (toString $of.cores) "memory" $of.memory) "limits" (dict "memory" $of.memory) }}
+{{- range $kind, $suffix := dict "workers" "worker" "gpuWorkers" "gpu-worker" }}
+{{- $values := get $.Values $kind }}
+{{- $autoscaled := ($values.autoscaling).enabled }}
+{{- if or $autoscaled (gt (int $values.replicas) 0) }}
+{{- $name := printf "%s-%s" (include "cohort.name" $) $suffix }}
+{{- $group := dict "root" $ "name" $name "component" (lower $kind) }}
+{{- $config := include "cohort.config.worker" (dict "root" $ "values" $values) }}
+{{- $resources := dict "requests" (dict "cpu" (toString $values.cores) "memory" $values.memory) "limits" (dict "memory" $values.memory) }}
 {{- if eq $kind "gpuWorkers" }}
-{{- $_ := set $resources.limits "nvidia.com/gpu" $of.gpus }}
+{{- $_ := set $resources.limits "nvidia.com/gpu" $values.gpus }}
 {{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  labels: {{- include "cohort.labels" $root | nindent 4 }}
+  labels: {{- include "cohort.labels" $ | nindent 4 }}
 spec:
   serviceName: {{ $name }}
-  replicas: {{ $of.replicas }}
+  {{- if not $autoscaled }}
+  replicas: {{ $values.replicas }}
+  {{- end }}
   podManagementPolicy: Parallel
+  minReadySeconds: {{ dig "minReadySeconds" 35 $values }}
   selector:
-    matchLabels: {{- include "cohort.labels" $root | nindent 6 }}
-      app.kubernetes.io/component: {{ $kind | lower }}
+    matchLabels: {{- include "cohort.selector" $group | nindent 6 }}
   template:
-    metadata:
-      labels: {{- include "cohort.labels" $root | nindent 8 }}
-        app.kubernetes.io/component: {{ $kind | lower }}
-      annotations:
-        checksum/files: {{ toJson $of.config | sha256sum }}
-    spec:
-      {{- with $of.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $of.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- include "cohort.pod" (dict "root" $root "kind" "worker" "file" (printf "/etc/cohort/%s.yaml" $kind)
-            "image" (default (printf "%s:%s" $root.Values.image.repository $root.Values.image.tag) $of.image)
-            "ports" (dict "members" 7075 "serve" 7076 "gossip" 7072 "metrics" 7080)
-            "resources" $resources "probes" dict) | nindent 6 }}
+    {{- include "cohort.pod" (dict "root" $ "values" $values "component" $group.component "role" "worker"
+          "file" (printf "%s.yaml" $kind) "config" $config "tokens" (list "worker-token")
+          "probePort" "metrics" "readyPath" "/ready" "image" ($values.image | default (include "cohort.image" $))
+          "ports" (dict "members" 7075 "serve" 7076 "gossip" 7072 "metrics" (splitList ":" (fromYaml $config).metrics | last))
+          "resources" $resources) | nindent 4 }}
   volumeClaimTemplates:
-    {{- include "cohort.claim" (dict "size" $of.storage "class" $of.storageClass) | nindent 4 }}
+    {{- include "cohort.claim" $values | nindent 4 }}
+---
+{{ include "cohort.budget" $group }}
 {{- end }}
 {{- end }}
