@@ -113,6 +113,9 @@ func (t *transport) AppendEntries(
 		return err
 	}
 	err := t.NetworkTransport.AppendEntries(id, target, r, to)
+	if err == nil {
+		err = t.checkResponder(id, to.RPCHeader)
+	}
 	t.quiet.note(id, r, to, err)
 	return err
 }
