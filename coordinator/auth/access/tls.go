@@ -29,7 +29,7 @@ func VerifyChain(certs []*x509.Certificate, roots *x509.CertPool, host string, n
 // ErrOtherAuthority means that a server's certificate is signed neither by the authority that a
 // token names nor by one that this machine trusts.
 var ErrOtherAuthority = errors.New("the server's certificate is not signed by the certificate authority (CA) in the token: " +
-	"either this is a different cluster, or its CA was rotated; log in with a new token")
+	"either this is a different cluster, or its CA was rotated; log in with a new token. If a proxy terminates TLS, this machine must trust its certificate")
 
 // Dial connects to a cluster by TLS and checks that its certificate is for the host of addr and is
 // signed by the authority with an id, or by one that this machine trusts.

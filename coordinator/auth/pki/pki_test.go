@@ -231,7 +231,7 @@ func TestAnAuthorityTakesThePlaceOfAnother(t *testing.T) {
 		}
 	}
 	// People who know the first authority by its hash go on, too.
-	api := echo(t, knows.PublicServer(nil), false)
+	api := echo(t, node(t, wire.RoleCoordinator, "c1", second, ended).PublicServer(nil), false)
 	for id, want := range map[string]bool{first.ID: true, second.ID: true, newAuthority(t, nil).ID: false} {
 		conn, err := access.Dial(t.Context(), new(net.Dialer), "tcp", api, id)
 		if (err == nil) != want {
