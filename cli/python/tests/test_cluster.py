@@ -239,6 +239,27 @@ except KeyboardInterrupt:
 class SecureTest(unittest.TestCase):
     """A coordinator that speaks TLS."""
 
+    def test_a_static_token_discovers_whom_to_trust(self) -> None:
+        token = "0123456789abcdef" * 3
+        for mode in ("on", "off"):
+            folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+            (folder / "token").write_text(token)
+            at = "http: 127.0.0.1:0, raft: 127.0.0.1:0, gossip: 127.0.0.1:0, stream: 127.0.0.1:0"
+            keys = f"tls: {{mode: {mode}}}, static_tokens: {{admin: 'file:{folder}/token'}}"
+            (folder / "c.yaml").write_text(f"{{id: c, data_dir: {folder}/data, {at}, {keys}}}")
+            command = [find_binary(), "coordinator", "--config", str(folder / "c.yaml"), "--log", "error"]
+            process = self.enterContext(subprocess.Popen(command, stderr=subprocess.PIPE, text=True))
+            self.addCleanup(process.terminate)
+            assert process.stderr
+            url = next(line.split()[3] for line in process.stderr if line.startswith("coordinator c at"))
+            addr = "localhost:" + url.rstrip(",").rsplit(":", 1)[1]
+
+            client = cohort.Client(addr, token=token)
+            self.addCleanup(client.close)
+            self.assertEqual(client._transport.request("GET", "/v1/whoami").json()["name"], "static admin")
+            with mock.patch("cohort.transport.PATIENCE", 0.0), self.assertRaisesRegex(cohort.Unavailable, "not sent"):
+                cohort.Client(addr, token="x" + token).jobs()
+
     @mock.patch("cohort.transport.PATIENCE", 0.0)
     def test_a_token_or_a_file_names_whom_to_trust(self) -> None:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -67,6 +67,14 @@ class TransportTest(unittest.TestCase):
         self.assertEqual(first["Cohort-Request-Id"], second["Cohort-Request-Id"])
         self.assertEqual(second["Authorization"], "Bearer secret")
 
+    @mock.patch("cohort.transport.PATIENCE", 0.0)
+    def test_a_static_token_is_not_sent_without_proof(self) -> None:
+        token = "0123456789abcdef" * 3
+        server = Coordinator(self, (200, {"authority": "", "proof": "00"}))
+        with self.assertRaises(cohort.Unavailable):
+            self.transport(server.addr, token).request("GET", "/v1/jobs")
+        self.assertNotIn(token, repr(server.seen))
+
     def test_a_long_list_of_jobs_is_read_page_by_page(self) -> None:
         jobs = [{"create_index": k} for k in range(1002, 0, -1)]
         server = Coordinator(self, (200, jobs[:1000]), (200, jobs[1000:]))

@@ -37,7 +37,7 @@ class Client(Jobs, Students, Models):
 
         addr defaults to COHORT_ADDR, or else to a cluster on this machine. token defaults to COHORT_TOKEN_FILE,
         COHORT_TOKEN or the token saved by ``cohort login``. ca is the path of the cluster's CA certificate. It is
-        needed only if the token does not identify the CA.
+        not needed with a token that the cluster issued, or with a static token.
         """
         addr = addr or find_address() or DEFAULT_ADDRESS
         self._transport = transport or Transport(addr, find_token(addr) if token is None else token, ca)

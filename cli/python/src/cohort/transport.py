@@ -19,7 +19,7 @@ from typing import Any, BinaryIO
 from urllib.parse import quote, urlencode, urlsplit
 
 from cohort.errors import BY_STATUS, Error, Unavailable
-from cohort.tls import authority_of, trust
+from cohort.tls import CoordinatorConnection, authority_of, discover, is_static, trust
 
 PATIENCE = 5.0  # seconds for which a request is tried again while no coordinator can answer it
 TIMEOUT = 90.0  # seconds of silence after which a request is given up; a batch of predictions may take 60
@@ -62,13 +62,16 @@ class Transport:
         """Send requests to addr. For a temporary local cluster, has_ended reports whether the cluster has exited."""
         self.is_temporary = has_ended is not None
         self.has_ended = has_ended or (lambda: False)
-        scheme = "https" if ca or authority_of(token) else "http"
+        scheme = "https" if ca or authority_of(token) or is_static(token) else "http"
+        self._without_scheme: set[str] = set()
         self.addresses: list[str] = []
         for a in filter(None, (a.strip() for a in addr.split(","))):
             url = urlsplit(a if "://" in a else f"{scheme}://{a}")
             if url.scheme not in ("http", "https") or not url.hostname:
                 raise ValueError(f"addr={addr!r} is invalid: use HOST:PORT or http://HOST:PORT, separated by commas")
             self.addresses.append(f"{url.scheme}://{url.netloc}")
+            if "://" not in a:
+                self._without_scheme.add(self.addresses[-1])
         if not self.addresses:
             raise ValueError("addr is empty: use HOST:PORT or http://HOST:PORT")
         self._token, self._ca = token, ca
@@ -156,9 +159,16 @@ class Transport:
         host, port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)
         if parts.scheme == "http":
             return http.client.HTTPConnection(host, port, timeout=timeout), True
-        if address not in self._trusted:
-            self._trusted[address] = trust(host, port, authority_of(self._token), self._ca, timeout)
-        return http.client.HTTPSConnection(host, port, timeout=timeout, context=self._trusted[address]), True
+        context = self._trusted.get(address)
+        if context is None:  # a server without TLS proves that for each connection, because it may have enabled TLS
+            if is_static(self._token) and not self._ca:
+                context = discover(host, port, self._token, address in self._without_scheme, timeout)
+            else:
+                context = trust(host, port, authority_of(self._token), self._ca, timeout)
+            if context is None:
+                return http.client.HTTPConnection(host, port, timeout=timeout), True
+            self._trusted[address] = context
+        return CoordinatorConnection(host, port, timeout=timeout, context=context), True
 
 
 def _error_in(reply: http.client.HTTPResponse, text: bytes) -> Error:
