@@ -23,6 +23,7 @@ import (
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/atrest"
 )
 
 const (
@@ -305,6 +306,19 @@ func TestStaticTokens_StartClusterAtOnce(t *testing.T) {
 		})
 		s.stopWorker()
 		s.must(os.RemoveAll(s.workerDir))
+		s.must(s.startWorker(node.TLSOn))
+	})
+	t.Run("a worker with a certificate of another CA joins again", func(*testing.T) {
+		s.stopWorker()
+		var unencrypted *atrest.Keyring
+		credentials, err := pki.Open(s.workerDir, unencrypted.Keys(), wire.RoleWorker, "w", nil, quiet())
+		s.must(err)
+		other, err := pki.NewAuthority(time.Now(), nil)
+		s.must(err)
+		s.must(credentials.Renew(s.ctx, func(_ context.Context, q wire.CertificateRequest) (wire.CertificateReply, error) {
+			cert, err := pki.Issue(other, q, time.Now())
+			return wire.CertificateReply{Cert: cert, Authorities: []wire.Authority{other}}, err
+		}))
 		s.must(s.startWorker(node.TLSOn))
 	})
 }
