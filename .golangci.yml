@@ -1,7 +1,7 @@
 version: "2"
 run:
   timeout: 20m
-  build-tags: [accuracy, deep, interop, journeys, quarter]
+  build-tags: [accuracy, deep, interop, journeys, kubernetes, quarter]
 linters:
   default: none
   enable:

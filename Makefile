@@ -32,10 +32,10 @@ PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-all soak suites lint build image install dist packages check fmt bench clean
+.PHONY: help run test test-all soak kubernetes suites lint build image install dist packages check fmt bench clean
 
 help: ## list these targets
-	@grep -hE '^[a-z-]+:.*##' Makefile | sed -E 's/:[^#]*## /\t/' | expand -t 10
+	@grep -hE '^[a-z-]+:.*##' Makefile | sed -E 's/:[^#]*## /\t/' | expand -t 12
 
 run: build ## the whole pipeline in one process: an event log becomes a deployed model that answers
 	@exec bin/cohort demo --workers $(WORKERS) --fold $(FOLD) \
@@ -51,6 +51,11 @@ test-all: bin/runner ## lint, type checks and every suite in its short form, as 
 
 soak: bin/runner ## the same suites with long counts, plus exhaustive sweeps and measurements; hours
 	@exec bin/runner -soak $(SUITES)
+
+# A regular expression that selects scenarios, such as RUN=Quorum; empty: all.
+RUN ?=
+kubernetes: ## the Helm chart on a real single-node Kubernetes; needs root; about 15 minutes
+	@exec cli/package/kubernetes/test -test.run='$(RUN)'
 
 suites: bin/runner ## list the suites
 	@bin/runner -list

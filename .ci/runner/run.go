@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,6 +75,10 @@ func (r runner) reasonNotToRun(ctx context.Context, s suite, elapsed time.Durati
 		return "COHORT_TEST_DATA is not set"
 	case s.needsRoot && os.Geteuid() != 0:
 		return "it needs root"
+	case s.precondition != "":
+		if out, err := exec.CommandContext(ctx, s.precondition).CombinedOutput(); err != nil {
+			return cmp.Or(strings.TrimSpace(string(out)), err.Error())
+		}
 	}
 	return ""
 }

@@ -44,6 +44,14 @@ func TestRun_ContinuesAfterAFailureOrAHang(t *testing.T) {
 	}
 }
 
+func TestRun_SkipsSuiteWhosePreconditionFails(t *testing.T) {
+	rows, _, err := runSuites(t, runner{},
+		suite{name: "unmet", precondition: "false", command: "false"}, suite{name: "met", precondition: "true", command: "true"})
+	if want := []string{"unmet NOT RUN", "met ok"}; err != nil || !slices.Equal(rows, want) {
+		t.Errorf("got %q and error %v, want %q", rows, err, want)
+	}
+}
+
 func TestRun_StartsNoSuiteThatCouldExceedTheLimit(t *testing.T) {
 	rows, output, err := runSuites(t, runner{limit: time.Hour},
 		suite{name: "slow", command: "false", deadline: time.Hour}, suite{name: "quick", command: "true"})

@@ -20,6 +20,8 @@ type suite struct {
 	soakOnly  bool
 	needsData bool // the real student logs in COHORT_TEST_DATA
 	needsRoot bool
+	// precondition is a program that fails, and prints the reason, if this machine cannot run the suite.
+	precondition string
 }
 
 func allSuites() []suite {
@@ -105,6 +107,11 @@ func systemSuites() []suite {
 		{
 			name: "helm", about: "the Helm chart's objects, and its pods' commands as processes", deadline: 20 * time.Minute,
 			long: true, command: "make build; cli/package/helm/test",
+		},
+		{
+			name: "kubernetes", about: "the Helm chart on a real single-node Kubernetes", deadline: 15 * time.Minute,
+			precondition: "cli/package/kubernetes/cluster/check",
+			command:      "cli/package/kubernetes/test ${KUBERNETES_FLAGS--test.short}", soakEnv: "KUBERNETES_FLAGS=",
 		},
 		{
 			name: "quarter", about: "simulated quarters of weekly retraining", deadline: 15 * time.Minute, long: true,
