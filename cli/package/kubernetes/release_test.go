@@ -4,6 +4,7 @@ package kubernetes_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -64,24 +65,24 @@ func (r *release) clusterIP() string {
 	return r.kubectl("get service cohort --output jsonpath='{.spec.clusterIP}'")
 }
 
-func (r *release) adminToken() string {
-	r.t.Helper()
-	return r.kubectl("get secret cohort-auth --output jsonpath='{.data.admin-token}' | base64 --decode")
-}
-
 // logIn points the shell's cohort commands at the Service.
 func (r *release) logIn() {
 	r.t.Helper()
-	r.run("umask 077; echo %s > admin.token; cohort login --token-file admin.token %s", r.adminToken(), r.address())
+	r.kubectl("get secret cohort-auth --output jsonpath='{.data.admin-token}' | base64 --decode > admin.token")
+	r.run("chmod 600 admin.token; cohort login --token-file admin.token %s", r.address())
 }
 
 func (r *release) deployModel() {
 	r.t.Helper()
 	start := time.Now()
 	r.run("cohort data simulate events.csv --students 200 --skills 5 --answers 20; cp %s/pipeline.yaml .", testdata)
-	if out := r.run("cohort job run pipeline.yaml"); !strings.Contains(out, "2 of 2 replicas ready") {
-		r.t.Fatalf("the pipeline did not deploy two replicas:\n%s", out)
-	}
+	r.run("cohort job run pipeline.yaml")
+	waitUntil(r.t, "the model is live on two replicas", func() error {
+		if status := r.run("cohort deploy status tutor"); !strings.Contains(status, "live") || !strings.Contains(status, "2/2") {
+			return errors.New(status)
+		}
+		return nil
+	})
 	r.t.Logf("trained on two workers and deployed: %s", secondsSince(start))
 }
 

@@ -91,13 +91,16 @@ func secondsSince(start time.Time) string {
 	return fmt.Sprintf("%.0f s", time.Since(start).Seconds())
 }
 
-// slots limits the releases that run beside the migration, which takes longest and never waits. Five would saturate two cores.
-var slots = make(chan struct{}, 3)
+// slots limits the releases that run beside the migration, which takes longest and never waits. More would overload two cores.
+var slots = make(chan struct{}, 2)
 
 // runInParallel is t.Parallel, and then waits for a free slot.
 func runInParallel(t *testing.T) {
 	t.Helper()
 	t.Parallel()
+	if testing.Short() {
+		return // the short form has only three releases
+	}
 	slots <- struct{}{}
 	t.Cleanup(func() { <-slots })
 }
