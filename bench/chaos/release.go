@@ -13,7 +13,7 @@ import (
 
 // ReleaseBefore is the last commit of the feature level below wire.FeatureLevel: the
 // release that can return until an upgrade is finished.
-const ReleaseBefore = "734a85f168a20ae8e0ec9c88c63ca03186ff0f74"
+const ReleaseBefore = "21558cbf396ac45a20b9fe97569a2d76f95cef7d"
 
 // ErrNoHistory says that a commit is not in this copy of the repository.
 var ErrNoHistory = errors.New("the repository's history is not here (a shallow clone?)")

@@ -11,7 +11,7 @@ import (
 // leader proposes no command above the level that the state holds, and what a release
 // before could not read is written only where View.Level() is at least the level that it
 // came with (coordinator/cluster/state/DESIGN.md, "A new feature level").
-const FeatureLevel = 16
+const FeatureLevel = 17
 
 // LevelVersions is the feature level from which on workers report the versions of stages
 // that they run.
@@ -49,6 +49,10 @@ const LevelSafeguards = 15
 // LevelCourses is the first feature level at which an attempt is stored with the model that it was sent to, and with
 // that model's course.
 const LevelCourses = 16
+
+// LevelScale is the first feature level with the formats that keep the cost of erasure and of live item statistics
+// independent of the length of the attempt log.
+const LevelScale = 17
 
 // levelOf is the feature level that a graph of stages needs: coordinators below 3
 // know neither fans nor a model as an input, those below 4 no elastic stages, and
