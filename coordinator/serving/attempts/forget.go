@@ -1,0 +1,57 @@
+package attempts
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/wire"
+)
+
+// SeqsOf returns the log positions of all entries of a student, in ascending order. It waits until the index is up to date.
+func (l *Log) SeqsOf(ctx context.Context, student string) (seqs []uint64, err error) {
+	v := l.State.Read()
+	if err := l.updateIndex(ctx, v); err != nil {
+		return nil, err
+	}
+	h, err := l.historyOf(ctx, v, nil, student)
+	if err != nil {
+		return nil, err
+	}
+	err = h.visit(0, h.total(), func(e entry) { seqs = append(seqs, e.Seq) })
+	return seqs, err
+}
+
+// SeqsOfMask is SeqsOf for a student who is known only by access.MaskStudent under the cluster's audit key.
+func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err error) {
+	v := l.State.Read()
+	key := v.AuditKey()
+	if key == nil {
+		return nil, errors.New("students cannot be found by their masked ids: the cluster has no audit key yet")
+	}
+	visit := func(a wire.Attempt) error {
+		if a.Student != "" && bytes.Equal(access.MaskStudent(key, a.Student), mask) {
+			seqs = append(seqs, a.Seq)
+		}
+		return nil
+	}
+	for _, s := range v.AttemptSegments(0) {
+		if err := ReadSegment(ctx, l.Blobs, s, visit); err != nil {
+			return nil, err
+		}
+	}
+	for _, a := range v.AttemptTail(0) {
+		_ = visit(a) // never fails
+	}
+	return seqs, nil
+}
+
+// ForgetInIndex removes students from this coordinator's index and from its file. masks are their ids under
+// access.MaskStudent with the cluster's audit key. The segments must no longer have their attempts.
+func (l *Log) ForgetInIndex(ctx context.Context, masks [][]byte) error {
+	if len(masks) == 0 {
+		return nil
+	}
+	return l.RebuildIndex(ctx)
+}
