@@ -59,6 +59,8 @@ type Step struct {
 	earlier []float64  // likewise, of answers before the step
 	asked   []askedRun // where the logits of each run belong
 	resumed bool       // it continues from a state
+
+	skills int // number of skills whose P(correct) precedes that of the questions, after Select
 }
 
 // From returns what the step begins from: "state" or "window".
@@ -153,21 +155,43 @@ func (s *Step) LeaveOut(simultaneous func(k int) bool) {
 	}
 }
 
+// Select limits the predictions after the last answer to some questions, and to every skill if allSkills is set. The
+// codes of the questions are as for Ask. Call Select before the runs are computed, and pass the same codes to Ask.
+func (s *Step) Select(allSkills bool, codes []int32) {
+	r := s.Runs[len(s.Runs)-1]
+	r.Select, r.Sigmoid = []int32{}, true
+	if allSkills {
+		r.Select, s.skills = slices.Clip(s.m.asks), s.m.skills
+	}
+	r.Select = slices.Grow(r.Select, len(codes))
+	for _, code := range codes {
+		if code != Unknown {
+			r.Select = append(r.Select, s.m.ask(code))
+		}
+	}
+	r.Logits = slices.Grow(r.Logits[:0], len(r.Select))[:len(r.Select)]
+}
+
 // Ask returns P(correct) of questions after the step's answers, when all runs have been computed. codes
 // are those of any answers to the questions, or Unknown, whose P is -1.
 func (s *Step) Ask(codes []int32) []float32 {
-	p, logits := make([]float32, len(codes)), s.Runs[len(s.Runs)-1].Logits
+	p, last, next := make([]float32, len(codes)), s.Runs[len(s.Runs)-1], s.skills
 	for k, code := range codes {
-		if p[k] = -1; code != Unknown {
-			p[k] = kernels.Sigmoid(logits[s.m.ask(code)])
+		switch {
+		case code == Unknown:
+			p[k] = -1
+		case last.Select != nil:
+			p[k], next = last.Logits[next], next+1
+		default:
+			p[k] = kernels.Sigmoid(last.Logits[s.m.ask(code)])
 		}
 	}
 	return p
 }
 
 // Result returns the outcome when all runs have been computed: the student's new state, P(correct)
-// of every skill, and P(correct) of each answer just before it was given, -1 where the model has
-// no prediction. The error is that of a run.
+// of every skill unless Select excluded them, and P(correct) of each answer just before it was given,
+// -1 where the model has no prediction. The error is that of a run.
 func (s *Step) Result() (st *State, p []float32, before []float64, err error) {
 	for _, a := range s.asked {
 		if a.run.Err != nil {
@@ -184,5 +208,9 @@ func (s *Step) Result() (st *State, p []float32, before []float64, err error) {
 	kept := len(w.codes) + Remembered
 	own := s.before[max(0, len(s.before)-kept):]
 	st.before = slices.Concat(s.earlier[max(0, len(s.earlier)+len(own)-kept):], own)
-	return st, s.m.OfSkills(s.Runs[len(s.Runs)-1].Logits), s.before, nil
+	last := s.Runs[len(s.Runs)-1]
+	if last.Select != nil {
+		return st, last.Logits[:s.skills:s.skills], s.before, nil
+	}
+	return st, s.m.OfSkills(last.Logits), s.before, nil
 }

@@ -20,6 +20,8 @@ type Lane struct {
 	layers  []laneLayer
 	current int // index into laneLayer.c of the latest step
 
+	sigmoids vector.Sigmoids
+
 	runs       [slots]*Run // of each row
 	step       [slots]int  // next interaction of each row
 	active     int         // number of rows in use
@@ -111,7 +113,7 @@ func (l *Lane) finishEmpty(r *Run) {
 			copy(r.To, r.From)
 		}
 	}
-	l.p.setAllLogits(r, h)
+	l.setLogits(r, h)
 }
 
 // admit gives a run a row. Rows that have a state come before those that are at their first step.
@@ -217,7 +219,7 @@ func (l *Lane) removeFinished(done func(*Run)) {
 			row++
 			continue
 		}
-		l.p.setAllLogits(r, l.topOutput(row))
+		l.setLogits(r, l.topOutput(row))
 		for k := 0; r.To != nil && k < 2*len(l.layers); k++ {
 			copy(r.To[k*l.p.e.d.hp:], l.stateRow(k, row))
 		}

@@ -60,6 +60,11 @@ type Run struct {
 	Before []float32 // gets the logits of Ask; the first stays as it is if From is nil
 	Logits []float32 // gets the logits of all ids that can be asked, after In; nil if not wanted
 	Err    error     // a *kernels.NonFiniteError if the weights gave a logit that is not finite
+
+	// Select lists the ids that Logits gets, in this order; nil means all ids.
+	Select []int32
+	// Sigmoid makes Logits get P(correct) instead of logits.
+	Sigmoid bool
 }
 
 // Check returns an error if r has an id that is out of range or a slice of the wrong length. Lanes
@@ -76,10 +81,17 @@ func (p *Predictor) Check(r *Run) error {
 			return fmt.Errorf("target skill %d at position %d is out of range for %d outputs", ask, t, d.Asks())
 		}
 	}
+	for k, ask := range r.Select {
+		if ask < 0 || int(ask) >= d.Asks() {
+			return fmt.Errorf("selected skill %d at position %d is out of range for %d outputs", ask, k, d.Asks())
+		}
+	}
 	switch {
+	case r.Select != nil && len(r.Logits) != len(r.Select):
+		return fmt.Errorf("the output buffer holds %d logits, but %d outputs are selected", len(r.Logits), len(r.Select))
 	case r.Ask != nil && len(r.Ask) != len(r.In) || len(r.Ask) != len(r.Before):
 		return fmt.Errorf("the lengths differ: %d interactions, %d target skills and an output buffer for %d predictions", len(r.In), len(r.Ask), len(r.Before))
-	case r.Logits != nil && len(r.Logits) != d.Asks():
+	case r.Select == nil && r.Logits != nil && len(r.Logits) != d.Asks():
 		return fmt.Errorf("the output buffer holds %d logits, but the model has %d outputs", len(r.Logits), d.Asks())
 	case r.From != nil && len(r.From) != p.StateLen(), r.To != nil && len(r.To) != p.StateLen():
 		return fmt.Errorf("the input state has %d values and the output state has %d; expected %d", len(r.From), len(r.To), p.StateLen())
@@ -99,9 +111,16 @@ func (p *Predictor) setLogit(r *Run, h []float32, ask int32, to *float32) {
 	}
 }
 
-// setAllLogits sets r.Logits, if wanted, for the top layer's h.
-func (p *Predictor) setAllLogits(r *Run, h []float32) {
+// setLogits sets r.Logits, if wanted, for the top layer's h.
+func (l *Lane) setLogits(r *Run, h []float32) {
 	for k := range r.Logits {
-		p.setLogit(r, h, int32(k), &r.Logits[k])
+		ask := int32(k)
+		if r.Select != nil {
+			ask = r.Select[k]
+		}
+		l.p.setLogit(r, h, ask, &r.Logits[k])
+	}
+	if r.Sigmoid {
+		l.sigmoids.Apply(l.p.e.ops, r.Logits)
 	}
 }

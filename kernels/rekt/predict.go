@@ -167,8 +167,7 @@ type Lane struct {
 	gates, tc []float32 // of a step
 	c         []float32 // that a step reads
 	start     []float32 // of the chains of a question
-	score     vector.ScoreArgs
-	scores    []float32 // see Sigmoids
+	sigmoids  vector.Sigmoids
 
 	// Of all skills, see AskAll.
 	heads, met, begins rows
@@ -345,24 +344,7 @@ func (l *Lane) logit(r []float32, w waits) (z, forgotten float32) {
 }
 
 // Sigmoids replaces each logit by kernels.Sigmoid of it.
-func (l *Lane) Sigmoids(z []float32) {
-	n := len(z) / vector.ScoreUnits * vector.ScoreUnits
-	if n == 0 || slices.ContainsFunc(z, func(v float32) bool { return !kernels.Finite(v) }) {
-		n = 0
-	} else {
-		if len(l.scores) < 3*n {
-			l.scores = make([]float32, 3*n)
-		}
-		wrong, loss, slope := l.scores[:n], l.scores[n:], l.scores[2*n:]
-		clear(wrong)
-		l.score = vector.ScoreArgs{Z: &z[0], Right: &wrong[0], Loss: &loss[0], Slope: &slope[0], N: n}
-		l.p.e.tiles.ops.Score(&l.score) // the slope of the loss of a wrong answer is P(correct)
-		copy(z[:n], slope)
-	}
-	for k := n; k < len(z); k++ {
-		z[k] = kernels.Sigmoid(z[k])
-	}
-}
+func (l *Lane) Sigmoids(z []float32) { l.sigmoids.Apply(l.p.e.tiles.ops, z) }
 
 // AskAll sets logits to those of a question on each skill alone, of which the times are not known.
 func (l *Lane) AskAll(m *Memory, logits []float32) { l.AskAllAt(m, Answer{}, logits) }

@@ -1,0 +1,33 @@
+package vector
+
+import (
+	"slices"
+
+	"cohort/kernels"
+)
+
+// Sigmoids computes many sigmoids with Ops.Score. The zero value is ready to use, by one goroutine at a time.
+type Sigmoids struct {
+	args    ScoreArgs
+	scratch []float32
+}
+
+// Apply replaces each logit in z by kernels.Sigmoid of it, bit for bit.
+func (s *Sigmoids) Apply(ops Ops, z []float32) {
+	n := len(z) / ScoreUnits * ScoreUnits
+	if n == 0 || slices.ContainsFunc(z, func(v float32) bool { return !kernels.Finite(v) }) {
+		n = 0
+	} else {
+		if len(s.scratch) < 3*n {
+			s.scratch = make([]float32, 3*n)
+		}
+		wrong, loss, slope := s.scratch[:n], s.scratch[n:], s.scratch[2*n:]
+		clear(wrong)
+		s.args = ScoreArgs{Z: &z[0], Right: &wrong[0], Loss: &loss[0], Slope: &slope[0], N: n}
+		ops.Score(&s.args) // the slope of the loss of a wrong answer is P(correct)
+		copy(z[:n], slope)
+	}
+	for k := n; k < len(z); k++ {
+		z[k] = kernels.Sigmoid(z[k])
+	}
+}
