@@ -11,7 +11,12 @@ import (
 
 // Student reads where a student stands, with the last few answers.
 func (c *Client) Student(ctx context.Context, model, student string) (r wire.StudentView, err error) {
-	_, err = c.do(ctx, http.MethodGet, studentsPath(student, "", model), nil, &r)
+	return c.StudentWith(ctx, model, student, wire.Selection{})
+}
+
+// StudentWith is like Student, but returns only the selected skills and fields.
+func (c *Client) StudentWith(ctx context.Context, model, student string, s wire.Selection) (r wire.StudentView, err error) {
+	_, err = c.do(ctx, http.MethodGet, studentsPath(student, "", model, s), nil, &r)
 	return r, err
 }
 
@@ -22,21 +27,34 @@ func (c *Client) Standings(ctx context.Context, model string, students ...string
 
 // StandingsAt is like Standings, for the date that the request names.
 func (c *Client) StandingsAt(ctx context.Context, model string, q wire.StandingsRequest) (r wire.StandingsReply, err error) {
-	_, err = c.do(ctx, http.MethodPost, studentsPath("standing", "", model), q, &r)
+	return c.StandingsWith(ctx, model, q, wire.Selection{})
+}
+
+// StandingsWith is like StandingsAt, but returns only the selected skills and fields.
+func (c *Client) StandingsWith(ctx context.Context, model string, q wire.StandingsRequest, s wire.Selection) (r wire.StandingsReply, err error) {
+	_, err = c.do(ctx, http.MethodPost, studentsPath("standing", "", model, s), q, &r)
 	return r, err
 }
 
 // NextQuestion chooses the question that a student should get next.
 func (c *Client) NextQuestion(ctx context.Context, model, student string, q wire.NextRequest) (r wire.NextReply, err error) {
-	_, err = c.do(ctx, http.MethodPost, studentsPath(student, "/next", model), q, &r)
+	return c.NextQuestionWith(ctx, model, student, q, wire.Selection{})
+}
+
+// NextQuestionWith is like NextQuestion, but returns only the selected fields.
+func (c *Client) NextQuestionWith(ctx context.Context, model, student string, q wire.NextRequest, s wire.Selection) (r wire.NextReply, err error) {
+	_, err = c.do(ctx, http.MethodPost, studentsPath(student, "/next", model, s), q, &r)
 	return r, err
 }
 
 // studentsPath returns the path of what belongs to a student.
-func studentsPath(student, rest, model string) string {
-	path := "/v1/students/" + escapePath(student) + rest
+func studentsPath(student, rest, model string, s wire.Selection) string {
+	path, query := "/v1/students/"+escapePath(student)+rest, s.Query()
 	if model != "" {
-		path += "?model=" + escapePath(model)
+		query.Set("model", model)
+	}
+	if len(query) > 0 {
+		path += "?" + query.Encode()
 	}
 	return path
 }

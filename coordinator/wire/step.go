@@ -16,6 +16,10 @@ type StepRequest struct {
 	// Brief says that P of each skill, the one to be asked next and what moved a mastery are not wanted: the reply may lack
 	// them.
 	Brief bool `json:"brief,omitempty"`
+	// OmitP and OmitNext say that P of each skill and the advised skill are not wanted: the reply may lack them. Unlike Brief,
+	// they keep what moved a mastery.
+	OmitP    bool `json:"omit_p,omitempty"`
+	OmitNext bool `json:"omit_next,omitempty"`
 	// Masteries are the skills whose mastery is wanted, in the normal form of names: the reply may lack others. Nil stands for
 	// all.
 	Masteries []string `json:"masteries,omitzero"`

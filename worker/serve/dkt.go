@@ -108,6 +108,7 @@ func (n *dktNetwork) step(ctx context.Context, had state, from uint64, answers [
 		return outcome{from: "need", need: need}, nil
 	}
 	s.LeaveOut(func(k int) bool { return answers[k].simultaneous })
+	s.Select(q.allSkills, asked)
 	if err := n.run(ctx, false, s.Runs...); err != nil {
 		return o, err
 	}
@@ -120,9 +121,6 @@ func (n *dktNetwork) step(ctx context.Context, had state, from uint64, answers [
 			window := uint64(n.m.Window())
 			return outcome{from: "need", need: (from - q.recall) / window * window}, nil
 		}
-	}
-	if q.brief {
-		p = nil
 	}
 	return outcome{from: s.From(), state: dktState{after}, p: p, asked: s.Ask(asked), before: before, unknown: unknown}, nil
 }

@@ -41,8 +41,9 @@ type questions struct {
 	all     []answer // whose outcome is not known
 	at      int64    // when they are asked, Unix milliseconds; 0: as soon as the last answer came in
 	planned bool     // see wire.StepRequest
-	brief   bool     // likewise
 	recall  uint64   // likewise
+	// allSkills says that P(correct) of every skill is needed, for the reply or to choose the next skill.
+	allSkills bool
 	// masteries returns those of a student's masteries that are wanted; nil: all are.
 	masteries func([]mastery) []mastery
 
@@ -66,6 +67,9 @@ type outcome struct {
 	mastery []mastery // of the skills that the student has met, as far as they are wanted; nil if the model does not say it
 
 	beyondSkills []*mastery // see wire.StepReply
+
+	omitP     bool // the reply does not list p
+	omitMoves bool // the reply does not say what moved the masteries
 
 	recalled    uint64   // see wire.StepReply
 	learned     uint64   // likewise

@@ -349,7 +349,7 @@ func (n *rektNetwork) step(ctx context.Context, had state, from uint64, answers 
 	r := &rektRun{
 		most: n.most, steps: true, correct: correct, ask: n.readAll(q.all), at: rekt.Answer{Asked: q.at, Planned: q.planned}, wanted: q.masteries,
 	}
-	if !q.brief {
+	if q.allSkills {
 		r.p = make([]float32, n.p.Skills())
 	}
 	at := 0

@@ -63,8 +63,8 @@ func (r *Replica) runStep(
 	cached := r.states.Get(q.Student)
 	had, asked := cached.stateFor(q.From, answers), r.model.readQuestions(q.Ask)
 	ask := questions{
-		all: asked, at: q.At, planned: q.Planned, brief: q.Brief, recall: q.Recall, masteries: r.model.selectMasteries(q.Masteries),
-		uncorrected: q.Uncorrected,
+		all: asked, at: q.At, planned: q.Planned, recall: q.Recall, masteries: r.model.selectMasteries(q.Masteries),
+		uncorrected: q.Uncorrected, allSkills: !q.Brief && (!q.OmitP || !q.OmitNext),
 	}
 	learned := uint64(0)
 	if !q.Uncorrected {
@@ -75,6 +75,7 @@ func (r *Replica) runStep(
 		return nil, 0, err
 	}
 	o.recalled, o.learned, o.uncorrected = q.Recall, learned, q.Uncorrected
+	o.omitP, o.omitMoves = q.OmitP, q.Brief
 	r.metrics.steps.WithLabelValues(o.from).Inc()
 	if o.state == nil {
 		refusal := wire.StepReply{Need: o.need}

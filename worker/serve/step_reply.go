@@ -14,7 +14,9 @@ func (m *model) appendStepReply(b []byte, position uint64, o outcome, questions 
 	b = m.appendShortFields(b, o, questions)
 	b = appendList(b, "\n,\"before\":[", o.before)
 	b = appendList(b, "\n,\"after\":[", o.after)
-	b = append(b, "\n,\"p\":{"...)
+	if b = append(b, "\n,\"p\":{"...); o.omitP {
+		o.p, o.more = nil, nil
+	}
 	for k, v := range o.p {
 		if k > 0 {
 			b = append(b, ',')
@@ -119,7 +121,7 @@ func (m *model) appendMastery(b []byte, o outcome) []byte {
 				b = append(b, `,"lapsed":true`...)
 			}
 		}
-		if o.p != nil {
+		if !o.omitMoves {
 			b = append(b, s.text[len(p):]...)
 		}
 		b = append(b, '}')

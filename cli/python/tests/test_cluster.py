@@ -92,6 +92,9 @@ class ClusterTest(unittest.TestCase):
         with self.assertRaisesRegex(cohort.InvalidRequest, "2020-01-01"):
             client.students(["ada"], at=date(2020, 1, 1))
         self.assertEqual(client.students(["ada"], at=date(2030, 1, 1), zone="UTC")[0]["p"], now["p"])
+        some = client.student("ada", at=date(2030, 1, 1), skills=["1", "2"], fields=["p"])
+        self.assertEqual((some["p"], some["history"]), ({skill: now["p"][skill] for skill in "12"}, []))
+        self.assertNotIn("p", client.answer("ada", "1", True, item="p1", id="a-1", fields=[]))
         self.assertIn((client.next_question("ada", ["1", "2"])["next"] or {})["skill"], ("1", "2"))
         with self.assertRaisesRegex(cohort.InvalidRequest, "max_consecutive is -1"):
             client.next_question("ada", ["1", "2"], max_consecutive=-1)

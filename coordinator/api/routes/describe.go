@@ -29,6 +29,9 @@ var (
 	index  = parameter{"index", 0, "Blocking query: wait until the state's index is higher than this value. Pass the Cohort-Index header of the previous response."}
 	wait   = parameter{"wait", "", "Maximum time that a blocking query waits, such as 30s."}
 	change = []parameter{index, wait}
+
+	skill       = parameter{"skill", []string{}, "Return only this skill, and choose `next` among the given skills. Repeat the parameter for up to 1,000 skills. The default is all skills."}
+	stateFields = parameter{"fields", "", "Comma-separated optional fields to return: `p`, `next`, `mastery`. The default is all."}
 )
 
 func withChange(more ...parameter) []parameter { return append(more, change...) }

@@ -250,7 +250,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	// one that goes back to its cluster sends those that it took meanwhile
 	"POST /v1/students/{student}/attempts": {
 		operators | app | coordinator, large | writesStudents | shared | idempotent, "Record a student's answers and get the prediction after the last answer. Status 202 means that the answers were recorded but no model responded",
-		[]parameter{model},
+		[]parameter{model, skill, stateFields},
 		either{wire.AttemptRequest{}, struct {
 			Attempts []wire.AttemptRequest `json:"attempts"`
 		}{}},
@@ -258,7 +258,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	},
 	"PUT /v1/students/{student}/attempts/{id}": {
 		operators | app | coordinator, writesStudents | shared | idempotent, "Correct the answer with this id, or record the answer if the id is new. Status 202 means that no model responded",
-		[]parameter{model},
+		[]parameter{model, skill, stateFields},
 		wire.AttemptRequest{},
 		wire.AttemptsReply{},
 	},
@@ -269,12 +269,19 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		model,
 		{"at", "", "Predict for this date, such as 2027-06-14, assuming no practice until then. The default is now."},
 		{"zone", "", "Time zone of the `at` date, such as Europe/Berlin. The default is UTC."},
+		skill,
+		{"fields", "", "Comma-separated optional fields to return: `p`, `next`, `mastery`, `history`. The default is all."},
 	}, nil, wire.StudentView{}},
-	"POST /v1/students/{student}/next": {operators | app, readsStudents | shared | idempotent, "Recommend a student's next question from a list of candidates, with the reason", []parameter{model}, wire.NextRequest{}, wire.NextReply{}},
+	"POST /v1/students/{student}/next": {operators | app, readsStudents | shared | idempotent, "Recommend a student's next question from a list of candidates, with the reason", []parameter{
+		model,
+		{"fields", "", "Comma-separated optional fields to return: `blocked`, `unknown`, `reason`. The default is all."},
+	}, wire.NextRequest{}, wire.NextReply{}},
 	"POST /v1/students/standing": {operators | app, readsStudents | shared | idempotent, "Get the knowledge state of each student in a class", []parameter{
 		model,
 		{"at", "", "Alternative to the `at` field of the request body."},
 		{"zone", "", "Alternative to the `zone` field of the request body."},
+		skill,
+		stateFields,
 	}, wire.StandingsRequest{}, wire.StandingsReply{}},
 	"GET /v1/models/{model}/live": {readers, 0, "Get a model's prediction quality on live answers", []parameter{
 		{"version", 0, "Version number. The default is the version with the most traffic."}, {"days", 0, "Number of most recent days to include. The default is 28."},

@@ -19,6 +19,10 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	only, err := parseSelection(r, stateFields()...)
+	if err != nil {
+		return err
+	}
 	scope, err := g.scopeFor(r.Context(), modelOf(r), student)
 	if err != nil {
 		return err
@@ -27,13 +31,17 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return g.answerAttempts(w, r, recorded, all)
+	return g.answerAttempts(w, r, recorded, all, only)
 }
 
 // correctAttempt handles PUT /v1/students/{student}/attempts/{id}, on the leader: the attempt takes the place of the
 // one with its id. It answers as recordAttempts does.
 func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	a, err := parseCorrection(w, r)
+	if err != nil {
+		return err
+	}
+	only, err := parseSelection(r, stateFields()...)
 	if err != nil {
 		return err
 	}
@@ -45,11 +53,11 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return g.answerAttempts(w, r, recorded, []wire.Attempt{a})
+	return g.answerAttempts(w, r, recorded, []wire.Attempt{a}, only)
 }
 
 // answerAttempts answers a request whose attempts are in the log.
-func (g *Gateway) answerAttempts(w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, all []wire.Attempt) error {
+func (g *Gateway) answerAttempts(w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, all []wire.Attempt, only selection) error {
 	if recorded.NamesSender {
 		service.NoteCommitted(r.Context())
 	}
@@ -60,7 +68,7 @@ func (g *Gateway) answerAttempts(w http.ResponseWriter, r *http.Request, recorde
 		}
 	}
 	status := http.StatusOK
-	step, why := g.predict(r.Context(), modelOf(r), recorded, &reply)
+	step, why := g.predict(r.Context(), modelOf(r), recorded, only, &reply)
 	if why != nil {
 		if lost := context.Cause(r.Context()); lost != nil {
 			return lost // the next leader answers when the attempts are sent again, and counts them once

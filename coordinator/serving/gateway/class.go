@@ -30,6 +30,10 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	only, err := parseSelection(r, stateFields()...)
+	if err != nil {
+		return err
+	}
 	students := q.Students
 	service.NoteStudents(r.Context(), students...)
 	var reply struct { // a wire.StandingsReply
@@ -46,7 +50,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 				return err
 			}
 			s, step := wire.StudentStanding{Student: student, Answers: history.End}, (*stepReply)(nil)
-			a, err := g.askAbout(ctx, modelOf(r), history, (*timeline).end, questions{at: at, planned: true})
+			a, err := g.askState(ctx, modelOf(r), history, (*timeline).end, at, only)
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}

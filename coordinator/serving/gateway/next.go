@@ -24,8 +24,11 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	now := time.Now()
-	at, err := parseDate(q.At, q.Zone, now)
+	only, err := parseNextSelection(r)
+	if err != nil {
+		return err
+	}
+	at, err := parseDate(q.At, q.Zone, time.Now())
 	if err != nil {
 		return err
 	}
@@ -58,6 +61,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 		reply.At = at.Format(time.RFC3339)
 	}
 	reply.Reason = reasonOf(&reply, c, a.seen.end() == 0)
+	only.narrowNext(&reply)
 	setVersionHeaders(w, a.model.Name, a.model.Version)
 	g.markDegraded(w)
 	return writeJSON(w, reply)

@@ -21,14 +21,16 @@ const maxFirstAttempts = 1000
 // predict adds to reply what the model predicts after the last of the recorded attempts, except for the parts about each
 // skill, which the returned step has. Or it returns why there is no prediction. The prediction depends only on the student's history up to this
 // attempt, so that a client that sends the same attempts again gets the same one.
-func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.Recorded, reply *wire.AttemptsReply) (*stepReply, error) {
+func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.Recorded, only selection, reply *wire.AttemptsReply) (*stepReply, error) {
 	from := func(t *timeline) uint64 {
 		if t.End-t.From > maxFirstAttempts {
 			return t.end() - 1
 		}
 		return t.placeOf(t.From)
 	}
-	a, err := g.askModel(ctx, name, recorded, from, questions{})
+	ask := only.questions()
+	ask.checksSkills = true
+	a, err := g.askModel(ctx, name, recorded, from, ask)
 	if err != nil {
 		return nil, err
 	}
@@ -37,6 +39,9 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 	}
 	if a.Unknown > 0 && len(reply.Unknown) > 0 {
 		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is stored but does not affect predictions", reply.Unknown[0])
+	}
+	if err := only.narrow(&a.stepReply); err != nil {
+		return nil, err
 	}
 	reply.Model, reply.Next, reply.BeyondSkills = &a.model, a.advice(), a.BeyondSkills
 	g.countOutcomes(a)
@@ -66,17 +71,22 @@ type questions struct {
 	planned bool      // see wire.StepRequest
 
 	brief       bool     // likewise
+	omitP       bool     // likewise
+	omitNext    bool     // likewise
 	masteries   []string // likewise
 	learned     string   // likewise
 	uncorrected bool     // likewise
 
 	recall bool // the answers are no news to the replica: they are sent only if it does not remember them
 	newest bool // if the replica knows of later answers, errOvertaken is better than a replay
+	// checksSkills says that unknownSkills reads the reply. Without the manifest, it needs P(correct) of every skill.
+	checksSkills bool
 }
 
 // request returns the part of a request to a replica that is about questions.
 func (q questions) request() (r wire.StepRequest) {
 	r.Brief, r.Masteries, r.Learned, r.Uncorrected = q.brief, q.masteries, q.learned, q.uncorrected
+	r.OmitP, r.OmitNext = q.omitP, q.omitNext
 	if r.Ask, r.Planned = q.list, q.planned; !q.at.IsZero() {
 		r.At = q.at.UnixMilli()
 	}
@@ -103,6 +113,19 @@ func (g *Gateway) askAbout(
 	return g.askModel(ctx, name, history, from, ask)
 }
 
+// askState returns the selected parts of a student's knowledge state at a date. from is as for askModel.
+func (g *Gateway) askState(
+	ctx context.Context, name string, history *attempts.Recorded, from func(*timeline) uint64, at time.Time, only selection,
+) (*modelAnswer, error) {
+	ask := only.questions()
+	ask.at, ask.planned = at, true
+	a, err := g.askAbout(ctx, name, history, from, ask)
+	if err != nil {
+		return nil, err
+	}
+	return a, only.narrow(&a.stepReply)
+}
+
 // askModel sends the student's answers from a place on to a replica of a model, with questions. from returns the place, which
 // depends on what the version sees. The name may be empty
 // if one model is deployed.
@@ -122,6 +145,9 @@ func (g *Gateway) askModel(
 			seen, err := g.timelineOf(ctx, m.name, r.version, recorded)
 			ask := ask // requests to replicas of several versions may run at the same time
 			ask.learned = g.learnedBy(m.name, r.version)
+			if err == nil && ask.checksSkills && seen.Scope().Skills() == nil {
+				ask.omitP, ask.brief = false, false
+			}
 			return func(ctx context.Context) (*replicaResponse, error) {
 				return g.requestStep(ctx, r, seen, from(seen), ask)
 			}, err

@@ -72,7 +72,7 @@ type replicaKind int
 
 const (
 	current replicaKind = iota
-	// earlier is of a release without recall, masteries and has, whose replies are one line.
+	// earlier is of a release without recall, masteries, omit_p, omit_next and has, whose replies are one line.
 	earlier
 	// forgetful is earlier, and keeps no student: what it says is computed from all that it needs to be sent.
 	forgetful
@@ -87,6 +87,7 @@ type realReplica struct {
 	mu      sync.Mutex // guards below
 	steps   int        // requests
 	answers int        // in them
+	bytes   int        // of the last reply
 	before  func()     // is called once, before the next request is passed on
 }
 
@@ -122,7 +123,7 @@ func (r *realReplica) passOn(to http.Handler, w http.ResponseWriter, req *http.R
 		before()
 	}
 	if r.kind != current {
-		q.Recall, q.Masteries = 0, nil
+		q.Recall, q.Masteries, q.OmitP, q.OmitNext = 0, nil, false, false
 	}
 	if r.kind == forgetful {
 		q.Student = fmt.Sprint(rand.Uint64())
@@ -134,6 +135,9 @@ func (r *realReplica) passOn(to http.Handler, w http.ResponseWriter, req *http.R
 	if r.kind != current {
 		text = strings.NewReplacer("\n", "", `"has":`, `"ignored":`).Replace(text)
 	}
+	r.mu.Lock()
+	r.bytes = len(text)
+	r.mu.Unlock()
 	w.WriteHeader(reply.Code)
 	_, _ = io.WriteString(w, text)
 }

@@ -48,6 +48,10 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	only, err := parseSelection(r, append(stateFields(), wire.FieldHistory)...)
+	if err != nil {
+		return err
+	}
 	history, err := g.historyOf(r.Context(), modelOf(r), student)
 	if err != nil {
 		return err
@@ -58,16 +62,19 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 			return invalidRequest("parameter \"before\" must be the position of an answer: a non-negative integer")
 		}
 	}
+	if !only.has(wire.FieldHistory) {
+		limit, before = 0, math.MaxUint64
+	}
 	page := func(t *timeline) (begin, end uint64) {
 		end = min(t.end(), before)
 		return end - min(end, uint64(limit)), end
 	}
-	a, why := g.askAbout(r.Context(), modelOf(r), history, func(t *timeline) uint64 {
+	a, why := g.askState(r.Context(), modelOf(r), history, func(t *timeline) uint64 {
 		if begin, _ := page(t); t.end()-begin <= uint64(max(limit, maxFirstAttempts)) {
 			return begin // the model also says what it said around each answer of the page
 		}
 		return t.end()
-	}, questions{at: at, planned: true})
+	}, at, only)
 	reply := wire.StudentView{Student: student, Masked: g.Attempts.MaskedID(student), At: at.Format(time.RFC3339)}
 	if why != nil {
 		reply.Why, a = why.Error(), &modelAnswer{seen: g.expectedTimeline(r.Context(), modelOf(r), history)}

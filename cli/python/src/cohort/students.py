@@ -14,7 +14,11 @@ _CLASS = 100  # students that a request may name
 
 
 class Students:
-    """The client's student methods. They use the cluster's default model unless model=NAME is given."""
+    """The client's student methods. They use the cluster's default model unless model=NAME is given.
+
+    Where a method returns a knowledge state, skills limits the state to these skills. fields lists the optional fields to
+    return: "p", "next" and "mastery", and "history" for student(). The default is all skills and fields.
+    """
 
     _transport: Transport
 
@@ -27,15 +31,23 @@ class Students:
         item: str | None = None,
         time: datetime | None = None,
         id: str | None = None,
+        skills: Sequence[str] | None = None,
+        fields: Sequence[str] | None = None,
         model: str | None = None,
     ) -> Standing:
         """Record a student's answer and return the updated knowledge state."""
         given = {"skill": skill, "correct": correct, "item": item, "time": time, "id": id}
         attempt = cast(Attempt, {key: value for key, value in given.items() if value is not None})
-        return self.answers(student, [attempt], model=model)
+        return self.answers(student, [attempt], skills=skills, fields=fields, model=model)
 
     def answers(
-        self, student: str, attempts: Iterable[Attempt | Mapping[Hashable, Any]], *, model: str | None = None
+        self,
+        student: str,
+        attempts: Iterable[Attempt | Mapping[Hashable, Any]],
+        *,
+        skills: Sequence[str] | None = None,
+        fields: Sequence[str] | None = None,
+        model: str | None = None,
     ) -> Standing:
         """Record several answers of one student atomically: if there is an error, no answer is recorded.
 
@@ -44,7 +56,8 @@ class Students:
         """
         path = f"/v1/students/{escape(student)}/attempts"
         sent = {"attempts": [_attempt_as_sent(a) for a in attempts]}
-        return cast(Standing, self._transport.request("POST", path, sent, query={"model": model}).json())
+        query = {"model": model, **_selection(skills, fields)}
+        return cast(Standing, self._transport.request("POST", path, sent, query=query).json())
 
     def student(
         self,
@@ -54,13 +67,16 @@ class Students:
         zone: str | None = None,
         limit: int | None = None,
         before: int | None = None,
+        skills: Sequence[str] | None = None,
+        fields: Sequence[str] | None = None,
         model: str | None = None,
     ) -> Standing:
         """Return a student's knowledge state, now or at a date, and the most recent answers.
 
         limit is the maximum number of answers. For the next page, pass the response's ``older`` value as before.
         """
-        query = {"at": date_as_sent(at), "zone": zone, "limit": limit, "before": before, "model": model}
+        page = {"limit": limit, "before": before}
+        query = {"at": date_as_sent(at), "zone": zone, "model": model, **page, **_selection(skills, fields)}
         return cast(Standing, self._transport.request("GET", f"/v1/students/{escape(student)}", query=query).json())
 
     def students(
@@ -69,13 +85,15 @@ class Students:
         *,
         at: date | str | None = None,
         zone: str | None = None,
+        skills: Sequence[str] | None = None,
+        fields: Sequence[str] | None = None,
         model: str | None = None,
     ) -> list[Standing]:
         """Return the knowledge state of each student of a class, now or at a date."""
         if isinstance(students, str):
             raise TypeError("students is a string: pass a list of student IDs")
         found: list[Standing] = []
-        query = {"at": date_as_sent(at), "zone": zone, "model": model}
+        query = {"at": date_as_sent(at), "zone": zone, "model": model, **_selection(skills, fields)}
         for k in range(0, len(students), _CLASS):
             ids = {"students": list(students[k : k + _CLASS])}
             found += self._transport.request("POST", "/v1/students/standing", ids, query=query).json()["students"]
@@ -93,13 +111,14 @@ class Students:
         max_consecutive: int | None = None,
         at: date | str | None = None,
         zone: str | None = None,
+        fields: Sequence[str] | None = None,
         model: str | None = None,
     ) -> NextQuestion:
         """Choose a student's next question from a list of skills, or from a list of items with their skills.
 
         target is the desired probability of a correct answer. after maps each skill to its prerequisites, which must be
         mastered first. max_consecutive limits the consecutive answers on one skill while other skills are available;
-        the default is 5.
+        the default is 5. fields lists the optional fields to return: "blocked", "unknown" and "reason".
         """
         if (skills is None) == (items is None):
             raise ValueError("pass either skills or items (but not both) to choose the next question from")
@@ -109,7 +128,15 @@ class Students:
         }  # fmt: skip
         sent = {key: value for key, value in wanted.items() if value is not None}
         path = f"/v1/students/{escape(student)}/next"
-        return cast(NextQuestion, self._transport.request("POST", path, sent, query={"model": model}).json())
+        query = {"model": model, **_selection(None, fields)}
+        return cast(NextQuestion, self._transport.request("POST", path, sent, query=query).json())
+
+
+def _selection(skills: Sequence[str] | None, fields: Sequence[str] | None) -> dict[str, object]:
+    """Return the query parameters that select skills and fields."""
+    if isinstance(skills, str) or isinstance(fields, str):
+        raise TypeError("skills or fields is a string: pass a list of names")
+    return {"skill": None if skills is None else list(skills), "fields": None if fields is None else ",".join(fields)}
 
 
 def _attempt_as_sent(attempt: Attempt | Mapping[Hashable, Any]) -> dict[str, object]:

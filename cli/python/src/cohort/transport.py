@@ -90,7 +90,7 @@ class Transport:
         """Send an open file or a JSON value, and return the response. Query parameters that are None are omitted."""
         given = {key: value for key, value in (query or {}).items() if value is not None}
         if given:
-            path += "?" + urlencode(given)
+            path += "?" + urlencode(given, doseq=True)
         file = body if isinstance(body, io.IOBase) else io.BytesIO(b"" if body is None else encode(body))
         kind = "application/octet-stream" if file is body else "application/json"
         sent = {"Content-Type": kind, "Cohort-Actor": _user()}

@@ -1,0 +1,147 @@
+package gateway
+
+import (
+	"encoding/json"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+)
+
+// selection is a validated wire.Selection. Its skills are distinct and in their normal form.
+type selection wire.Selection
+
+// stateFields returns the optional fields of a knowledge state.
+func stateFields() []string { return []string{wire.FieldP, wire.FieldNext, wire.FieldMastery} }
+
+// parseSelection reads the query parameters skill and fields. known lists the optional fields of the response.
+func parseSelection(r *http.Request, known ...string) (s selection, err error) {
+	if r.URL.RawQuery == "" {
+		return s, nil
+	}
+	query := r.URL.Query()
+	if n := len(query["skill"]); n > maxQuestions {
+		return s, invalidRequest("the request selects %d skills, but the maximum is %d", n, maxQuestions)
+	}
+	seen := map[string]bool{}
+	for _, name := range query["skill"] {
+		if name, err = checkName(`parameter "skill"`, value.Name(name), maxName); err != nil {
+			return s, err
+		}
+		if !seen[name] {
+			seen[name], s.Skills = true, append(s.Skills, name)
+		}
+	}
+	if query.Has("fields") {
+		s.Fields = append([]string{}, strings.FieldsFunc(strings.Join(query["fields"], ","), func(c rune) bool { return c == ',' || c == ' ' })...)
+	}
+	for _, field := range s.Fields {
+		if !slices.Contains(known, field) {
+			return s, invalidRequest(`parameter "fields" has the unknown field %.40q; known: %s`, field, strings.Join(known, ", "))
+		}
+	}
+	return s, nil
+}
+
+// has reports whether an optional field is selected.
+func (s selection) has(field string) bool { return s.Fields == nil || slices.Contains(s.Fields, field) }
+
+// questions returns what a replica is asked for the selection. The selected skills are sent as questions, which every
+// release answers. A replica of an older release also sends what is not wanted, and narrow removes it.
+func (s selection) questions() questions {
+	some := len(s.Skills) > 0
+	q := questions{omitP: some || !s.has(wire.FieldP), omitNext: some || !s.has(wire.FieldNext), masteries: s.Skills}
+	if !s.has(wire.FieldMastery) {
+		if q.brief = q.omitP && q.omitNext; !some {
+			q.masteries = []string{}
+		}
+	}
+	for _, skill := range s.Skills {
+		q.list = append(q.list, wire.Question{Skill: skill})
+	}
+	return q
+}
+
+// narrow reduces a replica's reply to s.questions() to the selected skills and fields.
+func (s selection) narrow(r *stepReply) error {
+	if len(s.Skills) > 0 {
+		if err := s.narrowSkills(r); err != nil {
+			return err
+		}
+	}
+	if !s.has(wire.FieldP) {
+		r.P = nil
+	}
+	if !s.has(wire.FieldNext) {
+		r.Next = ""
+	}
+	if !s.has(wire.FieldMastery) {
+		r.Mastery = nil
+	}
+	if !s.has(wire.FieldP) && !s.has(wire.FieldNext) {
+		r.BeyondSkills = nil // it warns about predictions
+	}
+	return nil
+}
+
+// narrowSkills replaces the per-skill parts of a reply by those of the selected skills, named as in the request. As in a
+// full reply, a skill that the model does not know has a prediction only if the student has practised it, and is never advised.
+func (s selection) narrowSkills(r *stepReply) error {
+	shown, err := bySkill[json.RawMessage](r.Mastery)
+	if err != nil {
+		return err
+	}
+	names := slices.Sorted(maps.Keys(shown))
+	practised, beyond := value.NewVocabulary(names), value.NewVocabulary(r.BeyondSkills)
+	p, mastery := map[string]float64{}, map[string]json.RawMessage{}
+	r.Next, r.BeyondSkills, r.Mastery = "", nil, nil
+	for k, skill := range s.Skills {
+		at, isPractised := practised.Find(skill)
+		if isPractised {
+			mastery[skill] = shown[names[at]]
+		}
+		if _, ok := beyond.Find(skill); ok {
+			r.BeyondSkills = append(r.BeyondSkills, skill)
+		}
+		known := r.Asked[k] >= 0 && !slices.Contains(r.AskedUnknown, k)
+		if known || isPractised {
+			p[skill] = r.Asked[k]
+		}
+		if known && (r.Next == "" || math.Abs(r.Asked[k]-defaultTarget) < math.Abs(r.NextP-defaultTarget)) {
+			r.Next, r.NextP = skill, r.Asked[k]
+		}
+	}
+	if len(mastery) > 0 {
+		if r.Mastery, err = json.Marshal(mastery); err != nil {
+			return err
+		}
+	}
+	r.P, err = json.Marshal(p)
+	return err
+}
+
+// parseNextSelection reads the selection of a request for the next question.
+func parseNextSelection(r *http.Request) (selection, error) {
+	s, err := parseSelection(r, wire.FieldBlocked, wire.FieldUnknown, wire.FieldReason)
+	if err == nil && len(s.Skills) > 0 {
+		err = invalidRequest(`parameter "skill" does not apply to this request: list the candidate skills in the body`)
+	}
+	return s, err
+}
+
+// narrowNext removes the fields that are not selected from a response.
+func (s selection) narrowNext(r *wire.NextReply) {
+	if !s.has(wire.FieldBlocked) {
+		r.Blocked = nil
+	}
+	if !s.has(wire.FieldUnknown) {
+		r.Unknown = nil
+	}
+	if !s.has(wire.FieldReason) {
+		r.Reason = ""
+	}
+}

@@ -1,0 +1,136 @@
+package gateway
+
+import (
+	"encoding/json"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"cohort/coordinator/wire"
+)
+
+func decodeAs[T any](text string) (v T) {
+	must(0, json.Unmarshal([]byte(text), &v))
+	return v
+}
+
+// selectFrom applies a selection to a full view. The test models know the skills 0 to 19.
+func selectFrom(v wire.StudentView, s wire.Selection) wire.StudentView {
+	if len(s.Skills) > 0 {
+		v.P, v.Mastery, v.Next = maps.Clone(v.P), maps.Clone(v.Mastery), nil
+		maps.DeleteFunc(v.P, func(skill string, _ float64) bool { return !slices.Contains(s.Skills, skill) })
+		maps.DeleteFunc(v.Mastery, func(skill string, _ wire.Mastery) bool { return !slices.Contains(s.Skills, skill) })
+		v.BeyondSkills = slices.DeleteFunc(slices.Clone(s.Skills), func(skill string) bool { return !slices.Contains(v.BeyondSkills, skill) })
+	}
+	for _, skill := range s.Skills {
+		p, ok := v.P[skill]
+		if ok && skill != "21" && (v.Next == nil || math.Abs(p-0.75) < math.Abs(v.Next.P-0.75)) {
+			v.Next = &wire.Advice{Skill: skill, P: p}
+		}
+	}
+	only := selection(s)
+	if !only.has(wire.FieldP) {
+		v.P = nil
+	}
+	if !only.has(wire.FieldNext) {
+		v.Next = nil
+	}
+	if !only.has(wire.FieldP) && !only.has(wire.FieldNext) {
+		v.BeyondSkills = nil
+	}
+	if !only.has(wire.FieldMastery) {
+		v.Mastery = nil
+	}
+	if !only.has(wire.FieldHistory) {
+		v.History, v.Older = nil, v.Answers
+	}
+	return v
+}
+
+func TestSelection_ReturnsPartOfTheFullResponse(t *testing.T) {
+	t.Parallel()
+	some := []string{"7", "21", "3", "never", "12"}
+	selections := []wire.Selection{
+		{Skills: some}, {Skills: []string{"never"}}, {Skills: some, Fields: []string{"p"}}, {Skills: some, Fields: []string{"mastery", "next"}},
+		{Fields: []string{"p"}}, {Fields: []string{"next"}}, {Fields: []string{"mastery"}}, {Fields: []string{}},
+	}
+	for name, shape := range realShapes() {
+		for _, kind := range []replicaKind{current, earlier} {
+			l := newLearner(t)
+			l.use(newRealReplica(t, shape, kind))
+			l.give(70)
+			last := l.drawAttempts(1, 0)
+			after := decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts", last))
+			full := decodeAs[wire.StudentView](l.view(""))
+			for _, s := range selections {
+				query := s.Query().Encode()
+				check := func(route string, want, got wire.StudentView) {
+					if diff := cmp.Diff(selectFrom(want, s), got, cmpopts.EquateEmpty()); diff != "" {
+						t.Errorf("%s, replica kind %d, %s?%s (-want +got):\n%s", name, kind, route, query, diff)
+					}
+				}
+				check("view", full, decodeAs[wire.StudentView](l.view("&"+query)))
+				check("attempts", after, decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts?"+query, last)))
+				_, text, _ := l.send("/v1/students/standing?at="+future+"&"+query, `{"students":["ann"]}`)
+				if got, want := decodeAs[wire.StandingsReply](text).Students[0].P, selectFrom(full, s).P; !maps.Equal(got, want) {
+					t.Errorf("%s, standing?%s: p is %v, want %v", name, query, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestSelection_KeepsTheReplicasReplySmall(t *testing.T) {
+	t.Parallel()
+	for name, shape := range realShapes() {
+		shape.Skills = 5000
+		l, r := newLearner(t), newRealReplica(t, shape, current)
+		l.use(r)
+		l.give(30)
+		for _, query := range []string{"&skill=1&skill=4999&fields=p,next,mastery", "&fields=next"} {
+			sent := len(l.view(query))
+			r.mu.Lock()
+			if sent > 1000 || r.bytes > 1000 {
+				t.Errorf("%s, %s: the replica sent %d bytes and the gateway %d, want at most 1000", name, query, r.bytes, sent)
+			}
+			r.mu.Unlock()
+		}
+	}
+}
+
+func TestSelection_OmitsFieldsOfTheNextQuestion(t *testing.T) {
+	t.Parallel()
+	l := newLearner(t)
+	l.use(newRealReplica(t, realShapes()["dkt"], current))
+	const body = `{"skills":["1","2","never"],"after":{"1":["3"]},"mastered":1}`
+	want := decodeAs[wire.NextReply](l.want200(http.MethodPost, "/next", body))
+	if want.Blocked == nil || want.Unknown == nil {
+		t.Fatalf("the full response is %+v, want blocked and unknown skills", want)
+	}
+	want.Blocked, want.Reason = nil, ""
+	if diff := cmp.Diff(want, decodeAs[wire.NextReply](l.want200(http.MethodPost, "/next?fields=unknown", body))); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestSelection_RejectsInvalidParametersBeforeRecording(t *testing.T) {
+	t.Parallel()
+	o := newFakeCluster(t, t.TempDir())
+	for _, query := range []string{"fields=history", "fields=p,q", "skill=", strings.Repeat("skill=1&", maxQuestions+1)} {
+		if status, text, _ := o.send("/v1/students/ann/attempts?"+query, attemptText("1", "1", true)); status != http.StatusBadRequest {
+			t.Errorf("%.30s: got %d %s, want 400", query, status, text)
+		}
+	}
+	if status, text, _ := o.send("/v1/students/ann/next?skill=1", `{"skills":["1"]}`); status != http.StatusBadRequest {
+		t.Errorf("next: got %d %s, want 400", status, text)
+	}
+	if n := o.changed.Load(); n != 0 {
+		t.Errorf("%d commands were committed, want 0", n)
+	}
+}

@@ -1,0 +1,39 @@
+package wire
+
+import (
+	"net/url"
+	"strings"
+)
+
+// Selection limits a response about a student to some skills and fields. The zero value selects everything.
+type Selection struct {
+	// Skills limits p, mastery and beyond_data_skills to these skills, and next is chosen among them. Empty means all skills.
+	// A request for the next question lists its skills in the body instead.
+	Skills []string
+	// Fields lists the optional fields that the response has. Nil means all of them; an empty list means none.
+	Fields []string
+}
+
+// The optional fields of responses about a student. See Selection.
+const (
+	FieldP       = "p"
+	FieldNext    = "next"
+	FieldMastery = "mastery"
+	FieldHistory = "history" // only in a StudentView
+
+	FieldBlocked = "blocked" // only in a NextReply
+	FieldUnknown = "unknown" // only in a NextReply
+	FieldReason  = "reason"  // only in a NextReply
+)
+
+// Query returns the query parameters that request the selection.
+func (s Selection) Query() url.Values {
+	query := url.Values{}
+	for _, skill := range s.Skills {
+		query.Add("skill", skill)
+	}
+	if s.Fields != nil {
+		query.Set("fields", strings.Join(s.Fields, ","))
+	}
+	return query
+}
