@@ -34,10 +34,32 @@ func (n *Node) openGateway() error {
 			Extraction: func(v *wire.ModelVersion, recorded string) string {
 				return n.core.State.Read().ExtractionOf(v, recorded)
 			},
+			Dir: n.folder("history"), Deployed: n.deployedVersions,
+			IsWithdrawn: func(hash string) bool {
+				v := n.core.State.Read()
+				return v.IsErased(hash) || v.IsWrittenOff(hash)
+			},
 		})
 	}
 	n.gateway = gateway.New(config)
 	return nil
+}
+
+// deployedVersions returns the model versions that have a route or are being rolled out.
+func (n *Node) deployedVersions() (all []*wire.ModelVersion) {
+	v := n.core.State.Read()
+	for _, d := range v.Deployments(nil) {
+		versions := []int{d.Next}
+		for _, r := range d.Routes {
+			versions = append(versions, r.Version)
+		}
+		for _, version := range versions {
+			if m, ok := v.Version(nil, d.Model, version); ok && m.HasWeights() {
+				all = append(all, m)
+			}
+		}
+	}
+	return all
 }
 
 // deployments returns what the gateway needs of each deployment: its routes and its replicas. The default

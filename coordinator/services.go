@@ -88,6 +88,9 @@ func (n *Node) openServices() {
 	if n.streams != nil {
 		n.services = append(n.services, n.streams.Declare().Named("streams"))
 	}
+	if past := n.gateway.TrainingData; past != nil {
+		n.services = append(n.services, service.Service{Name: "history", Lead: []func(context.Context){past.MaintainIndexes}})
+	}
 	if n.replica != nil {
 		n.services = append(n.services, service.Service{Name: "blobs", Run: []func(context.Context){n.replica.Run}})
 	}
@@ -152,6 +155,12 @@ func (n *Node) diskOfStudents(kept *retention.Service) erasure.Disk {
 			},
 			func(ctx context.Context, v *state.View, _ uint64) error { return kept.RemoveLeftovers(ctx, v) },
 			func(ctx context.Context, _ *state.View, _ uint64) error { return n.gateway.Attempts.RebuildIndex(ctx) },
+			func(ctx context.Context, _ *state.View, _ uint64) error {
+				if n.gateway.TrainingData == nil {
+					return nil
+				}
+				return n.gateway.TrainingData.DropUnusedIndexes(ctx)
+			},
 			func(ctx context.Context, _ *state.View, through uint64) error {
 				if n.cfg.Stream == nil {
 					return nil

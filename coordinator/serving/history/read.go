@@ -49,10 +49,15 @@ func (q *queue) take(part partKey) map[string]studentKey {
 	return all
 }
 
-// read reads a student's answers, and those of all who wait for the same part.
+// read reads a student's answers from the index. Without an index, it scans the part for all students who wait for it.
 func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past, error) {
 	masked := s.mask(d, student.student)
 	part := partKey{d.id, d.multiSkill, dataplane.StudentShard(masked, dataplane.Parts)}
+	if events, ok := s.findInIndex(d, part.part, masked); ok {
+		p := newPast(lake.Steps(events, d.multiSkill))
+		s.students.Put(student, p)
+		return p, nil
+	}
 	s.queue.add(part, masked, student)
 	select {
 	case s.queue.turn <- struct{}{}:

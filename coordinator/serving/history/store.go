@@ -25,6 +25,14 @@ type Config struct {
 	Extraction func(v *wire.ModelVersion, recorded string) string
 	Blobs      lake.Blobs
 	Logger     *slog.Logger
+
+	// Dir is the directory for the indexes of the training data. If it is empty, every lookup scans a part of the data, and the
+	// fields below are not used.
+	Dir string
+	// Deployed returns the versions whose training data is indexed.
+	Deployed func() []*wire.ModelVersion
+	// IsWithdrawn reports whether a blob is erased or written off, so that no copy of it may be kept.
+	IsWithdrawn func(hash string) bool
 }
 
 // Bounds of what a Store keeps.
@@ -41,6 +49,7 @@ type Store struct {
 	datasets    *lru.Cache[string, *dataset] // see datasetKey
 	students    *lru.Cache[studentKey, *Past]
 	queue       queue
+	indexes     indexSet
 }
 
 // studentKey names a student in a data set. Ids are not masked: that would take time for each request.
@@ -53,6 +62,7 @@ func New(c Config) *Store {
 		datasets: lru.New(maxDatasets, func(string, *dataset) int64 { return 1 }),
 		students: lru.New(cacheBytes, func(_ studentKey, p *Past) int64 { return p.bytes }),
 		queue:    newQueue(),
+		indexes:  indexSet{turn: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
 	}
 }
 

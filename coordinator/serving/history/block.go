@@ -1,0 +1,80 @@
+package history
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"cohort/dataplane"
+)
+
+// A block of an index is a sequence of students. Each has a masked ID and the encoded events, both with a length
+// prefix, so that a reader skips other students without decoding their events. The format never outlives the process.
+
+var errBadBlock = errors.New("invalid block")
+
+func appendText[T string | []byte](to []byte, text T) []byte {
+	return append(binary.AppendVarint(to, int64(len(text))), text...)
+}
+
+// appendEvent encodes an event without its student. previous is the time of the student's previous event, or 0.
+func appendEvent(to []byte, e *dataplane.Event, previous int64) []byte {
+	correct := int64(0)
+	if e.Correct {
+		correct = 1
+	}
+	for _, n := range [...]int64{e.Time - previous, e.Order, e.Rank, e.Elapsed, correct} {
+		to = binary.AppendVarint(to, n)
+	}
+	for _, text := range [...]string{e.ID, e.Item, e.Skill, e.Together} {
+		to = appendText(to, text)
+	}
+	return to
+}
+
+// blockReader decodes a block. After an error, it has no data left and returns zero values.
+type blockReader struct {
+	data []byte
+	err  error
+}
+
+func (r *blockReader) number() int64 {
+	n, size := binary.Varint(r.data)
+	if size <= 0 {
+		r.data, r.err = nil, errBadBlock
+		return 0
+	}
+	r.data = r.data[size:]
+	return n
+}
+
+func (r *blockReader) text() (text []byte) {
+	n := r.number()
+	if n < 0 || n > int64(len(r.data)) {
+		r.data, r.err = nil, errBadBlock
+		return nil
+	}
+	text, r.data = r.data[:n], r.data[n:]
+	return text
+}
+
+// findInBlock returns the events of a student, or none if the block does not contain the student.
+func findInBlock(block []byte, masked string) ([]dataplane.Event, error) {
+	r := blockReader{data: block}
+	for len(r.data) > 0 {
+		if student, events := r.text(), r.text(); r.err == nil && string(student) == masked {
+			return decodeEvents(events, masked)
+		}
+	}
+	return nil, r.err
+}
+
+func decodeEvents(data []byte, masked string) (events []dataplane.Event, err error) {
+	r, e := blockReader{data: data}, dataplane.Event{Student: masked}
+	for len(r.data) > 0 {
+		e.Time += r.number()
+		e.Order, e.Rank, e.Elapsed, e.Correct = r.number(), r.number(), r.number(), r.number() != 0
+		e.ID, e.Item, e.Skill, e.Together = string(r.text()), string(r.text()), string(r.text()), string(r.text())
+		events = append(events, e)
+	}
+	return events, r.err
+}

@@ -1,0 +1,148 @@
+package history
+
+import (
+	"bufio"
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sort"
+	"strings"
+
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+)
+
+// blockBytes is the size at which a block ends. A student's events are never split, so blocks are somewhat larger.
+const blockBytes = 16 << 10
+
+// partIndex is a copy of one part of a dataset, in which a single read finds a student. It is immutable.
+//
+// The file has no name, and its blocks are encrypted with a random key that exists only in memory. Nothing readable
+// remains on the disk once the index is closed or the process ends, and the operating system frees the space.
+type partIndex struct {
+	file   *os.File
+	cipher cipher.AEAD
+	blocks []blockRef // sorted by student; about 64 bytes of memory for each block
+}
+
+// blockRef locates a block in the file.
+type blockRef struct {
+	first        string // masked ID of the block's first student
+	offset, size int64
+}
+
+// nonce returns the nonce of the block, which is unique under the key of its index.
+func (b blockRef) nonce() []byte {
+	return binary.BigEndian.AppendUint64(make([]byte, 4, 12), uint64(b.offset))
+}
+
+// newPartIndex returns an empty index with a file in dir. Calls for the same directory must not overlap.
+func newPartIndex(dir string) (*partIndex, error) {
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // it never fails
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		return nil, fmt.Errorf("create cipher: %w", err)
+	}
+	x := &partIndex{}
+	if x.cipher, err = cipher.NewGCM(block); err != nil {
+		return nil, fmt.Errorf("create cipher: %w", err)
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	// The name is fixed, so that the empty file that a crash may leave is reused.
+	if x.file, err = os.OpenFile(filepath.Join(dir, "history.tmp"), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600); err != nil {
+		return nil, err
+	}
+	if err := os.Remove(x.file.Name()); err != nil {
+		return nil, errors.Join(err, x.file.Close())
+	}
+	return x, nil
+}
+
+// buildIndex indexes a part of a dataset. The caller closes the index.
+func buildIndex(ctx context.Context, b lake.Blobs, dir string, p datasetPart) (*partIndex, error) {
+	x, err := newPartIndex(dir)
+	if err != nil {
+		return nil, err
+	}
+	w := indexWriter{index: x, out: bufio.NewWriterSize(x.file, 256<<10)}
+	err = p.dataset.ReadPart(ctx, b, p.number, func(e dataplane.Event) error {
+		if e.Student != w.student {
+			if err := errors.Join(ctx.Err(), w.endStudent(blockBytes)); err != nil {
+				return err
+			}
+			w.student = e.Student
+		}
+		w.events, w.time = appendEvent(w.events, &e, w.time), e.Time
+		return nil
+	})
+	if err == nil {
+		err = errors.Join(w.endStudent(1), w.out.Flush())
+	}
+	if err != nil {
+		return nil, errors.Join(err, x.file.Close())
+	}
+	return x, nil
+}
+
+// indexWriter writes students to an index, in ascending order.
+type indexWriter struct {
+	index *partIndex
+	out   *bufio.Writer
+
+	student string // the current student
+	events  []byte // of the current student
+	time    int64  // of the last of these events
+
+	block []byte   // the current block
+	ref   blockRef // of the current block
+}
+
+// endStudent adds the current student to the block, and writes the block if it has reached a size.
+func (w *indexWriter) endStudent(size int) error {
+	if len(w.events) == 0 {
+		return nil
+	}
+	if len(w.block) == 0 {
+		w.ref.first = strings.Clone(w.student) // the original shares the memory of many events
+	}
+	w.block = appendText(appendText(w.block, w.student), w.events)
+	w.events, w.time = w.events[:0], 0
+	if len(w.block) < size {
+		return nil
+	}
+	sealed := w.index.cipher.Seal(w.block[:0], w.ref.nonce(), w.block, nil)
+	w.ref.size = int64(len(sealed))
+	w.index.blocks = append(w.index.blocks, w.ref)
+	w.block, w.ref = sealed[:0], blockRef{offset: w.ref.offset + w.ref.size}
+	if _, err := w.out.Write(sealed); err != nil {
+		return fmt.Errorf("write block: %w", err)
+	}
+	return nil
+}
+
+// find returns the events of a student in canonical order. It returns os.ErrClosed if the index was closed.
+func (x *partIndex) find(masked string) ([]dataplane.Event, error) {
+	k := sort.Search(len(x.blocks), func(k int) bool { return x.blocks[k].first > masked }) - 1
+	if k < 0 {
+		return nil, nil
+	}
+	ref := x.blocks[k]
+	sealed := make([]byte, ref.size)
+	if _, err := x.file.ReadAt(sealed, ref.offset); err != nil {
+		return nil, fmt.Errorf("read block %d: %w", k, err)
+	}
+	block, err := x.cipher.Open(sealed[:0], ref.nonce(), sealed, nil)
+	if err != nil {
+		return nil, fmt.Errorf("decrypt block %d: %w", k, err)
+	}
+	return findInBlock(block, masked)
+}

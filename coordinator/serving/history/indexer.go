@@ -1,0 +1,175 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"sync"
+	"time"
+
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/support/sleep"
+)
+
+const (
+	indexEvery = time.Second // how often the deployed versions are checked for data without an index
+	retryIndex = time.Minute // how long to wait after a failure
+)
+
+// datasetPart is one part of a dataset.
+type datasetPart struct {
+	dataset *lake.Manifest
+	number  int
+}
+
+// indexSet holds indexes by the hash of their part. Datasets share the parts that they have in common, so an erasure
+// replaces only the index that contains the student.
+type indexSet struct {
+	// turn has an element while the needed parts are determined and acted on. An index of erased data can therefore not
+	// appear after DropUnusedIndexes.
+	turn chan struct{}
+
+	mu     sync.Mutex // guards below
+	byPart map[string]*partIndex
+}
+
+func (s *indexSet) get(part string) *partIndex {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.byPart[part]
+}
+
+func (s *indexSet) put(part string, x *partIndex) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.byPart[part] = x
+}
+
+func (s *indexSet) len() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.byPart)
+}
+
+// drop closes and removes the indexes for which a function returns true.
+func (s *indexSet) drop(selects func(part string, x *partIndex) bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for part, x := range s.byPart {
+		if selects(part, x) {
+			_ = x.file.Close() // the content is not needed
+			delete(s.byPart, part)
+		}
+	}
+}
+
+// keepOnly drops the indexes of all other parts.
+func (s *indexSet) keepOnly(parts map[string]datasetPart) {
+	s.drop(func(part string, _ *partIndex) bool { return parts[part].dataset == nil })
+}
+
+// inTurn calls f once no other call runs, unless ctx ends first.
+func (s *indexSet) inTurn(ctx context.Context, f func()) error {
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+		f()
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// MaintainIndexes keeps an index of the training data of each deployed version until ctx ends, and then drops all indexes.
+// Find scans a part of the data as long as that part has no index.
+func (s *Store) MaintainIndexes(ctx context.Context) {
+	if s.Dir == "" {
+		return
+	}
+	defer s.indexes.keepOnly(nil)
+	for failed := (failures{}); ctx.Err() == nil; {
+		if !s.indexNextPart(ctx, failed) {
+			sleep.For(ctx, indexEvery)
+		}
+	}
+}
+
+// failures has the times at which parts and manifests could not be processed, by hash.
+type failures map[string]time.Time
+
+// indexNextPart drops the unused indexes and tries to build a missing one. It reports whether an index was missing.
+func (s *Store) indexNextPart(ctx context.Context, failed failures) (tried bool) {
+	maps.DeleteFunc(failed, func(_ string, at time.Time) bool { return time.Since(at) > retryIndex })
+	_ = s.indexes.inTurn(ctx, func() { // the caller checks ctx
+		parts := s.deployedParts(ctx, failed)
+		s.indexes.keepOnly(parts)
+		for hash, p := range parts {
+			if s.indexes.get(hash) != nil || !failed[hash].IsZero() {
+				continue
+			}
+			if x, err := buildIndex(ctx, s.Blobs, s.Dir, p); err == nil {
+				s.indexes.put(hash, x)
+			} else if failed[hash] = time.Now(); ctx.Err() == nil && !isGone(err) { // Find reports missing data
+				s.Logger.Warn("could not index a model's training data: the first request of a student is slower until a retry succeeds", "part", hash, "error", err)
+			}
+			tried = true
+			return
+		}
+	})
+	return tried
+}
+
+// DropUnusedIndexes drops the indexes of data that no deployed version uses, which includes all data that an erasure has replaced.
+func (s *Store) DropUnusedIndexes(ctx context.Context) error {
+	return s.indexes.inTurn(ctx, func() {
+		if s.indexes.len() > 0 {
+			s.indexes.keepOnly(s.deployedParts(ctx, failures{}))
+		}
+	})
+}
+
+// deployedParts returns the parts of the training data of the deployed versions, by hash. It skips datasets that cannot be opened:
+// Find reports these errors.
+func (s *Store) deployedParts(ctx context.Context, failed failures) map[string]datasetPart {
+	parts := map[string]datasetPart{}
+	for _, v := range s.Deployed() {
+		key := datasetKey(v)
+		d := s.datasets.Get(key)
+		if d == nil && failed[key].IsZero() {
+			var err error
+			if d, err = s.openDataset(ctx, v); err != nil {
+				failed[key] = time.Now()
+				continue
+			}
+			s.datasets.Put(key, d)
+		}
+		if d == nil || d.parts == nil {
+			continue
+		}
+		for k, p := range d.parts.Parts {
+			if p.Hash != "" && !s.IsWithdrawn(p.Hash) {
+				parts[p.Hash] = datasetPart{d.parts, k}
+			}
+		}
+	}
+	return parts
+}
+
+// findInIndex returns the events of a student in a part. ok is false if the part has no usable index.
+func (s *Store) findInIndex(d *dataset, part int, masked string) (events []dataplane.Event, ok bool) {
+	if part >= len(d.parts.Parts) {
+		return nil, false
+	}
+	x := s.indexes.get(d.parts.Parts[part].Hash)
+	if x == nil {
+		return nil, false
+	}
+	events, err := x.find(masked)
+	if err != nil && !errors.Is(err, os.ErrClosed) {
+		s.Logger.Warn("the index of a model's training data is unreadable and will be rebuilt", "dataset", d.id, "error", err)
+		s.indexes.drop(func(_ string, other *partIndex) bool { return other == x })
+	}
+	return events, err == nil
+}
