@@ -2,8 +2,6 @@ package checkpoint
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -61,32 +59,27 @@ func (l *Learned) Sums() LearnedSums {
 	return s
 }
 
-// WriteLearned stores sums over the attempts after began up to a position of the log, and returns the hash of the blob.
-func WriteLearned(ctx context.Context, b lake.Blobs, began, position uint64, s LearnedSums) (hash string, err error) {
-	l := Learned{Began: began, Position: position, Questions: make([]LearnedQuestion, 0, len(s))}
+// sorted returns the sums in the order of their items.
+func (s LearnedSums) sorted() []LearnedQuestion {
+	all := make([]LearnedQuestion, 0, len(s))
 	for _, q := range s {
-		l.Questions = append(l.Questions, *q)
+		all = append(all, *q)
 	}
-	slices.SortFunc(l.Questions, func(a, b LearnedQuestion) int { return strings.Compare(a.Item, b.Item) })
-	text, err := json.Marshal(l)
-	if err != nil {
-		return "", fmt.Errorf("cannot encode the item statistics: %w", err)
-	}
-	if hash, err = lake.Write(ctx, b, text); err != nil {
-		return "", fmt.Errorf("cannot store the item statistics: %w", err)
-	}
-	return hash, nil
+	slices.SortFunc(all, func(a, b LearnedQuestion) int { return strings.Compare(a.Item, b.Item) })
+	return all
 }
 
-// ReadLearned reads the blob with a hash.
+// WriteLearned stores sums over the attempts after began up to a position of the log, and returns the hash of the blob.
+// The blob is self-contained: it has no bases.
+func WriteLearned(ctx context.Context, b lake.Blobs, began, position uint64, s LearnedSums) (hash string, err error) {
+	return writeLayer(ctx, b, &Learned{Began: began, Position: position, Questions: s.sorted()}, nil)
+}
+
+// ReadLearned returns the sums of all items from the blob with a hash and its bases, see LearnedStack.
 func ReadLearned(ctx context.Context, b lake.Blobs, hash string) (*Learned, error) {
-	text, err := lake.Read(ctx, b, hash)
+	layers, err := readLayers(ctx, b, hash)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the item statistics: %w", err)
+		return nil, err
 	}
-	l := &Learned{}
-	if err := json.Unmarshal(text, l); err != nil {
-		return nil, fmt.Errorf("%w: cannot decode the item statistics %s: %w", ErrCorrupt, hash, err)
-	}
-	return l, nil
+	return mergeAll(layers), nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,13 +12,11 @@ import (
 	"cohort/dkt/checkpoint"
 )
 
-// corrections are what is added to the logits of questions, by the model's number of the item.
-type corrections map[int64]float32
-
 // corrector is a network that corrects its predictions of questions by how those of their answers went.
 type corrector interface {
-	// correctionsWith returns the corrections by the sums of the training and those of live answers.
-	correctionsWith(live []checkpoint.LearnedQuestion) corrections
+	// correctionsWith returns the corrections below with one more layer, for the changed sums in the blob with a hash. If below
+	// is nil, the layer is added to the corrections from training.
+	correctionsWith(below corrections, hash string, changed []checkpoint.LearnedQuestion) corrections
 }
 
 const (
@@ -110,16 +109,52 @@ func (l *learnedQuestions) begin(hash string) *learnedLoad {
 	}
 	l.loads.Go(func() {
 		defer close(load.done)
-		found, err := checkpoint.ReadLearned(l.ctx, l.blobs, hash)
+		found, position, err := l.read(hash)
 		if err != nil {
 			if !errors.Is(err, context.Canceled) {
 				l.log.Warn("could not load the online updates of item difficulty: using the difficulties from training", "error", err)
 			}
 			return
 		}
-		load.position, load.corrections = found.Position, l.of.correctionsWith(found.Questions)
+		load.position, load.corrections = position, found
 	})
 	return load
+}
+
+// read returns the corrections and the position of a blob. It reads only those of the blob's bases that no kept load has.
+func (l *learnedQuestions) read(hash string) (c corrections, position uint64, err error) {
+	top, err := checkpoint.ReadLearnedLayer(l.ctx, l.blobs, hash)
+	if err != nil {
+		return nil, 0, err //nolint:wrapcheck // it says what was read
+	}
+	for _, base := range top.Bases {
+		if loaded := l.loadedThrough(base); loaded != nil {
+			c = loaded
+			continue
+		}
+		layer, err := checkpoint.ReadLearnedLayer(l.ctx, l.blobs, base)
+		if err != nil {
+			return nil, 0, err //nolint:wrapcheck // it says what was read
+		}
+		c = l.of.correctionsWith(c, base, layer.Questions)
+	}
+	return l.of.correctionsWith(c, hash, top.Questions), top.Position, nil
+}
+
+// loadedThrough returns the layers of a kept load up to the one with a hash, or nil. The hash determines the layers below it.
+func (l *learnedQuestions) loadedThrough(hash string) corrections {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, load := range l.kept {
+		select {
+		case <-load.done:
+			if k := slices.IndexFunc(load.corrections, func(c correctionLayer) bool { return c.hash == hash }); k >= 0 {
+				return load.corrections[:k+1]
+			}
+		default:
+		}
+	}
+	return nil
 }
 
 // hasFailed reports whether the load has ended without corrections.

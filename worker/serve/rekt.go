@@ -3,7 +3,6 @@ package serve
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"unsafe"
@@ -54,7 +53,7 @@ func openReKT(c Config, m stored, observe func(int)) (network, error) {
 	for _, q := range m.info.Questions {
 		n.questions[n.read(answer{item: q.Item}).Item] = q
 	}
-	n.trained = n.correctionsWith(nil)
+	n.trained = trainedCorrections(n.questions)
 	if m.info.Mastered != nil {
 		n.promised = m.info.Mastered.Right
 	}
@@ -67,21 +66,6 @@ func openReKT(c Config, m stored, observe func(int)) (network, error) {
 }
 
 func (n *rektNetwork) path() vector.Path { return n.p.Path() }
-
-func (n *rektNetwork) correctionsWith(live []checkpoint.LearnedQuestion) corrections {
-	sums, all := maps.Clone(n.questions), make(corrections, len(n.questions)+len(live))
-	for _, q := range live {
-		item := n.read(answer{item: q.Item}).Item
-		sum := sums[item]
-		sum.Excess += q.Excess
-		sum.Variance += q.Variance
-		sums[item] = sum
-	}
-	for item, q := range sums {
-		all[item] = q.Correction()
-	}
-	return all
-}
 
 // read returns an answer as the model reads it.
 func (n *rektNetwork) read(a answer) rekt.Answer {
@@ -239,14 +223,6 @@ func (l rektLane) askSkills(r *rektRun, at rekt.Answer) {
 // ask returns P(correct) of a question.
 func (l rektLane) ask(r *rektRun, q rekt.Answer) float32 {
 	return kernels.Sigmoid(l.Ask(r.state.memory, q) + r.correct.of(q.Item))
-}
-
-// of returns the correction of a question with an item, or without one.
-func (c corrections) of(item int64) float32 {
-	if item == 0 {
-		return 0
-	}
-	return c[item]
 }
 
 // makeRoom begins a new memory if the state's is full.

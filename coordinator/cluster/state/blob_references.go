@@ -45,7 +45,9 @@ func (v *View) References() (all []Reference) {
 		add(m.Manifest, "manifest of model %s@%d", m.Model, m.Version)
 	}
 	for q := range eachRecord[wire.QuestionSums](v, tableQuestions, "id") {
-		add(q.Blob, "online item statistics of model %s@%d", q.Model, q.Version)
+		for _, hash := range q.Blobs() {
+			add(hash, "online item statistics of model %s@%d", q.Model, q.Version)
+		}
 		add(q.Counts, "live answers of model %s@%d", q.Model, q.Version)
 	}
 	all = append(all, v.Checkpoints()...)

@@ -20,9 +20,11 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "the sums of the questions of %s@%d have changed", c.Model, c.Version)
 	case c.Blob == "" && c.Counts == "" || c.Position <= had.Position || c.Position > log.Sealed:
 		return "", refuseWith(wire.CodeInvalid, "sums of questions up to %d; they reach %d, and the log is sealed up to %d", c.Position, had.Position, log.Sealed)
+	case c.Bases != "" && t.level() < wire.LevelScale:
+		return "", refuseWith(wire.CodeInvalid, "item statistics in several blobs need feature level %d", wire.LevelScale)
 	}
 	next := *had
-	next.Position, next.Blob, next.ModifyIndex = c.Position, c.Blob, t.index
+	next.Position, next.Blob, next.Bases, next.ModifyIndex = c.Position, c.Blob, c.Bases, t.index
 	if c.Counts != "" {
 		next.Counts, next.Counted = c.Counts, c.Position
 	}
@@ -37,7 +39,7 @@ func (t *tx) restartQuestions(last uint64) {
 		if q.Began < last {
 			next := *q
 			if next.ModifyIndex = t.index; q.Blob != "" {
-				next.Position, next.Blob = q.Began, ""
+				next.Position, next.Blob, next.Bases = q.Began, "", ""
 			}
 			t.put(tableQuestions, &next)
 		}

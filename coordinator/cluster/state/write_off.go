@@ -83,11 +83,11 @@ func (t *tx) dropLostResults(outputs []string) {
 // dropLostSums has item sums and live counts that were in a lost blob computed again from the attempt log.
 func (t *tx) dropLostSums(hash string) {
 	for _, q := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
-		if q.Blob != hash && q.Counts != hash {
+		if !slices.Contains(q.Blobs(), hash) && q.Counts != hash {
 			continue
 		}
 		next := *q
-		next.Position, next.Blob, next.ModifyIndex = q.Began, "", t.index
+		next.Position, next.Blob, next.Bases, next.ModifyIndex = q.Began, "", "", t.index
 		if q.Counts == hash {
 			next.Counts, next.Counted = "", 0
 		}

@@ -2,6 +2,10 @@ package monitor
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -13,22 +17,22 @@ type learner struct {
 	had      *wire.QuestionSums
 	trained  *trainedQuestions
 	counts   bool   // the cluster's feature level has live counts
+	layers   bool   // the cluster's feature level has sums in layers
 	position uint64 // last attempt that was added; 0: none
 
-	sums    checkpoint.LearnedSums
+	sums    *checkpoint.LearnedStack
 	live    *liveCounts
 	counted bool // live has changed
 }
 
-// read reads what there is.
+// read reads the stored sums and counts. It does not read the sums if the learner has them already.
 func (l *learner) read(ctx context.Context, b lake.Blobs) (err error) {
-	l.sums = checkpoint.LearnedSums{}
-	if l.had.Blob != "" {
-		learned, err := checkpoint.ReadLearned(ctx, b, l.had.Blob)
-		if err != nil {
+	if l.had.Blob == "" {
+		l.sums = checkpoint.NewLearnedStack(l.had.Began)
+	} else if l.sums == nil {
+		if l.sums, err = checkpoint.ReadLearnedStack(ctx, b, l.had.Blob); err != nil {
 			return err //nolint:wrapcheck // it says what was read
 		}
-		l.sums = learned.Sums()
 	}
 	l.live, err = readCounts(ctx, b, l.had.Counts)
 	return err
@@ -38,11 +42,14 @@ func (l *learner) read(ctx context.Context, b lake.Blobs) (err error) {
 func (l *learner) add(segment wire.AttemptSegment, answers map[group][]entry) {
 	l.position = segment.Last
 	if l.counts && segment.Last > l.had.Counted {
-		l.live.addSegment(segment, answers, l.trained, l.sums)
+		l.live.addSegment(segment, answers, l.trained, l.sums.Sums())
 		l.counted = true
 	}
 	if len(l.trained.all) > 0 {
-		addTo(l.sums, answers)
+		// Each segment is added separately, so that the layers do not depend on how many segments a leader commits at once.
+		added := checkpoint.LearnedSums{}
+		addTo(added, answers)
+		l.sums.Add(segment.Last, added)
 	}
 }
 
@@ -50,12 +57,65 @@ func (l *learner) add(segment wire.AttemptSegment, answers map[group][]entry) {
 func (l *learner) store(ctx context.Context, b lake.Blobs) (c wire.PutQuestions, err error) {
 	c = wire.PutQuestions{Model: l.had.Model, Version: l.had.Version, Position: l.position, CheckIndex: l.had.ModifyIndex}
 	if len(l.trained.all) > 0 {
-		if c.Blob, err = checkpoint.WriteLearned(ctx, b, l.had.Began, l.position, l.sums); err != nil {
+		if !l.layers {
+			l.sums.Flatten()
+		}
+		hash, bases, err := l.sums.Write(ctx, b)
+		if err != nil {
 			return c, err //nolint:wrapcheck // it says what was stored
 		}
+		c.Blob, c.Bases = hash, strings.Join(bases, " ")
 	}
 	if l.counted {
 		c.Counts, err = writeCounts(ctx, b, l.live)
 	}
 	return c, err
+}
+
+// stackCache keeps the sums that the leader wrote last for each version, so that it need not read them for the next segment.
+// Its zero value is ready for use.
+type stackCache struct {
+	mu        sync.Mutex // guards below
+	byVersion map[versionKey]cachedStack
+}
+
+type versionKey struct {
+	model   string
+	version int
+}
+
+type cachedStack struct {
+	hash string // of the top layer
+	sums *checkpoint.LearnedStack
+}
+
+// take removes a version's sums from the cache. It returns nil unless they are those of the record.
+func (c *stackCache) take(q *wire.QuestionSums) *checkpoint.LearnedStack {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	key := versionKey{q.Model, q.Version}
+	cached := c.byVersion[key]
+	if delete(c.byVersion, key); cached.hash != q.Blob {
+		return nil
+	}
+	return cached.sums
+}
+
+// put caches the sums that a command names. The caller must not use them afterwards.
+func (c *stackCache) put(command wire.PutQuestions, sums *checkpoint.LearnedStack) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.byVersion == nil {
+		c.byVersion = map[versionKey]cachedStack{}
+	}
+	c.byVersion[versionKey{command.Model, command.Version}] = cachedStack{command.Blob, sums}
+}
+
+// keepDeployed drops the sums of versions that have no traffic in any of the deployments.
+func (c *stackCache) keepDeployed(all []*wire.Deployment) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.byVersion, func(key versionKey, _ cachedStack) bool {
+		return !slices.ContainsFunc(all, func(d *wire.Deployment) bool { return d.Model == key.model && d.Share(key.version) > 0 })
+	})
 }

@@ -40,6 +40,7 @@ type Config struct {
 type Service struct {
 	Config
 	trained *lru.Cache[string, *trainedQuestions] // by the hash of the weights
+	stacks  stackCache
 }
 
 // trainedQuestions are the sums that came with a model.
@@ -125,8 +126,10 @@ func (s *Service) isTracked(ctx context.Context, v *state.View, model string, ve
 
 // learn adds sealed attempts to what the versions with traffic know, while this coordinator leads.
 func (s *Service) learn(ctx context.Context) {
+	defer s.stacks.keepDeployed(nil)
 	for sleep.For(ctx, learnEvery) {
 		v := s.State.Read()
+		s.stacks.keepDeployed(v.Deployments(nil))
 		for _, d := range v.Deployments(nil) {
 			for _, r := range d.Routes {
 				if r.Percent == 0 {
@@ -153,7 +156,7 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 	if err != nil || len(known.all) == 0 && v.Level() < wire.LevelLiveCounts {
 		return err
 	}
-	l := learner{had: had, trained: known, counts: v.Level() >= wire.LevelLiveCounts}
+	l := learner{had: had, trained: known, counts: v.Level() >= wire.LevelLiveCounts, layers: v.Level() >= wire.LevelScale, sums: s.stacks.take(had)}
 	if err := l.read(ctx, s.Blobs); err != nil {
 		return err
 	}
@@ -166,6 +169,7 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 		return err
 	}
 	s.Try(ctx, wire.CmdPutQuestions, c)
+	s.stacks.put(c, l.sums)
 	return failed
 }
 

@@ -36,6 +36,11 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
+	return newClusterAt(t, wire.FeatureLevel)
+}
+
+func newClusterAt(t *testing.T, level int) *cluster {
+	t.Helper()
 	c := &cluster{t: t, index: 10}
 	blobs := lake.NewMemory()
 	f, err := checkpoint.WeightsOf(kernels.InitParams(rekt.NewShape(2, 1, 32), 1), checkpoint.Model{
@@ -54,7 +59,7 @@ func newCluster(t *testing.T) *cluster {
 		},
 	}
 	c.Service = New(Config{Core: core, PredictedBefore: predict})
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
 	c.restoreWith(map[string]any{
 		"versions":    wire.ModelVersion{Model: "m", Version: 1, Weights: weights, Manifest: manifest},
 		"deployments": wire.Deployment{Model: "m", Routes: []wire.Route{{Version: 1, Percent: 100}}},

@@ -1,0 +1,177 @@
+package checkpoint
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cohort/dataplane/lake"
+)
+
+// LearnedLayer is one blob of item statistics. Its Questions replace those of the same items in its bases.
+type LearnedLayer struct {
+	Learned
+	// Bases are the hashes of the layers below this one, lowest first. The bases of each are the layers before it in this list.
+	Bases []string
+}
+
+// layerBlob is the JSON of a layer. A layer without bases is stored as a plain Learned. Otherwise the sums are nested, so that
+// a binary that does not know layers finds no sums instead of mistaking some of them for all.
+type layerBlob struct {
+	*Learned
+	Bases   []string `json:"bases,omitempty"`
+	Changed *Learned `json:"changed,omitempty"`
+}
+
+// ReadLearnedLayer reads the blob with a hash, without its bases.
+func ReadLearnedLayer(ctx context.Context, b lake.Blobs, hash string) (*LearnedLayer, error) {
+	text, err := lake.Read(ctx, b, hash)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the item statistics: %w", err)
+	}
+	blob := layerBlob{Learned: &Learned{}}
+	if err := json.Unmarshal(text, &blob); err != nil {
+		return nil, fmt.Errorf("%w: cannot decode the item statistics %s: %w", ErrCorrupt, hash, err)
+	}
+	if blob.Changed != nil {
+		return &LearnedLayer{*blob.Changed, blob.Bases}, nil
+	}
+	return &LearnedLayer{Learned: *blob.Learned}, nil
+}
+
+func writeLayer(ctx context.Context, b lake.Blobs, l *Learned, bases []string) (hash string, err error) {
+	blob := layerBlob{Learned: l}
+	if len(bases) > 0 {
+		blob = layerBlob{Bases: bases, Changed: l}
+	}
+	text, err := json.Marshal(blob)
+	if err != nil {
+		return "", fmt.Errorf("cannot encode the item statistics: %w", err)
+	}
+	if hash, err = lake.Write(ctx, b, text); err != nil {
+		return "", fmt.Errorf("cannot store the item statistics: %w", err)
+	}
+	return hash, nil
+}
+
+// LearnedStack holds item statistics as layers, so that an update writes only the items that have changed.
+//
+// Each layer has more than twice as many items as the layer above it; Add merges layers to keep it so. A stack of n items
+// therefore has at most log2(n)+2 layers, and a changed item is written O(log n) times on average (the logarithmic method).
+// The layers and their hashes depend only on the calls of Add, and not on when the stack was written or read.
+type LearnedStack struct {
+	began  uint64
+	sums   LearnedSums
+	layers []stackLayer // lowest first
+}
+
+type stackLayer struct {
+	Learned
+	hash string // empty until the layer is written
+}
+
+// NewLearnedStack returns an empty stack for the attempts after began.
+func NewLearnedStack(began uint64) *LearnedStack {
+	return &LearnedStack{began: began, sums: LearnedSums{}}
+}
+
+// ReadLearnedStack reads the blob with a hash and its bases.
+func ReadLearnedStack(ctx context.Context, b lake.Blobs, hash string) (*LearnedStack, error) {
+	layers, err := readLayers(ctx, b, hash)
+	if err != nil {
+		return nil, err
+	}
+	all := mergeAll(layers)
+	return &LearnedStack{began: all.Began, sums: all.Sums(), layers: layers}, nil
+}
+
+func readLayers(ctx context.Context, b lake.Blobs, hash string) (layers []stackLayer, err error) {
+	top, err := ReadLearnedLayer(ctx, b, hash)
+	if err != nil {
+		return nil, err
+	}
+	for _, base := range top.Bases {
+		l, err := ReadLearnedLayer(ctx, b, base)
+		if err != nil {
+			return nil, err
+		}
+		layers = append(layers, stackLayer{l.Learned, base})
+	}
+	return append(layers, stackLayer{top.Learned, hash}), nil
+}
+
+// Sums returns the sums of all items. The caller must not change them.
+func (s *LearnedStack) Sums() LearnedSums { return s.sums }
+
+// Add adds the sums of the attempts from the previous position up to a new one.
+func (s *LearnedStack) Add(position uint64, added LearnedSums) {
+	changed := make(LearnedSums, len(added))
+	for item, q := range added {
+		sum := *q
+		if had := s.sums[item]; had != nil {
+			sum.Excess += had.Excess
+			sum.Variance += had.Variance
+			sum.Answers += had.Answers
+			sum.Right += had.Right
+		}
+		s.sums[item], changed[item] = &sum, &sum
+	}
+	top := Learned{Began: s.began, Position: position, Questions: changed.sorted()}
+	for n := len(s.layers); n > 0 && len(s.layers[n-1].Questions) <= 2*len(top.Questions); n-- {
+		top.Questions = mergeQuestions(s.layers[n-1].Questions, top.Questions)
+		s.layers = slices.Delete(s.layers, n-1, n)
+	}
+	s.layers = append(s.layers, stackLayer{Learned: top})
+}
+
+// Flatten merges all layers into one, which binaries that do not know layers can read.
+func (s *LearnedStack) Flatten() {
+	if len(s.layers) > 1 {
+		s.layers = []stackLayer{{Learned: *mergeAll(s.layers)}}
+	}
+}
+
+// Write stores the layers that are not stored yet. It returns the hash of the top layer, which identifies the whole stack, and the
+// hashes of its bases. The hash is empty if nothing was ever added.
+func (s *LearnedStack) Write(ctx context.Context, b lake.Blobs) (hash string, bases []string, err error) {
+	for k := range s.layers {
+		if k > 0 {
+			bases = append(bases, hash)
+		}
+		l := &s.layers[k]
+		if l.hash == "" {
+			if l.hash, err = writeLayer(ctx, b, &l.Learned, bases); err != nil {
+				return "", nil, err
+			}
+		}
+		hash = l.hash
+	}
+	return hash, bases, nil
+}
+
+// mergeAll returns the sums of one or more layers.
+func mergeAll(layers []stackLayer) *Learned {
+	all := layers[len(layers)-1].Learned
+	for _, l := range slices.Backward(layers[:len(layers)-1]) {
+		all.Questions = mergeQuestions(l.Questions, all.Questions)
+	}
+	return &all
+}
+
+// mergeQuestions merges two lists that are sorted by item. For an item in both, the entry of newer is kept.
+func mergeQuestions(older, newer []LearnedQuestion) []LearnedQuestion {
+	all := make([]LearnedQuestion, 0, len(older)+len(newer))
+	for len(older) > 0 && len(newer) > 0 {
+		switch strings.Compare(older[0].Item, newer[0].Item) {
+		case -1:
+			all, older = append(all, older[0]), older[1:]
+		case 0:
+			older = older[1:]
+		default:
+			all, newer = append(all, newer[0]), newer[1:]
+		}
+	}
+	return append(append(all, older...), newer...)
+}
