@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: web kernels screens build-gpu sbom scale idle snapshots page-speed benchcmp bench-peers bench-mlflow
+.PHONY: web kernels screens build-gpu sbom scale idle snapshots page-speed benchcmp bench-peers bench-mlflow bench-students
 
 ## Generated files
 
@@ -65,3 +65,8 @@ bench-peers: build # race PyTorch and oneDNN on the same batches; installs them 
 FLAGS ?=
 bench-mlflow: # search_runs, log_metric and uploads beside "mlflow server" on SQLite, which it installs; needs 13 GB of disk
 	$(GO) test -run '^$$' -bench SideBySide -benchtime 1x -timeout 60m ./bench/mlflow $(FLAGS)
+
+# BINARY measures another binary. FLAGS takes the flags of bench/students, such as "-small 5000 -large 50000".
+BINARY ?=
+bench-students: $(if $(BINARY),,build) # costs of the student API with 50,000 and 500,000 students; fails if they grow too much
+	$(GO) run ./bench/students -binary $(or $(BINARY),bin/cohort) $(FLAGS)

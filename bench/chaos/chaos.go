@@ -33,7 +33,8 @@ type Cluster struct {
 // Layout says what a cluster is made of.
 type Layout struct {
 	Coordinators int
-	Workers      int            // each with one core
+	Workers      int
+	Cores        int            // of each worker; 0 means 1
 	Net          *proxy.Network // carries what workers say to each other and to coordinators; nil: they speak directly
 	Log          string         // least level of the workers' log lines; empty: info
 }
@@ -68,7 +69,7 @@ func (l Layout) Configure(binary, dir string) (*Cluster, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := c.configure(id, "worker", "cores: 1\n"+text, "--log", cmp.Or(l.Log, "info")); err != nil {
+		if err := c.configure(id, "worker", fmt.Sprintf("cores: %d\n%s", max(l.Cores, 1), text), "--log", cmp.Or(l.Log, "info")); err != nil {
 			return nil, err
 		}
 	}

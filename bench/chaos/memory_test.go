@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -136,14 +134,9 @@ func (s *site) renew() {
 // peak is the most memory in MB that a node's process has had so far.
 func (s *site) peak(id string) int64 {
 	s.t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.node(id).cmd.Process.Pid))
+	bytes, err := s.PeakMemory(id)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	_, rest, _ := strings.Cut(string(text), "VmHWM:")
-	kilobytes, err := strconv.ParseInt(strings.Fields(rest + " 0")[0], 10, 64)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return kilobytes >> 10
+	return bytes >> 20
 }

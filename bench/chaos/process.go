@@ -9,10 +9,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // A process is one node: how to start it, and the child that runs.
@@ -43,6 +44,12 @@ func (c *Cluster) IDs() []string {
 
 // Runs reports whether a node's process is there, if only paused.
 func (c *Cluster) Runs(id string) bool { return c.node(id).runs() }
+
+// Exited reports whether a node was started and its process has ended.
+func (c *Cluster) Exited(id string) bool {
+	p := c.node(id)
+	return p.done != nil && !p.runs()
+}
 
 func (c *Cluster) node(id string) process {
 	c.mu.Lock()
@@ -104,23 +111,32 @@ func (c *Cluster) Terminate(id string) error {
 // Wait waits until a node's process has ended.
 func (c *Cluster) Wait(id string) { <-c.node(id).done }
 
-// tick is the unit of processor times in /proc.
-const tick = 10 * time.Millisecond
-
-// CPU is the processor time that a node's process has spent; 0 where it does not run.
+// CPU returns the user and system time that a node's process has used, or 0 if it is not running.
 func (c *Cluster) CPU(id string) time.Duration {
 	if !c.Runs(id) {
 		return 0
 	}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", c.node(id).cmd.Process.Pid))
-	_, rest, found := strings.Cut(string(text), ") ") // after the program's name
-	fields := strings.Fields(rest)
-	if err != nil || !found || len(fields) < 13 {
+	// This is the clock that clock_getcpuclockid(3) returns. /proc has a resolution of only 10 ms.
+	clock := ^int32(c.node(id).cmd.Process.Pid)<<3 | 2
+	var used unix.Timespec
+	if err := unix.ClockGettime(clock, &used); err != nil {
 		return 0
 	}
-	user, _ := strconv.Atoi(fields[11]) // numbers, says proc(5)
-	system, _ := strconv.Atoi(fields[12])
-	return time.Duration(user+system) * tick
+	return time.Duration(used.Nano())
+}
+
+// PeakMemory returns the maximum resident size of a running node so far, in bytes.
+func (c *Cluster) PeakMemory(id string) (int64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", c.node(id).cmd.Process.Pid))
+	var kilobytes int64
+	if err == nil {
+		_, rest, _ := strings.Cut(string(text), "VmHWM:")
+		_, err = fmt.Sscan(rest, &kilobytes)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("read the peak memory of %s: %w", id, err)
+	}
+	return kilobytes << 10, nil
 }
 
 // Close kills whatever runs.

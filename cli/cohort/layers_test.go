@@ -31,7 +31,7 @@ var layers = []string{
 	"cli/node",
 	"bench",
 	"bench/chaos cli",
-	"bench/accuracy bench/idle bench/journeys bench/limits bench/mlflow bench/scale cli/cohort",
+	"bench/accuracy bench/idle bench/journeys bench/limits bench/mlflow bench/scale bench/students cli/cohort",
 }
 
 // services are the features of a coordinator, which know nothing of each other: what one needs of another comes with its

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cohort/coordinator/wire"
+)
+
+const (
+	clients  = 4 // concurrent requests
+	pageSize = 100
+	// The numbers of requests, as multiples of cluster.samples.
+	pagesPerSample    = 2
+	attemptsPerSample = 4
+	// maxSampling ends a series of read requests early, so that a slow binary can be measured too.
+	maxSampling = 30 * time.Second
+	// studentsPerNewcomer makes the live attempts 1 % of the log.
+	studentsPerNewcomer = 100
+)
+
+// samplesFor returns the number of cold reads. It depends only on the small size, so both sizes get the same requests.
+func samplesFor(o options) int { return min(2_000, o.small/10) }
+
+// repeat calls request for k from 0 to n-1, but starts no call after limit. It returns the number of calls.
+func repeat(ctx context.Context, n int, limit time.Duration, request func(ctx context.Context, k int) error) (calls int, err error) {
+	requests, ctx := errgroup.WithContext(ctx)
+	requests.SetLimit(clients)
+	for began := time.Now(); calls < n && (limit == 0 || time.Since(began) < limit); calls++ {
+		k := calls
+		requests.Go(func() error { return request(ctx, k) })
+	}
+	return calls, requests.Wait()
+}
+
+// costPerRead returns the mean cost of up to n requests, and their number.
+func (c *cluster) costPerRead(ctx context.Context, n int, request func(ctx context.Context, k int) error) (mean float64, calls int, err error) {
+	total, err := c.cost(ctx, func() (err error) {
+		calls, err = repeat(ctx, n, maxSampling, request)
+		return err
+	})
+	return total / float64(calls), calls, err
+}
+
+func (c *cluster) measurePages(ctx context.Context, into *costs) (err error) {
+	if into.firstPage, err = c.cost(ctx, func() error { return c.listPage(ctx, "") }); err != nil {
+		return err
+	}
+	into.page, _, err = c.costPerRead(ctx, pagesPerSample*c.samples, func(ctx context.Context, _ int) error {
+		// Masked IDs are uniformly distributed. A full page follows any ID in the lower half.
+		return c.listPage(ctx, fmt.Sprintf("%016x%016x", rand.Uint64()/2, 0))
+	})
+	return err
+}
+
+func (c *cluster) listPage(ctx context.Context, after string) error {
+	var page wire.StudentsReply
+	err := c.get(ctx, "/v1/students?limit="+strconv.Itoa(pageSize)+"&after="+after, &page)
+	if err == nil && len(page.Students) != pageSize {
+		err = fmt.Errorf("a page has %d students, want %d", len(page.Students), pageSize)
+	}
+	return err
+}
+
+// measureRequests reads students whom no cache holds, and then records single attempts for the same students.
+func (c *cluster) measureRequests(ctx context.Context, into *costs) (err error) {
+	n, read, singleAttempts := c.samples, 0, attemptsPerSample*c.samples
+	into.coldRead, read, err = c.costPerRead(ctx, n, func(ctx context.Context, k int) error {
+		view, err := c.API.Student(ctx, modelName, studentID(c.sample(k, n)))
+		if err == nil && (view.Model == nil || view.Answers != attemptsPerStudent) {
+			err = fmt.Errorf("%s has %d answers, want %d and a prediction: %s", view.Student, view.Answers, attemptsPerStudent, view.Why)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	total, err := c.cost(ctx, func() error {
+		_, err := repeat(ctx, singleAttempts, 0, func(ctx context.Context, k int) error { return c.send(ctx, c.sample(k%read, n), 1) })
+		if err != nil {
+			return err
+		}
+		return c.sealAndLearn(ctx)
+	})
+	into.attempt = total / float64(singleAttempts)
+	return err
+}
+
+// sendLiveAttempts adds attempts in proportion to the size, so that a replay of the live item sums
+// would cost more at the large size. The student who will be erased also answers.
+func (c *cluster) sendLiveAttempts(ctx context.Context) error {
+	if err := c.send(ctx, erasedStudent, 5); err != nil {
+		return err
+	}
+	_, err := repeat(ctx, c.students/studentsPerNewcomer, 0, func(ctx context.Context, k int) error {
+		return c.send(ctx, c.students+k, attemptsPerStudent)
+	})
+	if err != nil {
+		return err
+	}
+	if err := c.sealAndLearn(ctx); err != nil {
+		return err
+	}
+	return c.measureIdle(ctx)
+}
+
+// send records n new attempts of a student in one request.
+func (c *cluster) send(ctx context.Context, student, n int) error {
+	random, all := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), make([]wire.Attempt, n)
+	for k := range all {
+		all[k] = newAttempt(random, student)
+	}
+	reply, err := c.API.SendAttempts(ctx, modelName, studentID(student), all)
+	if err == nil && reply.Model == nil {
+		err = fmt.Errorf("an attempt got no prediction: %s", reply.Why)
+	}
+	return err
+}
+
+func (c *cluster) sealAndLearn(ctx context.Context) error {
+	if _, err := c.API.SealAttempts(ctx, uint64(c.attempts())); err != nil {
+		return err
+	}
+	return c.awaitItemSums(ctx)
+}
+
+// awaitItemSums waits until the replica uses live item sums that cover the whole log.
+func (c *cluster) awaitItemSums(ctx context.Context) error {
+	log, err := c.API.AttemptLog(ctx)
+	if err != nil {
+		return err
+	}
+	return c.await(ctx, "the live item sums", func() (bool, error) {
+		view, err := c.API.Student(ctx, modelName, studentID(firstOther))
+		return view.Model != nil && view.Model.Learned == log.Last, err
+	})
+}

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"time"
+
+	"cohort/dataplane/support/sleep"
+)
+
+// cpu returns the CPU seconds that the nodes have used since they started.
+func (c *cluster) cpu(ids ...string) (seconds float64) {
+	for _, id := range ids {
+		seconds += c.CPU(id).Seconds()
+	}
+	return seconds
+}
+
+// load returns the CPU seconds per second that each node uses during the next interval, and their sum.
+func (c *cluster) load(ctx context.Context, interval time.Duration) (byNode map[string]float64, sum float64) {
+	byNode, began := map[string]float64{}, time.Now()
+	for _, id := range c.IDs() {
+		byNode[id] = c.cpu(id)
+	}
+	sleep.For(ctx, interval)
+	for id, before := range byNode {
+		byNode[id] = (c.cpu(id) - before) / time.Since(began).Seconds()
+		sum += byNode[id]
+	}
+	return byNode, sum
+}
+
+// quietLoad is the load per node below which background work, such as a compaction, counts as finished.
+const quietLoad = 0.035
+
+// settle waits until the nodes have finished their background work.
+func (c *cluster) settle(ctx context.Context) error {
+	return c.await(ctx, "the nodes to become idle", func() (bool, error) {
+		_, load := c.load(ctx, time.Second)
+		return load < quietLoad*float64(len(c.IDs())), nil
+	})
+}
+
+// measureIdle sets the load that cost subtracts.
+func (c *cluster) measureIdle(ctx context.Context) error {
+	err := c.settle(ctx)
+	c.idle, c.idleSum = c.load(ctx, 5*time.Second)
+	c.log.Info("measured the idle load", "cores", fmt.Sprintf("%.3f", c.idleSum))
+	return err
+}
+
+// cost returns the CPU seconds that all nodes spend on work and on the background work that it causes.
+func (c *cluster) cost(ctx context.Context, work func() error) (float64, error) {
+	before, began := c.cpu(c.IDs()...), time.Now()
+	if err := work(); err != nil {
+		return 0, err
+	}
+	err := c.settle(ctx)
+	return max(0, c.cpu(c.IDs()...)-before-c.idleSum*time.Since(began).Seconds()), err
+}
+
+// diskUsage returns the bytes per attempt of the first coordinator's index and of the workload's segments.
+func (c *cluster) diskUsage() (index, segments float64, err error) {
+	missing := map[string]bool{}
+	for _, s := range c.sealed {
+		missing[s.Hash] = true
+	}
+	dir, n := filepath.Join(c.Dir, c.coordinators[0]), float64(c.attempts())
+	err = errors.Join(
+		walkFiles(filepath.Join(dir, "gateway"), func(_ string, f fs.FileInfo) error { index += float64(f.Size()) / n; return nil }),
+		walkFiles(filepath.Join(dir, "blobs"), func(_ string, f fs.FileInfo) error {
+			if missing[f.Name()] {
+				delete(missing, f.Name())
+				segments += float64(f.Size()) / n
+			}
+			return nil
+		}),
+	)
+	if err == nil && (index == 0 || len(missing) > 0) {
+		err = fmt.Errorf("the index or %d segments are not in %s", len(missing), dir)
+	}
+	return index, segments, err
+}
+
+// walkFiles calls visit for each file below dir. It ignores files that a node removes in the meantime.
+func walkFiles(dir string, visit func(path string, f fs.FileInfo) error) error {
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		var info fs.FileInfo
+		if err == nil {
+			info, err = entry.Info()
+		}
+		if err == nil && info.Mode().IsRegular() {
+			err = visit(path, info)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+}
