@@ -16,7 +16,8 @@ type costs struct {
 	erase, rewrite, retrain            float64
 	rebuild, rebuildElapsed            float64
 
-	index, segments, encrypted      float64 // bytes per attempt
+	diskUsage
+	encrypted                       float64 // bytes per attempt of index and segments
 	coordinatorMemory, workerMemory float64 // peak resident bytes
 }
 
@@ -45,7 +46,7 @@ func (c *cluster) measureAll(ctx context.Context, into *costs) error {
 		step{"rebuild the index, train and deploy", c.rebuildAndDeploy},
 		step{"list students", c.measurePages},
 		step{"measure the disk", func(_ context.Context, into *costs) (err error) {
-			into.index, into.segments, err = c.diskUsage()
+			into.diskUsage, err = c.measureDisk()
 			return err
 		}},
 		step{"read students and record attempts", c.measureRequests},
@@ -69,8 +70,8 @@ func (c *cluster) measureEncrypted(ctx context.Context, into *costs) error {
 		if err := errors.Join(c.listPage(ctx, ""), c.settle(ctx)); err != nil {
 			return err
 		}
-		index, segments, err := c.diskUsage()
-		into.encrypted = index + segments
+		u, err := c.measureDisk()
+		into.encrypted = u.index + u.segments
 		return err
 	}})
 }

@@ -41,6 +41,7 @@ func rowsOf(s, l costs) []row {
 		{name: "  index", small: s.index, large: l.index},
 		{name: "  segments", small: s.segments, large: l.segments},
 		{name: "  both, encrypted", small: s.encrypted, smallOnly: true},
+		{name: "blobs of a training run, B per attempt", small: s.training, large: l.training},
 		{name: "index rebuild, elapsed s", small: s.rebuildElapsed, large: l.rebuildElapsed},
 		{name: "index rebuild, CPU s of one coordinator", small: s.rebuild, large: l.rebuild},
 		{name: "peak memory of a coordinator, MB", small: s.coordinatorMemory * mb, large: l.coordinatorMemory * mb},

@@ -56,7 +56,7 @@ func TestStateText_Restores(t *testing.T) {
 }
 
 func TestReport_EnforcesLimits(t *testing.T) {
-	small := costs{attempt: 1, coldRead: 1, page: 1, erase: 1, index: 80, segments: 50}
+	small := costs{attempt: 1, coldRead: 1, page: 1, erase: 1, diskUsage: diskUsage{index: 80, segments: 50}}
 	for name, c := range map[string]struct {
 		change func(large *costs)
 		want   error

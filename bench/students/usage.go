@@ -62,27 +62,38 @@ func (c *cluster) cost(ctx context.Context, work func() error) (float64, error) 
 	return max(0, c.cpu(c.IDs()...)-before-c.idleSum*time.Since(began).Seconds()), err
 }
 
-// diskUsage returns the bytes per attempt of the first coordinator's index and of the workload's segments.
-func (c *cluster) diskUsage() (index, segments float64, err error) {
+// diskUsage is the size of a coordinator's files, in bytes per attempt.
+type diskUsage struct {
+	index, segments float64
+	training        float64 // all other blobs: datasets, features, shards and the model
+}
+
+// measureDisk returns the disk usage of the first coordinator.
+func (c *cluster) measureDisk() (u diskUsage, err error) {
 	missing := map[string]bool{}
 	for _, s := range c.sealed {
 		missing[s.Hash] = true
 	}
 	dir, n := filepath.Join(c.Dir, c.coordinators[0]), float64(c.attempts())
 	err = errors.Join(
-		walkFiles(filepath.Join(dir, "gateway"), func(_ string, f fs.FileInfo) error { index += float64(f.Size()) / n; return nil }),
+		walkFiles(filepath.Join(dir, "gateway"), func(_ string, f fs.FileInfo) error {
+			u.index += float64(f.Size()) / n
+			return nil
+		}),
 		walkFiles(filepath.Join(dir, "blobs"), func(_ string, f fs.FileInfo) error {
 			if missing[f.Name()] {
 				delete(missing, f.Name())
-				segments += float64(f.Size()) / n
+				u.segments += float64(f.Size()) / n
+			} else {
+				u.training += float64(f.Size()) / n
 			}
 			return nil
 		}),
 	)
-	if err == nil && (index == 0 || len(missing) > 0) {
+	if err == nil && (u.index == 0 || len(missing) > 0) {
 		err = fmt.Errorf("the index or %d segments are not in %s", len(missing), dir)
 	}
-	return index, segments, err
+	return u, err
 }
 
 // walkFiles calls visit for each file below dir. It ignores files that a node removes in the meantime.
