@@ -26,7 +26,7 @@ import (
 type Options struct {
 	HTTP     *http.Client  // nil: a client of its own
 	Actor    string        // who asks
-	Patience time.Duration // how long to go on trying when nobody answers; 0 is 2 s
+	Patience time.Duration // how long to go on trying when no coordinator responds or the cluster is overloaded; 0 is 2 s
 	Token    string        // that says who asks; empty: none
 	// Authority is the id of the cluster's certificate authority; empty: the one that Token names.
 	Authority string
@@ -123,7 +123,8 @@ const (
 )
 
 // send tries the addresses in turn, beginning with the one that answered last,
-// until one gives an answer other than "unavailable" or patience ends.
+// until one gives an answer other than "unavailable" or patience ends. A request that an overloaded
+// coordinator has shed is retried with backoff.
 func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 	if len(c.addrs) == 0 {
 		return nil, &wire.Error{Code: wire.CodeInvalid, Message: "no coordinator address is known: set --addr or COHORT_ADDR"}
@@ -136,6 +137,13 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 		r, err := c.once(ctx, addr, k)
 		if err == nil {
 			return r, nil
+		}
+		if shed, ok := errors.AsType[*shedError](err); ok {
+			if time.Now().After(giveUp) || !sleep.For(ctx, shed.backoff(time.Since(began))) {
+				return nil, shed.reply
+			}
+			tries-- // the same coordinator is tried again: the others forward to the same leader
+			continue
 		}
 		var reply *wire.Error
 		if errors.As(err, &reply) && reply.Code != wire.CodeNoLeader {
@@ -208,7 +216,7 @@ func (c *Client) once(ctx context.Context, addr string, k call) (*http.Response,
 	if json.Unmarshal(text, reply) != nil || reply.Code == "" {
 		reply = statusError(k, r, text)
 	}
-	return nil, reply
+	return nil, markShed(r, reply)
 }
 
 // statusError stands in for a reply without a body, as HEAD's is.
@@ -221,6 +229,8 @@ func statusError(k call, r *http.Response, text []byte) *wire.Error {
 		code = wire.CodeDenied
 	case http.StatusUnauthorized:
 		code = wire.CodeUnauthenticated
+	case http.StatusTooManyRequests:
+		code = wire.CodeTooMany
 	case http.StatusServiceUnavailable, http.StatusBadGateway:
 		code = wire.CodeNoLeader
 	}
