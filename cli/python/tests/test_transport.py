@@ -32,6 +32,8 @@ class Coordinator:
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(text)))
                 self.send_header("Cohort-Index", "7")
+                if status == 429:
+                    self.send_header("Retry-After", "1")
                 self.end_headers()
                 self.wfile.write(text)
                 self.close_connection = status == 202  # without saying so
@@ -54,6 +56,22 @@ class TransportTest(unittest.TestCase):
         t = Transport(addr, token)
         self.addCleanup(t.close)
         return t
+
+    def test_a_shed_request_is_retried_with_jitter(self) -> None:
+        shed = (429, {"code": "too_many", "error": "overloaded"})
+        busy = Coordinator(self, shed, shed, (200, {"id": "x"}))
+        with mock.patch("cohort.transport.pause") as pause:
+            self.assertEqual(self.transport(busy.addr).request("POST", "/v1/jobs", {}).json(), {"id": "x"})
+        delays = {call.args[0] for call in pause.call_args_list} - {0}
+        self.assertEqual(len(delays), 2)
+        self.assertGreaterEqual(min(delays), 1)
+        self.assertEqual(len({headers["Cohort-Request-Id"] for _, _, headers, _ in busy.seen}), 1)
+
+    def test_lasting_overload_is_raised(self) -> None:
+        busy = Coordinator(self, (429, {"code": "too_many", "error": "overloaded"}))
+        with mock.patch("cohort.transport.PATIENCE", -1), self.assertRaises(cohort.Overloaded) as raised:
+            self.transport(busy.addr).request("GET", "/v1/jobs")
+        self.assertEqual(raised.exception.retry_after, 1)
 
     def test_the_next_coordinator_is_asked_with_the_same_request_id(self) -> None:
         follower = Coordinator(self, (503, {"code": "unavailable", "error": "no leader"}))

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from cohort.aio import AsyncClient
 from cohort.client import Client
-from cohort.errors import Conflict, Denied, Error, InvalidRequest, JobFailed, NotFound, Unavailable
+from cohort.errors import Conflict, Denied, Error, InvalidRequest, JobFailed, NotFound, Overloaded, Unavailable
 from cohort.local import start, use_default
 from cohort.model import Model
 
 __all__ = [
     "AsyncClient", "Client", "Conflict", "Denied", "Error", "InvalidRequest", "JobFailed", "Model", "NotFound",
-    "Unavailable", "start", "train",
+    "Overloaded", "Unavailable", "start", "train",
 ]  # fmt: skip
 
 train = use_default(Client.train)

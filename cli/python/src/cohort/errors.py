@@ -27,10 +27,17 @@ class Unavailable(Error):
     """No coordinator responds, or too few coordinators are up for a quorum."""
 
 
+class Overloaded(Error):
+    """The cluster rejected the request because of overload, also after retries. The request was not processed."""
+
+    retry_after: float | None = None  # seconds, from the Retry-After header
+
+
 class JobFailed(Error):
     """A job ended without a result."""
 
 
 BY_STATUS: dict[int, type[Error]] = {
-    400: InvalidRequest, 401: Denied, 403: Denied, 404: NotFound, 409: Conflict, 502: Unavailable, 503: Unavailable
+    400: InvalidRequest, 401: Denied, 403: Denied, 404: NotFound, 409: Conflict, 429: Overloaded,
+    502: Unavailable, 503: Unavailable,
 }  # fmt: skip

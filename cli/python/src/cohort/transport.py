@@ -18,12 +18,13 @@ from dataclasses import dataclass
 from typing import Any, BinaryIO
 from urllib.parse import quote, urlencode, urlsplit
 
-from cohort.errors import BY_STATUS, Error, Unavailable
+from cohort.errors import BY_STATUS, Error, Overloaded, Unavailable
 from cohort.tls import CoordinatorConnection, authority_of, discover, is_static, trust
 
 PATIENCE = 5.0  # seconds for which a request is tried again while no coordinator can answer it
 TIMEOUT = 90.0  # seconds of silence after which a request is given up; a batch of predictions may take 60
 SHORT_TIMEOUT = 10.0  # likewise, of a small request that another coordinator can answer
+_MAX_BACKOFF = 10.0  # seconds before the retry of a request that was shed, without the jitter
 _SMALL = 1 << 16  # bytes
 
 # Set when nobody waits for a call any more, as when an asyncio task is cancelled.
@@ -98,7 +99,15 @@ class Transport:
             sent["Cohort-Request-Id"] = secrets.token_hex(12)  # a write that is sent again happens once
         if self._token:
             sent["Authorization"] = "Bearer " + self._token
-        return self._send(method, path, file, sent)
+        began = time.monotonic()
+        while True:
+            try:
+                return self._send(method, path, file, sent)
+            except Overloaded as e:
+                waited = time.monotonic() - began
+                if e.retry_after is None or waited > PATIENCE:
+                    raise
+                pause(_backoff(e.retry_after, waited))
 
     def _send(self, method: str, path: str, body: BinaryIO | io.IOBase, headers: dict[str, str]) -> Answer:
         began, failed = time.monotonic(), dict[str, str]()
@@ -178,7 +187,17 @@ def _error_in(reply: http.client.HTTPResponse, text: bytes) -> Error:
         message = said.get("error") or said["message"]
     except (ValueError, KeyError, AttributeError):
         message = reply.headers.get("Cohort-Error") or text.decode(errors="replace").strip() or reply.reason
-    return BY_STATUS.get(reply.status, Error)(message)
+    error = BY_STATUS.get(reply.status, Error)(message)
+    retry_after = reply.headers.get("Retry-After", "")
+    if isinstance(error, Overloaded) and retry_after.isdecimal():
+        error.retry_after = float(retry_after)
+    return error
+
+
+def _backoff(retry_after: float, waited: float) -> float:
+    """Return the seconds until the next try. The jitter spreads out the clients that were rejected together."""
+    delay = min(max(retry_after, waited / 2, 0.1), _MAX_BACKOFF)
+    return secrets.SystemRandom().uniform(delay, 2 * delay)  # independent of random.seed, which clients may share
 
 
 def encode(value: object) -> bytes:
