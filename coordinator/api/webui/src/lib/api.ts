@@ -7,13 +7,19 @@ export class ApiError extends Error {
   constructor(
     readonly code: string,
     message: string,
+    readonly retryAfter = 0, // milliseconds, from the Retry-After header of an overloaded cluster
   ) {
     super(message)
   }
 
-  // passing says that the same request may succeed in a moment: there is no leader, or no connection.
+  // passing says that the same request may succeed in a moment: no leader, no connection, or overload.
   get passing(): boolean {
-    return this.code === 'unavailable'
+    return this.code === 'unavailable' || this.retryAfter > 0
+  }
+
+  // backoff returns the milliseconds until the next try. The jitter spreads out browsers that were rejected together.
+  backoff(pause: number): number {
+    return this.retryAfter > 0 ? Math.max(pause, this.retryAfter) * (1 + Math.random()) : pause
   }
 }
 
@@ -31,7 +37,7 @@ async function send(path: string, init: RequestInit): Promise<Response> {
     if (init.signal?.aborted) throw err
     throw new ApiError('unavailable', 'This coordinator is not responding.')
   }
-  if (!reply.ok) throw errorOf(reply.status, await reply.text())
+  if (!reply.ok) throw errorOf(reply, await reply.text())
   return reply
 }
 
@@ -40,7 +46,7 @@ async function call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
   return { value: (await reply.json()) as T, index: Number(reply.headers.get('Cohort-Index') ?? 0) }
 }
 
-function errorOf(status: number, text: string): ApiError {
+function errorOf({ status, headers }: Response, text: string): ApiError {
   let reply: { code?: string; error?: string; error_code?: string; message?: string } = {}
   try {
     reply = JSON.parse(text)
@@ -51,7 +57,7 @@ function errorOf(status: number, text: string): ApiError {
   const code = reply.code || (status >= 502 ? 'unavailable' : 'internal')
   const message = reply.error || reply.message || `The request failed with HTTP status ${status}.`
   if (code === 'unauthenticated') forgetToken(message)
-  return new ApiError(code, message)
+  return new ApiError(code, message, status === 429 ? 1000 * Number(headers.get('Retry-After')) || 0 : 0)
 }
 
 // withBody returns the path of what is read by a POST. The body is its fragment, so that one text names what is read.
@@ -70,7 +76,7 @@ export async function download(path: string): Promise<Blob> {
   return (await send(path, {})).blob()
 }
 
-// writeTime is how long a write is repeated while there is no leader.
+// writeTime is how long a write is retried while there is no leader or the cluster is overloaded.
 const writeTime = 10_000
 
 // actor is who did it, in a cluster that asks nobody for a token. Else the token says it.
@@ -95,8 +101,8 @@ export async function write<T>(path: string, body: unknown = {}, token = ''): Pr
       return (await call<T>(path, init)).value
     } catch (err) {
       if (!(err instanceof ApiError && err.passing) || Date.now() + pause > until) throw err
+      await sleep(err.backoff(pause))
     }
-    await sleep(pause)
   }
 }
 

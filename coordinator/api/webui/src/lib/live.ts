@@ -85,7 +85,7 @@ async function follow<T>(path: string, wait: string, signal: AbortSignal, show: 
         return
       }
       index = 0 // another leader may have another count
-      pause = Math.min(Math.max(pause, leastGap) * 2, longestPause)
+      pause = err.backoff(Math.min(Math.max(pause, leastGap) * 2, longestPause))
       show(value === undefined ? { lost: true } : { value, lost: true })
     }
     await sleep(Math.max(0, pause - (Date.now() - began)))

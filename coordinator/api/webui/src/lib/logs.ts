@@ -48,7 +48,7 @@ export function useLogs(job: string): Log {
             setLog((l) => ({ ...l, error: err instanceof Error ? err.message : String(err) }))
             return
           }
-          await sleep(1_000)
+          await sleep(err.backoff(1_000))
         }
       }
     }

@@ -50,8 +50,8 @@ export function useSession(): Session {
             return
           }
           setSession({ kind: 'asking', lost: true })
+          await sleep(err.backoff(1_000))
         }
-        await sleep(1_000)
       }
     }
     void ask()
