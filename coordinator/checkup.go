@@ -33,6 +33,7 @@ func (n *Node) checkUp() wire.Checkup {
 	c := wire.Checkup{
 		Node: n.cfg.ID, Time: time.Now().UnixMilli(), Stream: n.cfg.Stream == nil || n.cfg.Stream.Ready(),
 		Founds: n.cfg.Founds != nil && n.cfg.Founds() && !n.members.RejoinsByStaticToken(), Unreachable: []string{}, Panics: n.panics.list(),
+		LastShed: n.admission.LastShed(),
 	}
 	c.Disk, c.DiskFree = machine.DiskOf(n.cfg.DataDir)
 	if n.cfg.CertificateEnds != nil {

@@ -2,6 +2,7 @@ package coordinator_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator"
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/alert"
@@ -147,6 +149,21 @@ var conditions = map[string]func(s *troubled) (end func()){
 			s.broken.Store(false)
 			sleep(alert.PanicWindow)
 		}
+	},
+	jobfile.WhenOverloaded: func(s *troubled) func() {
+		ctx, cancel := context.WithCancel(s.t.Context())
+		var requests sync.WaitGroup
+		for c := s.coordinators["c2"].Admission(); c.LastShed() == 0; synctest.Wait() {
+			requests.Go(func() {
+				if _, done, err := c.Admit(ctx, admission.Students, false); err == nil {
+					<-ctx.Done()
+					done()
+				}
+			})
+		}
+		cancel()
+		requests.Wait()
+		return func() { sleep(alert.OverloadWindow) }
 	},
 	jobfile.WhenCertificateEnds: func(s *troubled) func() {
 		s.certificate.Store(time.Now().Add(wire.CertificateNotice / 2).Unix())

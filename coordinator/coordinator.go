@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/api/routes"
 	"cohort/coordinator/api/service"
 	"cohort/coordinator/auth/access"
@@ -137,6 +138,7 @@ type Node struct {
 	reloadable   *reloadable
 	services     []service.Service
 	server       *server
+	admission    *admission.Controller
 	panics       panicTimes
 	loops        sync.WaitGroup // the node's goroutines
 	close        func() error
@@ -269,13 +271,17 @@ func (n *Node) resumePlan() (*rejoin.Plan, error) {
 	return plan, err
 }
 
+// idlePeerConns is how many idle connections to each other coordinator are kept. It must cover the requests that are
+// forwarded at once, or each of them pays for a new connection and its TLS handshake.
+const idlePeerConns = 1024
+
 // openMembership opens the stream server, whose addresses gossip tells the others, and then gossip.
 func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error) {
 	c := n.cfg
 	m := membership.Config{
 		Core: n.core, Version: c.Version, HTTPAddr: c.HTTPAddr, RaftAddr: string(c.Raft.LocalAddr()), Level: c.Level, Since: c.Since,
 		DataDir: c.DataDir, Keys: c.Keys, Contacts: c.Join, JoinToken: c.JoinToken, StaticToken: c.StaticTokens.Coordinator, Credentials: c.Credentials, Plan: plan,
-		Consensus: n.consensus, Gossip: c.Gossip, Transport: &http.Transport{DialContext: c.Dial, MaxIdleConnsPerHost: 16},
+		Consensus: n.consensus, Gossip: c.Gossip, Transport: &http.Transport{DialContext: c.Dial, MaxIdleConnsPerHost: idlePeerConns, IdleConnTimeout: time.Minute},
 		Cluster: func() lake.Blobs { return n.core.Blobs }, SyncBlobs: n.syncBlobs,
 	}
 	if c.Stream != nil {

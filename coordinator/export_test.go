@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 )
@@ -32,3 +33,6 @@ func (n *Node) Patterns() (all []string) {
 	}
 	return all
 }
+
+// Admission returns the controller that admits the node's requests.
+func (n *Node) Admission() *admission.Controller { return n.admission }

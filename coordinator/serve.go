@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/api/routes"
 	"cohort/coordinator/auth/keys"
 	"cohort/coordinator/cluster/blobs"
@@ -33,10 +34,11 @@ type server struct {
 // read a long log takes seconds.
 func (n *Node) serve(ctx context.Context) {
 	starting := routes.Starting(n.cfg.ID)
+	n.admission = admission.New()
 	s := &server{Server: http.Server{
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 64 << 10,
-		ErrorLog: panics.ServerLog(n.core.Log),
+		ErrorLog: panics.ServerLog(n.core.Log), ConnContext: n.admission.ConnContext,
 	}}
 	s.api.Store(&starting)
 	s.Handler = http.HandlerFunc(s.serveRequest)
@@ -113,7 +115,7 @@ func (n *Node) serveAPI() {
 		copies = n.replica.Own
 	}
 	progress := routes.NewProgress()
-	registry := machine.Registry(n.cfg.DataDir, append(n.serviceMetrics(), metrics.New(metrics.Source{
+	registry := machine.Registry(n.cfg.DataDir, append(n.serviceMetrics(), n.admission.Metrics(), metrics.New(metrics.Source{
 		State: n.core.State, Raft: n.consensus.Stats, Progress: progress.Of, Leads: n.leader.Leads, Live: n.live().Live,
 	}))...)
 	api := routes.New(routes.Deps{
@@ -125,6 +127,7 @@ func (n *Node) serveAPI() {
 		StaticTokens: n.cfg.StaticTokens, Credentials: n.cfg.Credentials, PlainAPI: n.cfg.PlainAPI,
 		AdminToken: n.cfg.AdminToken, Login: n.cfg.Login, Origins: n.cfg.Origins, Parts: n.routes(), Audit: n.audit,
 		Metrics: machine.Handler(registry, n.core.Log), Now: n.cfg.Now, ConnectError: n.reachability.ConnectError,
+		Admission: n.admission,
 	})
 	n.server.api.Store(&api)
 }

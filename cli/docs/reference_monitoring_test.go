@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/metrics"
 	"cohort/coordinator/ops/metrics/machine"
@@ -53,6 +54,7 @@ whose configuration file sets ´metrics´. [Monitoring](monitoring.md) explains 
 		{"Machine metrics", "Every node exports these metrics, and the standard `go_*` and `process_*` metrics.", "machine_"},
 		{"Raft and audit metrics", "Every coordinator exports these metrics.", "raft_|state_|audit_"},
 		{"Gateway request and latency metrics", "Every coordinator exports these metrics for its own gateway.", "gateway_"},
+		{"Overload metrics", "Every coordinator exports these metrics for its own HTTP API.", "http_"},
 		{"Worker metrics", "Every worker exports these metrics.", "worker_(tasks|offered|registered|draining)"},
 		{"Replica metrics", "Each model replica exports these metrics on its own port, not on the worker's `metrics` port.", "replica_"},
 		{"Cluster, training and model metrics", "Only the leader exports these metrics, so that sums across coordinators are correct. " +
@@ -75,7 +77,7 @@ type metric struct{ kind, labels, help string }
 // describedMetrics returns the metrics of the collectors that need no running node. These have only counters and gauges.
 func describedMetrics() map[string]metric {
 	descs := make(chan *prometheus.Desc, 1000)
-	machine.Registry(".", metrics.New(metrics.Source{}), new(worker.Node).Metrics()).Describe(descs)
+	machine.Registry(".", metrics.New(metrics.Source{}), admission.New().Metrics(), new(worker.Node).Metrics()).Describe(descs)
 	close(descs)
 	all, fields := map[string]metric{}, regexp.MustCompile(`fqName: "(cohort_\w+)", help: "([^"]*)".*variableLabels: \{(.*?)\}`)
 	for d := range descs {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cohort/coordinator"
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/auth/pki"
@@ -213,7 +214,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	config.HTTPAddr = w.reached(config.HTTP)
 	if c := w.protection.credentials; c != nil {
 		own := ownCertificate(w.TLS, w.Logger)
-		config.HTTP = pki.Listen(config.HTTP, c.PublicServer(own), w.protection.plain || config.PlainAPI)
+		config.HTTP = pki.Listen(config.HTTP, admission.PaceHandshakes(c.PublicServer(own)), w.protection.plain || config.PlainAPI)
 		config.CertificateEnds = func() time.Time {
 			if own != nil {
 				if cert := own(); cert != nil {

@@ -98,6 +98,12 @@ const (
 	//
 	// Find the stack trace in the coordinator's log, and report the bug.
 	WhenServicePanic = "service-panic"
+	// WhenOverloaded fires when a coordinator has rejected requests with status 429 because of overload within the last
+	// five minutes.
+	//
+	// The metric `cohort_http_requests_shed_total` shows which class of requests is affected. Reduce the load, add
+	// replicas, or give the coordinators more CPUs. See `cohort docs serving`.
+	WhenOverloaded = "overloaded"
 )
 
 // AlertConditions lists all conditions.
@@ -105,6 +111,7 @@ func AlertConditions() []string {
 	return []string{
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
+		WhenOverloaded,
 	}
 }
 
@@ -134,6 +141,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenDiskFull, When: WhenDiskFull, For: "1m", Again: "4h"},
 		{Name: WhenCertificateEnds, When: WhenCertificateEnds, Again: "24h"},
 		{Name: WhenServicePanic, When: WhenServicePanic, Again: "24h"},
+		{Name: WhenOverloaded, When: WhenOverloaded, Again: "4h"},
 	}
 }
 

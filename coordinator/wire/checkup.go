@@ -22,4 +22,6 @@ type Checkup struct {
 	CertificateEnds int64 `json:"certificate_ends_ms,omitempty"`
 	// Panics maps each background service that has panicked to the time of its last panic, in Unix milliseconds.
 	Panics map[string]int64 `json:"panics,omitempty"`
+	// LastShed is when the coordinator last rejected a request because of overload, in Unix milliseconds; 0 if never.
+	LastShed int64 `json:"last_shed_ms,omitempty"`
 }

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/api/service"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/oidc"
@@ -109,6 +110,9 @@ type Deps struct {
 	Metrics       http.Handler        // handler of /metrics; nil: none
 	Now           func() time.Time    // this machine's clock; nil: time.Now
 
+	// Admission queues and sheds requests under overload. If it is nil, the API creates its own.
+	Admission *admission.Controller
+
 	// ConnectError returns why the leader cannot connect to an address of a worker, or nil. If it is nil, nothing is checked.
 	ConnectError func(worker, addr string) error
 }
@@ -138,6 +142,9 @@ func newAPI(d Deps) *api {
 	a := &api{Deps: d, mux: http.NewServeMux()}
 	if a.Now == nil {
 		a.Now = time.Now
+	}
+	if a.Admission == nil {
+		a.Admission = admission.New()
 	}
 	a.handle("GET /v1/status", a.getStatus)
 	a.handle("GET /live", a.getLive)
@@ -223,6 +230,7 @@ func (a *api) recordRequests(pattern string, h handler) handler {
 // guard serves a pattern to those whom routes allows to use it, within the limits of a request.
 func (a *api) guard(pattern string, h handler) {
 	a.patterns = append(a.patterns, pattern)
+	classOf := classifier(pattern)
 	a.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		r, err := a.admit(pattern, r)
 		if err == nil {
@@ -232,7 +240,7 @@ func (a *api) guard(pattern string, h handler) {
 			err = limitBody(pattern, w, r)
 		}
 		if err == nil {
-			err = a.serve(h, w, r)
+			err = a.serve(classOf(r), h, w, r)
 		}
 		if err != nil {
 			a.writeError(w, r, err)
@@ -240,14 +248,15 @@ func (a *api) guard(pattern string, h handler) {
 	})
 }
 
-// serve calls a handler unless too many requests of the caller are under way.
-func (a *api) serve(h handler, w http.ResponseWriter, r *http.Request) error {
+// serve calls a handler unless the caller has too many requests in progress or the coordinator is overloaded.
+func (a *api) serve(class admission.Class, h handler, w http.ResponseWriter, r *http.Request) error {
 	done, err := a.underWay.begin(access.Of(r.Context()))
 	if err != nil {
+		w.Header().Set("Retry-After", retryAfter)
 		return err
 	}
 	defer done()
-	return h(w, r)
+	return a.serveAdmitted(class, h, w, r)
 }
 
 // handleOnLeader serves a pattern on the leader; other nodes forward the request. The request's

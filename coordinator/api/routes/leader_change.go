@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"time"
 
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/api/service"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/wire"
@@ -60,6 +61,7 @@ func (a *api) retryAcrossLeaders(try handler, w http.ResponseWriter, r *http.Req
 		w.Header().Del(headerLeaderChanged)
 		if deadline.IsZero() {
 			deadline = time.Now().Add(leaderChangeWait)
+			admission.Park(r.Context())
 		}
 		if time.Now().After(deadline) || a.lacksQuorum() || !sleep.For(r.Context(), pause) {
 			return cmp.Or(err, a.noLeader())

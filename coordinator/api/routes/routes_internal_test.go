@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"cohort/coordinator/api/admission"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/blobs"
 	"cohort/coordinator/cluster/state"
@@ -78,6 +79,7 @@ func newGuardedAPI(t *testing.T) *api {
 		}
 	}
 	a := &api{Deps: Deps{State: s, Consensus: leading{}, Logger: slog.New(slog.DiscardHandler), AdminToken: "of the files"}, mux: http.NewServeMux()}
+	a.Admission = admission.New()
 	for pattern := range routes {
 		a.handle(pattern, func(w http.ResponseWriter, _ *http.Request) error {
 			w.WriteHeader(http.StatusTeapot)

@@ -139,6 +139,9 @@ type peekedConn struct {
 	first []byte // those that Read has not returned yet
 }
 
+// NetConn returns the underlying connection, as tls.Conn does.
+func (c *peekedConn) NetConn() net.Conn { return c.Conn }
+
 // Read implements net.Conn.
 func (c *peekedConn) Read(p []byte) (int, error) {
 	if len(c.first) == 0 || len(p) == 0 {

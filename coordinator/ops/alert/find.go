@@ -39,6 +39,7 @@ func findProblems(in Input) map[string][]problem {
 	findFullDisks(in, add)
 	findEndingCertificates(in, add)
 	findPanics(in, add)
+	findOverload(in, add)
 	if in.Facts.LeaderChanges >= maxLeaderChanges {
 		add(jobfile.WhenLeaderFlaps, problem{
 			key: "leader", text: fmt.Sprintf("the leader changed %d or more times in %v", maxLeaderChanges, FlapWindow),

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+
+	"cohort/coordinator/api/admission"
 )
 
 // replicaSearch sends a request to one replica after another until one answers. It is used for one
@@ -78,6 +80,9 @@ func (s *replicaSearch) run(ctx context.Context) (*replicaResponse, *replica, er
 				s.markFailed(r.version)
 			}
 			return nil, nil, cmp.Or(s.lastErr, errNoReplica)
+		}
+		if !errors.Is(s.lastErr, errBusy) {
+			admission.Park(ctx) // requests for other models must not queue behind this failover
 		}
 		if o := s.await(ctx, nil, retryPause); o != nil {
 			return s.answer(o)

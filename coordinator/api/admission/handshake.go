@@ -1,0 +1,81 @@
+package admission
+
+import (
+	"context"
+	"crypto/tls"
+	"hash/maphash"
+	"net"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// handshakeTurn is how long a handshake keeps its turn. The server's computation takes a fraction of this time,
+	// and a client that stops in the middle of a handshake cannot keep the turn longer.
+	handshakeTurn = 2 * time.Millisecond
+	hostQueues    = 256 // client hosts are hashed into this many queues
+)
+
+// handshakeGate paces TLS handshakes. Without it, thousands of new connections are runnable at once, and Raft's
+// heartbeats wait behind them in the Go scheduler.
+type handshakeGate struct {
+	turns   chan struct{}             // semaphore with one turn per CPU
+	hosts   [hostQueues]chan struct{} // semaphores before turns, so that one host cannot delay probes and nodes
+	seed    maphash.Seed
+	waiting atomic.Int64
+}
+
+func newHandshakeGate(cpus int) *handshakeGate {
+	g := &handshakeGate{turns: make(chan struct{}, cpus), seed: maphash.MakeSeed()}
+	for k := range g.hosts {
+		g.hosts[k] = make(chan struct{}, cpus)
+	}
+	return g
+}
+
+// PaceHandshakes changes the TLS configuration of a server that uses Controller.ConnContext, and returns it. Each
+// handshake then waits for its turn before it does any cryptography, and ends if the client has gone by then.
+func PaceHandshakes(config *tls.Config) *tls.Config {
+	next := config.GetConfigForClient
+	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		if c, ok := hello.Context().Value(connectionKey{}).(*connection); ok {
+			host, _, _ := net.SplitHostPort(c.conn.RemoteAddr().String()) // other kinds of address share one queue
+			if err := c.handshakes.awaitTurn(hello.Context(), host); err != nil {
+				return nil, err
+			}
+		}
+		if next == nil {
+			return nil, nil
+		}
+		return next(hello)
+	}
+	return config
+}
+
+func (g *handshakeGate) queueOf(host string) chan struct{} {
+	return g.hosts[maphash.String(g.seed, host)%hostQueues]
+}
+
+func (g *handshakeGate) awaitTurn(ctx context.Context, host string) error {
+	g.waiting.Add(1)
+	defer g.waiting.Add(-1)
+	ctx, cancel := context.WithTimeout(ctx, maxWait)
+	defer cancel()
+	queue := g.queueOf(host)
+	select {
+	case queue <- struct{}{}:
+		defer func() { <-queue }()
+	case <-ctx.Done():
+		return ErrOverloaded
+	}
+	if hasClientGone(ctx) {
+		return context.Canceled
+	}
+	select {
+	case g.turns <- struct{}{}:
+		time.AfterFunc(handshakeTurn, func() { <-g.turns })
+		return nil
+	case <-ctx.Done():
+		return ErrOverloaded
+	}
+}

@@ -1,0 +1,220 @@
+package admission
+
+import (
+	"container/list"
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// None of these constants depends on the speed of the machine: the limiter converts the durations to numbers of
+// requests with the throughput that it measures.
+const (
+	window        = 200 * time.Millisecond // interval at which the throughput is measured
+	targetLatency = 100 * time.Millisecond // the limit is the number of requests that complete in this time
+	slotLifetime  = 5 * time.Second        // a request that runs longer, such as a slow upload, is parked
+
+	// Overload begins when the backlog has grown in growingWindows consecutive windows, and exceeds both
+	// toleratedBurst and toleratedDelay. It ends when no request was rejected for calmTime.
+	growingWindows = 3
+	toleratedBurst = 256
+	toleratedDelay = 400 * time.Millisecond
+	calmTime       = 2 * time.Second
+
+	maxQueue  = 2048             // waiting requests
+	maxParked = 2048             // running requests without a slot
+	maxWait   = 10 * time.Second // in the queue
+)
+
+// limiter is the concurrency limit and the FIFO queue of one class.
+type limiter struct {
+	minLimit   int
+	handshakes *atomic.Int64 // connections that wait for their TLS handshake; their requests are not visible yet
+
+	mu         sync.Mutex // guards the fields below, and those of slots and waiters
+	limit      int
+	running    int // requests that hold a slot
+	parked     int
+	queue      list.List // of *waiter, oldest first
+	direct     int       // waiters that were not forwarded
+	overloaded bool
+	lastShed   time.Time
+
+	windowStart time.Time
+	completed   int // in this window
+	backlog     int // at the start of this window
+	growing     int // consecutive windows in which the backlog grew
+}
+
+// waiter is a request in the queue.
+type waiter struct {
+	forwarded bool
+	element   *list.Element // nil after the waiter has left the queue
+	admitted  chan bool     // receives one value when the waiter leaves the queue
+}
+
+func newLimiter(minLimit int, handshakes *atomic.Int64) *limiter {
+	return &limiter{minLimit: minLimit, limit: minLimit, handshakes: handshakes, windowStart: time.Now()}
+}
+
+// acquire blocks until the request has a slot.
+func (l *limiter) acquire(ctx context.Context, forwarded bool) error {
+	w, err := l.enter(forwarded)
+	if w == nil {
+		return err
+	}
+	admitted := l.await(ctx, w)
+	switch {
+	case admitted && hasClientGone(ctx):
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.running--
+		l.dispatch()
+		return context.Canceled
+	case admitted:
+		return nil
+	case ctx.Err() != nil:
+		return context.Canceled
+	}
+	return ErrOverloaded
+}
+
+// enter takes a free slot, rejects the request, or returns its place in the queue.
+func (l *limiter) enter(forwarded bool) (*waiter, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	l.measure(now)
+	if l.running < l.limit {
+		l.running++
+		return nil, nil
+	}
+	if l.queue.Len() >= maxQueue && !l.overloaded {
+		l.beginOverload(now)
+	}
+	if l.queue.Len() >= maxQueue || l.overloaded && !forwarded && l.direct >= l.shortQueue() {
+		l.lastShed = now
+		return nil, ErrOverloaded
+	}
+	w := &waiter{forwarded: forwarded, admitted: make(chan bool, 1)}
+	w.element = l.queue.PushBack(w)
+	if !forwarded {
+		l.direct++
+	}
+	return w, nil
+}
+
+// await blocks until a waiter has left the queue, and reports whether it has a slot.
+func (l *limiter) await(ctx context.Context, w *waiter) bool {
+	timeout := time.NewTimer(maxWait)
+	defer timeout.Stop()
+	select {
+	case admitted := <-w.admitted:
+		return admitted
+	case <-ctx.Done():
+	case <-timeout.C:
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if w.element != nil {
+		l.dequeue(w, false)
+	}
+	return <-w.admitted
+}
+
+// shortQueue is the length of the queue during overload: enough to keep the slots busy.
+func (l *limiter) shortQueue() int { return l.limit / 2 }
+
+func (l *limiter) dequeue(w *waiter, admitted bool) {
+	l.queue.Remove(w.element)
+	w.element = nil
+	if !w.forwarded {
+		l.direct--
+	}
+	w.admitted <- admitted
+}
+
+// dispatch gives the free slots to the oldest waiters.
+func (l *limiter) dispatch() {
+	for l.running < l.limit && l.queue.Len() > 0 {
+		w, _ := l.queue.Front().Value.(*waiter)
+		l.running++
+		l.dequeue(w, true)
+	}
+}
+
+// measure ends the window if it is over. It adapts the limit, and decides whether the class is overloaded.
+func (l *limiter) measure(now time.Time) {
+	elapsed := now.Sub(l.windowStart)
+	if elapsed < window {
+		return
+	}
+	completedIn := func(d time.Duration) int { return int(time.Duration(l.completed) * d / elapsed) }
+	backlog := l.queue.Len()
+	if backlog > 0 {
+		backlog += int(l.handshakes.Load())
+	}
+	switch {
+	case backlog <= l.backlog+l.completed/10: // fluctuation is not growth
+		l.growing = 0
+	case l.completed > 0: // a window without progress is a stall, which says nothing about capacity
+		l.growing++
+	}
+	l.limit = max(l.minLimit, (l.limit+completedIn(targetLatency))/2) // Little's law, smoothed
+	if l.overloaded {
+		l.overloaded = now.Sub(l.lastShed) < calmTime
+	} else if l.growing >= growingWindows && backlog > max(toleratedBurst, completedIn(toleratedDelay)) {
+		l.beginOverload(now)
+	}
+	l.windowStart, l.completed, l.backlog = now, 0, backlog
+	l.dispatch()
+}
+
+// beginOverload shortens the queue. It rejects the oldest waiters, whose clients are the most likely to give up.
+func (l *limiter) beginOverload(now time.Time) {
+	l.overloaded, l.lastShed = true, now
+	for e := l.queue.Front(); l.direct > l.shortQueue(); {
+		w, _ := e.Value.(*waiter)
+		e = e.Next()
+		if !w.forwarded {
+			l.dequeue(w, false)
+		}
+	}
+}
+
+// slot is an admitted request's share of the limit.
+type slot struct {
+	limiter          *limiter
+	parked, released bool
+}
+
+// park frees the slot while its request continues, unless too many requests are parked.
+func (s *slot) park() {
+	l := s.limiter
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if s.parked || s.released || l.parked >= maxParked {
+		return
+	}
+	s.parked = true
+	l.parked++
+	l.running--
+	l.dispatch()
+}
+
+// release ends the request.
+func (s *slot) release() {
+	l := s.limiter
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s.released = true
+	if s.parked {
+		l.parked--
+		return
+	}
+	l.running--
+	l.completed++
+	l.dispatch()
+	l.measure(time.Now())
+}

@@ -1,0 +1,62 @@
+package admission
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"testing"
+	"time"
+)
+
+// The request's body is unread, so net/http would not cancel the context.
+func TestAdmit_DropsQueuedRequestOfClosedConnection(t *testing.T) {
+	t.Parallel()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	await := func(what string, done func() bool) {
+		t.Helper()
+		for deadline := time.Now().Add(time.Minute); !done(); elapse(time.Millisecond) {
+			if time.Now().After(deadline) {
+				t.Fatal("timed out waiting for " + what)
+			}
+		}
+	}
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	must(err)
+	defer listener.Close()
+	client, err := new(net.Dialer).DialContext(t.Context(), "tcp", listener.Addr().String())
+	must(err)
+	server, err := listener.Accept()
+	must(err)
+	defer server.Close()
+	c := newController(1)
+	ctx := c.ConnContext(t.Context(), tls.Server(server, nil))
+	_, err = client.Write([]byte("body"))
+	must(err)
+	if hasClientGone(ctx) {
+		t.Fatal("an open connection counts as closed")
+	}
+	must(client.Close())
+	await("the close", func() bool { return hasClientGone(ctx) })
+
+	running, l := fill(t, c), c.limiters[Students]
+	result := make(chan error, 1)
+	go func() {
+		_, _, err := c.Admit(ctx, Students, false)
+		result <- err
+	}()
+	await("the request to queue", func() bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return l.queue.Len() == 1
+	})
+	Park(running)
+	if err := <-result; !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want context.Canceled", err)
+	}
+}

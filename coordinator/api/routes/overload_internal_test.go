@@ -1,0 +1,95 @@
+package routes
+
+import (
+	"context"
+	"crypto/tls"
+	"net/http"
+	"net/http/httptest"
+	"runtime"
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	"cohort/coordinator/api/admission"
+)
+
+// overload fills the slots and queues of all classes until the test ends.
+func overload(t *testing.T, c *admission.Controller) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	var held sync.WaitGroup
+	t.Cleanup(func() { cancel(); held.Wait() })
+	for _, class := range []admission.Class{admission.Students, admission.Predictions, admission.Management} {
+		for range 64*runtime.GOMAXPROCS(0) + 2100 {
+			held.Go(func() {
+				if _, done, err := c.Admit(ctx, class, true); err == nil {
+					<-ctx.Done()
+					done()
+				}
+			})
+		}
+	}
+	synctest.Wait()
+}
+
+func TestOverload_ShedsOnlyOrdinaryRequests(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := newGuardedAPI(t)
+		overload(t, a.Admission)
+		const plaintext callers = 0
+		for _, c := range []struct {
+			from         callers
+			method, path string
+			shed         bool
+		}{
+			{app, "POST", "/v1/students/s/attempts", true},
+			{app, "GET", "/v1/students/s?wait=1s", true},
+			{app, "POST", "/invocations", true},
+			{viewer, "GET", "/v1/jobs", true},
+			{viewer, "GET", "/v1/jobs?wait=0s", true},
+			{plaintext, "POST", "/v1/students/s/attempts", true},
+			{viewer, "GET", "/v1/jobs?wait=30s", false},
+			{viewer, "GET", "/metrics", false},
+			{app, "GET", "/v1/status", false},
+			{admin, "POST", "/v1/students/s/attempts", false},
+			{admin, "GET", "/v1/jobs", false},
+			{worker, "GET", "/v1/jobs", false},
+			{stranger, "GET", "/live", false},
+			{stranger, "GET", "/ready", false},
+			{stranger, "GET", "/ping", false},
+			{plaintext, "POST", "/v1/nodes/w1/renew", false},
+			{plaintext, "POST", "/v1/tasks/result", false},
+			{plaintext, "HEAD", "/v1/blobs/h", false},
+			{plaintext, "GET", "/v1/checkup", false},
+			{plaintext, "POST", "/v1/tokens", false},
+		} {
+			r, w := httptest.NewRequestWithContext(t.Context(), c.method, c.path, nil), httptest.NewRecorder()
+			if c.from != plaintext {
+				r.TLS = &tls.ConnectionState{}
+				testCallers[c.from](r)
+			}
+			a.mux.ServeHTTP(w, r)
+			status, after := http.StatusTeapot, "" // the handler ran
+			if c.shed {
+				status, after = http.StatusTooManyRequests, "1"
+			}
+			if got := w.Header().Get("Retry-After"); w.Code != status || got != after {
+				t.Errorf("%+v: status %d, Retry-After %q; want %d, %q", c, w.Code, got, status, after)
+			}
+		}
+	})
+}
+
+func TestIsForwarded_TrustsOnlyCoordinators(t *testing.T) {
+	t.Parallel()
+	a := newGuardedAPI(t)
+	for from, want := range map[callers]bool{coordinator: true, worker: false, app: false} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/students", nil)
+		r.TLS = &tls.ConnectionState{}
+		r.Header.Set(headerForwarded, "c2")
+		if testCallers[from](r); a.isForwarded(r) != want {
+			t.Errorf("caller %b: got %t, want %t", from, !want, want)
+		}
+	}
+}
