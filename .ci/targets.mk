@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: web kernels screens build-gpu sbom scale idle snapshots page-speed benchcmp bench-peers bench-mlflow bench-students
+.PHONY: bench-overload web kernels screens build-gpu sbom scale idle snapshots page-speed benchcmp bench-peers bench-mlflow bench-students
 
 ## Generated files
 
@@ -70,3 +70,11 @@ bench-mlflow: # search_runs, log_metric and uploads beside "mlflow server" on SQ
 BINARY ?=
 bench-students: $(if $(BINARY),,build) # costs of the student API with 50,000 and 500,000 students; fails if they grow too much
 	$(GO) run ./bench/students -binary $(or $(BINARY),bin/cohort) $(FLAGS)
+
+# BINARY measures another release. FLAGS are those of bench/overload, such as "-leader" or "-loads 1.2,10".
+BINARY   ?=
+DURATION ?= 60s
+MODE     ?= plain|tls
+bench-overload: $(if $(BINARY),,build) # a cluster on CPU 0 at 2 and 5 times its capacity, with the load generator on CPU 1
+	$(GO) test -exec 'taskset -c 1' -run '^$$' -bench 'Overload/^($(MODE))$$' -benchtime 1x -timeout 60m ./bench/overload \
+	  -binary $(abspath $(or $(BINARY),bin/cohort)) -duration $(DURATION) $(FLAGS)

@@ -1,0 +1,220 @@
+package overload
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cohort/dataplane/support/sleep"
+)
+
+const (
+	requestTimeout = 5 * time.Second // from the time at which a request is due
+	maxConnections = 2000            // to each coordinator
+	students       = 100_000         // who send attempts
+	knownStudents  = 1000            // who have attempts before the measurement, and are read
+	skills         = 100
+)
+
+// generator sends attempts and reads of students in equal numbers. It writes to its connections directly, because
+// http.Transport would need more CPU time for a request than the server needs to reject it.
+type generator struct {
+	addrs []string
+	tls   *tls.Config // nil: plaintext
+	token string
+	sent  atomic.Int64
+
+	acknowledged atomic.Uint64 // attempts that must be stored
+	uncertain    atomic.Uint64 // attempts that were neither acknowledged nor shed, and may be stored
+}
+
+// tally counts the outcomes of the requests of one phase.
+type tally struct {
+	mu                              sync.Mutex
+	latencies                       []time.Duration // of responses with status 200
+	shed, timeouts, failed, dialled int
+}
+
+func (t *tally) add(due time.Time, status int, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		t.timeouts++
+	case err == nil && status == http.StatusOK:
+		t.latencies = append(t.latencies, time.Since(due))
+	case err == nil && status == http.StatusTooManyRequests:
+		t.shed++
+	default:
+		t.failed++
+	}
+}
+
+func (t *tally) percentile(p int) time.Duration {
+	if len(t.latencies) == 0 {
+		return 0
+	}
+	slices.Sort(t.latencies)
+	return t.latencies[(len(t.latencies)-1)*p/100]
+}
+
+// connection is a keep-alive HTTP/1.1 connection.
+type connection struct {
+	net.Conn
+	reader  *bufio.Reader
+	request []byte
+}
+
+// dial connects from another loopback address than that of the nodes and probes, as an application on another host does.
+func (g *generator) dial(ctx context.Context, addr string) (*connection, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}
+	dial := dialer.DialContext
+	if g.tls != nil {
+		dial = (&tls.Dialer{NetDialer: dialer, Config: g.tls}).DialContext
+	}
+	conn, err := dial(ctx, "tcp", addr)
+	if err != nil {
+		return nil, err
+	}
+	return &connection{Conn: conn, reader: bufio.NewReader(conn)}, nil
+}
+
+// send sends the next request, and reports whether the connection can be used again.
+func (g *generator) send(c *connection, due time.Time, t *tally) bool {
+	n := g.sent.Add(1)
+	student := n / 2 * 7919 % students
+	header := "Host: cohort\r\n"
+	if g.token != "" {
+		header += "Authorization: Bearer " + g.token + "\r\n"
+	}
+	isAttempt := n%2 == 0
+	if isAttempt {
+		body := fmt.Sprintf(`{"id":"a%d","skill":%d,"correct":%t}`, n, n/2%skills, n%3 > 0)
+		c.request = fmt.Appendf(c.request[:0], "POST /v1/students/s%d/attempts HTTP/1.1\r\n%sContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+			student, header, len(body), body)
+	} else {
+		c.request = fmt.Appendf(c.request[:0], "GET /v1/students/s%d HTTP/1.1\r\n%s\r\n", student%knownStudents, header)
+	}
+	status, reusable, err := c.roundTrip(due.Add(requestTimeout))
+	t.add(due, status, err)
+	switch {
+	case !isAttempt || status == http.StatusTooManyRequests:
+	case status == http.StatusOK || status == http.StatusAccepted:
+		g.acknowledged.Add(1)
+	default:
+		g.uncertain.Add(1)
+	}
+	return reusable
+}
+
+func (c *connection) roundTrip(deadline time.Time) (status int, reusable bool, err error) {
+	if err := c.SetDeadline(deadline); err != nil {
+		return 0, false, err
+	}
+	if _, err := c.Write(c.request); err != nil {
+		return 0, false, err
+	}
+	response, err := http.ReadResponse(c.reader, nil)
+	if err != nil {
+		return 0, false, err
+	}
+	_, err = io.Copy(io.Discard, response.Body)
+	err = errors.Join(err, response.Body.Close())
+	return response.StatusCode, err == nil && !response.Close, err
+}
+
+// closedLoop runs clients that each send their next request when they have the response to the previous request.
+func (g *generator) closedLoop(ctx context.Context, clients int, d time.Duration) *tally {
+	t, end := &tally{}, time.Now().Add(d)
+	var all sync.WaitGroup
+	for k := range clients {
+		all.Go(func() {
+			c, err := g.dial(ctx, g.addrs[k%len(g.addrs)])
+			if err != nil {
+				t.add(time.Now(), 0, err)
+				return
+			}
+			defer c.Close() //nolint:errcheck // all responses are read
+			for reusable := true; reusable && time.Now().Before(end); {
+				reusable = g.send(c, time.Now(), t)
+			}
+		})
+	}
+	all.Wait()
+	return t
+}
+
+// pool holds the connections to one coordinator. As in http.Transport, a request that finds no idle connection starts
+// a new connection, and takes whichever connection is available first.
+type pool struct {
+	addr       string
+	due        chan time.Time // requests that wait for a connection
+	open, idle atomic.Int64
+}
+
+// openLoop sends requests at a fixed rate, whatever the responses are. It never retries and never backs off.
+func (g *generator) openLoop(ctx context.Context, rate float64, d time.Duration) *tally {
+	t, total := &tally{}, int(rate*d.Seconds())
+	pools := make([]*pool, len(g.addrs))
+	for k, addr := range g.addrs {
+		pools[k] = &pool{addr: addr, due: make(chan time.Time, total)}
+	}
+	var all sync.WaitGroup
+	start := time.Now()
+	for k := range total {
+		due := start.Add(time.Duration(float64(k) / rate * float64(time.Second)))
+		if wait := time.Until(due); wait > 0 {
+			sleep.For(ctx, wait)
+		}
+		p := pools[k%len(pools)]
+		if p.idle.Load() <= int64(len(p.due)) && p.open.Load() < maxConnections {
+			p.open.Add(1)
+			t.dialled++
+			all.Go(func() { g.serve(ctx, p, t) })
+		}
+		p.due <- due
+	}
+	for _, p := range pools {
+		close(p.due)
+	}
+	all.Wait()
+	for _, p := range pools {
+		t.timeouts += len(p.due) // no connection was left for them
+	}
+	return t
+}
+
+// serve opens a connection, and sends the pool's requests until the connection fails or the phase ends.
+func (g *generator) serve(ctx context.Context, p *pool, t *tally) {
+	defer p.open.Add(-1)
+	c, err := g.dial(ctx, p.addr)
+	if err != nil {
+		return // the request takes another connection, or times out
+	}
+	defer c.Close() //nolint:errcheck // all responses are read
+	for {
+		p.idle.Add(1)
+		due, ok := <-p.due
+		p.idle.Add(-1)
+		switch {
+		case !ok:
+			return
+		case time.Since(due) >= requestTimeout:
+			t.add(due, 0, os.ErrDeadlineExceeded)
+		case !g.send(c, due, t):
+			return
+		}
+	}
+}
