@@ -71,8 +71,7 @@ BINARY ?=
 bench-students: $(if $(BINARY),,build) # costs of the student API with 50,000 and 500,000 students; fails if they grow too much
 	$(GO) run ./bench/students -binary $(or $(BINARY),bin/cohort) $(FLAGS)
 
-# BINARY measures another release. FLAGS are those of bench/overload, such as "-leader" or "-loads 1.2,10".
-BINARY   ?=
+# BINARY is as above. FLAGS takes the flags of bench/overload, such as "-leader" or "-loads 1.2,10".
 DURATION ?= 60s
 MODE     ?= plain|tls
 bench-overload: $(if $(BINARY),,build) # a cluster on CPU 0 at 2 and 5 times its capacity, with the load generator on CPU 1
