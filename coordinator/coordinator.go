@@ -58,10 +58,11 @@ type Config struct {
 	Cut     consensus.Snapshots // when the log is compacted; zero: the defaults
 
 	// Simulations let clocks jump and make disks slow.
-	Now   func() time.Time     // the machine's clock, by which the leader decides; nil: time.Now
-	Disk  consensus.WrapStores // nil: Raft's stores are used as they are
-	Level int                  // feature level; 0: this binary's. Only simulated upgrades set it
-	Since time.Time            // since when only binaries of that level have used DataDir; zero: now
+	Now         func() time.Time     // the machine's clock, by which the leader decides; nil: time.Now
+	Disk        consensus.WrapStores // nil: Raft's stores are used as they are
+	Level       int                  // feature level; 0: this binary's. Only simulated upgrades set it
+	Since       time.Time            // since when only binaries of that level have used DataDir; zero: now
+	MaxIndexLag uint64               // see attempts.Config; 0: the default
 
 	Gossip *gossip.Config // nil: no gossip. The node sets its Meta
 	Join   []string       // API addresses of other coordinators, through which this node joins their cluster

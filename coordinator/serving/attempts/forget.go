@@ -6,7 +6,6 @@ import (
 	"errors"
 
 	"cohort/coordinator/auth/access"
-	"cohort/coordinator/wire"
 )
 
 // SeqsOf returns the log positions of all entries of a student, in ascending order. It waits until the index is up to date.
@@ -30,19 +29,20 @@ func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err e
 	if key == nil {
 		return nil, errors.New("students cannot be found by their masked ids: the cluster has no audit key yet")
 	}
-	visit := func(a wire.Attempt) error {
-		if a.Student != "" && bytes.Equal(access.MaskStudent(key, a.Student), mask) {
-			seqs = append(seqs, a.Seq)
-		}
-		return nil
+	if err := l.updateIndex(ctx, v); err != nil {
+		return nil, err
 	}
-	for _, s := range v.AttemptSegments(0) {
-		if err := ReadSegment(ctx, l.Blobs, s, visit); err != nil {
-			return nil, err
-		}
+	if err := l.index.maskWith(key); err != nil {
+		return nil, err
+	}
+	if seqs, err = l.index.seqsOf(mask); err != nil {
+		return nil, err
 	}
 	for _, a := range v.AttemptTail(0) {
-		_ = visit(a) // never fails
+		isNew := len(seqs) == 0 || a.Seq > seqs[len(seqs)-1]
+		if isNew && a.Student != "" && bytes.Equal(access.MaskStudent(key, a.Student), mask) {
+			seqs = append(seqs, a.Seq)
+		}
 	}
 	return seqs, nil
 }
@@ -53,5 +53,20 @@ func (l *Log) ForgetInIndex(ctx context.Context, masks [][]byte) error {
 	if len(masks) == 0 {
 		return nil
 	}
-	return l.RebuildIndex(ctx)
+	err := l.removeStudents(masks)
+	if errors.Is(err, errOtherMaskKey) {
+		return l.RebuildIndex(ctx)
+	}
+	return err
+}
+
+// removeStudents first waits for every writer that may have read the students' attempts before they were erased.
+func (l *Log) removeStudents(masks [][]byte) error {
+	l.rebuilding.Lock()
+	defer l.rebuilding.Unlock()
+	l.sealing.Lock()
+	defer l.sealing.Unlock()
+	l.indexing.Lock()
+	defer l.indexing.Unlock()
+	return l.index.forget(l.State.Read().AuditKey(), masks)
 }

@@ -9,56 +9,6 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// updateIndex adds the sealed segments of v that the index lacks. On a leader these are segments
-// that earlier leaders sealed: Seal adds its own attempts to the index before it commits their
-// segment.
-func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
-	through, err := l.index.through()
-	if err != nil || indexFits(through, v) {
-		return err
-	}
-	l.indexing.Lock()
-	defer l.indexing.Unlock()
-	if through, err = l.index.through(); err != nil {
-		return err
-	}
-	// An index that is ahead of the log belongs to another log, whose data were lost.
-	if through > v.AttemptLog().Last && through > l.State.Read().AttemptLog().Last {
-		if err := l.index.reset(); err != nil {
-			return err
-		}
-	}
-	return l.addSegments(ctx, l.index, v)
-}
-
-// indexFits reports whether an index that goes up to a Seq has all segments of v, and nothing that v lacks.
-func indexFits(through uint64, v *state.View) bool {
-	now := v.AttemptLog()
-	return now.Sealed <= through && through <= now.Last
-}
-
-// addSegments adds the sealed segments of v that an index lacks.
-func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
-	through, err := to.through()
-	if err != nil {
-		return err
-	}
-	for _, s := range v.AttemptSegments(through) {
-		var all []wire.Attempt
-		err := ReadSegment(ctx, l.Blobs, s, func(a wire.Attempt) error {
-			all = append(all, a)
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		if err := l.addToIndex(to, all); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // history is a student's entries in the order of the log: first those in the index, then those of the log's tail.
 // A position is the number of a student's entries that come before one.
 type history struct {
@@ -68,7 +18,7 @@ type history struct {
 	// differ anywhere.
 	Lost    uint64
 	count   uint64         // number of the student's entries in the index
-	through uint64         // Seq of the last entry in the index, of any student
+	through uint64         // Seq up to which the index has the student's entries
 	tail    []entry        // the student's entries with a Seq above through
 	ids     map[string]int // last entry of tail with a wire.AttemptKey
 	sum     progress       // of all entries
@@ -87,7 +37,7 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 		return nil, err
 	}
 	if !indexFits(h.through, v) {
-		if err := l.updateIndex(ctx, v); err != nil {
+		if err := l.updateForRequest(ctx, v); err != nil {
 			return nil, err
 		}
 		if h.count, h.sum, h.through, err = l.index.last(student); err != nil {

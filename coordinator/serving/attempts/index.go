@@ -1,10 +1,11 @@
 package attempts
 
 import (
-	"errors"
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
@@ -21,8 +22,8 @@ type index interface {
 	add(attempts []wire.Attempt) error
 	// seqOf returns the Seq of the newest attempt with a wire.AttemptKey.
 	seqOf(student, key string) (seq uint64, ok bool, err error)
-	// last returns how many entries of a student are in the index, what they came to, and through, all of
-	// the same moment.
+	// last returns the number of a student's entries in the index, and their progress. These are all of the student's entries up to
+	// the Seq through, which is at least the result of the method through.
 	last(student string) (count uint64, p progress, through uint64, err error)
 	// position returns how many of a student's entries have a lower Seq than the given one.
 	position(student string, seq uint64) (uint64, error)
@@ -31,23 +32,38 @@ type index interface {
 	window(student string, from, to uint64, visit func(entry)) error
 	// maskWith makes students find their students by the masks of a key, see access.MaskStudent.
 	maskWith(key []byte) error
-	// students returns up to limit students whose masks follow one, in their order, and the Seq of the
-	// last attempt in the index at that moment.
+	// students returns up to limit students whose masks follow after, in order, and the result of through at that moment.
 	students(after []byte, limit int) (found []maskedStudent, through uint64, err error)
+	// seqsOf returns the Seq of each entry of the student with a mask.
+	seqsOf(mask []byte) ([]uint64, error)
+	// forget removes students by their masks under a key, and leaves none of their bytes in the file. It returns
+	// errOtherMaskKey if the index must be rebuilt instead.
+	forget(key []byte, masks [][]byte) error
 	// lostCount returns what setLostCount has stored: wire.AttemptLog.Lost at the time of the last rebuild.
 	lostCount() (uint64, error)
 	setLostCount(n uint64) error
-	// reset removes all attempts.
-	reset() error
-	// begin returns an empty index that is to take the place of this one by swap. The caller closes it.
-	begin() (index, error)
+	// format returns the key of the masks if the index has the chunkLayout, and nil otherwise.
+	format() []byte
+	// begin returns an empty index in a format, which is to replace this index by swap. suffix ends the name of its temporary
+	// file. The caller closes it.
+	begin(format []byte, suffix string) (index, error)
 	// swap exchanges the content with that of an index from begin. Once that is closed, nothing is left of what
 	// only this one had, on the disk either.
 	swap(next index) error
 	close() error
 }
 
-// openIndex opens the index in the folder dir, or creates one in memory if dir is empty. A damaged
+// maskedStudent is a student in a list that has masks instead of ids.
+type maskedStudent struct {
+	mask  []byte
+	count uint64 // attempts
+	last  int64  // time of the last one, Unix microseconds
+	seq   uint64 // of the last entry; 0 if that cannot be above the through of the index
+}
+
+func compareMasks(a, b maskedStudent) int { return bytes.Compare(a.mask, b.mask) }
+
+// openIndex opens the index in the directory dir, or creates one in memory if dir is empty. A corrupt
 // file is replaced by an empty index. With keys the file is encrypted.
 func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	if dir == "" {
@@ -56,16 +72,11 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the index directory: %w", err)
 	}
-	old, name := []string{"attempts.db", "attempts-2.db", "attempts-3.db", "attempts-encrypted-1.db", "attempts-encrypted-2.db"}, indexFile
-	if keys != nil {
-		old, name = append(old, indexFile), encryptedIndexFile
-	}
-	path := filepath.Join(dir, name)
-	old = append(old, indexFile+newSuffix, encryptedIndexFile+newSuffix)
-	if err := removeOldIndexes(dir, old); err != nil {
+	path, err := chooseIndexFile(dir, keys != nil)
+	if err != nil {
 		return nil, err
 	}
-	found, err := openFileIndex(path, keys)
+	found, err := openFileIndex(path, keys, nil)
 	if err == nil {
 		return found, nil
 	}
@@ -76,24 +87,43 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	if err := os.Remove(path); err != nil {
 		return nil, fmt.Errorf("remove a corrupt index: %w", err)
 	}
-	return openFileIndex(path, keys)
+	return openFileIndex(filepath.Join(dir, indexName(keys != nil, false)), keys, nil)
 }
 
-// Names of the index. The number is the version of the file's format: a release that does not know
-// the format makes an index of its own.
-const (
-	indexFile          = "attempts-4.db"
-	encryptedIndexFile = "attempts-encrypted-3.db"
-)
+// indexName returns the name of the index file. The number in it is the version of the format: a release that does not know a
+// format builds an index of its own.
+func indexName(encrypted, chunked bool) string {
+	switch {
+	case encrypted && chunked:
+		return "attempts-encrypted-4.db"
+	case encrypted:
+		return "attempts-encrypted-3.db"
+	case chunked:
+		return "attempts-5.db"
+	}
+	return "attempts-4.db"
+}
 
-// removeOldIndexes removes indexes of other formats, and those that a killed process has begun.
-func removeOldIndexes(dir string, names []string) error {
-	for _, name := range names {
-		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("cannot remove an attempt index that has an outdated format: %w", err)
+// chooseIndexFile returns the path of the index, and removes all other index files. If both layouts are present, rowLayout wins:
+// the previous release may have run since the other file was written, and may have erased students.
+func chooseIndexFile(dir string, encrypted bool) (string, error) {
+	exists := func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	}
+	chosen := indexName(encrypted, !exists(indexName(encrypted, false)) && exists(indexName(encrypted, true)))
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return "", fmt.Errorf("list the index directory: %w", err)
+	}
+	for _, file := range files {
+		if name := file.Name(); name != chosen && strings.HasPrefix(name, "attempts") && strings.Contains(name, ".db") {
+			if err := os.Remove(filepath.Join(dir, name)); err != nil {
+				return "", fmt.Errorf("remove an outdated attempt index: %w", err)
+			}
 		}
 	}
-	return nil
+	return filepath.Join(dir, chosen), nil
 }
 
 // missingAttempts returns the error for attempts that should be in the index and are not.

@@ -6,7 +6,6 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -101,7 +100,7 @@ func (c *indexCipher) open(key, value []byte) ([]byte, error) {
 	}
 	plain, err := c.values.Open(nil, nil, value, key)
 	if err != nil {
-		return nil, errors.New("the attempt index is corrupt: delete its file and restart the coordinator to rebuild it")
+		return nil, errCorruptIndex
 	}
 	return plain, nil
 }

@@ -3,6 +3,7 @@ package attempts
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 
@@ -92,14 +93,31 @@ func (m *memoryIndex) window(student string, from, to uint64, visit func(entry))
 	return nil
 }
 
-func (m *memoryIndex) reset() error {
+func (m *memoryIndex) seqsOf(mask []byte) (seqs []uint64, err error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	for student, all := range m.entries {
+		if bytes.Equal(access.MaskStudent(m.maskKey, student), mask) {
+			for k := range all {
+				seqs = append(seqs, all[k].Seq)
+			}
+		}
+	}
+	return seqs, nil
+}
+
+func (m *memoryIndex) forget(key []byte, masks [][]byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.newest = 0
-	clear(m.ids)
-	clear(m.entries)
+	maps.DeleteFunc(m.entries, func(student string, _ []entry) bool {
+		own := access.MaskStudent(key, student)
+		return slices.ContainsFunc(masks, func(mask []byte) bool { return bytes.Equal(mask, own) })
+	})
+	maps.DeleteFunc(m.ids, func(id [2]string, _ uint64) bool { return m.entries[id[0]] == nil })
 	return nil
 }
+
+func (*memoryIndex) format() []byte { return nil }
 
 func (m *memoryIndex) maskWith(key []byte) error {
 	m.mu.Lock()
@@ -112,7 +130,7 @@ func (m *memoryIndex) students(after []byte, limit int) (found []maskedStudent, 
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	for student, all := range m.entries {
-		s := maskedStudent{access.MaskStudent(m.maskKey, student), uint64(len(all)) - lastProgress(all).Corrections, lastProgress(all).Newest}
+		s := maskedStudent{access.MaskStudent(m.maskKey, student), uint64(len(all)) - lastProgress(all).Corrections, lastProgress(all).Newest, 0}
 		if bytes.Compare(s.mask, after) > 0 {
 			found = append(found, s)
 		}

@@ -16,8 +16,6 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/atrest"
-	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/lake"
 )
 
@@ -38,19 +36,11 @@ const may2026 = 1_777_600_000_000_000
 
 // All indexes say the same, whatever the students are called.
 func TestIndexesAgree(t *testing.T) {
-	var disks []index
-	for _, keys := range []*atrest.Keyring{nil, atresttest.NewKeyring(t)} {
-		disk, err := openIndex(t.TempDir(), keys)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer disk.close() //nolint:errcheck // of the test's folder
-		disks = append(disks, disk)
-	}
+	disks := openAllFormats(t)
 	students := []string{"a", "ab", "a\x01", "ä", "a\xff", "b"}
 	rapid.Check(t, func(r *rapid.T) {
 		for _, disk := range disks {
-			if err := disk.reset(); err != nil {
+			if err := deleteAttempts(disk); err != nil {
 				r.Fatal(err)
 			}
 		}
@@ -167,7 +157,7 @@ func (c *cluster) record(student, id string, right bool) (steps []wire.StepAttem
 // An index that is lost, damaged, or of another log is made anew from the segments.
 func TestALostIndexIsMadeAnew(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, indexFile), make([]byte, 1<<15), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, indexName(false, false)), make([]byte, 1<<15), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c := newCluster(t, dir)
@@ -183,7 +173,7 @@ func TestALostIndexIsMadeAnew(t *testing.T) {
 		name  string
 		spoil func() error
 	}{
-		{"lost", c.index.reset},
+		{"lost", func() error { return resetIndex(c.index, nil) }},
 		{"of another log", func() error {
 			var all []wire.Attempt
 			for seq := range uint64(50) {

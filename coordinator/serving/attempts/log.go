@@ -3,7 +3,7 @@
 // replicated state. Older attempts are sealed into segments, which are stored as blobs and which
 // each coordinator indexes locally.
 //
-// All courses share one log and one index. A model version reads the attempts in its Scope.
+// All courses share one log and one index. A model version reads the attempts in its Scope. DESIGN.md describes the index.
 package attempts
 
 import (
@@ -34,8 +34,13 @@ type Config struct {
 	// whether this node is the leader, and returns a context that ends when it no longer is.
 	Propose func(ctx context.Context, env wire.Envelope) (wire.Outcome, error)
 	Serving func() (context.Context, bool)
-	Now     func() time.Time // this machine's clock; nil: time.Now
-	Logger  *slog.Logger
+	// CaughtUp reports whether State has everything that was committed before this node started; nil: it always has.
+	CaughtUp func() bool
+	Now      func() time.Time // this machine's clock; nil: time.Now
+	// MaxIndexLag is the number of sealed attempts that the index may lack while requests wait for it. An index that lacks more
+	// is being rebuilt. 0: defaultMaxIndexLag.
+	MaxIndexLag uint64
+	Logger      *slog.Logger
 }
 
 // Log is the attempt log as one coordinator sees it. Record and Seal work on the leader only. They
@@ -47,8 +52,9 @@ type Log struct {
 	indexing sync.Mutex // held while the index is brought up to date
 	sealing  sync.Mutex // held by Seal
 
-	rebuilding sync.Mutex    // held by RebuildIndex
-	lost       atomic.Uint64 // the index's lostCount
+	rebuilding  sync.Mutex            // held by RebuildIndex
+	lost        atomic.Uint64         // the index's lostCount
+	updateError atomic.Pointer[error] // of the last attempt to add segments to the index
 
 	scopes     *lru.Cache[string, *loadedScope] // by the hash of the version's manifest
 	selections *selectionCache
@@ -60,6 +66,10 @@ func Open(c Config) (*Log, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+	if c.CaughtUp == nil {
+		c.CaughtUp = func() bool { return true }
+	}
+	c.MaxIndexLag = cmp.Or(c.MaxIndexLag, defaultMaxIndexLag)
 	i, err := openIndex(c.Dir, c.Keys)
 	if err != nil {
 		return nil, fmt.Errorf("attempts: %w", err)
@@ -81,7 +91,7 @@ func (l *Log) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	loops.Go(func() { panics.Restart(ctx, l.commitRequests) })
 	loops.Go(func() { panics.Restart(ctx, l.sealRegularly) })
-	loops.Go(func() { panics.Restart(ctx, l.rebuildAfterLosses) })
+	loops.Go(func() { panics.Restart(ctx, l.rebuildWhenOutdated) })
 	loops.Wait()
 }
 

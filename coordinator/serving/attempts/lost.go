@@ -3,13 +3,11 @@ package attempts
 import (
 	"context"
 	"errors"
-	"time"
 
 	bolt "go.etcd.io/bbolt"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/support/sleep"
 )
 
 // WritePlaceholder stores the segment that replaces a lost one. Its attempts are empty, like those of erased students, so that
@@ -50,27 +48,6 @@ var errStaleIndex = errors.New("the attempt index is being rebuilt, because part
 // isStale reports whether the index may have attempts of a segment that was written off.
 func (l *Log) isStale() bool { return l.lost.Load() != l.State.Read().AttemptLog().Lost }
 
-// rebuildAfterLosses rebuilds the index whenever a segment was written off, until ctx ends. The old index keeps serving
-// meanwhile, which may take long: another segment may be lost, too.
-func (l *Log) rebuildAfterLosses(ctx context.Context) {
-	for sleep.For(ctx, sealInterval) {
-		if !l.isStale() {
-			continue
-		}
-		began := time.Now()
-		if err := l.RebuildIndex(ctx); err != nil && ctx.Err() == nil {
-			l.Logger.Warn("the index of attempts was not rebuilt after a write-off; retrying", "error", err)
-			sleep.For(ctx, max(rebuildPause, pauseFactor*time.Since(began)))
-		}
-	}
-}
-
-// After a failed rebuild, the next one waits for rebuildPause or pauseFactor times its duration, whichever is longer.
-const (
-	rebuildPause = 5 * time.Second
-	pauseFactor  = 10
-)
-
 // keyLost is the key in bucketMeta of the value of lostCount.
 const keyLost = "lost"
 
@@ -83,7 +60,9 @@ func (f *fileIndex) lostCount() (n uint64, err error) {
 }
 
 func (f *fileIndex) setLostCount(n uint64) error {
-	return f.update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyLost), encodeNumber(n)) })
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	return f.db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyLost), encodeNumber(n)) })
 }
 
 // An index in memory does not outlive its Log, which has the count.

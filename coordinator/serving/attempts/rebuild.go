@@ -1,26 +1,70 @@
 package attempts
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
+	"time"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/durable"
+	"cohort/dataplane/support/sleep"
 )
 
-// RebuildIndex makes the index anew from the segments, in a new file, so that nothing is left of students whom
-// these do not have any more. The index can be used meanwhile.
+// rebuildWhenOutdated rebuilds the index whenever a segment was written off or the feature level calls for another format, until
+// ctx ends. The old index keeps serving meanwhile, which may take long: another segment may be lost, too.
+func (l *Log) rebuildWhenOutdated(ctx context.Context) {
+	for sleep.For(ctx, sealInterval) {
+		if !l.isOutdated() {
+			continue
+		}
+		began := time.Now()
+		if err := l.RebuildIndex(ctx); err != nil && ctx.Err() == nil {
+			l.Logger.Warn("the outdated index of attempts was not rebuilt; retrying", "error", err)
+			sleep.For(ctx, max(rebuildPause, pauseFactor*time.Since(began)))
+		}
+	}
+}
+
+// After a failed rebuild, the next one waits for rebuildPause or pauseFactor times its duration, whichever is longer.
+const (
+	rebuildPause = 5 * time.Second
+	pauseFactor  = 10
+)
+
+// isOutdated reports whether the index needs RebuildIndex. updateIndex changes the format of an empty index.
+func (l *Log) isOutdated() bool {
+	if !l.CaughtUp() {
+		return false
+	}
+	through, err := l.index.through()
+	return l.isStale() || err == nil && through > 0 && !bytes.Equal(l.index.format(), l.formatFor(l.State.Read()))
+}
+
+// formatFor returns the format that the index should have, see index.format. The previous release neither reads nor erases a file
+// with the chunkLayout, so no such file is written while that release can still take the data directory back.
+func (l *Log) formatFor(v *state.View) []byte {
+	if l.Dir == "" || v.Level() < wire.LevelScale {
+		return nil
+	}
+	return v.AuditKey()
+}
+
+// RebuildIndex builds the index from the segments in a new file, so that nothing is left of students who are no longer in the
+// segments. The old index serves meanwhile.
 func (l *Log) RebuildIndex(ctx context.Context) error {
 	l.rebuilding.Lock()
 	defer l.rebuilding.Unlock()
-	next, err := l.index.begin()
+	v := l.State.Read()
+	next, err := l.index.begin(l.formatFor(v), newSuffix)
 	if err != nil {
 		return fmt.Errorf("rebuild the index of attempts: %w", err)
 	}
-	v := l.State.Read()
 	err = l.addSegments(ctx, next, v) // may take long, and holds up nobody
 	if err == nil {
 		err = next.setLostCount(v.AttemptLog().Lost)
@@ -69,40 +113,65 @@ func (l *Log) replaceIndex(ctx context.Context, next index) error {
 	return l.index.swap(next)
 }
 
-// newSuffix ends the name of a file that is to take the place of the index.
-const newSuffix = ".new"
+// Suffixes of the files that are to replace the index.
+const (
+	newSuffix   = ".new"   // RebuildIndex
+	emptySuffix = ".empty" // clearIndex
+)
 
-func (f *fileIndex) begin() (index, error) {
-	if err := os.RemoveAll(f.path + newSuffix); err != nil {
+func (f *fileIndex) begin(format []byte, suffix string) (index, error) {
+	f.replacing.RLock()
+	path := filepath.Join(filepath.Dir(f.path), indexName(f.keys != nil, format != nil)+suffix)
+	f.replacing.RUnlock()
+	if err := os.RemoveAll(path); err != nil {
 		return nil, err
 	}
-	next, err := openFileIndex(f.path+newSuffix, f.keys)
+	next, err := openFileIndex(path, f.keys, format)
 	if err != nil {
 		return nil, err
 	}
 	next.db.NoSync = true // until it is complete
-	return next, nil
+	return &draftIndex{next, path}, nil
+}
+
+// draftIndex is an index in a temporary file.
+type draftIndex struct {
+	*fileIndex
+	temporary string
+}
+
+// close removes the file unless swap has renamed it. An abandoned file would keep students who are erased later.
+func (d *draftIndex) close() error {
+	return errors.Join(d.fileIndex.close(), os.RemoveAll(d.temporary))
 }
 
 func (f *fileIndex) swap(next index) error {
-	with, ok := next.(*fileIndex)
+	with, ok := next.(*draftIndex)
 	if !ok {
 		return fmt.Errorf("an on-disk index cannot be swapped with %T", next)
 	}
-	f.replacing.Lock()
-	defer f.replacing.Unlock()
 	if err := with.db.Sync(); err != nil {
 		return err
 	}
 	with.db.NoSync = false
-	if err := os.Rename(with.path, f.path); err != nil {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	f.replacing.Lock()
+	defer f.replacing.Unlock()
+	old, path := f.path, strings.TrimSuffix(with.path, filepath.Ext(with.path))
+	if err := os.Rename(with.path, path); err != nil {
 		return err
 	}
-	f.db, f.cipher, with.db, with.cipher = with.db, with.cipher, f.db, f.cipher
-	return durable.SyncFolder(filepath.Dir(f.path))
+	if old != path {
+		if err := os.RemoveAll(old); err != nil {
+			return errors.Join(err, os.Remove(path))
+		}
+	}
+	f.path, f.db, f.layout, with.db, with.layout = path, with.db, with.layout, f.db, f.layout
+	return durable.SyncFolder(filepath.Dir(path))
 }
 
-func (m *memoryIndex) begin() (index, error) { return newMemoryIndex(), nil }
+func (*memoryIndex) begin([]byte, string) (index, error) { return newMemoryIndex(), nil }
 
 func (m *memoryIndex) swap(next index) error {
 	with, ok := next.(*memoryIndex)

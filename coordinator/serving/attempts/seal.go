@@ -29,14 +29,14 @@ func (l *Log) sealRegularly(ctx context.Context) {
 	}
 }
 
-// sealDue seals the tail if this node is the leader and the tail is long or old enough. Other nodes
-// bring their index up to date, so that they can lead at once.
+// sealDue brings the index up to date, so that a follower can lead at once. On the leader, it then seals the tail if that is
+// long or old enough.
 func (l *Log) sealDue(ctx context.Context) {
+	if err := l.updateIndex(ctx, l.State.Read()); err != nil && ctx.Err() == nil {
+		l.Logger.Debug("the index of attempts is behind", "error", err)
+	}
 	leading, leads := l.Serving() //nolint:contextcheck // ctx is cancelled below when the leadership ends
 	if !leads {
-		if err := l.updateIndex(ctx, l.State.Read()); err != nil && ctx.Err() == nil {
-			l.Logger.Debug("the index of attempts is behind", "error", err)
-		}
 		return
 	}
 	now := l.State.Read().AttemptLog()

@@ -45,7 +45,7 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 	if key == nil {
 		return r, apiError(wire.CodeConflict, "students cannot be listed until all coordinators run this release: check their releases with \"cohort node coordinators\"")
 	}
-	if err := l.updateIndex(ctx, v); err != nil {
+	if err := l.updateForRequest(ctx, v); err != nil {
 		return r, err
 	}
 	if err := l.index.maskWith(key); err != nil {
@@ -66,29 +66,30 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 	return r, nil
 }
 
-// addTail adds the attempts that are not in the index to a page of students, which follows the mask after.
-// through is the Seq of the last attempt in the index. More students than before may be on the page.
+// addTail adds the attempts that are not in the index to a page of students, which follows the mask after. The index has all
+// attempts up to the Seq through. The result may have more students than the page.
 func addTail(v *state.View, key []byte, page []maskedStudent, after []byte, through uint64) []maskedStudent {
-	tail := map[string]maskedStudent{}
+	indexed, places := len(page), map[string]int{} // a student's place in page; -1: on an earlier page
 	for _, a := range v.AttemptTail(0) {
 		if a.Seq <= through || a.Student == "" {
 			continue
 		}
-		s := tail[a.Student]
-		if s.last = max(s.last, a.Time); a.Corrects == 0 {
-			s.count++
+		at, known := places[a.Student]
+		if !known {
+			s := maskedStudent{mask: access.MaskStudent(key, a.Student)}
+			switch at, known = slices.BinarySearchFunc(page[:indexed], s, compareMasks); {
+			case bytes.Compare(s.mask, after) <= 0:
+				at = -1
+			case !known:
+				at, page = len(page), append(page, s)
+			}
+			places[a.Student] = at
 		}
-		tail[a.Student] = s
-	}
-	indexed := slices.Clone(page)
-	for student, s := range tail {
-		s.mask = access.MaskStudent(key, student)
-		at, found := slices.BinarySearchFunc(indexed, s, compareMasks)
-		switch {
-		case found:
-			page[at].count, page[at].last = page[at].count+s.count, max(page[at].last, s.last)
-		case bytes.Compare(s.mask, after) > 0:
-			page = append(page, s)
+		if at < 0 || a.Seq <= page[at].seq {
+			continue
+		}
+		if page[at].last = max(page[at].last, a.Time); a.Corrects == 0 {
+			page[at].count++
 		}
 	}
 	slices.SortFunc(page, compareMasks)

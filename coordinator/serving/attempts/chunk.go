@@ -1,0 +1,284 @@
+package attempts
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+
+	"cohort/coordinator/wire"
+)
+
+// chunkLength is the number of entries in a full chunk.
+//
+// A chunk holds consecutive entries of one student. It begins with the position of its first entry and the progress before
+// that entry. Each entry follows as a byte of flags, then Seq and Time as differences from the previous entry, then the numbers
+// and texts that the flags announce. Numbers are varints. A text is stored in packed form, as the length of the prefix that it
+// shares with the same text of the previous entry, the length of the rest, and the rest.
+const chunkLength = 32
+
+// The texts of an entry. The ID is always stored. Any other text k is stored if bit k of the flags is set, and is unchanged
+// otherwise.
+const (
+	textSkill = iota
+	textItem
+	textTogether
+	textModel
+	textCourse
+	textID
+	textCount
+)
+
+// The remaining flags of an entry.
+const (
+	flagCorrect = 1 << (textID + iota)
+	flagCorrects
+	flagElapsed
+)
+
+// The two lengths before a text share one byte if both are below these limits. Otherwise they are varints after longLengths.
+const (
+	shortShared = 14
+	shortRest   = 18
+	longLengths = 255
+)
+
+var errCorruptIndex = errors.New("the attempt index is corrupt: delete its file and restart the coordinator to rebuild it")
+
+// chunkCursor decodes a chunk entry by entry. At the end of the chunk, it has what is needed to append to it.
+type chunkCursor struct {
+	rest    []byte
+	corrupt bool
+	first   uint64            // position of the chunk's first entry
+	end     uint64            // position after the current entry
+	current entry             // without its texts
+	texts   [textCount][]byte // of the current entry, packed
+	space   [textCount][40]byte
+	packed  []byte // scratch space of appendAttempt
+}
+
+// appendChunkHeader begins a chunk whose first entry has a position and follows entries with a progress.
+func appendChunkHeader(to []byte, position uint64, p progress) []byte {
+	for _, n := range [...]uint64{position, p.Disorder, uint64(p.Newest), p.Corrections} {
+		to = binary.AppendUvarint(to, n)
+	}
+	return to
+}
+
+// open places the cursor before the first entry of a chunk.
+func (c *chunkCursor) open(chunk []byte) {
+	c.rest, c.corrupt = chunk, false
+	c.first = c.number()
+	c.end = c.first
+	c.current = entry{progress: progress{Disorder: c.number(), Newest: int64(c.number()), Corrections: c.number()}}
+	c.current.Time = c.current.Newest
+	for k := range c.texts {
+		c.texts[k] = c.space[k][:0]
+	}
+}
+
+func (c *chunkCursor) number() uint64 {
+	n, size := binary.Uvarint(c.rest)
+	if size <= 0 {
+		c.rest, c.corrupt = nil, true
+		return 0
+	}
+	c.rest = c.rest[size:]
+	return n
+}
+
+// next decodes the next entry. It returns false at the end of the chunk, and if the chunk is corrupt.
+func (c *chunkCursor) next() bool {
+	if len(c.rest) == 0 {
+		return false
+	}
+	flags, e := c.rest[0], &c.current
+	c.rest = c.rest[1:]
+	e.Seq += c.number()
+	zigzag := c.number()
+	e.Time += int64(zigzag>>1) ^ -int64(zigzag&1)
+	e.Correct, e.Corrects, e.Elapsed = flags&flagCorrect != 0, 0, 0
+	if flags&flagCorrects != 0 {
+		e.Corrects = c.number()
+	}
+	if flags&flagElapsed != 0 {
+		e.Elapsed = int64(c.number())
+	}
+	for k := range c.texts {
+		if k == textID || flags&(1<<k) != 0 {
+			c.readText(k)
+		}
+	}
+	e.progress = e.after(e)
+	c.end++
+	return !c.corrupt
+}
+
+func (c *chunkCursor) readText(k int) {
+	if len(c.rest) == 0 {
+		c.corrupt = true
+		return
+	}
+	lengths := uint64(c.rest[0])
+	c.rest = c.rest[1:]
+	shared, size := lengths/shortRest, lengths%shortRest
+	if lengths == longLengths {
+		shared, size = c.number(), c.number()
+	}
+	if shared > uint64(len(c.texts[k])) || size > uint64(len(c.rest)) {
+		c.rest, c.corrupt = nil, true
+		return
+	}
+	c.texts[k], c.rest = append(c.texts[k][:shared], c.rest[:size]...), c.rest[size:]
+}
+
+// skipToEnd moves the cursor to the last entry of the chunk.
+func (c *chunkCursor) skipToEnd() error {
+	for c.next() { //nolint:revive // next does the work
+	}
+	return c.err()
+}
+
+func (c *chunkCursor) err() error {
+	if c.corrupt {
+		return errCorruptIndex
+	}
+	return nil
+}
+
+// entry returns the current entry with its texts.
+func (c *chunkCursor) entry() entry {
+	e := &c.current
+	for k, text := range [...]*string{&e.Skill, &e.Item, &e.Together, &e.model, &e.course} {
+		*text = unpackText(c.texts[k], *text)
+	}
+	return *e
+}
+
+// appendAttempt appends an attempt to a chunk. The cursor must be at the end of the chunk, and moves to the new entry.
+func (c *chunkCursor) appendAttempt(chunk []byte, a *wire.Attempt) []byte {
+	start, e, flags := len(chunk), entryOf(a, progress{}), byte(0)
+	chunk = binary.AppendUvarint(append(chunk, 0), e.Seq-c.current.Seq)
+	chunk = binary.AppendVarint(chunk, e.Time-c.current.Time)
+	if e.Correct {
+		flags |= flagCorrect
+	}
+	if e.Corrects != 0 {
+		flags, chunk = flags|flagCorrects, binary.AppendUvarint(chunk, e.Corrects)
+	}
+	if e.Elapsed != 0 {
+		flags, chunk = flags|flagElapsed, binary.AppendUvarint(chunk, uint64(e.Elapsed))
+	}
+	for k, text := range [textCount]string{e.Skill, e.Item, e.Together, e.model, e.course, a.ID} {
+		c.packed = packText(c.packed[:0], text)
+		if k != textID {
+			if bytes.Equal(c.packed, c.texts[k]) {
+				continue
+			}
+			flags |= 1 << k
+		}
+		chunk = appendText(chunk, c.packed, c.texts[k])
+	}
+	chunk[start] = flags
+	c.rest = chunk[start:]
+	c.next()
+	return chunk
+}
+
+// appendText appends what a packed text does not share with the previous one.
+func appendText(chunk, text, previous []byte) []byte {
+	shared := 0
+	for shared < len(text) && shared < len(previous) && text[shared] == previous[shared] {
+		shared++
+	}
+	rest := text[shared:]
+	if shared < shortShared && len(rest) < shortRest {
+		return append(append(chunk, byte(shared*shortRest+len(rest))), rest...)
+	}
+	chunk = binary.AppendUvarint(append(chunk, longLengths), uint64(shared))
+	return append(binary.AppendUvarint(chunk, uint64(len(rest))), rest...)
+}
+
+// The first byte of a packed text gives its form. The empty text is packed into no bytes. Every text has exactly one packed
+// form, so packed texts are equal if and only if the texts are.
+const (
+	formPlain = 0
+	formHex   = 1 // hexadecimal digits, two in a byte
+	formUUID  = 2 // with formHex: the text has the dashes of a UUID
+	formUpper = 4 // with formHex: the digits are upper case
+)
+
+const (
+	uuidLength   = 36
+	minHexLength = 16 // a shorter text gains more from sharing its prefix
+)
+
+func isUUIDDash(at int) bool { return at == 8 || at == 13 || at == 18 || at == 23 }
+
+// packText appends the packed form of a text.
+func packText(to []byte, text string) []byte {
+	if text == "" {
+		return to
+	}
+	if len(text) >= minHexLength && len(text)%2 == 0 {
+		if packed, ok := packHex(to, text); ok {
+			return packed
+		}
+	}
+	return append(append(to, formPlain), text...)
+}
+
+// packHex packs a text of even length. ok is false unless it is a UUID or hexadecimal, with all letters in one case.
+func packHex(to []byte, text string) (packed []byte, ok bool) {
+	start, form, hasLower, digits := len(to), byte(formHex), false, 0
+	if len(text) == uuidLength && text[8] == '-' {
+		form |= formUUID
+	}
+	to = append(to, 0)
+	for at := range len(text) {
+		digit := text[at]
+		switch {
+		case form&formUUID != 0 && isUUIDDash(at):
+			if digit != '-' {
+				return nil, false
+			}
+			continue
+		case '0' <= digit && digit <= '9':
+			digit -= '0'
+		case 'a' <= digit && digit <= 'f':
+			digit, hasLower = digit-'a'+10, true
+		case 'A' <= digit && digit <= 'F':
+			digit, form = digit-'A'+10, form|formUpper
+		default:
+			return nil, false
+		}
+		if digits++; digits%2 == 1 {
+			to = append(to, digit<<4)
+		} else {
+			to[len(to)-1] |= digit
+		}
+	}
+	to[start] = form
+	return to, !hasLower || form&formUpper == 0
+}
+
+// unpackText is the inverse of packText. It avoids an allocation if the result equals previous.
+func unpackText(packed []byte, previous string) string {
+	if len(packed) == 0 {
+		return ""
+	}
+	form, text := packed[0], packed[1:]
+	if form != formPlain {
+		text = hex.AppendEncode(make([]byte, 0, 64), text)
+	}
+	if form&formUUID != 0 && len(text) == 32 {
+		text = bytes.Join([][]byte{text[:8], text[8:12], text[12:16], text[16:20], text[20:]}, []byte{'-'})
+	}
+	if form&formUpper != 0 {
+		text = bytes.ToUpper(text)
+	}
+	if string(text) == previous {
+		return previous
+	}
+	return string(text)
+}

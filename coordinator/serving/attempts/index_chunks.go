@@ -1,0 +1,208 @@
+package attempts
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sort"
+	"strings"
+
+	bolt "go.etcd.io/bbolt"
+
+	"cohort/coordinator/auth/access"
+)
+
+// chunkLayout is the layout of the index from wire.LevelScale on. It finds students by their masks. See DESIGN.md.
+type chunkLayout struct {
+	cipher *indexCipher
+	key    []byte // of the masks
+}
+
+// The buckets of chunkLayout. In an encrypted file, the chunks are sealed and the fingerprints are not.
+const (
+	bucketHeads  = "heads"  // mask → student, 0, the student's newest chunk, which has at least one entry
+	bucketChunks = "chunks" // mask, number of the chunk → a fingerprint of each entry's ID, the chunk
+)
+
+const (
+	fingerprintSize  = 3
+	fingerprintsSize = chunkLength * fingerprintSize
+)
+
+// errOtherMaskKey means that the index cannot find students by the masks of the given key.
+var errOtherMaskKey = errors.New("the attempt index does not use the cluster's current key for masked student ids")
+
+func chunkKey(mask []byte, number uint64) []byte {
+	return binary.BigEndian.AppendUint32(slices.Clip(mask), uint32(number))
+}
+
+// fingerprint returns a short keyed hash of a student's packed attempt ID.
+func (x *chunkLayout) fingerprint(mask, id []byte) []byte {
+	sum := sha256.Sum256(slices.Concat(x.key, mask, id))
+	return sum[:fingerprintSize]
+}
+
+// openChunk places c at the beginning of a stored chunk.
+func (x *chunkLayout) openChunk(c *chunkCursor, key, sealed []byte) error {
+	chunk, err := x.cipher.open(key, sealed)
+	if err != nil {
+		return err
+	}
+	if len(key) == access.MaskBytes { // a head
+		_, chunk, _ = bytes.Cut(chunk, []byte{0})
+	}
+	c.open(chunk)
+	return c.err()
+}
+
+// openHead places c at the beginning of a student's newest chunk. The chunk of an unknown student is empty.
+func (x *chunkLayout) openHead(tx *bolt.Tx, c *chunkCursor, mask []byte) error {
+	sealed := tx.Bucket([]byte(bucketHeads)).Get(mask)
+	if sealed == nil {
+		c.open(appendChunkHeader(nil, 0, progress{}))
+		return nil
+	}
+	return x.openChunk(c, mask, sealed)
+}
+
+// openFull places c at the beginning of one of the chunks before a student's head.
+func (x *chunkLayout) openFull(chunks *bolt.Bucket, c *chunkCursor, mask []byte, number uint64) error {
+	key := chunkKey(mask, number)
+	value := chunks.Get(key)
+	if len(value) < fingerprintsSize {
+		return missingAttempts(number*chunkLength, (number+1)*chunkLength)
+	}
+	return x.openChunk(c, key, value[fingerprintsSize:])
+}
+
+func (x *chunkLayout) last(tx *bolt.Tx, student string) (end studentEnd, seq uint64, err error) {
+	var c chunkCursor
+	if err := x.openHead(tx, &c, access.MaskStudent(x.key, student)); err != nil {
+		return end, 0, err
+	}
+	err = c.skipToEnd()
+	return studentEnd{c.end, c.current.progress}, c.current.Seq, err
+}
+
+// seqOf compares the key with the whole ID and course of an entry. Fingerprints only rule out chunks.
+func (x *chunkLayout) seqOf(tx *bolt.Tx, student, key string) (seq uint64, err error) {
+	var c chunkCursor
+	mask := access.MaskStudent(x.key, student)
+	plainID, plainCourse, _ := strings.Cut(key, "\xff") // see wire.AttemptKey
+	id, course := packText(nil, plainID), packText(nil, plainCourse)
+	search := func() error {
+		for c.next() {
+			if bytes.Equal(c.texts[textID], id) && bytes.Equal(c.texts[textCourse], course) {
+				seq = c.current.Seq
+			}
+		}
+		return c.err()
+	}
+	if err := x.openHead(tx, &c, mask); err != nil {
+		return 0, err
+	}
+	if err := search(); err != nil || seq != 0 || c.first == 0 {
+		return seq, err
+	}
+	unseen, fingerprint, chunks := c.first/chunkLength, x.fingerprint(mask, id), tx.Bucket([]byte(bucketChunks)).Cursor()
+	for at, value := chunks.Seek(mask); bytes.HasPrefix(at, mask) && len(value) >= fingerprintsSize; at, value = chunks.Next() {
+		unseen--
+		if !bytes.Contains(value[:fingerprintsSize], fingerprint) {
+			continue
+		}
+		if err := errors.Join(x.openChunk(&c, at, value[fingerprintsSize:]), search()); err != nil {
+			return 0, err
+		}
+	}
+	if unseen != 0 { // a missing chunk may have the ID
+		return 0, errCorruptIndex
+	}
+	return seq, nil
+}
+
+func (x *chunkLayout) position(tx *bolt.Tx, student string, seq uint64) (uint64, error) {
+	var c chunkCursor
+	mask := access.MaskStudent(x.key, student)
+	if err := x.openHead(tx, &c, mask); err != nil || !c.next() {
+		return 0, errors.Join(err, c.err())
+	}
+	if c.current.Seq > seq && c.first > 0 {
+		var fault error
+		chunks := tx.Bucket([]byte(bucketChunks))
+		beginsLater := func(number int) bool {
+			fault = errors.Join(fault, x.openFull(chunks, &c, mask, uint64(number)))
+			return !c.next() || c.current.Seq > seq
+		}
+		beginsLater(max(0, sort.Search(int(c.first/chunkLength), beginsLater)-1))
+		if fault != nil {
+			return 0, fault
+		}
+	}
+	for c.current.Seq < seq {
+		if !c.next() {
+			return c.end, c.err()
+		}
+	}
+	return c.end - 1, c.err()
+}
+
+func (x *chunkLayout) window(tx *bolt.Tx, student string, from, to uint64, visit func(entry)) error {
+	return x.scan(tx, access.MaskStudent(x.key, student), from, to, func(c *chunkCursor) { visit(c.entry()) })
+}
+
+// scan calls visit with a cursor at each of a student's entries with from ≤ position < to.
+func (x *chunkLayout) scan(tx *bolt.Tx, mask []byte, from, to uint64, visit func(*chunkCursor)) error {
+	var head, full chunkCursor
+	if err := x.openHead(tx, &head, mask); err != nil {
+		return err
+	}
+	for at := from; at < to; {
+		c, before := &head, at
+		if at < head.first {
+			c = &full
+			if err := x.openFull(tx.Bucket([]byte(bucketChunks)), c, mask, at/chunkLength); err != nil {
+				return err
+			}
+		}
+		for at < to && c.next() {
+			if c.end > at {
+				visit(c)
+				at++
+			}
+		}
+		if at == before {
+			return errors.Join(c.err(), missingAttempts(from, to))
+		}
+	}
+	return nil
+}
+
+func (x *chunkLayout) seqsOf(tx *bolt.Tx, mask []byte) (seqs []uint64, err error) {
+	var c chunkCursor
+	if err := errors.Join(x.openHead(tx, &c, mask), c.skipToEnd()); err != nil {
+		return nil, err
+	}
+	err = x.scan(tx, mask, 0, c.end, func(c *chunkCursor) { seqs = append(seqs, c.current.Seq) })
+	return seqs, err
+}
+
+func (x *chunkLayout) maskWith(_ *bolt.DB, key []byte) error {
+	if !bytes.Equal(key, x.key) {
+		return errOtherMaskKey
+	}
+	return nil
+}
+
+func (x *chunkLayout) students(tx *bolt.Tx, after []byte, limit int) (found []maskedStudent, err error) {
+	var c chunkCursor
+	heads := tx.Bucket([]byte(bucketHeads)).Cursor()
+	for mask, sealed := seekAfter(heads, after); mask != nil && len(found) < limit; mask, sealed = heads.Next() {
+		if err := errors.Join(x.openChunk(&c, mask, sealed), c.skipToEnd()); err != nil {
+			return nil, err
+		}
+		found = append(found, maskedStudent{bytes.Clone(mask), c.end - c.current.Corrections, c.current.Newest, c.current.Seq})
+	}
+	return found, nil
+}

@@ -1,0 +1,148 @@
+package attempts
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	bolt "go.etcd.io/bbolt"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/wire"
+)
+
+// studentBatch has the attempts of one student that are to be added.
+type studentBatch struct {
+	mask     [access.MaskBytes]byte
+	attempts []*wire.Attempt
+}
+
+// groupByStudent returns the attempts of each student, sorted by mask.
+func (x *chunkLayout) groupByStudent(attempts []wire.Attempt) (batches []studentBatch) {
+	known := map[string]int{}
+	for k := range attempts {
+		a := &attempts[k]
+		if a.Student == "" {
+			continue
+		}
+		at, ok := known[a.Student]
+		if !ok {
+			at, known[a.Student] = len(batches), len(batches)
+			batches = append(batches, studentBatch{mask: [access.MaskBytes]byte(access.MaskStudent(x.key, a.Student))})
+		}
+		batches[at].attempts = append(batches[at].attempts, a)
+	}
+	slices.SortFunc(batches, func(a, b studentBatch) int { return bytes.Compare(a.mask[:], b.mask[:]) })
+	return batches
+}
+
+// Every page that a transaction changes leaves a free page behind. A transaction therefore ends after it has changed
+// 1/transactionFraction of the file, within these limits.
+const (
+	transactionFraction = 50
+	minTransactionPages = 256
+	maxTransactionPages = 4096
+	// maxTransactionStudents bounds the insertions into one page, which bbolt splits only when it commits.
+	maxTransactionStudents = 16384
+)
+
+// pageFill is the fraction of a page that bbolt fills when it splits one.
+const pageFill = 0.75
+
+// add uses several transactions. Each has all attempts of its students, and the last one advances keyThrough.
+func (x *chunkLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
+	batches, pageSize := x.groupByStudent(attempts), int64(db.Info().PageSize)
+	var c chunkCursor
+	for done := false; !done; {
+		err := db.Update(func(tx *bolt.Tx) error {
+			tx.Bucket([]byte(bucketHeads)).FillPercent, tx.Bucket([]byte(bucketChunks)).FillPercent = pageFill, pageFill
+			pages := min(max(tx.Size()/pageSize/transactionFraction, minTransactionPages), maxTransactionPages)
+			for range maxTransactionStudents {
+				if stats := tx.Stats(); len(batches) == 0 || stats.GetNodeCount() >= pages {
+					break
+				}
+				if err := x.addStudent(tx, &c, &batches[0]); err != nil {
+					return err
+				}
+				batches = batches[1:]
+			}
+			if done = len(batches) == 0; done {
+				return writeThrough(tx, attempts[len(attempts)-1].Seq)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addStudent appends to a student's head. It skips the attempts that an interrupted add has stored.
+func (x *chunkLayout) addStudent(tx *bolt.Tx, c *chunkCursor, b *studentBatch) (err error) {
+	heads, mask := tx.Bucket([]byte(bucketHeads)), b.mask[:]
+	name := b.attempts[0].Student + "\x00"
+	head := heads.Get(mask)
+	if head == nil {
+		head = appendChunkHeader([]byte(name), 0, progress{})
+	} else if head, err = x.cipher.open(mask, head); err != nil {
+		return err
+	}
+	if !bytes.HasPrefix(head, []byte(name)) { // never merge the histories of two students
+		return errCorruptIndex
+	}
+	c.open(head[len(name):])
+	if err := c.skipToEnd(); err != nil {
+		return err
+	}
+	head = append(make([]byte, 0, len(head)+64*min(len(b.attempts), chunkLength)), head...) // the file's memory is read-only
+	for _, a := range b.attempts {
+		if a.Seq <= c.current.Seq {
+			continue
+		}
+		if c.end-c.first == chunkLength {
+			if err := x.putFull(tx, mask, head[len(name):]); err != nil {
+				return err
+			}
+			head = appendChunkHeader(head[:len(name)], c.end, c.current.progress)
+			c.open(head[len(name):])
+		}
+		head = c.appendAttempt(head, a)
+	}
+	return heads.Put(mask, x.cipher.seal(mask, head))
+}
+
+// putFull stores a copy of a full chunk in bucketChunks.
+func (x *chunkLayout) putFull(tx *bolt.Tx, mask, chunk []byte) error {
+	var c chunkCursor
+	value := make([]byte, 0, fingerprintsSize+len(chunk))
+	for c.open(chunk); c.next(); {
+		value = append(value, x.fingerprint(mask, c.texts[textID])...)
+	}
+	key := chunkKey(mask, c.first/chunkLength)
+	return tx.Bucket([]byte(bucketChunks)).Put(key, append(value, x.cipher.seal(key, chunk)...))
+}
+
+// remove deletes students. Their bytes remain in free pages.
+func (x *chunkLayout) remove(tx *bolt.Tx, masks [][]byte) error {
+	heads, chunks := tx.Bucket([]byte(bucketHeads)), tx.Bucket([]byte(bucketChunks))
+	var keys [][]byte
+	for _, mask := range masks {
+		if len(mask) != access.MaskBytes {
+			return errors.New("a masked student id has the wrong length")
+		}
+		cursor := chunks.Cursor()
+		for key, _ := cursor.Seek(mask); bytes.HasPrefix(key, mask); key, _ = cursor.Next() {
+			keys = append(keys, bytes.Clone(key))
+		}
+		if err := heads.Delete(mask); err != nil {
+			return err
+		}
+	}
+	for _, key := range keys {
+		if err := chunks.Delete(key); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,182 @@
+package attempts
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+	"sort"
+	"strings"
+
+	bolt "go.etcd.io/bbolt"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+)
+
+// rowLayout is the layout of the index below wire.LevelScale, which the previous release shares. It has two keys per attempt.
+type rowLayout struct{ cipher *indexCipher }
+
+// The buckets of rowLayout. Numbers take 8 bytes, big-endian. In an encrypted file, indexCipher replaces the student, the id
+// and the values of bucketAttempts.
+const (
+	bucketIDs      = "ids"      // student, 0, wire.AttemptKey → Seq
+	bucketAttempts = "attempts" // student, 0, position → numbers, see encodeEntry, 1 if correct or else 0, skill, 0, item, 0, submission[, 0, model, 0, course]
+	bucketStudents = "students" // mask → number of attempts, time of the last one, student
+)
+
+// placeKey returns a key of bucketAttempts. Prefix is what indexCipher.student returns.
+func placeKey(prefix []byte, place uint64) []byte {
+	return binary.BigEndian.AppendUint64(slices.Clip(prefix), place)
+}
+
+func (x *rowLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
+	for part := range slices.Chunk(attempts, segmentLength) { // unsorted puts take quadratic time in one transaction
+		if err := db.Update(func(tx *bolt.Tx) error { return x.put(tx, part) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (x *rowLayout) put(tx *bolt.Tx, attempts []wire.Attempt) error {
+	ids, places := tx.Bucket([]byte(bucketIDs)), tx.Bucket([]byte(bucketAttempts))
+	students, c := map[string]studentEnd{}, x.cipher
+	for _, a := range attempts {
+		if a.Student == "" {
+			continue
+		}
+		student := c.student(a.Student)
+		end, ok := students[a.Student]
+		if !ok {
+			var err error
+			if end, err = x.endInFile(tx, student); err != nil {
+				return err
+			}
+		}
+		e, at := entryOf(&a, end.progress), placeKey(student, end.count)
+		students[a.Student] = studentEnd{end.count + 1, e.progress}
+		if err := errors.Join(ids.Put(c.id(student, a.Key()), encodeNumber(a.Seq)), places.Put(at, c.seal(at, encodeEntry(&e)))); err != nil {
+			return err
+		}
+	}
+	for student, end := range students {
+		if err := x.putStudent(tx, indexedStudent{student, end.count - end.Corrections, end.Newest}); err != nil {
+			return err
+		}
+	}
+	return writeThrough(tx, attempts[len(attempts)-1].Seq)
+}
+
+// entryNumbers is how many numbers begin a value of bucketAttempts, and skillOffset is where the skill begins.
+const (
+	entryNumbers = 7
+	skillOffset  = 8*entryNumbers + 1
+)
+
+// encodeEntry returns the value of an entry in bucketAttempts.
+func encodeEntry(e *entry) []byte {
+	v := make([]byte, 0, skillOffset+len(e.Skill)+1+len(e.Item)+1+len(e.Together))
+	for _, n := range [entryNumbers]uint64{e.Seq, e.Corrects, e.Disorder, uint64(e.Newest), e.Corrections, uint64(e.Elapsed), uint64(e.Time)} {
+		v = binary.BigEndian.AppendUint64(v, n)
+	}
+	correct := byte(0)
+	if e.Correct {
+		correct = 1
+	}
+	v = append(append(append(append(v, correct), e.Skill...), 0), e.Item...)
+	v = append(append(v, 0), e.Together...)
+	if e.model == "" { // always so below wire.LevelCourses, when the previous release must be able to read the file
+		return v
+	}
+	return append(append(append(append(v, 0), e.model...), 0), e.course...)
+}
+
+// decodeEntry is the inverse of encodeEntry. ok is false if the value is damaged.
+func decodeEntry(v []byte) (e entry, ok bool) {
+	if len(v) < skillOffset {
+		return e, false
+	}
+	number := func(k int) uint64 { return binary.BigEndian.Uint64(v[8*k:]) }
+	skill, rest, _ := strings.Cut(string(v[skillOffset:]), "\x00")
+	item, rest, _ := strings.Cut(rest, "\x00")
+	together, rest, _ := strings.Cut(rest, "\x00")
+	model, course, _ := strings.Cut(rest, "\x00")
+	return entry{
+		Answer{
+			wire.StepAttempt{Skill: skill, Item: item, Correct: v[skillOffset-1] == 1, Elapsed: int64(number(5))},
+			dataplane.Moment{Time: int64(number(6)), Together: together},
+		},
+		number(0), number(1),
+		destination{model, course},
+		progress{Disorder: number(2), Newest: int64(number(3)), Corrections: number(4)},
+	}, true
+}
+
+// readEntry returns the entry with a key of bucketAttempts.
+func (x *rowLayout) readEntry(key, sealed []byte) (entry, error) {
+	v, err := x.cipher.open(key, sealed)
+	if err != nil {
+		return entry{}, err
+	}
+	e, ok := decodeEntry(v)
+	if !ok {
+		return e, errors.New("the attempt index has a corrupt entry")
+	}
+	return e, nil
+}
+
+// endInFile returns where the entries of a student end in the file. prefix is what indexCipher.student returns.
+func (x *rowLayout) endInFile(tx *bolt.Tx, prefix []byte) (studentEnd, error) {
+	c := tx.Bucket([]byte(bucketAttempts)).Cursor()
+	last := c.Prev
+	if after, _ := c.Seek(placeKey(prefix, math.MaxUint64)); after == nil { // nothing follows this student's entries
+		last = c.Last
+	}
+	k, v := last()
+	if !bytes.HasPrefix(k, prefix) {
+		return studentEnd{}, nil
+	}
+	e, err := x.readEntry(k, v)
+	return studentEnd{decodeNumber(k[len(prefix):]) + 1, e.progress}, err
+}
+
+func (x *rowLayout) seqOf(tx *bolt.Tx, student, key string) (uint64, error) {
+	return decodeNumber(tx.Bucket([]byte(bucketIDs)).Get(x.cipher.id(x.cipher.student(student), key))), nil
+}
+
+func (x *rowLayout) last(tx *bolt.Tx, student string) (end studentEnd, seq uint64, err error) {
+	end, err = x.endInFile(tx, x.cipher.student(student))
+	return end, 0, err
+}
+
+func (x *rowLayout) position(tx *bolt.Tx, student string, seq uint64) (uint64, error) {
+	b, prefix := tx.Bucket([]byte(bucketAttempts)), x.cipher.student(student)
+	end, fault := x.endInFile(tx, prefix)
+	position := uint64(sort.Search(int(end.count), func(k int) bool {
+		at := placeKey(prefix, uint64(k))
+		e, err := x.readEntry(at, b.Get(at))
+		fault = errors.Join(fault, err)
+		return e.Seq >= seq
+	}))
+	return position, fault
+}
+
+func (x *rowLayout) window(tx *bolt.Tx, student string, from, to uint64, visit func(entry)) error {
+	prefix, cursor := x.cipher.student(student), tx.Bucket([]byte(bucketAttempts)).Cursor()
+	want := placeKey(prefix, from)
+	k, v := cursor.Seek(want)
+	for at := from; at < to; at++ {
+		if binary.BigEndian.PutUint64(want[len(prefix):], at); !bytes.Equal(k, want) {
+			return missingAttempts(from, to)
+		}
+		e, err := x.readEntry(k, v)
+		if err != nil {
+			return err
+		}
+		visit(e)
+		k, v = cursor.Next()
+	}
+	return nil
+}

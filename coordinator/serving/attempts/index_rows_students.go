@@ -1,0 +1,116 @@
+package attempts
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"maps"
+	"slices"
+
+	bolt "go.etcd.io/bbolt"
+
+	"cohort/coordinator/auth/access"
+)
+
+// indexedStudent is a student in bucketStudents.
+type indexedStudent struct {
+	student string
+	count   uint64
+	last    int64
+}
+
+// studentOffset is where the student's id begins in a value of bucketStudents.
+const studentOffset = 16
+
+// readMaskKey returns the key of the masks in the file. A new file gets one, so that masks never say who
+// somebody is, although the cluster may not have a key yet.
+func (x *rowLayout) readMaskKey(tx *bolt.Tx) ([]byte, error) {
+	meta, at := tx.Bucket([]byte(bucketMeta)), []byte(keyMask)
+	if sealed := meta.Get(at); sealed != nil {
+		return x.cipher.open(at, sealed)
+	}
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // never fails
+	return key, meta.Put(at, x.cipher.seal(at, key))
+}
+
+// putStudent stores a student, and replaces what was stored of the same one.
+func (x *rowLayout) putStudent(tx *bolt.Tx, s indexedStudent) error {
+	key, err := x.readMaskKey(tx)
+	if err != nil {
+		return err
+	}
+	mask := access.MaskStudent(key, s.student)
+	value := append(append(encodeNumber(s.count), encodeNumber(uint64(s.last))...), s.student...)
+	return tx.Bucket([]byte(bucketStudents)).Put(mask, x.cipher.seal(mask, value))
+}
+
+func (x *rowLayout) decodeStudent(mask, sealed []byte) (s indexedStudent, err error) {
+	v, err := x.cipher.open(mask, sealed)
+	if err != nil || len(v) < studentOffset {
+		return s, errors.Join(err, missingAttempts(0, 1))
+	}
+	return indexedStudent{string(v[studentOffset:]), decodeNumber(v), int64(decodeNumber(v[8:]))}, nil
+}
+
+// maskWith stores all students again if the key has changed, as it does when the cluster gets its first key.
+func (x *rowLayout) maskWith(db *bolt.DB, key []byte) error {
+	at, same := []byte(keyMask), false
+	err := db.View(func(tx *bolt.Tx) error {
+		sealed := tx.Bucket([]byte(bucketMeta)).Get(at)
+		if sealed == nil {
+			return nil
+		}
+		had, err := x.cipher.open(at, sealed)
+		same = bytes.Equal(had, key)
+		return err
+	})
+	if err != nil || same {
+		return err
+	}
+	return db.Update(func(tx *bolt.Tx) error {
+		all := map[string]indexedStudent{} // by the new mask
+		err := tx.Bucket([]byte(bucketStudents)).ForEach(func(mask, sealed []byte) error {
+			s, err := x.decodeStudent(mask, sealed)
+			all[string(access.MaskStudent(key, s.student))] = s
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		err = errors.Join(tx.DeleteBucket([]byte(bucketStudents)), createBuckets(tx, bucketStudents), tx.Bucket([]byte(bucketMeta)).Put(at, x.cipher.seal(at, key)))
+		for _, mask := range slices.Sorted(maps.Keys(all)) { // unsorted puts take quadratic time
+			err = errors.Join(err, x.putStudent(tx, all[mask]))
+		}
+		return err
+	})
+}
+
+func (x *rowLayout) students(tx *bolt.Tx, after []byte, limit int) (found []maskedStudent, err error) {
+	cursor := tx.Bucket([]byte(bucketStudents)).Cursor()
+	for mask, sealed := seekAfter(cursor, after); mask != nil && len(found) < limit; mask, sealed = cursor.Next() {
+		s, err := x.decodeStudent(mask, sealed)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, maskedStudent{mask: bytes.Clone(mask), count: s.count, last: s.last})
+	}
+	return found, nil
+}
+
+func (x *rowLayout) seqsOf(tx *bolt.Tx, mask []byte) (seqs []uint64, err error) {
+	sealed := tx.Bucket([]byte(bucketStudents)).Get(mask)
+	if sealed == nil {
+		return nil, nil
+	}
+	s, err := x.decodeStudent(mask, sealed)
+	if err != nil {
+		return nil, err
+	}
+	end, _, err := x.last(tx, s.student)
+	if err != nil {
+		return nil, err
+	}
+	err = x.window(tx, s.student, 0, end.count, func(e entry) { seqs = append(seqs, e.Seq) })
+	return seqs, err
+}

@@ -1,0 +1,123 @@
+package attempts
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// forget deletes students, and then overwrites every page that is not in use. It can be repeated after a crash.
+func (f *fileIndex) forget(key []byte, masks [][]byte) error {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	chunks, ok := f.layout.(*chunkLayout)
+	if !ok || !bytes.Equal(key, chunks.key) {
+		return errOtherMaskKey
+	}
+	if err := f.db.Update(func(tx *bolt.Tx) error { return chunks.remove(tx, masks) }); err != nil {
+		return err
+	}
+	f.replacing.Lock()   // waits for the readers that may still see the freed pages
+	f.replacing.Unlock() //nolint:staticcheck,gocritic // later readers see only pages that are in use
+	if err := wipeFreePages(f.db, f.path); err != nil {
+		return fmt.Errorf("overwrite the free pages of %s: %w", f.path, err)
+	}
+	return nil
+}
+
+// wipeFreePages zeroes the free pages of a database, and the space after its last page, which an interrupted commit may have
+// written. No transaction that began before the last commit may be open. bbolt has no API that lists free pages, so the list is
+// read from the file, and bbolt confirms its length and every page before anything is written.
+func wipeFreePages(db *bolt.DB, path string) (err error) {
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	tx, err := db.Begin(true) // keeps writers out
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, tx.Rollback()) }()
+	pageSize := int64(db.Info().PageSize)
+	free, err := readFreeList(file, pageSize, int64(tx.ID())-1)
+	if err != nil {
+		return err
+	}
+	if err := confirmFree(tx, free); err != nil {
+		return err
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	for id := tx.Size() / pageSize; id < info.Size()/pageSize; id++ {
+		free = append(free, id)
+	}
+	return errors.Join(zeroPages(file, pageSize, free), file.Sync())
+}
+
+// Offsets in the pages of bbolt's file format, version 2.
+const (
+	boltCountOffset    = 10 // in the header of a page: the number of elements
+	boltHeaderSize     = 16
+	boltFreeListOffset = boltHeaderSize + 32 // in a meta page: the id of the free list's page
+	boltLongCount      = 0xFFFF              // as a count: the first element is the real count
+)
+
+// readFreeList returns the ids of the free pages after the last commit, which has the given transaction id.
+func readFreeList(file *os.File, pageSize, txID int64) (ids []int64, err error) {
+	read := func(at int64, into any) {
+		err = errors.Join(err, binary.Read(io.NewSectionReader(file, at, 1<<40), binary.NativeEndian, into))
+	}
+	var page int64
+	var short uint16
+	read(txID%2*pageSize+boltFreeListOffset, &page)
+	read(page*pageSize+boltCountOffset, &short)
+	count, at := int64(short), page*pageSize+boltHeaderSize
+	if short == boltLongCount {
+		read(at, &count)
+		at += 8
+	}
+	if err != nil || count < 0 || count > 1<<30 {
+		return nil, errors.Join(errCorruptIndex, err)
+	}
+	ids = make([]int64, count)
+	read(at, ids)
+	return ids, err
+}
+
+// confirmFree fails unless ids are exactly the pages that bbolt considers free.
+func confirmFree(tx *bolt.Tx, ids []int64) error {
+	if stats := tx.DB().Stats(); stats.FreePageN+stats.PendingPageN != len(ids) {
+		return fmt.Errorf("the file lists %d free pages, and bbolt counts %d", len(ids), stats.FreePageN+stats.PendingPageN)
+	}
+	for _, id := range ids {
+		if page, err := tx.Page(int(id)); err != nil || page == nil || page.Type != "free" {
+			return errors.Join(fmt.Errorf("page %d is listed as free, but is in use", id), err)
+		}
+	}
+	return nil
+}
+
+// zeroPages overwrites those of the given pages that are not zero yet.
+func zeroPages(file *os.File, pageSize int64, ids []int64) error {
+	page, zeros := make([]byte, pageSize), make([]byte, pageSize)
+	for _, id := range ids {
+		if _, err := file.ReadAt(page, id*pageSize); err != nil {
+			return err
+		}
+		if bytes.Equal(page, zeros) {
+			continue
+		}
+		if _, err := file.WriteAt(zeros, id*pageSize); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,143 @@
+package attempts
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+const (
+	// defaultMaxIndexLag is the number of attempts that can be added to an index in about a second.
+	defaultMaxIndexLag = 50_000
+	// batchLength is the number of attempts that are read from segments before they are added to an index. A larger batch rewrites
+	// each page less often, and takes more memory.
+	batchLength = 1 << 18
+)
+
+// IndexLag returns the number of sealed attempts that this coordinator's index lacks.
+func (l *Log) IndexLag() uint64 {
+	sealed := l.State.Read().AttemptLog().Sealed
+	through, _ := l.index.through() // an unreadable index lacks everything
+	return sealed - min(through, sealed)
+}
+
+// CheckIndex returns an error with wire.CodeNoLeader and the progress while this coordinator is rebuilding its index. It returns nil
+// while an old index serves during a rebuild.
+func (l *Log) CheckIndex() error {
+	lag := l.IndexLag()
+	if lag <= l.MaxIndexLag {
+		return nil
+	}
+	sealed, cause := max(lag, l.State.Read().AttemptLog().Sealed), ""
+	if err := l.updateError.Load(); err != nil && *err != nil {
+		cause = fmt.Sprintf(" (last error: %v)", *err)
+	}
+	return apiError(wire.CodeNoLeader, "the coordinator is rebuilding its attempt index: %d of %d attempts (%d%%) are indexed%s; retry later",
+		sealed-lag, sealed, 100*(sealed-lag)/sealed, cause)
+}
+
+// updateForRequest is updateIndex for a caller that must not wait for a rebuild.
+func (l *Log) updateForRequest(ctx context.Context, v *state.View) error {
+	if err := l.CheckIndex(); err != nil {
+		return err
+	}
+	return l.updateIndex(ctx, v)
+}
+
+// updateIndex adds the sealed segments of v that the index lacks. On a leader these are segments that earlier leaders sealed: Seal
+// adds its own attempts to the index before it commits their segment.
+func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
+	through, err := l.index.through()
+	if err != nil || indexFits(through, v) && !l.mustClear(through, v) {
+		return err
+	}
+	if !l.CaughtUp() { // the state may be older than the index, which is no reason to clear the index
+		return apiError(wire.CodeNoLeader, "the coordinator is starting: it has not caught up with the Raft log yet")
+	}
+	l.indexing.Lock()
+	defer l.indexing.Unlock()
+	if through, err = l.index.through(); err != nil {
+		return err
+	}
+	v = l.State.Read() // the segments of an older view may have students who were erased since
+	if l.mustClear(through, v) {
+		if err := l.clearIndex(v); err != nil {
+			return fmt.Errorf("clear the index of attempts: %w", err)
+		}
+	}
+	l.updateError.Store(nil)
+	err = l.addSegments(ctx, l.index, v)
+	l.updateError.Store(&err)
+	return err
+}
+
+// indexFits reports whether an index that goes up to a Seq has all segments of v, and nothing that v lacks.
+func indexFits(through uint64, v *state.View) bool {
+	now := v.AttemptLog()
+	return now.Sealed <= through && through <= now.Last
+}
+
+// mustClear reports whether the index belongs to another log, or is empty and has the wrong format. It belongs to another log if it
+// is ahead of the log, or has the audit key of another cluster.
+func (l *Log) mustClear(through uint64, v *state.View) bool {
+	format := l.index.format()
+	return through > v.AttemptLog().Last || format != nil && !bytes.Equal(format, v.AuditKey()) ||
+		through == 0 && !bytes.Equal(format, l.formatFor(v))
+}
+
+// clearIndex replaces the index by an empty one.
+func (l *Log) clearIndex(v *state.View) error {
+	empty, err := l.index.begin(l.formatFor(v), emptySuffix)
+	if err != nil {
+		return err
+	}
+	lost := v.AttemptLog().Lost
+	if err = empty.setLostCount(lost); err == nil {
+		err = l.index.swap(empty)
+	}
+	if err == nil {
+		l.lost.Store(lost)
+	}
+	return errors.Join(err, empty.close())
+}
+
+// addSegments adds the sealed segments of v that an index lacks. If a segment is unreadable, it adds those before it.
+func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
+	through, err := to.through()
+	if err != nil {
+		return err
+	}
+	segments, sealed := v.AttemptSegments(through), v.AttemptLog().Sealed
+	if len(segments) == 0 {
+		return nil
+	}
+	isLong := sealed-through > l.MaxIndexLag
+	batch := make([]wire.Attempt, 0, min(sealed-through, batchLength)+segmentLength)
+	for k, s := range segments {
+		complete := len(batch)
+		err := ReadSegment(ctx, l.Blobs, s, func(a wire.Attempt) error {
+			batch = append(batch, a)
+			return nil
+		})
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			return errors.Join(err, l.addToIndex(to, batch[:complete]))
+		}
+		if len(batch) < batchLength && k < len(segments)-1 {
+			continue
+		}
+		if err := l.addToIndex(to, batch); err != nil {
+			return err
+		}
+		if batch = batch[:0]; isLong {
+			l.Logger.Info("building the index of attempts", "indexed", s.Last, "sealed", sealed)
+		}
+	}
+	return nil
+}
