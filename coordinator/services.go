@@ -40,6 +40,7 @@ func (n *Node) openServices() {
 		{Routes: n.checkupParts()},
 		n.gateway.Declare().Named("gateway"),
 		n.members.Declare().Named("membership"),
+		n.members.HandOver(n.gateway.Attempts.CheckIndex).Named("hand-over"),
 		keys.New(keys.Config{
 			Core: core, DataDir: n.cfg.DataDir, Credentials: n.cfg.Credentials, CaughtUp: n.consensus.CaughtUp,
 			Tokens: n.members.ClientFor(n.cfg.HTTPAddr).Tokens, HasStaticAdmin: n.cfg.StaticTokens.Admin != "",

@@ -357,6 +357,9 @@ type StatusReply struct {
 	// DiskFull means that the responding coordinator cannot write to its disk, and therefore cannot take part in an
 	// election.
 	DiskFull bool `json:"disk_full,omitempty"`
+	// RebuildingIndex means that the responding coordinator is rebuilding its attempt index, and could not serve the student
+	// routes as the leader.
+	RebuildingIndex bool `json:"rebuilding_index,omitempty"`
 }
 
 // MaxListLimit is the maximum number of jobs, studies or ended alerts in one response. A higher limit is reduced to it.

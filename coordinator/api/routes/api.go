@@ -88,6 +88,7 @@ type Deps struct {
 	Members       Members
 	Majority      func() *Majority // counted while no leader is known; nil, or a nil result: not counted
 	DiskFull      func() bool      // whether this coordinator can't write; nil: never
+	CheckIndex    func() error     // fails with the progress while the attempt index is being rebuilt; nil: never
 	Stopping      func() bool      // whether this coordinator is shutting down; nil: never
 	Logs          Logs
 	Leases        Leases

@@ -54,6 +54,11 @@ func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
 	if a.DiskFull != nil && a.DiskFull() {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it cannot accept writes"}
 	}
+	if r.Header.Get(headerLogOnly) == "" {
+		if err := a.checkIndex(); err != nil {
+			return err
+		}
+	}
 	reply, err := a.catchUp(r)
 	if err != nil {
 		return err
@@ -61,8 +66,21 @@ func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
 	return writeAnswer(w, 0, reply)
 }
 
+// headerLogOnly marks a follower's request for the leader's /ready. The follower needs the leader's position in the Raft log,
+// whatever the state of the leader's attempt index.
+const headerLogOnly = "Cohort-Log-Only"
+
+// checkIndex fails while this node is rebuilding its attempt index.
+func (a *api) checkIndex() error {
+	if a.CheckIndex == nil {
+		return nil
+	}
+	return a.CheckIndex()
+}
+
 // getServing reports whether a load balancer should send requests to this node. Once the node has caught up, the
-// result does not depend on other nodes, because predictions need no quorum.
+// result does not depend on other nodes, because predictions need no quorum. It does not depend on the attempt index either: a
+// follower forwards the student routes, and after a restore all nodes rebuild at once, so a load balancer would have no target.
 func (a *api) getServing(w http.ResponseWriter, r *http.Request) error {
 	if a.Stopping != nil && a.Stopping() {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + a.ID + " is shutting down"}
@@ -88,6 +106,7 @@ func (a *api) catchUp(r *http.Request) (wire.ReadyReply, error) {
 	defer cancel()
 	probe := r.Clone(ctx)
 	probe.URL.Path = "/ready"
+	probe.Header.Set(headerLogOnly, "true")
 	reply, err := a.askLeader(ctx, probe)
 	if err != nil {
 		return wire.ReadyReply{}, err

@@ -72,7 +72,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"/ping":                {anyone, 0, "Check whether a model is serving", []parameter{model}, nil, text},
 	"/health":              {anyone, 0, "Check whether a model is serving", []parameter{model}, nil, text},
 	"GET /live":            {anyone, 0, "Liveness probe: check that the coordinator is running, with or without a leader", nil, nil, wire.LiveReply{}},
-	"GET /ready":           {anyone, 0, "Readiness probe: check that the cluster accepts writes and this coordinator has caught up. If not, the response has status 503 and gives the reason", nil, nil, wire.ReadyReply{}},
+	"GET /ready":           {anyone, 0, "Readiness probe: check that the cluster accepts writes, and that this coordinator has caught up and is not rebuilding its attempt index. If not, the response has status 503 and gives the reason", nil, nil, wire.ReadyReply{}},
 	"GET /serving":         {anyone, 0, "Load balancer probe: check that this coordinator has caught up since its start and is not shutting down. It needs no quorum", nil, nil, wire.ServingReply{}},
 	"/version":             {anyone, 0, "Get the cohort release of the serving replica", []parameter{model}, nil, text},
 	"GET /v1/openapi.json": {anyone, 0, "Get this OpenAPI description", nil, nil, anyJSON},

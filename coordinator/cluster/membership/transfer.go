@@ -55,11 +55,15 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) (leader string
 	return leader, nil
 }
 
-// awaitSuccessor returns the first of some voters that has applied all that this node has applied now, or an
-// empty string if none has before ctx ends.
+// awaitSuccessor returns one of the voters that has applied all that this node has applied now, or an empty string if none has
+// before ctx ends. It chooses a voter that is rebuilding its attempt index only if all voters that respond are rebuilding.
 func (n *Node) awaitSuccessor(ctx context.Context, voters []string) string {
 	for now := n.State.Read().Index(); ; {
-		for id, s := range n.queryStatus(ctx, voters) {
+		replies := n.queryStatus(ctx, voters)
+		if current := withCurrentIndex(replies); len(current) > 0 {
+			replies = current
+		}
+		for id, s := range replies {
 			if s.Index >= now {
 				return id
 			}

@@ -35,7 +35,13 @@ func newMetrics() *metrics {
 
 // Metrics returns the gateway's metrics, which the coordinator registers.
 func (g *Gateway) Metrics() []prometheus.Collector {
-	return []prometheus.Collector{g.metrics.requests, g.metrics.seconds, g.metrics.replicaRequests}
+	return []prometheus.Collector{g.indexLag(), g.metrics.requests, g.metrics.seconds, g.metrics.replicaRequests}
+}
+
+func (g *Gateway) indexLag() prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "cohort_attempt_index_lag", Help: "Sealed attempts that this coordinator's index lacks. Above 50,000 the coordinator is not ready.",
+	}, func() float64 { return float64(g.Attempts.IndexLag()) })
 }
 
 // recorder remembers the status of a response.
