@@ -40,7 +40,7 @@ func (g *Gateway) Metrics() []prometheus.Collector {
 
 func (g *Gateway) indexLag() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "cohort_attempt_index_lag", Help: "Sealed attempts that this coordinator's index lacks. Above 50,000 the coordinator is not ready.",
+		Name: "cohort_gateway_index_lag", Help: "Sealed attempts that this coordinator's index lacks. Above 50,000 the coordinator is not ready.",
 	}, func() float64 { return float64(g.Attempts.IndexLag()) })
 }
 
