@@ -47,7 +47,7 @@ var owners = map[string]string{
 	"github.com/hashicorp/raft":       "coordinator/cluster/consensus coordinator/cluster/simnet",
 	"github.com/anishathalye":         "bench/history", // for tests
 	"go.etcd.io/bbolt":                "coordinator/cluster/consensus coordinator/serving/attempts",
-	"github.com/klauspost/compress":   "dataplane coordinator/ops/backup coordinator/cluster/journal",
+	"github.com/klauspost/compress":   "dataplane coordinator/ops/backup coordinator/cluster/journal coordinator/cluster/state",
 	"github.com/minio/sio":            "dataplane/atrest",
 	"github.com/hashicorp/memberlist": "coordinator/cluster/gossip coordinator/cluster/simnet",
 	"github.com/hashicorp/go-memdb":   "coordinator/cluster/state",

@@ -136,6 +136,7 @@ var hashInText = regexp.MustCompile(`[0-9a-f]{64}`)
 
 // replaceHashes replaces hashes in all records that name files, but for those of jobs that have not ended.
 func (t *tx) replaceHashes(replaced map[string]string) {
+	t.unpackNaming(replaced)
 	for _, table := range tables() {
 		name := table.schema.Name
 		if slices.Contains(namelessTables, name) {
@@ -173,7 +174,7 @@ func (t *tx) replaceHashes(replaced map[string]string) {
 	}
 }
 
-// listAny returns all records of a table.
+// listAny returns the records of a table that are not packed.
 func listAny(t *tx, table string) (all []any) {
 	it := must(t.Get(table, "id"))
 	for r := it.Next(); r != nil; r = it.Next() {

@@ -51,7 +51,12 @@ func editRecord[T any](t *tx, table string, edit func(*T) bool, id ...any) {
 // replacePlans gives the stages of ended jobs their redacted plans. A plan is part of the key of a cached result, so the
 // result moves to the new key. Otherwise a run without new data would read the plan's files again, which may be gone.
 func (t *tx) replacePlans(replaced map[string]string) {
-	for _, old := range listRecords[wire.Stage](nil, t.Txn, tableStages, "id") {
+	plans := mentionSet{}
+	for plan := range replaced {
+		plans.add(mentionPlan + plan)
+	}
+	t.unpackMentioning(plans)
+	for _, old := range unpackedRecords[wire.Stage](t.Txn, tableStages) {
 		if replaced[old.Plan] == "" || t.isReading(old) {
 			continue
 		}

@@ -216,5 +216,5 @@ func (t *tx) advanceJob(id string) {
 
 // exists reports whether an index has a record under args.
 func (t *tx) exists(table, index string, args ...any) bool {
-	return must(t.First(table, index, args...)) != nil
+	return findRecord(nil, t.Txn, table, index, args...) != nil
 }

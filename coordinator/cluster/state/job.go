@@ -27,6 +27,7 @@ func (t *tx) newJob(j wire.Job, stages []wire.Stage) (string, *wire.Error) {
 		j.At = t.now
 	}
 	j.CreateIndex, j.ModifyIndex = t.index, t.index
+	t.shareSpec(&j)
 	t.put(tableJobs, &j)
 	if err := t.putStages(j.ID, stages); err != nil {
 		return "", err

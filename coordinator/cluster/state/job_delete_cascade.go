@@ -4,29 +4,27 @@ import (
 	"strings"
 
 	"cohort/coordinator/wire"
-
-	"github.com/hashicorp/go-memdb"
 )
 
-// remaining is what the stages of the jobs that stay refer to.
-type remaining struct {
-	lines, keys, reused map[string]bool
-	named               map[string]bool // data sets and feature sets in question → a stage names it
-}
+// remaining is a set of mentions in the stages of the jobs that stay.
+type remaining map[string]bool
 
 // dropJobs deletes jobs with their stages, and then what was kept for those alone.
 func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 	if len(jobs) == 0 {
 		return
 	}
+	for id := range jobs {
+		t.unpackJob(id)
+	}
 	inQuestion := map[string]bool{}
 	for _, f := range listRecords[wire.FeatureSet](nil, t.Txn, tableFeatures, "id") {
 		if jobs[f.Job] != nil || t.job(f.Job) == nil {
-			inQuestion[f.ID] = false
+			inQuestion[f.ID] = true
 		}
 	}
 	var made []string // data sets
-	for _, s := range listRecords[wire.Stage](nil, t.Txn, tableStages, "id") {
+	for _, s := range unpackedRecords[wire.Stage](t.Txn, tableStages) {
 		j := jobs[s.Job]
 		if j == nil {
 			continue
@@ -38,7 +36,7 @@ func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 				imported.Imported, imported.ModifyIndex = true, t.index
 				t.put(tableDatasets, &imported)
 			} else if d != nil {
-				inQuestion[hash] = false
+				inQuestion[hash] = true
 				made = append(made, hash)
 			}
 		}
@@ -51,29 +49,53 @@ func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 	t.dropResults(r)
 	for _, id := range made {
 		d := firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", id)
-		if d != nil && !d.Imported && !r.named[id] && t.reasonToKeepDataset(id) == "" {
+		if d != nil && !d.Imported && !r[mentionFile+id] && t.reasonToKeepDataset(id) == "" {
 			must(0, t.Delete(tableDatasets, d))
 		}
 	}
 }
 
-// remaining reads the stages of all jobs but the given ones.
-func (t *tx) remaining(dropped map[string]*wire.Job, inQuestion map[string]bool) remaining {
-	r := remaining{map[string]bool{}, map[string]bool{}, map[string]bool{}, inQuestion}
-	for _, s := range listRecords[wire.Stage](nil, t.Txn, tableStages, "id") {
-		if dropped[s.Job] != nil {
-			continue
+// remaining reads the stages of all jobs but the dropped ones, which must be unpacked. It opens a packed job only if that
+// may mention one of the files, or a record that dropResults could delete, and no job before it does.
+func (t *tx) remaining(dropped map[string]*wire.Job, files map[string]bool) remaining {
+	r, open := remaining{}, t.mentionsInQuestion(files)
+	add := func(s *wire.Stage) {
+		for _, m := range mentionsOf(s) {
+			r[m] = true
+			open.remove(m)
 		}
-		r.lines[s.Line], r.keys[s.Key], r.reused[s.Reused] = true, true, true
-		for _, all := range []map[string]string{s.Outputs, s.Inputs, s.Resolved} {
-			for _, value := range all {
-				if _, ok := inQuestion[value]; ok {
-					inQuestion[value] = true
-				}
+	}
+	for _, s := range unpackedRecords[wire.Stage](t.Txn, tableStages) {
+		if dropped[s.Job] == nil {
+			add(s)
+		}
+	}
+	for _, p := range unpackedRecords[packedJob](t.Txn, tablePacked) {
+		if p.mayMention(open) {
+			for _, s := range t.stages(p.job) {
+				add(s)
 			}
 		}
 	}
 	return r
+}
+
+// mentionsInQuestion returns the mentions of some files, and those that keep an unpacked result from being deleted.
+func (t *tx) mentionsInQuestion(files map[string]bool) mentionSet {
+	set := mentionSet{}
+	for id := range files {
+		set.add(mentionFile + id)
+	}
+	for _, k := range unpackedRecords[wire.CachedResult](t.Txn, tableKept) {
+		set.add(mentionKey + k.Key)
+	}
+	for _, h := range unpackedRecords[wire.LatestResult](t.Txn, tableHeads) {
+		set.add(mentionLine + h.Line)
+	}
+	for _, e := range unpackedRecords[wire.StageEpochs](t.Txn, tableEpochs) {
+		set.add(mentionReused + e.Job + "/" + e.Stage)
+	}
+	return set
 }
 
 // dropStagesOf deletes a job's stages. The epochs of one whose result another job has reused stay,
@@ -82,7 +104,7 @@ func (t *tx) dropStagesOf(job string, r remaining) {
 	stages := t.stages(job)
 	var kept []*wire.StageEpochs
 	for _, s := range stages {
-		if e := firstRecord[wire.StageEpochs](t.Txn, tableEpochs, "id", s.Job, s.Name); e != nil && r.reused[s.Job+"/"+s.Name] {
+		if e := firstRecord[wire.StageEpochs](t.Txn, tableEpochs, "id", s.Job, s.Name); e != nil && r[mentionReused+s.Job+"/"+s.Name] {
 			kept = append(kept, e)
 		}
 	}
@@ -96,21 +118,21 @@ func (t *tx) dropStagesOf(job string, r remaining) {
 // the same result, or goes on from it.
 func (t *tx) dropResults(r remaining) {
 	gone := func(job string) bool { return t.job(job) == nil }
-	deleteRecords(t.Txn, tableKept, func(k *wire.CachedResult) bool { return gone(k.Job) && !r.keys[k.Key] })
-	deleteRecords(t.Txn, tableHeads, func(h *wire.LatestResult) bool { return gone(h.Job) && !r.lines[h.Line] })
-	deleteRecords(t.Txn, tableFeatures, func(f *wire.FeatureSet) bool { return gone(f.Job) && !r.named[f.ID] })
-	deleteRecords(t.Txn, tableEpochs, func(e *wire.StageEpochs) bool { return gone(e.Job) && !r.reused[e.Job+"/"+e.Stage] })
-	deleteRecords(t.Txn, tableEvaluations, func(e *wire.Evaluation) bool {
+	deleteRecords(t, tableKept, func(k *wire.CachedResult) bool { return gone(k.Job) && !r[mentionKey+k.Key] })
+	deleteRecords(t, tableHeads, func(h *wire.LatestResult) bool { return gone(h.Job) && !r[mentionLine+h.Line] })
+	deleteRecords(t, tableFeatures, func(f *wire.FeatureSet) bool { return gone(f.Job) && !r[mentionFile+f.ID] })
+	deleteRecords(t, tableEpochs, func(e *wire.StageEpochs) bool { return gone(e.Job) && !r[mentionReused+e.Job+"/"+e.Stage] })
+	deleteRecords(t, tableEvaluations, func(e *wire.Evaluation) bool {
 		job, _, _ := strings.Cut(e.ID, "/")
 		return gone(job)
 	})
 }
 
-// deleteRecords deletes the records of a table that drop chooses.
-func deleteRecords[T any](txn *memdb.Txn, table string, drop func(*T) bool) {
-	for _, r := range listRecords[T](nil, txn, table, "id") {
+// deleteRecords deletes the records of a table that drop chooses. It skips packed records, whose jobs exist.
+func deleteRecords[T any](t *tx, table string, drop func(*T) bool) {
+	for _, r := range unpackedRecords[T](t.Txn, table) {
 		if drop(r) {
-			must(0, txn.Delete(table, r))
+			must(0, t.Delete(table, r))
 		}
 	}
 }

@@ -58,6 +58,7 @@ func (t *tx) sealJournal(c wire.SealJournal) (string, *wire.Error) {
 		}
 		j.Segments = append(slices.Clip(j.Segments), s)
 	case first >= 0 && last >= 0:
+		t.supersede(j.Segments[first : last+1])
 		j.Segments = slices.Replace(slices.Clone(j.Segments), first, last+1, s)
 	default:
 		return "", refuseWith(wire.CodeInvalid, "journal %s has no segments from %d to %d", j.Name, s.First, s.Last)

@@ -86,10 +86,11 @@ func (v *View) write(w io.Writer, from func(table string) []*View) (int64, error
 
 // writeTable writes the records of a table, and returns their number.
 func (v *View) writeTable(e *json.Encoder, name string) (count int, err error) {
-	it := must(v.txn.Get(name, "id"))
-	for r := it.Next(); r != nil; r = it.Next() {
-		text, err := json.Marshal(r)
-		if err != nil {
+	for r := range scanRecords(nil, v.txn, name, "id") {
+		var text []byte
+		if packed, ok := r.(*row); ok {
+			text = packed.text
+		} else if text, err = json.Marshal(r); err != nil {
 			return count, fmt.Errorf("encode %s: %w", name, err)
 		}
 		if err := e.Encode(snapshotLine{Table: name, Record: text}); err != nil {
@@ -157,6 +158,7 @@ func loadSnapshot(db *memdb.MemDB, r io.Reader) error {
 	}
 	txn := db.Txn(true)
 	defer txn.Abort()
+	t := &tx{Txn: txn}
 	for count := 0; ; count++ {
 		var l snapshotLine
 		if err := d.Decode(&l); err != nil {
@@ -167,12 +169,17 @@ func loadSnapshot(db *memdb.MemDB, r io.Reader) error {
 				return fmt.Errorf("%w: %d records, its end says %d", ErrSnapshot, count, l.Count)
 			}
 			deriveCounts(txn)
+			t.packTouchedJobs()
 			txn.Commit()
 			return nil
 		}
 		record, err := decodeRecord(types, l)
 		if err != nil {
 			return err
+		}
+		if j, ok := record.(*wire.Job); ok {
+			t.shareSpec(j)
+			t.touchJob(j.ID)
 		}
 		if err := txn.Insert(l.Table, record); err != nil {
 			return fmt.Errorf("%w: %w", ErrSnapshot, err)

@@ -23,6 +23,7 @@ type Store struct {
 	applied applied
 	garbage []string // hashes of dropped checkpoints until Garbage is called; not part of the replicated state
 
+	superseded   superseded
 	lastDeletion atomic.Uint64 // see Forgotten
 }
 
@@ -89,6 +90,7 @@ func (s *Store) Apply(index uint64, env wire.Envelope) wire.Outcome {
 	}
 	s.applied.record(index, resultOf(out))
 	s.addGarbage(t.garbage)
+	s.superseded.add(t.superseded)
 	t.recordOutcome(env.Request, out)
 	if env.Number == wire.CmdDeleteJobs {
 		s.lastDeletion.Store(index)

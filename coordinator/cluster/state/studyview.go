@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"maps"
@@ -13,10 +14,22 @@ import (
 
 // Studies lists up to limit studies, newest first; 0 means all.
 func (v *View) Studies(w *Watch, limit int) []*wire.Stage {
-	it := must(v.txn.GetReverse(tableStages, "study"))
-	w.add(must(v.txn.Get(tableStages, "study")).WatchCh())
-	w.add(v.dropped)
-	return collectRecords[wire.Stage](it, limit)
+	studies := allRecords[wire.Stage](v, w, tableStages, "study")
+	for _, p := range linkedJobs(w, v.txn, linkStudy) {
+		for _, e := range p.find(tableStages, "id") {
+			if bytes.Contains(e.row.text, []byte(`"kind":"`+stagekind.Tune+`"`)) { // spares decoding the trials
+				studies = append(studies, asRecord[wire.Stage](e.row))
+			}
+		}
+	}
+	studies = slices.DeleteFunc(studies, func(s *wire.Stage) bool { return s.Kind != stagekind.Tune })
+	slices.SortFunc(studies, func(a, b *wire.Stage) int {
+		return cmp.Or(cmp.Compare(b.CreateIndex, a.CreateIndex), cmp.Compare(b.Job, a.Job), cmp.Compare(b.Name, a.Name))
+	})
+	if limit > 0 && len(studies) > limit {
+		return studies[:limit]
+	}
+	return studies
 }
 
 // StudyOf finds a job's study.

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"encoding/hex"
 
 	"cohort/coordinator/stagekind"
@@ -56,7 +55,8 @@ const (
 	tableWrittenOff   = "written_off_blobs"
 	tableDeferredRuns = "deferred_runs"
 
-	tableWaits = "waits" // derived from the stages, so not in snapshots
+	tableWaits  = "waits"       // derived from the stages, so not in snapshots
+	tablePacked = "packed_jobs" // snapshots have its records in their own tables
 )
 
 // table describes a type of record: the indexes that find it, and the value that a snapshot's
@@ -179,7 +179,7 @@ func stageTable() table {
 			return append(textKey(s.Job, s.Of), numberKey(uint64(s.Order))...)
 		}),
 		newIndex("dataset", false, func(s *wire.Stage) []byte {
-			id := cmp.Or(s.Outputs["dataset"], s.Resolved["dataset"])
+			id := stageDataset(s)
 			if id == "" {
 				return nil
 			}
@@ -208,7 +208,7 @@ func derivedTable() table {
 
 func newSchema() *memdb.DBSchema {
 	s := &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{}}
-	for _, t := range append(tables(), derivedTable()) {
+	for _, t := range append(tables(), derivedTable(), packedJobTable()) {
 		s.Tables[t.schema.Name] = t.schema
 	}
 	return s

@@ -18,6 +18,9 @@ type tx struct {
 
 	reused  bool     // the outcome's Reused
 	garbage []string // hashes of checkpoints that the command dropped
+
+	superseded []string        // see Store.WasSuperseded
+	touched    map[string]bool // IDs of the jobs whose records were written
 }
 
 // must returns v. It panics on an error of memdb, which only a wrong schema can cause.
@@ -28,20 +31,25 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func (t *tx) put(table string, record any) { must(0, t.Insert(table, record)) }
+func (t *tx) put(table string, record any) {
+	t.prepareWrite(record)
+	must(0, t.Insert(table, record))
+}
 
 // firstRecord returns the first record that an index has under args, or nil.
 func firstRecord[T any](txn *memdb.Txn, table, index string, args ...any) *T {
-	v, _ := must(txn.First(table, index, args...)).(*T)
+	v, _ := findRecord(nil, txn, table, index, args...).(*T)
 	return v
 }
 
 // listRecords returns all records that an index has under args, in the order of their keys, and
 // adds what was read to w.
 func listRecords[T any](w *Watch, txn *memdb.Txn, table, index string, args ...any) []*T {
-	it := must(txn.Get(table, index, args...))
-	w.add(it.WatchCh())
-	return collectRecords[T](it, 0)
+	var all []*T
+	for r := range scanRecords(w, txn, table, index, args...) {
+		all = append(all, asRecord[T](r))
+	}
+	return all
 }
 
 // collectRecords returns up to limit records of an iterator; 0 means all.
@@ -76,6 +84,13 @@ func (t *tx) request(id string) *request {
 		return nil
 	}
 	return firstRecord[request](t.Txn, tableRequests, "id", id)
+}
+
+// shareSpec makes a new job share the memory of its job file with the newest job of that name, if the files are equal.
+func (t *tx) shareSpec(j *wire.Job) {
+	if last, ok := must(t.Last(tableJobs, "name", j.Name)).(*wire.Job); ok && last.Spec == j.Spec {
+		j.Spec = last.Spec
+	}
 }
 
 // The functions below apply change to a copy of a record and store the copy: views still read
@@ -129,5 +144,6 @@ func (t *tx) recordOutcome(id string, out wire.Outcome) {
 	}
 	m.Index = t.index
 	t.put(tableMeta, &m)
+	t.packTouchedJobs()
 	t.Commit()
 }

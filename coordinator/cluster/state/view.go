@@ -37,11 +37,8 @@ func (w *Watch) Wait(ctx context.Context) error { return w.set.WatchCtx(ctx) }
 
 // getRecord returns the record with the id args of a table.
 func getRecord[T any](v *View, w *Watch, table string, args ...any) (*T, bool) {
-	ch, found, err := v.txn.FirstWatch(table, "id", args...)
-	must(0, err)
-	w.add(ch)
 	w.add(v.dropped)
-	r, ok := found.(*T)
+	r, ok := findRecord(w, v.txn, table, "id", args...).(*T)
 	return r, ok
 }
 
@@ -135,8 +132,10 @@ func (v *View) Pending(job, stage string) iter.Seq[*wire.Task] {
 
 func eachRecord[T any](v *View, table, index string, args ...any) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		it := must(v.txn.Get(table, index, args...))
-		for r := it.Next(); r != nil && yield(r.(*T)); r = it.Next() {
+		for r := range scanRecords(nil, v.txn, table, index, args...) {
+			if !yield(asRecord[T](r)) {
+				return
+			}
 		}
 	}
 }

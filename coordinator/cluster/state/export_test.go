@@ -1,0 +1,12 @@
+package state
+
+// UnpackAll unpacks all jobs, and returns how many were packed. Tests compare such a store with a packed one.
+func (s *Store) UnpackAll() int {
+	t := &tx{Txn: s.db.Txn(true)}
+	packed := unpackedRecords[packedJob](t.Txn, tablePacked)
+	for _, p := range packed {
+		t.unpackJob(p.job)
+	}
+	t.Commit()
+	return len(packed)
+}

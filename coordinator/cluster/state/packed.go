@@ -1,0 +1,210 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"hash/crc32"
+	"slices"
+	"sync"
+	"weak"
+
+	"cohort/coordinator/wire"
+
+	"github.com/hashicorp/go-memdb"
+	"github.com/klauspost/compress/zstd"
+)
+
+// packedJob holds the records of a finished job, except the job's own, in compressed form. See "Finished jobs" in DESIGN.md.
+type packedJob struct {
+	job      string
+	data     []byte   // the rows, see appendRow
+	links    []uint32 // fingerprints of the keys under which lookups across jobs find records of this job
+	mentions []uint32 // fingerprints of the mentions of its stages
+
+	mu     sync.Mutex
+	opened weak.Pointer[openedJob] // shared by readers until the garbage collector frees it
+}
+
+// packedTables are the tables whose records are packed. A row stores its table as a position in this list.
+var packedTables = []string{ //nolint:gochecknoglobals // only read
+	tableStages, tableTasks, tableRounds, tableEpochs, tableWaits, tableKept, tableEvaluations,
+}
+
+//nolint:gochecknoglobals // created once, and safe for concurrent use
+var (
+	tablesByName = sync.OnceValue(func() map[string]table {
+		all := map[string]table{}
+		for _, t := range append(tables(), derivedTable()) {
+			all[t.schema.Name] = t
+		}
+		return all
+	})
+	compressor = sync.OnceValue(func() *zstd.Encoder {
+		return must(zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<17), zstd.WithLowerEncoderMem(true)))
+	})
+	decompressor = sync.OnceValue(func() *zstd.Decoder { return must(zstd.NewReader(nil)) })
+)
+
+// fingerprint returns a short hash of a text. Fingerprints only select candidates, so a collision just costs time.
+func fingerprint(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }
+
+// linkIndexer indexes a packed job under each of its links.
+type linkIndexer struct{}
+
+// FromObject implements memdb.MultiIndexer.
+func (linkIndexer) FromObject(o any) (bool, [][]byte, error) {
+	var keys [][]byte
+	for _, link := range o.(*packedJob).links {
+		keys = append(keys, binary.BigEndian.AppendUint32(nil, link))
+	}
+	return len(keys) > 0, keys, nil
+}
+
+// FromArgs takes the text of a link.
+func (linkIndexer) FromArgs(args ...any) ([]byte, error) {
+	return binary.BigEndian.AppendUint32(nil, fingerprint(args[0].(string))), nil
+}
+
+func packedJobTable() table {
+	return newTable[packedJob](tablePacked,
+		newIndex("id", true, func(p *packedJob) []byte { return textKey(p.job) }),
+		&memdb.IndexSchema{Name: "link", AllowMissing: true, Indexer: linkIndexer{}})
+}
+
+// row is a record of a packed job.
+type row struct {
+	table     string
+	key, text []byte // its key in the index "id", and its JSON as a snapshot has it
+	waits     int    // Stage.Waits, which the JSON omits
+
+	once   sync.Once
+	record any
+}
+
+// decode returns the row's record.
+func (r *row) decode() any {
+	r.once.Do(func() {
+		r.record = tablesByName()[r.table].newRecord()
+		must(0, json.Unmarshal(r.text, r.record))
+		if s, ok := r.record.(*wire.Stage); ok {
+			s.Waits = r.waits
+		}
+	})
+	return r.record
+}
+
+// appendRow appends a record to b: its table, Stage.Waits, the lengths of its key and its JSON, and then these two.
+func appendRow(b []byte, table string, record any) ([]byte, error) {
+	text, err := json.Marshal(record)
+	if err != nil {
+		return nil, err
+	}
+	key, waits := indexKeys(table, "id", record)[0], 0
+	if s, ok := record.(*wire.Stage); ok {
+		waits = s.Waits
+	}
+	for _, n := range []int{slices.Index(packedTables, table), waits, len(key), len(text)} {
+		b = binary.AppendUvarint(b, uint64(n))
+	}
+	return append(append(b, key...), text...), nil
+}
+
+// cutRow returns the first row in b, and the bytes after it.
+func cutRow(b []byte) (r *row, rest []byte) {
+	var head [4]int
+	for k := range head {
+		n, size := binary.Uvarint(b)
+		head[k], b = int(n), b[size:]
+	}
+	key, end := head[2], head[2]+head[3]
+	return &row{table: packedTables[head[0]], waits: head[1], key: b[:key:key], text: b[key:end:end]}, b[end:]
+}
+
+// indexKeys returns the keys that memdb gives a record in an index.
+func indexKeys(table, index string, record any) (keys [][]byte) {
+	schema := tablesByName()[table].schema.Indexes[index]
+	switch indexer := schema.Indexer.(type) { // no indexer of this package returns an error
+	case memdb.SingleIndexer:
+		if ok, key, _ := indexer.FromObject(record); ok {
+			keys = [][]byte{key}
+		}
+	case memdb.MultiIndexer:
+		_, keys, _ = indexer.FromObject(record)
+	}
+	if !schema.Unique {
+		for k := range keys {
+			keys[k] = append(keys[k], indexKeys(table, "id", record)[0]...)
+		}
+	}
+	return keys
+}
+
+// indexEntry is a row under its key in some index.
+type indexEntry struct {
+	key []byte
+	row *row
+}
+
+func compareEntries(a, b indexEntry) int { return bytes.Compare(a.key, b.key) }
+
+// openedJob is a packed job after decompression. Its rows are decoded, and its indexes built, on first use.
+type openedJob struct {
+	rows []*row
+
+	mu      sync.Mutex
+	indexes map[[2]string][]indexEntry // by table and index, sorted by key
+}
+
+func (p *packedJob) decompress() []byte { return must(decompressor().DecodeAll(p.data, nil)) }
+
+func (p *packedJob) open() *openedJob {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if o := p.opened.Value(); o != nil {
+		return o
+	}
+	o := &openedJob{indexes: map[[2]string][]indexEntry{}}
+	for rest := p.decompress(); len(rest) > 0; {
+		var r *row
+		r, rest = cutRow(rest)
+		o.rows = append(o.rows, r)
+	}
+	p.opened = weak.Make(o)
+	return o
+}
+
+// index returns the entries of an index. The caller must not change them.
+func (o *openedJob) index(table, index string) []indexEntry {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	entries, ok := o.indexes[[2]string{table, index}]
+	if ok {
+		return entries
+	}
+	for _, r := range o.rows {
+		switch {
+		case r.table != table:
+		case index == "id":
+			entries = append(entries, indexEntry{r.key, r})
+		default:
+			for _, key := range indexKeys(table, index, r.decode()) {
+				entries = append(entries, indexEntry{key, r})
+			}
+		}
+	}
+	slices.SortFunc(entries, compareEntries)
+	o.indexes[[2]string{table, index}] = entries
+	return entries
+}
+
+// find returns the entries that an index has under args. The caller must not change them.
+func (p *packedJob) find(table, index string, args ...any) []indexEntry {
+	entries, prefix := p.open().index(table, index), must(keyed[any]{}.FromArgs(args...))
+	first, _ := slices.BinarySearchFunc(entries, indexEntry{key: prefix}, compareEntries)
+	end := first
+	for end < len(entries) && bytes.HasPrefix(entries[end].key, prefix) {
+		end++
+	}
+	return entries[first:end:end]
+}

@@ -1,0 +1,164 @@
+package state
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/go-memdb"
+)
+
+// Texts of links, or their beginnings.
+const (
+	linkResult  = "result "  // the key of a cached result follows
+	linkDataset = "dataset " // the ID of a dataset follows
+	linkStudy   = "study"
+)
+
+// packedOwner returns the packed job that a lookup is confined to, or nil. It also returns a channel that is closed when
+// any record of that job changes.
+func packedOwner(txn *memdb.Txn, table, index string, args []any) (*packedJob, <-chan struct{}) {
+	if len(args) == 0 {
+		return nil, nil
+	}
+	job, _ := args[0].(string)
+	switch {
+	case table == tableTasks && index == "id", table == tableEvaluations:
+		job, _, _ = strings.Cut(job, "/")
+	case table == tableKept, index == "dataset", index == "node", !slices.Contains(packedTables, table):
+		return nil, nil
+	}
+	changed, found, err := txn.FirstWatch(tablePacked, "id", job)
+	p, _ := must(found, err).(*packedJob)
+	return p, changed
+}
+
+// linkedJobs returns the packed jobs that may have a link.
+func linkedJobs(w *Watch, txn *memdb.Txn, link string) []*packedJob {
+	it := must(txn.Get(tablePacked, "link", link))
+	w.add(it.WatchCh())
+	return collectRecords[packedJob](it, 0)
+}
+
+// findRecord returns the first record that an index has under args, or nil, and adds what was read to w. It finds a packed
+// record by its ID or by its job.
+func findRecord(w *Watch, txn *memdb.Txn, table, index string, args ...any) any {
+	changed, found, err := txn.FirstWatch(table, index, args...)
+	if must(found, err) != nil {
+		w.add(changed)
+		return found
+	}
+	var owners []*packedJob
+	if p, repacked := packedOwner(txn, table, index, args); p != nil {
+		owners, changed = []*packedJob{p}, repacked
+	} else if table == tableKept && len(args) > 0 {
+		owners = linkedJobs(w, txn, linkResult+args[0].(string))
+	}
+	w.add(changed)
+	for _, p := range owners {
+		if entries := p.find(table, index, args...); len(entries) > 0 {
+			return entries[0].row.decode()
+		}
+	}
+	return nil
+}
+
+// scanRecords iterates over the records that an index has under args, in the order of their keys, and adds what was read
+// to w. It yields a packed record as a *row, so that a snapshot need not decode it; see asRecord.
+func scanRecords(w *Watch, txn *memdb.Txn, table, index string, args ...any) iter.Seq[any] {
+	if p, changed := packedOwner(txn, table, index, args); p != nil {
+		w.add(changed)
+		return mergeRecords(txn, table, index, args, slices.Values(p.find(table, index, args...)))
+	}
+	if w != nil {
+		w.add(must(txn.Get(table, index, args...)).WatchCh())
+	}
+	packed := func(func(indexEntry) bool) {}
+	switch {
+	case table == tableStages && index == "dataset":
+		packed = sortedEntries(linkedJobs(w, txn, linkDataset+args[0].(string)), table, index, args...)
+	case index == "id" && len(args) == 0 && slices.Contains(packedTables, table):
+		packed = packedEntries(w, txn, table)
+	}
+	return mergeRecords(txn, table, index, args, packed)
+}
+
+// asRecord returns the record for a value that scanRecords has yielded.
+func asRecord[T any](value any) *T {
+	if r, ok := value.(*row); ok {
+		value = r.decode()
+	}
+	return value.(*T)
+}
+
+// mergeRecords iterates over the unpacked records under args and over sorted entries, in the order of their keys.
+func mergeRecords(txn *memdb.Txn, table, index string, args []any, packed iter.Seq[indexEntry]) iter.Seq[any] {
+	return func(yield func(any) bool) {
+		it := must(txn.Get(table, index, args...))
+		next := it.Next()
+		for e := range packed {
+			for ; next != nil && bytes.Compare(indexKeys(table, index, next)[0], e.key) < 0; next = it.Next() {
+				if !yield(next) {
+					return
+				}
+			}
+			if !yield(e.row) {
+				return
+			}
+		}
+		for next != nil && yield(next) {
+			next = it.Next()
+		}
+	}
+}
+
+// sortedEntries returns the entries that several packed jobs have under args.
+func sortedEntries(jobs []*packedJob, table, index string, args ...any) iter.Seq[indexEntry] {
+	var all []indexEntry
+	for _, p := range jobs {
+		all = append(all, p.find(table, index, args...)...)
+	}
+	slices.SortFunc(all, compareEntries)
+	return slices.Values(all)
+}
+
+// packedEntries iterates over all packed records of a table by ID. It opens one job at a time.
+func packedEntries(w *Watch, txn *memdb.Txn, table string) iter.Seq[indexEntry] {
+	it := must(txn.Get(tablePacked, "id"))
+	w.add(it.WatchCh())
+	jobs := collectRecords[packedJob](it, 0)
+	switch table {
+	case tableKept:
+		return packedResults(jobs)
+	case tableTasks, tableEvaluations: // their IDs have a slash after the job, which sorts differently from a zero byte
+		slices.SortFunc(jobs, func(a, b *packedJob) int { return strings.Compare(a.job+"/", b.job+"/") })
+	}
+	return func(yield func(indexEntry) bool) {
+		for _, p := range jobs {
+			for _, e := range p.find(table, "id") {
+				if !yield(e) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// packedResults returns the cached results of packed jobs. Their keys do not begin with the job, so it has to sort them
+// all. It sorts copies, which do not keep the opened jobs in memory.
+func packedResults(jobs []*packedJob) iter.Seq[indexEntry] {
+	var all []indexEntry
+	for _, p := range jobs {
+		for _, e := range p.find(tableKept, "id") {
+			all = append(all, indexEntry{bytes.Clone(e.key), &row{table: tableKept, text: bytes.Clone(e.row.text)}})
+		}
+	}
+	slices.SortFunc(all, compareEntries)
+	return slices.Values(all)
+}
+
+// unpackedRecords returns the records of a table that are not packed.
+func unpackedRecords[T any](txn *memdb.Txn, table string) []*T {
+	return collectRecords[T](must(txn.Get(table, "id")), 0)
+}

@@ -1,0 +1,232 @@
+package state
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// maxPackedRows is the maximum number of records in a packed job. It bounds the time that Apply takes to pack a job, and
+// the time that a reader takes to open it.
+const maxPackedRows = 10_000
+
+// Delete deletes a record, which may be packed.
+func (t *tx) Delete(table string, record any) error {
+	t.prepareWrite(record)
+	return t.Txn.Delete(table, record)
+}
+
+// prepareWrite unpacks the job that holds a record, so that the record can be stored or deleted. It also notes superseded blobs.
+func (t *tx) prepareWrite(record any) {
+	switch r := record.(type) {
+	case *wire.Job:
+		t.touchJob(r.ID)
+	case *wire.Stage:
+		t.unpackJob(r.Job)
+	case *wire.Task:
+		t.unpackJob(r.Job)
+	case *wire.Round:
+		t.unpackJob(r.Job)
+	case *wire.StageEpochs:
+		t.unpackJob(r.Job)
+	case *waits:
+		t.unpackJob(r.Job)
+	case *wire.Evaluation:
+		job, _, _ := strings.Cut(r.ID, "/")
+		t.unpackJob(job)
+	case *wire.QuestionSums:
+		t.supersede(firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", r.Model, uint64(r.Version)))
+	case *wire.CachedResult:
+		for _, p := range linkedJobs(nil, t.Txn, linkResult+r.Key) {
+			t.unpackJob(p.job)
+		}
+	}
+}
+
+func (t *tx) touchJob(id string) {
+	if t.touched == nil {
+		t.touched = map[string]bool{}
+	}
+	t.touched[id] = true
+}
+
+// unpackJob moves the records of a job back into their tables, if it is packed.
+func (t *tx) unpackJob(id string) {
+	t.touchJob(id)
+	p := firstRecord[packedJob](t.Txn, tablePacked, "id", id)
+	if p == nil {
+		return
+	}
+	must(0, t.Txn.Delete(tablePacked, p))
+	for _, r := range p.open().rows {
+		must(0, t.Insert(r.table, r.decode()))
+	}
+}
+
+// packTouchedJobs packs the finished jobs that the transaction has touched, and unpacks the others. Packing does not
+// change what readers see, so the order does not matter.
+func (t *tx) packTouchedJobs() {
+	for id := range t.touched {
+		if j := t.job(id); j != nil && j.Status.Final() {
+			t.packJob(id)
+		} else {
+			t.unpackJob(id)
+		}
+	}
+}
+
+// ownedRecord is a record of a job, with its table.
+type ownedRecord struct {
+	table  string
+	record any
+}
+
+// packJob replaces the records of a finished job with a packedJob, unless they cannot be packed.
+func (t *tx) packJob(id string) {
+	if strings.ContainsAny(id, "/\x00") || t.exists(tablePacked, "id", id) || t.exists(tableTasks, "held", id) {
+		return // lookups would not find the job in a task's ID, or a task by its node
+	}
+	records := t.recordsOfJob(id)
+	if len(records) > maxPackedRows {
+		return
+	}
+	p := &packedJob{job: id}
+	var rows []byte
+	for _, r := range records {
+		var err error
+		if rows, err = appendRow(rows, r.table, r.record); err != nil {
+			return // the next snapshot reports the error
+		}
+		p.addFingerprints(r.record)
+	}
+	p.data = bytes.Clone(compressor().EncodeAll(rows, nil))
+	p.links, p.mentions = sortedSet(p.links), sortedSet(p.mentions)
+	for _, r := range records {
+		must(0, t.Txn.Delete(r.table, r.record))
+	}
+	must(0, t.Insert(tablePacked, p))
+}
+
+// sortedSet returns the distinct numbers in a slice without spare capacity.
+func sortedSet(all []uint32) []uint32 {
+	slices.Sort(all)
+	return slices.Clone(slices.Compact(all))
+}
+
+// recordsOfJob returns the records that are packed with a job, which is not packed yet.
+func (t *tx) recordsOfJob(id string) (all []ownedRecord) {
+	for _, from := range [][2]string{{tableStages, "id"}, {tableTasks, "stage"}, {tableRounds, "id"}, {tableEpochs, "id"}, {tableWaits, "id"}} {
+		for r := range scanRecords(nil, t.Txn, from[0], from[1], id) {
+			all = append(all, ownedRecord{from[0], r})
+		}
+	}
+	for _, s := range t.stages(id) {
+		if k, ok := must(t.First(tableKept, "id", s.Key)).(*wire.CachedResult); ok && k.Job == id && k.Stage == s.Name {
+			all = append(all, ownedRecord{tableKept, k})
+		}
+		if e := must(t.First(tableEvaluations, "id", id+"/"+s.Name)); e != nil {
+			all = append(all, ownedRecord{tableEvaluations, e})
+		}
+	}
+	return all
+}
+
+// addFingerprints adds the links and mentions of a record.
+func (p *packedJob) addFingerprints(record any) {
+	switch r := record.(type) {
+	case *wire.CachedResult:
+		p.links = append(p.links, fingerprint(linkResult+r.Key))
+	case *wire.Stage:
+		if id := stageDataset(r); id != "" {
+			p.links = append(p.links, fingerprint(linkDataset+id))
+		}
+		if r.Kind == stagekind.Tune {
+			p.links = append(p.links, fingerprint(linkStudy))
+		}
+		for _, m := range mentionsOf(r) {
+			p.mentions = append(p.mentions, fingerprint(m))
+		}
+	}
+}
+
+// stageDataset returns the dataset that a stage has made or read, or "".
+func stageDataset(s *wire.Stage) string { return cmp.Or(s.Outputs["dataset"], s.Resolved["dataset"]) }
+
+// A mention is a stage's reference to something outside of its job: one of these prefixes, and then a name.
+const (
+	mentionLine   = "line "
+	mentionKey    = "key "
+	mentionReused = "reused "
+	mentionPlan   = "plan "
+	mentionFile   = "file " // an input or an output
+)
+
+func mentionsOf(s *wire.Stage) []string {
+	all := []string{mentionLine + s.Line, mentionKey + s.Key, mentionReused + s.Reused, mentionPlan + s.Plan}
+	for _, files := range []map[string]string{s.Outputs, s.Inputs, s.Resolved} {
+		for _, value := range files {
+			all = append(all, mentionFile+value)
+		}
+	}
+	return all
+}
+
+// mentionSet is a set of mentions, grouped by fingerprint.
+type mentionSet map[uint32][]string
+
+func (set mentionSet) add(mention string) {
+	f := fingerprint(mention)
+	set[f] = append(set[f], mention)
+}
+
+func (set mentionSet) remove(mention string) {
+	f := fingerprint(mention)
+	if set[f] = slices.DeleteFunc(set[f], func(m string) bool { return m == mention }); len(set[f]) == 0 {
+		delete(set, f)
+	}
+}
+
+// mayMention reports whether a stage of the job may have one of the mentions. It does not open the job.
+func (p *packedJob) mayMention(set mentionSet) bool {
+	return slices.ContainsFunc(p.mentions, func(f uint32) bool { return set[f] != nil })
+}
+
+// unpackMentioning unpacks the jobs whose stages may have one of the mentions.
+func (t *tx) unpackMentioning(set mentionSet) {
+	for _, p := range unpackedRecords[packedJob](t.Txn, tablePacked) {
+		if p.mayMention(set) {
+			t.unpackJob(p.job)
+		}
+	}
+}
+
+// unpackNaming unpacks the jobs in whose records hashInText may find a key of hashes.
+func (t *tx) unpackNaming(hashes map[string]string) {
+	for _, p := range unpackedRecords[packedJob](t.Txn, tablePacked) {
+		if containsHash(p.decompress(), hashes) {
+			t.unpackJob(p.job)
+		}
+	}
+}
+
+// containsHash is a fast equivalent of looking up each match of hashInText.
+func containsHash(text []byte, hashes map[string]string) bool {
+	const length = 64
+	digits := 0
+	for k, c := range text {
+		if digits++; (c < '0' || c > '9') && (c < 'a' || c > 'f') {
+			digits = 0
+		}
+		if digits == length {
+			if _, ok := hashes[string(text[k+1-length:k+1])]; ok {
+				return true
+			}
+			digits = 0
+		}
+	}
+	return false
+}
