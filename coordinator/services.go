@@ -62,7 +62,7 @@ func (n *Node) openServices() {
 		}).Named("erasure"),
 		backup.New(backup.Config{
 			Core: core, Consensus: n.consensus, Version: n.cfg.Version, DataDir: n.cfg.DataDir, Files: n.replica,
-			Hold: kept.Hold, Coordinators: n.members.List, Own: n.members.ClientFor(n.cfg.HTTPAddr),
+			Hold: kept.Hold, Select: kept.SelectForBackup, Coordinators: n.members.List, Own: n.members.ClientFor(n.cfg.HTTPAddr),
 			Settings: func(ctx context.Context, f func(context.Context, backup.Schedule)) {
 				n.reloadable.run(ctx, func(ctx context.Context, now Reloadable) { f(ctx, now.Backups) })
 			},

@@ -1,5 +1,6 @@
-// Package backup saves and restores snapshots of an entire cluster. A snapshot contains every blob
-// and the replicated state, which includes the students' attempts and the public signing keys.
+// Package backup saves and restores snapshots of an entire cluster. A snapshot contains the replicated
+// state, which includes the students' attempts and the public signing keys, and the blobs that the
+// state needs or may be about to need (see package retention).
 //
 // Snapshots are stored in a directory, a bucket or a zip file, with this layout:
 //

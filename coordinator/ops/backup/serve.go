@@ -20,8 +20,8 @@ import (
 )
 
 // serveSnapshot writes everything that the cluster has acknowledged, except the content of blobs.
-// The response has a wire.SnapshotPoint as a line of JSON, then the hash of each blob on a line
-// of its own, then the state.
+// The response has a wire.SnapshotPoint as a line of JSON, then the hash of each blob that belongs
+// in the snapshot on a line of its own, then the state.
 func (s *Service) serveSnapshot(w http.ResponseWriter, r *http.Request) error {
 	if s.Files == nil {
 		return service.Conflict("coordinator %s has no local blob store, so it cannot list blobs", s.ID)
@@ -39,6 +39,7 @@ func (s *Service) serveSnapshot(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	hashes = s.Select(r.Context(), v, hashes)
 	point := wire.SnapshotPoint{
 		Taken: time.Now().UnixMilli(), Cluster: s.Cluster(), Version: s.Version,
 		Level: v.Level(), Index: v.Index(), Contents: v.Contents(), Blobs: len(hashes),

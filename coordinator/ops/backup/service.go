@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/api/service"
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/support/sleep"
@@ -48,6 +49,8 @@ type Config struct {
 	Files   *blobs.Store // nil: this coordinator has no files of its own, and so saves nothing
 	// Hold keeps all files for a while; 0 ends that.
 	Hold func(d time.Duration)
+	// Select returns the blobs in a sorted list that belong in a snapshot of a state.
+	Select func(ctx context.Context, v *state.View, held []string) []string
 	// Coordinators lists all coordinators.
 	Coordinators func() []wire.Coordinator
 	// Own is a client of this coordinator.

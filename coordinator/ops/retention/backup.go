@@ -1,0 +1,55 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// SelectForBackup returns those of this coordinator's blobs that belong in a backup of a state; see ForBackup. If the
+// references are unknown because a manifest is unreadable, it returns all blobs.
+func (s *Service) SelectForBackup(ctx context.Context, v *state.View, held []string) []string {
+	selected, err := ForBackup(ctx, v, s.Files.Own, s.Blobs, held, s.State.WasSuperseded)
+	if err != nil {
+		s.Log.Warn("the snapshot includes unreferenced blobs because they could not be identified", "error", err)
+		return held
+	}
+	return selected
+}
+
+// ForBackup returns the blobs in held, which is sorted, that a state needs or may be about to need. The latter are the blobs that were used
+// in the last hour or since a running job was submitted, unless they are erased or superseded.
+func ForBackup(
+	ctx context.Context, v *state.View, files Files, blobs lake.Blobs, held []string, superseded func(hash string) bool,
+) (selected []string, err error) {
+	needed, err := Needed(ctx, v, blobs, func(hash string) bool { _, ok := slices.BinarySearch(held, hash); return ok })
+	if err != nil {
+		return nil, err
+	}
+	since := UnusedSince(v, wire.LeastGrace, time.Now())
+	for _, hash := range held {
+		if needed[hash] {
+			selected = append(selected, hash)
+			continue
+		}
+		u, err := files.Usage(hash)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		if err == nil && u.Last.After(since) && !superseded(hash) && !v.IsErased(hash) {
+			selected = append(selected, hash)
+		}
+	}
+	if len(selected) < len(held) {
+		if err := checkManifests(ctx, v, blobs); err != nil {
+			return nil, err
+		}
+	}
+	return selected, nil
+}
