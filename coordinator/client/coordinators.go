@@ -96,3 +96,9 @@ func (b *Copies) List(ctx context.Context, after string) (page []string, err err
 	_, err = b.c.do(ctx, http.MethodGet, "/v1/copies?after="+url.QueryEscape(after), nil, &page)
 	return page, err
 }
+
+// Digests returns a digest of the hashes with each two-digit prefix, for the prefixes that have blobs.
+func (b *Copies) Digests(ctx context.Context) (digests map[string]string, err error) {
+	_, err = b.c.do(ctx, http.MethodGet, "/v1/copies-digests", nil, &digests)
+	return digests, err
+}

@@ -54,6 +54,7 @@ import "encoding/json"
 //	POST /v1/coordinators/{id}/remove     {}
 //	POST /v1/upgrade/finish               Upgrade: the feature level rises to what all coordinators know
 //	GET  /v1/copies?after=SHA256          []string: a page of the blobs that this coordinator holds itself
+//	GET  /v1/copies-digests               map[string]string: a digest of these blobs for each hash prefix
 //	HEAD, GET, PUT /v1/copies/{sha256}    bytes, of its own store alone
 
 // Header names.

@@ -27,6 +27,8 @@ type Folder struct {
 
 	replacing sync.Mutex // held while a file is removed, or replaced by its encrypted form
 	using     sync.Mutex // held while the time of a blob's last use is read or set; taken after replacing
+
+	digests digestCache
 }
 
 var _ Blobs = (*Folder)(nil)
@@ -100,6 +102,7 @@ func (f *Folder) publish(from, hash string) error {
 	if err := f.rename(from, to); err != nil {
 		return err
 	}
+	f.digests.invalidate(hash)
 	if !f.durable {
 		return nil
 	}
@@ -163,6 +166,7 @@ func (f *Folder) Remove(hash string) error {
 	if err := os.Remove(f.path(hash)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove blob: %w", err)
 	}
+	f.digests.invalidate(hash)
 	return nil
 }
 

@@ -43,6 +43,7 @@ func (f *Folder) RemoveUnused(hash string, before time.Time) (removed bool, err 
 	}
 	if err == nil {
 		err = os.Remove(f.path(hash))
+		f.digests.invalidate(hash)
 	}
 	return err == nil, err
 }

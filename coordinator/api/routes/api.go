@@ -155,6 +155,7 @@ func newAPI(d Deps) *api {
 	if a.Copies != nil {
 		a.serveBlobs("/v1/copies", a.Copies)
 		a.handle("GET /v1/copies", a.listCopies)
+		a.handle("GET /v1/copies-digests", a.digestCopies)
 	}
 	a.serveCoordinators()
 	a.serveRelays()

@@ -84,3 +84,11 @@ func (a *api) listCopies(w http.ResponseWriter, r *http.Request) error {
 	}
 	return writeAnswer(w, 0, page)
 }
+
+func (a *api) digestCopies(w http.ResponseWriter, _ *http.Request) error {
+	digests, err := a.Copies.Digests()
+	if err != nil {
+		return err
+	}
+	return writeAnswer(w, 0, digests)
+}

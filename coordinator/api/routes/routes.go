@@ -104,6 +104,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"HEAD /v1/blobs/{hash}":  {operators | worker | coordinator, 0, "Check whether a blob exists", nil, nil, nil},
 	"PUT /v1/blobs/{hash}":   {operators | worker | coordinator, large, "Upload a blob under the SHA-256 hash of its content", nil, octets, anyJSON},
 	"GET /v1/copies":         {coordinator, 0, "List the blobs stored on this coordinator", []parameter{{"after", "", "Pagination: the last hash of the previous page."}}, nil, []string{}},
+	"GET /v1/copies-digests": {coordinator, 0, "Get a digest of this coordinator's blobs for each two-digit hash prefix", nil, nil, map[string]string{}},
 	"GET /v1/copies/{hash}":  {coordinator, 0, "Download a blob from this coordinator's own storage", nil, nil, octets},
 	"HEAD /v1/copies/{hash}": {coordinator, 0, "Check whether this coordinator stores a blob", nil, nil, nil},
 	"PUT /v1/copies/{hash}":  {coordinator, large, "Store a blob on this coordinator only", nil, octets, anyJSON},

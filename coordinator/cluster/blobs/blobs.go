@@ -22,6 +22,8 @@ type Own interface {
 	// List returns the hashes that sort after the one given, in ascending order, but no more than
 	// most. An empty hash stands for the beginning.
 	List(after string, most int) ([]string, error)
+	// Digests returns a digest of the hashes with each two-digit prefix, for the prefixes that have blobs.
+	Digests() (map[string]string, error)
 	Remove(hash string) error
 	// Usage returns fs.ErrNotExist if there is no such blob. It is no use of the blob, as Has is.
 	Usage(hash string) (lake.Usage, error)
@@ -40,6 +42,8 @@ type Copies interface {
 	// List returns a page of the hashes that sort after the one given, in ascending order. An empty
 	// page means that there are no more.
 	List(ctx context.Context, after string) ([]string, error)
+	// Digests returns the result of Own.Digests. It fails if the coordinator runs a release without digests.
+	Digests(ctx context.Context) (map[string]string, error)
 }
 
 // Member is a coordinator of the cluster.

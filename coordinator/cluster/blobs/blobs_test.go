@@ -19,9 +19,11 @@ import (
 // site is a coordinator: its own store, which the others use as Copies, and the replicated store.
 type site struct {
 	*lake.Folder
-	dir   string
-	store *blobs.Store
-	down  bool
+	dir    string
+	store  *blobs.Store
+	down   bool
+	old    bool // it runs a release without digests
+	listed int  // hashes that List has returned
 }
 
 var errDown = errors.New("connection refused")
@@ -56,7 +58,19 @@ func (s *site) List(_ context.Context, after string) ([]string, error) {
 	if s.down {
 		return nil, errDown
 	}
-	return s.Folder.List(after, 2)
+	page, err := s.Folder.List(after, 2)
+	s.listed += len(page)
+	return page, err
+}
+
+func (s *site) Digests(context.Context) (map[string]string, error) {
+	switch {
+	case s.down:
+		return nil, errDown
+	case s.old:
+		return nil, &wire.Error{Code: wire.CodeNotFound}
+	}
+	return s.Folder.Digests()
 }
 
 // cluster returns n coordinators, all of which are voters.

@@ -70,3 +70,10 @@ func (s *Store) IsCorrupt(hash string) bool {
 	defer s.mu.Unlock()
 	return s.corrupt[hash]
 }
+
+// HasCorrupt reports whether IsCorrupt is true for any blob.
+func (s *Store) HasCorrupt() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.corrupt) > 0
+}

@@ -2,9 +2,12 @@ package blobs
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"io/fs"
 	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"cohort/dataplane/lake"
@@ -42,29 +45,63 @@ func (s *Store) Sync(ctx context.Context) error {
 	for _, m := range t.others {
 		err := errNoAddress
 		if m.Copies != nil {
-			err = s.copyAll(ctx, m)
+			err = s.copyMissing(ctx, m)
 		}
 		t.count(response{m, true, err})
 	}
 	return t.checkMajority("the local blobs were compared with")
 }
 
-// copyAll copies all blobs of another coordinator that this one does not have.
-func (s *Store) copyAll(ctx context.Context, m Member) error {
-	for after := ""; ; {
+// copyMissing copies the blobs of another coordinator that this one does not have. It lists only the prefixes whose
+// digests differ, so two equal stores exchange one small response, however many blobs they have.
+func (s *Store) copyMissing(ctx context.Context, m Member) error {
+	call, cancel := context.WithTimeout(ctx, stallTimeout)
+	defer cancel()
+	theirs, err := m.Copies.Digests(call)
+	if err != nil && call.Err() != nil {
+		return err
+	}
+	if err != nil { // it may run the previous release
+		return s.copyListed(ctx, m, allPrefixes())
+	}
+	own, err := s.Own.Digests()
+	if err != nil {
+		return err
+	}
+	return s.copyListed(ctx, m, slices.DeleteFunc(allPrefixes(), func(p string) bool { return theirs[p] == "" || theirs[p] == own[p] }))
+}
+
+// allPrefixes returns the two-digit prefixes of hashes in ascending order.
+func allPrefixes() []string {
+	all := make([]string, 256)
+	for k := range all {
+		all[k] = hex.EncodeToString([]byte{byte(k)})
+	}
+	return all
+}
+
+// copyListed lists another coordinator's blobs with some prefixes, which are sorted, and copies the missing blobs.
+func (s *Store) copyListed(ctx context.Context, m Member, prefixes []string) error {
+	for after := ""; len(prefixes) > 0; {
 		call, cancel := context.WithTimeout(ctx, stallTimeout)
-		page, err := m.Copies.List(call, after)
+		page, err := m.Copies.List(call, max(after, prefixes[0])) // a prefix sorts before its hashes
 		cancel()
 		if err != nil || len(page) == 0 {
 			return err
 		}
-		for _, hash := range page {
-			if err := s.copyOne(ctx, m, hash); err != nil {
+		for _, after = range page {
+			for len(prefixes) > 0 && prefixes[0] < after && !strings.HasPrefix(after, prefixes[0]) {
+				prefixes = prefixes[1:]
+			}
+			if len(prefixes) == 0 || !strings.HasPrefix(after, prefixes[0]) {
+				continue
+			}
+			if err := s.copyOne(ctx, m, after); err != nil {
 				return err
 			}
 		}
-		after = page[len(page)-1]
 	}
+	return nil
 }
 
 // copyOne copies a blob from another coordinator, unless this one has it or has removed it, or it is erased. A blob

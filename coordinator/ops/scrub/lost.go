@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"time"
 
@@ -23,13 +24,39 @@ const (
 
 // watchLost keeps the state's list of lost blobs current while this coordinator leads.
 func (s *scrubber) watchLost(ctx context.Context) {
+	var clean baseline
 	for rest := checkInterval; sleep.For(ctx, rest); {
 		began := time.Now()
-		if _, err := s.recordLost(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("the search for lost blobs failed and will be retried", "error", err)
+		if now := s.newBaseline(); !clean.holdsAt(now) {
+			f, err := s.recordLost(ctx)
+			if err != nil && ctx.Err() == nil {
+				s.Log.Warn("the search for lost blobs failed and will be retried", "error", err)
+			}
+			if clean = now; err != nil || len(f.lost) > 0 {
+				clean = baseline{}
+			}
 		}
 		rest = max(checkInterval, checkRestFactor*time.Since(began))
 	}
+}
+
+// baseline describes what a search for lost blobs depends on. The leader does not repeat a search that found nothing
+// until the baseline changes, so an idle cluster does not visit each blob.
+type baseline struct {
+	index   uint64            // of the state
+	digests map[string]string // of this coordinator's blobs; nil: unknown, or a blob is corrupt
+}
+
+func (s *scrubber) newBaseline() baseline {
+	b := baseline{index: s.State.Read().Index()}
+	if !s.Files.HasCorrupt() {
+		b.digests, _ = s.Files.Own.Digests() // nil after an error, so the search runs
+	}
+	return b
+}
+
+func (b baseline) holdsAt(now baseline) bool {
+	return b.digests != nil && now.digests != nil && b.index == now.index && maps.Equal(b.digests, now.digests)
 }
 
 // findings is the result of a search for lost blobs.

@@ -1,0 +1,103 @@
+package blobs_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"cohort/dataplane/lake"
+)
+
+// fill writes n blobs to each site's disk, and makes the directories look an hour old.
+func fill(t *testing.T, all []*site, n int) {
+	t.Helper()
+	for _, s := range all {
+		for k := range n {
+			text := fmt.Append(nil, "blob", k)
+			path := s.path(string(text))
+			dir := filepath.Dir(path)
+			err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(path, text, 0o600), os.Chtimes(dir, time.Time{}, time.Now().Add(-time.Hour)))
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+func (s *site) path(text string) string {
+	hash := lake.Hash([]byte(text))
+	return filepath.Join(s.dir, hash[:2], hash)
+}
+
+// syncFrom syncs a site and returns how many hashes the other one has listed for that.
+func (s *site) syncFrom(t *testing.T, other *site) int {
+	t.Helper()
+	other.listed = 0
+	if err := s.store.Sync(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return other.listed
+}
+
+func TestSync_ListsOnlyPrefixesThatDiffer(t *testing.T) {
+	t.Parallel()
+	for _, n := range []int{50, 500} {
+		all := cluster(t, 2)
+		fill(t, all, n)
+		if listed := all[0].syncFrom(t, all[1]); listed != 0 {
+			t.Errorf("%d equal blobs: %d hashes were listed, want 0", n, listed)
+		}
+		// One blob is deleted behind the store's back, another with its directory, and a third was missed.
+		_, _, err := all[1].Put(t.Context(), strings.NewReader("missed"))
+		if err := errors.Join(err, os.Remove(all[0].path("blob7")), os.RemoveAll(filepath.Dir(all[0].path("blob8")))); err != nil {
+			t.Fatal(err)
+		}
+		if listed := all[0].syncFrom(t, all[1]); listed > 25 {
+			t.Errorf("%d blobs: %d hashes were listed for three prefixes, want at most 25", n, listed)
+		}
+		for _, text := range []string{"missed", "blob7", "blob8"} {
+			if !all[0].holds(t, text) {
+				t.Errorf("%d blobs: %s was not copied", n, text)
+			}
+		}
+		if listed := all[0].syncFrom(t, all[1]); listed != 0 {
+			t.Errorf("%d blobs after the repair: %d hashes were listed, want 0", n, listed)
+		}
+	}
+}
+
+func TestSync_ListsAllBlobsOfThePreviousRelease(t *testing.T) {
+	t.Parallel()
+	all := cluster(t, 2)
+	fill(t, all, 50)
+	all[1].old = true
+	if err := os.Remove(all[0].path("blob7")); err != nil {
+		t.Fatal(err)
+	}
+	if listed := all[0].syncFrom(t, all[1]); listed != 50 || !all[0].holds(t, "blob7") {
+		t.Errorf("%d hashes were listed, want 50; repaired: %t", listed, all[0].holds(t, "blob7"))
+	}
+}
+
+// A change that keeps a directory's old modification time shows whether the directory is read.
+func TestSync_DoesNotReadUnchangedDirectories(t *testing.T) {
+	t.Parallel()
+	all := cluster(t, 2)
+	fill(t, all, 5)
+	all[0].syncFrom(t, all[1])
+	path := all[0].path("blob1")
+	dir, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(os.Remove(path), os.Chtimes(filepath.Dir(path), time.Time{}, dir.ModTime())); err != nil {
+		t.Fatal(err)
+	}
+	if listed := all[0].syncFrom(t, all[1]); listed != 0 {
+		t.Errorf("%d hashes were listed, want 0", listed)
+	}
+}

@@ -1,0 +1,98 @@
+package lake
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// prefixCount is the number of directories in a Folder: one for each first byte of a hash.
+	prefixCount = 256
+	// modTimeStep exceeds the resolution of modification times. A directory that was modified more recently can change
+	// again without getting another time.
+	modTimeStep = 3 * time.Second
+	// digestMaxAge is the time after which a directory is read again although it looks unchanged.
+	digestMaxAge = 6 * time.Hour
+)
+
+// digestCache has the digest of each directory of a Folder.
+type digestCache struct {
+	written [prefixCount]atomic.Bool // this process has changed the directory since it was read
+
+	mu   sync.Mutex
+	dirs [prefixCount]dirDigest
+}
+
+type dirDigest struct {
+	digest         string // empty: the directory has no blobs
+	modified, read time.Time
+}
+
+// invalidate is called after a blob was added or removed.
+func (c *digestCache) invalidate(hash string) {
+	if k, err := strconv.ParseUint(hash[:2], 16, 8); err == nil {
+		c.written[k].Store(true)
+	}
+}
+
+// Digests summarizes which blobs the store has. It groups the hashes by their first two digits, and returns a digest for
+// each group that is not empty. Two stores have equal digests for a prefix if they have the same blobs with that prefix.
+// Digests reads only the directories that have changed, and also notices changes by other processes.
+func (f *Folder) Digests() (map[string]string, error) {
+	f.digests.mu.Lock()
+	defer f.digests.mu.Unlock()
+	all := map[string]string{}
+	for k := range f.digests.dirs {
+		prefix, d := hex.EncodeToString([]byte{byte(k)}), &f.digests.dirs[k]
+		if f.digests.written[k].Swap(false) {
+			*d = dirDigest{}
+		}
+		if err := d.refresh(filepath.Join(f.dir, prefix)); err != nil {
+			*d = dirDigest{}
+			if !errors.Is(err, fs.ErrNotExist) {
+				return nil, fmt.Errorf("list blobs: %w", err)
+			}
+		}
+		if d.digest != "" {
+			all[prefix] = d.digest
+		}
+	}
+	return all, nil
+}
+
+// refresh reads the directory, unless it is known to be unchanged.
+func (d *dirDigest) refresh(dir string) error {
+	now := time.Now()
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	if info.ModTime().Equal(d.modified) && d.read.Sub(d.modified) > modTimeStep && now.Sub(d.read) < digestMaxAge {
+		return nil
+	}
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	*d = dirDigest{modified: info.ModTime(), read: now}
+	var names []byte
+	for _, file := range files {
+		if ValidHash(file.Name()) {
+			names = append(names, file.Name()...)
+		}
+	}
+	if len(names) > 0 {
+		sum := sha256.Sum256(names)
+		d.digest = hex.EncodeToString(sum[:16])
+	}
+	return nil
+}
