@@ -1,6 +1,7 @@
 package blobs_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,7 @@ type site struct {
 	store  *blobs.Store
 	down   bool
 	old    bool // it runs a release without digests
+	page   int  // hashes in a page of List; 0 means 2
 	listed int  // hashes that List has returned
 }
 
@@ -58,7 +60,7 @@ func (s *site) List(_ context.Context, after string) ([]string, error) {
 	if s.down {
 		return nil, errDown
 	}
-	page, err := s.Folder.List(after, 2)
+	page, err := s.Folder.List(after, cmp.Or(s.page, 2))
 	s.listed += len(page)
 	return page, err
 }
@@ -74,7 +76,7 @@ func (s *site) Digests(context.Context) (map[string]string, error) {
 }
 
 // cluster returns n coordinators, all of which are voters.
-func cluster(t *testing.T, n int) []*site {
+func cluster(t testing.TB, n int) []*site {
 	t.Helper()
 	all := make([]*site, n)
 	members := make([]blobs.Member, n)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 )
 
 // fill writes n blobs to each site's disk, and makes the directories look an hour old.
-func fill(t *testing.T, all []*site, n int) {
+func fill(t testing.TB, all []*site, n int) {
 	t.Helper()
 	for _, s := range all {
 		for k := range n {
@@ -34,7 +35,7 @@ func (s *site) path(text string) string {
 }
 
 // syncFrom syncs a site and returns how many hashes the other one has listed for that.
-func (s *site) syncFrom(t *testing.T, other *site) int {
+func (s *site) syncFrom(t testing.TB, other *site) int {
 	t.Helper()
 	other.listed = 0
 	if err := s.store.Sync(t.Context()); err != nil {
@@ -99,5 +100,31 @@ func TestSync_DoesNotReadUnchangedDirectories(t *testing.T) {
 	}
 	if listed := all[0].syncFrom(t, all[1]); listed != 0 {
 		t.Errorf("%d hashes were listed, want 0", listed)
+	}
+}
+
+// BenchmarkSync_Idle measures the CPU time of both coordinators, without HTTP, for comparing two equal stores.
+func BenchmarkSync_Idle(b *testing.B) {
+	cpuTime := func() int64 {
+		var u syscall.Rusage
+		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+			b.Fatal(err)
+		}
+		return u.Utime.Nano() + u.Stime.Nano()
+	}
+	for _, n := range []int{2000, 20_000} {
+		all := cluster(b, 2)
+		fill(b, all, n)
+		all[0].syncFrom(b, all[1])
+		for _, old := range []bool{true, false} {
+			all[1].old, all[1].page = old, 1000
+			b.Run(fmt.Sprintf("blobs=%d/listing=%t", n, old), func(b *testing.B) {
+				began := cpuTime()
+				for b.Loop() {
+					all[0].syncFrom(b, all[1])
+				}
+				b.ReportMetric(float64(cpuTime()-began)/1e6/float64(b.N), "cpu-ms/op")
+			})
+		}
 	}
 }
