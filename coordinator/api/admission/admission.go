@@ -89,9 +89,10 @@ func (c *Controller) Admit(ctx context.Context, class Class, forwarded bool) (_ 
 }
 
 // Park gives the slot of the request with this context to the next request. A handler calls it before it waits for a
-// failover, because that wait is not load. Park does nothing if the request has no slot.
+// failover, because that wait is not load. Park does nothing if the request has no slot. It also does nothing
+// during overload, when parked requests would pile up and overwhelm the new leader or replica.
 func Park(ctx context.Context) {
-	if s, ok := ctx.Value(slotKey{}).(*slot); ok {
+	if s, ok := ctx.Value(slotKey{}).(*slot); ok && !s.limiter.isOverloaded() {
 		s.park()
 	}
 }

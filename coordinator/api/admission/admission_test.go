@@ -183,6 +183,19 @@ func TestAdmit_StalledRequestsDoNotBlockOthers(t *testing.T) {
 	})
 }
 
+func TestPark_KeepsSlotDuringOverload(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newController(1)
+		ctx := fill(t, c)
+		c.limiters[Students].beginOverload(time.Now())
+		Park(ctx)
+		if got := timeToAdmit(t, c, Students); got != slotLifetime {
+			t.Errorf("waited %v, want %v", got, slotLifetime)
+		}
+	})
+}
+
 func TestAdmit_DropsCancelledRequest(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

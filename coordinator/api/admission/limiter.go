@@ -123,6 +123,12 @@ func (l *limiter) await(ctx context.Context, w *waiter) bool {
 	return <-w.admitted
 }
 
+func (l *limiter) isOverloaded() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.overloaded
+}
+
 // shortQueue is the length of the queue during overload: enough to keep the slots busy.
 func (l *limiter) shortQueue() int { return l.limit / 2 }
 
