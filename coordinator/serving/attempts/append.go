@@ -26,7 +26,7 @@ type commitResult struct {
 }
 
 // append commits attempts and returns the Raft index of the command that holds them. Requests that
-// arrive while another command is being committed are put into the next command together.
+// arrive while another command is being committed, or while the pacer waits, share the next command.
 func (l *Log) append(ctx context.Context, attempts []wire.Attempt) (uint64, error) {
 	id := access.Of(ctx)
 	p := &request{ctx, attempts, wire.Sender{Who: id.Name, Role: id.Role, From: id.From}, make(chan commitResult, 1)}
@@ -45,21 +45,26 @@ func (l *Log) append(ctx context.Context, attempts []wire.Attempt) (uint64, erro
 
 // commitRequests commits one batch of requests after another until ctx ends.
 func (l *Log) commitRequests(ctx context.Context) {
+	var pace pacer
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case p := <-l.requests:
-			l.commitBatch(ctx, l.gather(p))
+			batch := []*request{p}
+			pace.fill(ctx, func() (grew, full bool) {
+				had := len(batch)
+				batch = l.gather(batch...)
+				return len(batch) > had, countAttempts(batch) >= maxBatch
+			})
+			l.commitBatch(ctx, batch)
 		}
 	}
 }
 
-// gather returns p together with the other requests that are waiting, up to about maxBatch
-// attempts.
-func (l *Log) gather(p *request) []*request {
-	batch, n := []*request{p}, len(p.attempts)
-	for n < maxBatch {
+// gather adds the requests that are waiting to a batch, up to about maxBatch attempts.
+func (l *Log) gather(batch ...*request) []*request {
+	for n := countAttempts(batch); n < maxBatch; {
 		select {
 		case p := <-l.requests:
 			batch = append(batch, p)
@@ -69,6 +74,13 @@ func (l *Log) gather(p *request) []*request {
 		}
 	}
 	return batch
+}
+
+func countAttempts(batch []*request) (n int) {
+	for _, p := range batch {
+		n += len(p.attempts)
+	}
+	return n
 }
 
 // commitBatch commits the attempts of a batch in one command, and gives the result to each request.
