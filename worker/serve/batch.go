@@ -33,9 +33,16 @@ type batcher[T any] struct {
 	later   *runQueue[T]       // for the runs of large requests
 	lanes   sync.WaitGroup     // their goroutines
 	observe func(together int) // called when a lane takes a run, with the number that it computes side by side
+	shared  []*sharedLane[T]
 
 	mu     sync.RWMutex // write-locked to close the queues, read-locked to put runs into them
 	closed bool
+}
+
+// sharedLane is a lane that its own goroutine and callers of runShort take turns on.
+type sharedLane[T any] struct {
+	lane[T]
+	inUse sync.Mutex
 }
 
 // queuedRun is one sequence of a request.
@@ -59,7 +66,9 @@ type pendingRequest struct {
 func newBatcher[T any](lanes []lane[T], limit int, observe func(together int)) *batcher[T] {
 	b := &batcher[T]{queue: newRunQueue[T](limit), later: newRunQueue[T](limit), observe: observe}
 	for _, l := range lanes {
-		b.lanes.Go(func() { b.runLane(l) })
+		shared := &sharedLane[T]{lane: l}
+		b.shared = append(b.shared, shared)
+		b.lanes.Go(func() { b.runLane(shared) })
 	}
 	return b
 }
@@ -82,6 +91,41 @@ func (b *batcher[T]) run(ctx context.Context, large bool, runs ...*T) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// shortRun is the maximum number of answers in a run that runShort computes.
+const shortRun = 2
+
+// runShort is like run for one run of at most shortRun answers. If no run is queued and a lane is idle, the caller's goroutine
+// computes it: waking the lane's goroutine and being woken by it would cost more than the run.
+func (b *batcher[T]) runShort(ctx context.Context, r *T) error {
+	if ctx.Err() == nil && b.queued() == 0 {
+		for _, l := range b.shared {
+			if l.inUse.TryLock() {
+				defer l.inUse.Unlock()
+				return b.runAlone(l, r)
+			}
+		}
+	}
+	return b.run(ctx, false, r)
+}
+
+// runAlone computes one run on a lane that the caller has locked.
+func (b *batcher[T]) runAlone(l lane[T], r *T) (failed error) {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	if b.closed {
+		return errClosed
+	}
+	b.observe(1)
+	next := func() (first *T) {
+		first, r = r, nil
+		return first
+	}
+	if err := l.serve(next, func(_ *T, err error) { failed = err }); err != nil {
+		return fmt.Errorf("kernels: %w", err)
+	}
+	return failed
 }
 
 // enqueue puts runs into a queue without blocking, all or none.
@@ -131,7 +175,7 @@ func (p *pendingRequest) runEnded(err error) {
 
 // runLane computes on one lane until the queue is closed. It waits for a run, and then lets the
 // lane take others as they come, until there are none.
-func (b *batcher[T]) runLane(l lane[T]) {
+func (b *batcher[T]) runLane(l *sharedLane[T]) {
 	running := map[*T]*pendingRequest{}
 	for first := b.await(); first != nil; first = b.await() {
 		next := func() *T {
@@ -149,10 +193,12 @@ func (b *batcher[T]) runLane(l lane[T]) {
 			b.observe(len(running))
 			return w.run
 		}
+		l.inUse.Lock()
 		err := l.serve(next, func(r *T, err error) {
 			running[r].runEnded(err)
 			delete(running, r)
 		})
+		l.inUse.Unlock()
 		if err != nil {
 			first.request.runEnded(fmt.Errorf("kernels: %w", err)) // it fails only before it takes the first run
 		}

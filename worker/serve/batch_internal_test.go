@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"cohort/dkt/infer"
 	"cohort/kernels"
@@ -83,5 +84,26 @@ func TestNobodyWaitsForALargeRequest(t *testing.T) {
 	}
 	if !slices.Equal(order, []int{1, 5, 6, 7, 2, 3, 4}) {
 		t.Errorf("computed in the order %v", order)
+	}
+}
+
+func TestRunShort_NeverSharesALane(t *testing.T) {
+	l := gatedLane{make(chan int, 10), make(chan struct{})}
+	b := newBatcher([]lane[int]{l}, 3, func(int) {})
+	first, second, ended := 1, 2, make(chan error)
+	go func() { ended <- b.runShort(t.Context(), &first) }()
+	<-l.begun
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+	defer cancel()
+	if err := b.runShort(ctx, &second); !errors.Is(err, context.DeadlineExceeded) || len(l.begun) > 0 {
+		t.Errorf("on a busy lane: got %v and %d more runs, want a timeout and 0", err, len(l.begun))
+	}
+	close(l.gate)
+	if err := <-ended; err != nil {
+		t.Error(err)
+	}
+	b.close()
+	if err := b.runShort(t.Context(), &first); !errors.Is(err, errClosed) {
+		t.Errorf("after close: got %v, want %v", err, errClosed)
 	}
 }

@@ -109,7 +109,12 @@ func (n *dktNetwork) step(ctx context.Context, had state, from uint64, answers [
 	}
 	s.LeaveOut(func(k int) bool { return answers[k].simultaneous })
 	s.Select(q.allSkills, asked)
-	if err := n.run(ctx, false, s.Runs...); err != nil {
+	if len(s.Runs) == 1 && len(s.Runs[0].In) <= shortRun {
+		err = n.runShort(ctx, s.Runs[0])
+	} else {
+		err = n.run(ctx, false, s.Runs...)
+	}
+	if err != nil {
 		return o, err
 	}
 	after, p, before, err := s.Result()

@@ -344,7 +344,12 @@ func (n *rektNetwork) step(ctx context.Context, had state, from uint64, answers 
 	}
 	r.answers, r.names = read[at:], func(k int) string { return answers[at+k].name }
 	r.joins = func(k int) bool { return answers[at+k].simultaneous }
-	if err := n.run(ctx, q.uncorrected, r); err != nil {
+	if !q.uncorrected && len(r.answers) <= shortRun {
+		err = n.runShort(ctx, r)
+	} else {
+		err = n.run(ctx, q.uncorrected, r)
+	}
+	if err != nil {
 		return o, err
 	}
 	o.before, o.after = make([]float64, len(r.trace)), make([]float32, len(r.trace))
