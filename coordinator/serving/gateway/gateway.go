@@ -81,8 +81,7 @@ type Gateway struct {
 	Config
 	transport    *http.Transport
 	steps        *direct.Client
-	buffers      sync.Pool // of *[]byte, for views of students
-	maxAnswer    int64     // bytes of a replica's answer
+	maxAnswer    int64 // bytes of a replica's answer
 	table        atomic.Pointer[table]
 	updating     sync.Mutex    // held while the table is replaced
 	requestCount atomic.Uint64 // number of requests; a hash of it chooses version and replica

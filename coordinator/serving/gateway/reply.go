@@ -93,21 +93,24 @@ func splitNumbers(list []byte) numbers {
 	return all
 }
 
-// text returns number k; nil if there is none.
-func (n numbers) text(k uint64) []byte {
-	if k >= uint64(len(n)) || len(n[k]) == 0 || n[k][0] == '-' {
-		return nil
-	}
-	return n[k]
-}
-
 // value returns number k; -1 if there is none.
 func (n numbers) value(k uint64) float64 {
-	p, err := strconv.ParseFloat(string(n.text(k)), 64)
+	if k >= uint64(len(n)) {
+		return -1
+	}
+	p, err := strconv.ParseFloat(string(n[k]), 64)
 	if err != nil || p < 0 {
 		return -1
 	}
 	return p
+}
+
+// load stores number k in to and returns to; nil if there is none.
+func (n numbers) load(k uint64, to *float64) *float64 {
+	if *to = n.value(k); *to < 0 {
+		return nil
+	}
+	return to
 }
 
 // addTo encodes a reply of the API, an object that has neither p nor mastery, and adds those of a step to it. A step that is

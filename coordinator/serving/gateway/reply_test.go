@@ -1,14 +1,10 @@
 package gateway
 
 import (
-	"encoding/json"
-	"math"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 
-	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 )
 
@@ -50,34 +46,6 @@ func FuzzDecodeStep(f *testing.F) {
 		}
 		if string(text) != had {
 			t.Errorf("%q has become %q", had, text)
-		}
-	})
-}
-
-// The history of a view is, byte for byte, what encoding/json makes of its wire.StudentAnswer.
-func TestAnAnswerIsEncodedAsItsTypeSays(t *testing.T) {
-	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
-		want := rapid.Make[wire.StudentAnswer]().Draw(t, "answer") // a field that the type gains is drawn, too
-		want.At %= 3
-		a := &modelAnswer{seen: &timeline{past: make([]attempts.Answer, 2)}, from: want.At}
-		if want.Source = ""; want.At < 2 {
-			want.Source = wire.SourceData
-		}
-		said := func(p *float64) numbers {
-			if p == nil {
-				return numbers{[]byte("-1")}
-			}
-			*p = math.Abs(rapid.Float64Range(0, 1).Draw(t, "p"))
-			text, _ := json.Marshal(*p)
-			return numbers{text}
-		}
-		a.Before, a.After = said(want.P), said(want.Mastery)
-		one := attempts.Answer{StepAttempt: wire.StepAttempt{Skill: want.Skill, Item: want.Item, Correct: want.Correct, Elapsed: want.Elapsed}}
-		one.Time = want.Time
-		text, err := json.Marshal(want)
-		if d := cmp.Diff(string(text), string(a.appendAnswer(nil, want.At, &one))); err != nil || d != "" {
-			t.Fatal(err, d)
 		}
 	})
 }

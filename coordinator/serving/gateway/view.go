@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cohort/coordinator/api/service"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 )
 
@@ -90,16 +91,31 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	}
 	reply.Answers, reply.FromData, reply.Older = a.seen.end(), uint64(len(a.seen.past)), begin
 	g.markDegraded(w)
-	room, _ := g.buffers.Get().(*[]byte)
-	if room == nil {
-		room = new([]byte)
-	}
-	defer g.buffers.Put(room)
-	if *room, err = a.appendView((*room)[:0], &reply, answers); err != nil {
+	text, err := a.addTo(struct {
+		*wire.StudentView
+		History []wire.StudentAnswer `json:"history"` // hides that of the view, so that it follows the short fields
+	}{&reply, a.history(begin, answers)})
+	if err != nil {
 		return err
 	}
-	writeBody(w, http.StatusOK, *room)
+	writeBody(w, http.StatusOK, text)
 	return nil
+}
+
+// history returns the answers from the place begin on, newest first, with what the model said around each.
+func (a *modelAnswer) history(begin uint64, page []attempts.Answer) []wire.StudentAnswer {
+	all, said := make([]wire.StudentAnswer, len(page)), make([]float64, 2*len(page))
+	for k := range page {
+		at, from, to := begin+uint64(k), &page[k], &all[len(page)-1-k]
+		*to = wire.StudentAnswer{At: at, Skill: from.Skill, Item: from.Item, Correct: from.Correct, Time: from.Time, Elapsed: from.Elapsed}
+		if at >= a.from {
+			to.P, to.Mastery = a.Before.load(at-a.from, &said[2*k]), a.After.load(at-a.from, &said[2*k+1])
+		}
+		if _, logged := a.seen.attemptAt(at); !logged {
+			to.Source = wire.SourceData
+		}
+	}
+	return all
 }
 
 func writeJSON(w http.ResponseWriter, v any) error {
