@@ -16,7 +16,6 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
-	"cohort/coordinator/serving/direct"
 	"cohort/coordinator/serving/history"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
@@ -80,7 +79,6 @@ const (
 type Gateway struct {
 	Config
 	transport    *http.Transport
-	steps        *direct.Client
 	maxAnswer    int64 // bytes of a replica's answer
 	table        atomic.Pointer[table]
 	updating     sync.Mutex    // held while the table is replaced
@@ -98,7 +96,6 @@ func New(c Config) *Gateway {
 	g := &Gateway{
 		Config: c, meters: meters{all: map[version]*meter{}}, reports: reports{all: map[string]report{}}, metrics: newMetrics(), maxAnswer: maxAnswer,
 		suspects: newSuspects(),
-		steps:    direct.New(direct.Config{Dial: c.Dial, Conns: replicaConns, Timeout: attemptTimeout}),
 		transport: &http.Transport{
 			DialContext: c.Dial, MaxConnsPerHost: replicaConns, MaxIdleConnsPerHost: replicaConns, IdleConnTimeout: idleTime,
 			WriteBufferSize: connBuffer, ReadBufferSize: connBuffer, DisableCompression: true,
@@ -110,20 +107,16 @@ func New(c Config) *Gateway {
 }
 
 // Close closes idle connections to replicas.
-func (g *Gateway) Close() {
-	g.transport.CloseIdleConnections()
-	g.steps.CloseIdle(0)
-}
+func (g *Gateway) Close() { g.transport.CloseIdleConnections() }
 
 // Run runs the gateway's background tasks until ctx ends: it follows changes of the deployments,
-// checks for a leader, reports live statistics to it and closes idle connections.
+// checks for a leader and reports live statistics to it.
 func (g *Gateway) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	for _, loop := range []func(context.Context){
 		g.followState,
 		func(ctx context.Context) { g.repeat(ctx, contactInterval, g.checkContact) },
 		func(ctx context.Context) { g.repeat(ctx, reportInterval, func() { g.sendReport(ctx) }) },
-		func(ctx context.Context) { g.repeat(ctx, idleTime/2, func() { g.steps.CloseIdle(idleTime) }) },
 		g.followSuspects,
 	} {
 		loops.Go(func() { panics.Restart(ctx, loop) })

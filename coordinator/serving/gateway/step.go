@@ -6,9 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
-
-	"cohort/coordinator/serving/direct"
 )
 
 // maxStepTries bounds the requests to a replica for one step. They begin at the end of the answers, where the replica stands, at
@@ -63,7 +60,7 @@ var errNeedsMore = errors.New("a replica requested more of the student's history
 // sendStep sends a replica the student's answers from a place on, and asks it to recall some before them.
 func (g *Gateway) sendStep(
 	ctx context.Context, r *replica, seen *timeline, from, recall uint64, ask questions,
-) (a *replicaResponse, err error) {
+) (_ *replicaResponse, err error) {
 	q := ask.request()
 	q.Student, q.From, q.Recall = seen.stateKey(), from, recall
 	if q.Attempts, err = seen.steps(from, seen.end()); err != nil {
@@ -73,13 +70,7 @@ func (g *Gateway) sendStep(
 	if err != nil {
 		return nil, &finalError{fmt.Errorf("encode step: %w", err)}
 	}
-	r.outstanding.Add(1)
-	defer r.outstanding.Add(-1)
-	host, _, _ := strings.Cut(r.addr, "/")
-	post := direct.Request{Method: http.MethodPost, Host: host, Path: r.addr[len(host):] + "/v1/step", Body: body}
-	err = g.steps.Do(ctx, post, func(reply *http.Response) (err error) {
-		a, err = readResponse(reply, g.maxAnswer)
-		return err
-	})
-	return a, err
+	// A step is idempotent. The key without a value is not sent, but it lets the transport retry on a stale idle connection.
+	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": nil, "User-Agent": nil}
+	return g.send(ctx, r, replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: attemptTimeout})
 }
