@@ -18,9 +18,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cohort/bench/direct"
 	"cohort/cli/node"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/serving/direct"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"

@@ -19,7 +19,7 @@ var layers = []string{
 	"dataplane/atrest dataplane/mask dataplane/storage/objectstore/objectstoretest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/table/logtest",
 	"coordinator/wire kernels/vector",
-	"cli/progress coordinator/auth/access coordinator/ops/privacy coordinator/serving/scoring coordinator/serving/scoring/scoringtest coordinator/serving/direct coordinator/scheduler/memory",
+	"cli/progress coordinator/auth/access coordinator/ops/privacy coordinator/serving/scoring coordinator/serving/scoring/scoringtest bench/direct coordinator/scheduler/memory",
 	"kernels/cpu kernels/cuda kernels/rekt dkt/metric dkt/tune dkt/input dkt/sequence dkt/simulate dataplane/format/arrowipc dataplane/format/predictions coordinator/cluster/state coordinator/cluster/gossip coordinator/client worker/supervise",
 	"coordinator/auth/pki worker/device kernels/kerneltest kernels/cuda/rektcuda dkt dkt/baseline dkt/infer dataplane/lake dataplane/stream coordinator/scheduler/placement coordinator/ops/alert coordinator/cluster/consensus worker/collective worker/verdict",
 	"dataplane/storage/archive coordinator/experiments/mlflow/artifact coordinator/serving/attempts coordinator/cluster/blobs coordinator/ops/blobrefs coordinator/api/service coordinator/experiments/runs dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/stream/fetch dataplane/quality coordinator/ops/alert/notify coordinator/ops/metrics coordinator/auth/oidc coordinator/auth/oidc/oidctest",

@@ -15,7 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"cohort/coordinator/serving/direct"
+	"cohort/bench/direct"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -1,6 +1,6 @@
-// Package direct implements a low-latency HTTP/1.1 client for small, idempotent JSON requests. It
-// performs all I/O in the caller's goroutine. By contrast, http.Transport passes each request
-// through two additional goroutines, which takes longer than a replica needs to compute a step.
+// Package direct is the HTTP/1.1 client of the serving benchmark, for small, idempotent JSON requests. It performs all I/O
+// in the caller's goroutine, whereas http.Transport uses two more. The benchmark counts the CPU time of its own clients, so
+// they must be cheap.
 package direct
 
 import (
