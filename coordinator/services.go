@@ -36,6 +36,10 @@ func (n *Node) openServices() {
 		DeleteLogs: forgetLogs, IsSettled: n.members.Plan.IsFinished,
 	})
 	tracked := mlflow.New(mlflow.Config{Core: core, VerifyLeader: n.consensus.VerifyLeader, Score: n.gateway.Score()})
+	questions := monitor.New(monitor.Config{
+		Core: core, MaskKey: n.cfg.MaskKey, HistoryMisses: n.gateway.TrainingData.Misses,
+		ScopeOf: n.gateway.Attempts.ScopeOf, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
+	})
 	n.services = []service.Service{
 		{Routes: n.checkupParts()},
 		n.gateway.Declare().Named("gateway"),
@@ -57,6 +61,7 @@ func (n *Node) openServices() {
 		tracked.Declare().Named("mlflow"),
 		erasure.New(erasure.Config{
 			Core: core, MaskKey: n.cfg.MaskKey, Coordinators: n.memberIDs, Attempts: n.countAttempts,
+			SeqsOf: n.gateway.Attempts.SeqsOfMask, AwaitSeal: n.awaitSeal, Subtract: questions.Subtract,
 			NoteStudent: func(ctx context.Context, student string) { service.NoteStudents(ctx, student) },
 			Disk:        n.diskOfStudents(kept), EraseRuns: tracked.EraseRuns, ListUnsearched: tracked.ListUnsearched,
 		}).Named("erasure"),
@@ -73,9 +78,7 @@ func (n *Node) openServices() {
 				return n.members.ClientFor(addr).VerifyCopies(ctx, q)
 			},
 		}).Named("scrub"),
-		monitor.New(monitor.Config{
-			Core: core, ScopeOf: n.gateway.Attempts.ScopeOf, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
-		}).Declare().Named("questions"),
+		questions.Declare().Named("questions"),
 		watch.New(watch.Config{
 			Core: core, Term: n.consensus.Term, Leads: n.leader.Leads, Coordinators: n.members.List, Machine: n.leader.Machine,
 			CheckUp: func(ctx context.Context, addr string) (wire.Checkup, error) {
@@ -134,6 +137,14 @@ func (n *Node) countAttempts(ctx context.Context, student string) (uint64, error
 	return history.End, nil
 }
 
+// awaitSeal returns once every seal that began earlier has failed or is in the state.
+func (n *Node) awaitSeal(ctx context.Context) error {
+	if err := n.gateway.Attempts.AwaitSeal(ctx); err != nil {
+		return err
+	}
+	return n.consensus.Barrier(ctx) // a seal that was cancelled may have proposed its command
+}
+
 // memberIDs returns the ids of all coordinators.
 func (n *Node) memberIDs() (ids []string, err error) {
 	all, err := n.consensus.Members()
@@ -155,7 +166,12 @@ func (n *Node) diskOfStudents(kept *retention.Service) erasure.Disk {
 				return nil
 			},
 			func(ctx context.Context, v *state.View, _ uint64) error { return kept.RemoveLeftovers(ctx, v) },
-			func(ctx context.Context, _ *state.View, _ uint64) error { return n.gateway.Attempts.RebuildIndex(ctx) },
+			func(ctx context.Context, v *state.View, _ uint64) error {
+				if masks, ok := erasure.IndexedMasks(v, n.cfg.ID, n.consensus.Compacted()); ok {
+					return n.gateway.Attempts.ForgetInIndex(ctx, masks)
+				}
+				return n.gateway.Attempts.RebuildIndex(ctx)
+			},
 			func(ctx context.Context, _ *state.View, _ uint64) error {
 				if n.gateway.TrainingData == nil {
 					return nil

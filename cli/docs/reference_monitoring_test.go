@@ -53,6 +53,7 @@ whose configuration file sets ´metrics´. [Monitoring](monitoring.md) explains 
 	for _, group := range []struct{ heading, text, pattern string }{
 		{"Machine metrics", "Every node exports these metrics, and the standard `go_*` and `process_*` metrics.", "machine_"},
 		{"Raft and audit metrics", "Every coordinator exports these metrics.", "raft_|state_|audit_"},
+		{"Erasure metrics", "Coordinators export these metrics when they [erase students](erasure.md).", "erasure_"},
 		{"Gateway request and latency metrics", "Every coordinator exports these metrics for its own gateway.", "gateway_"},
 		{"Overload metrics", "Every coordinator exports these metrics for its own HTTP API.", "http_"},
 		{"Worker metrics", "Every worker exports these metrics.", "worker_(tasks|offered|registered|draining)"},
@@ -93,10 +94,10 @@ func describedMetrics() map[string]metric {
 
 // declaredMetrics reads the remaining metrics from their declarations, because only a running service has their collectors.
 func declaredMetrics(t *testing.T) map[string]metric {
-	declaration := regexp.MustCompile(`(?s)(?:\.(Counter|Histogram)Opts\{\s*Name: |gauge\()"(cohort_\w+)",\s*(?:Help: )?"([^"]*)"` +
+	declaration := regexp.MustCompile(`(?s)(?:\.(Counter|Gauge|Histogram)Opts\{\s*Name: |gauge\()"(cohort_\w+)",\s*(?:Help: )?"([^"]*)"` +
 		`(?:, func|(.*?)\n\t+\}(?:, \[\]string\{(.*?)\})?\))`)
 	all := map[string]metric{}
-	for _, file := range []string{"coordinator/serving/gateway/metrics.go", "coordinator/ops/audit/audit.go", "worker/serve/metrics.go"} {
+	for _, file := range []string{"coordinator/serving/gateway/metrics.go", "coordinator/ops/audit/audit.go", "coordinator/ops/erasure/metrics.go", "worker/serve/metrics.go"} {
 		source := read(t, "../../"+file)
 		found := declaration.FindAllStringSubmatch(source, -1)
 		if want := strings.Count(source, `"cohort_`); len(found) != want {

@@ -67,8 +67,11 @@ func NewForgottenSet(students []*ForgottenStudent) *ForgottenSet {
 }
 
 // Has reports whether a student, whose id is as the application writes it, is forgotten.
-func (s *ForgottenSet) Has(student string) bool {
-	return s.find(func(salt []byte) string { return HashStudent(salt, student) }) != ""
+func (s *ForgottenSet) Has(student string) bool { return s.Find(student) != "" }
+
+// Find returns the id of a student's record, or "" if the student is not forgotten.
+func (s *ForgottenSet) Find(student string) string {
+	return s.find(func(salt []byte) string { return HashStudent(salt, student) })
 }
 
 // FindMasked returns the id of a student's record, whose id is masked with the key of a fingerprint; empty: the
@@ -93,6 +96,10 @@ func (s *ForgottenSet) find(hash func(salt []byte) string) string {
 // are not taken. Students who are forgotten already are left out.
 type ForgetStudents struct {
 	Students []ForgottenStudent `json:"students"`
+	// Lookups are set from LevelScale on, for the students whose ids the leader was given. They are ignored unless LookupKey
+	// is the LookupKeyID of the state's audit key.
+	Lookups   []ErasureLookup `json:"lookups,omitempty"`
+	LookupKey string          `json:"lookup_key,omitempty"`
 }
 
 // Erase takes out of the state what leads to data of forgotten students.
@@ -116,6 +123,15 @@ type Erase struct {
 	// datasets whose runs are erased now.
 	DeferredRuns []string `json:"deferred_runs,omitempty"`
 	ErasedRuns   []string `json:"erased_runs,omitempty"`
+
+	// The remaining fields are set from LevelScale on.
+
+	// Sums replace item sums that Segments would otherwise reset. The command is refused if one of them has changed.
+	Sums []SubtractedSums `json:"sums,omitempty"`
+	// Spellings adds the masks of other spellings of the students' ids, which were found in Segments, to existing lookups.
+	Spellings []ErasureLookup `json:"spellings,omitempty"`
+	// Regular lists segments, by their first position, in which every remaining student id is regular. See IsRegularID.
+	Regular []uint64 `json:"regular,omitempty"`
 }
 
 // ErasedFile stands in the place of a hash whose file held data of forgotten students.
@@ -140,6 +156,9 @@ type LearnedVersion struct {
 	Students []string `json:"students,omitempty"`
 	// DropWeights removes the weights. It is refused for a version that serves, or is in production.
 	DropWeights bool `json:"drop_weights,omitempty"`
+	// OthersChanged resets the version's item sums, because the rewritten dataset differs for other students too. It is set from
+	// LevelScale on.
+	OthersChanged bool `json:"others_changed,omitempty"`
 }
 
 // RemainingData is a version's training data without the students who were erased after it was trained.

@@ -90,6 +90,8 @@ const (
 
 	CmdWriteOffBlob  Number = 165
 	CmdReinstateBlob Number = 166
+
+	CmdDropErasureLookups Number = 180
 )
 
 // command is what all know of a command beside its body.
@@ -175,6 +177,8 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 
 	CmdWriteOffBlob:  {15, "write_off_blob", "$hash, because: $reason"},
 	CmdReinstateBlob: {15, "reinstate_blob", "$hash"},
+
+	CmdDropErasureLookups: {LevelScale, "drop_erasure_lookups", ""},
 }
 
 // Level is the feature level that a command came with.

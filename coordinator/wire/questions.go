@@ -17,6 +17,9 @@ type QuestionSums struct {
 	// sums begin anew.
 	Counts  string `json:"counts,omitempty"`
 	Counted uint64 `json:"counted,omitempty"`
+	// Inputs is a digest of the settings under which all of the sums were computed, from LevelScale on. It is empty if they are
+	// unknown or have changed. An erasure cannot recompute a student's part then.
+	Inputs string `json:"inputs,omitempty"`
 	Meta
 }
 
@@ -32,6 +35,7 @@ type PutQuestions struct {
 	Blob       string `json:"blob,omitempty"`
 	Bases      string `json:"bases,omitempty"`       // as in QuestionSums; from LevelScale on
 	Counts     string `json:"counts,omitempty"`      // likewise; from LevelLiveCounts on
+	Inputs     string `json:"inputs,omitempty"`      // of the answers that were added; see QuestionSums
 	CheckIndex uint64 `json:"check_index,omitempty"` // ModifyIndex of the sums that these continue; 0: there are none
 }
 

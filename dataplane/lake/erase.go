@@ -22,17 +22,31 @@ type Eraser struct {
 	// Otherwise such a part is only skipped. A successor never has it.
 	DropLost bool
 
+	// VisitAttempt is called for each attempt that Segment reads, before it is emptied; may be nil.
+	VisitAttempt func(a *dataplane.Attempt, forgotten bool)
+
+	// Clean has the hashes of files that hold none of the forgotten students. The Eraser does not search these files, and adds
+	// those that it finds clean. Erasers for the same students may use the same map one after another.
+	Clean map[string]bool
+
 	blobs     Blobs
 	forgotten dataplane.Forgotten
 	holds     map[string][]string // by the hash of a file without a manifest: ids of the records of forgotten students in it
 	rewritten map[string]string   // data set, with a mark if its numbers are joined → the one without them
 	lost      map[string]bool     // files that are written off, and manifests that name one
+	renamed   map[string]bool     // datasets whose successors spell skills or items differently
 }
 
 // NewEraser returns an Eraser of files in b.
 func NewEraser(b Blobs, forgotten dataplane.Forgotten) *Eraser {
-	return &Eraser{blobs: b, forgotten: forgotten, holds: map[string][]string{}, rewritten: map[string]string{}, lost: map[string]bool{}}
+	return &Eraser{
+		Clean: map[string]bool{}, blobs: b, forgotten: forgotten,
+		holds: map[string][]string{}, rewritten: map[string]string{}, lost: map[string]bool{}, renamed: map[string]bool{},
+	}
 }
+
+// IsRenamed reports whether the successor that Dataset has returned spells skills or items of the remaining students differently.
+func (e *Eraser) IsRenamed(id string) bool { return e.renamed[id] }
 
 // IsIncomplete reports whether a file of a dataset, shard set or feature set was skipped because it is written off.
 func (e *Eraser) IsIncomplete(id string) bool { return e.lost[id] }
@@ -50,7 +64,7 @@ func (e *Eraser) Holding() (hashes []string) {
 // look reports whether a file holds forgotten students. students calls visit for each of its students, or for each
 // of its rows, and is called once for a file.
 func (e *Eraser) look(hash, mask string, students func(visit func(student string)) error) (bool, error) {
-	if hash == "" {
+	if hash == "" || e.Clean[hash] {
 		return false, nil
 	}
 	if found, ok := e.holds[hash]; ok {
@@ -72,7 +86,7 @@ func (e *Eraser) look(hash, mask string, students func(visit func(student string
 	if err != nil {
 		return false, err
 	}
-	e.holds[hash] = found
+	e.holds[hash], e.Clean[hash] = found, len(found) == 0 && !e.lost[hash]
 	return len(found) > 0, nil
 }
 
@@ -120,7 +134,7 @@ func (e *Eraser) dataset(ctx context.Context, id string, join bool) (successor s
 	}
 	successor = id
 	if any {
-		if successor, err = e.rewrite(ctx, m, holding, join); err != nil {
+		if successor, err = e.rewrite(ctx, id, m, holding, join); err != nil {
 			return "", fmt.Errorf("dataset %s: %w", id, err)
 		}
 	}
@@ -152,7 +166,7 @@ func (e *Eraser) eachRemaining(ctx context.Context, m *Manifest, k int, visit fu
 
 // rewrite stores a data set without forgotten students. Only parts that hold them are written again, unless
 // what remains has other names or columns.
-func (e *Eraser) rewrite(ctx context.Context, m *Manifest, holding []bool, join bool) (id string, err error) {
+func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []bool, join bool) (successor string, err error) {
 	left, hadElapsed := remaining{items: map[string]bool{}, skills: map[string]bool{}}, false
 	for k := range m.Parts {
 		if holding[k] {
@@ -175,7 +189,9 @@ func (e *Eraser) rewrite(ctx context.Context, m *Manifest, holding []bool, join 
 		return "", nil
 	}
 	skills := slices.SortedFunc(maps.Keys(left.skills), dataplane.Shortlex)
-	if hadElapsed && !left.elapsed || join && (joinChanges(slices.Collect(maps.Keys(left.items))) || joinChanges(skills)) {
+	renamed := join && (joinChanges(slices.Collect(maps.Keys(left.items))) || joinChanges(skills))
+	e.renamed[id] = e.renamed[id] || renamed
+	if hadElapsed && !left.elapsed || renamed {
 		return e.rewriteAll(ctx, m, join)
 	}
 	changed := *m
@@ -248,6 +264,9 @@ func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string,
 
 // Folds returns the fold table without forgotten students.
 func (e *Eraser) Folds(ctx context.Context, hash string) (successor string, err error) {
+	if e.Clean[hash] {
+		return hash, nil
+	}
 	f, err := ReadFolds(ctx, e.blobs, hash)
 	if err != nil {
 		return "", err
@@ -259,7 +278,7 @@ func (e *Eraser) Folds(ctx context.Context, hash string) (successor string, err 
 			delete(f.Table, student)
 		}
 	}
-	e.holds[hash] = found
+	e.holds[hash], e.Clean[hash] = found, len(found) == 0
 	if len(found) == 0 {
 		return hash, nil
 	}
@@ -338,6 +357,9 @@ func (e *Eraser) HasFeatures(ctx context.Context, id string) (holds bool, err er
 // Segment returns a segment of the attempt log in which the attempts of forgotten students are empty. They
 // keep their places.
 func (e *Eraser) Segment(ctx context.Context, s dataplane.Segment) (successor dataplane.Segment, err error) {
+	if e.Clean[s.Hash] {
+		return s, nil
+	}
 	var all []dataplane.Attempt
 	seen, holds := map[string]bool{}, false
 	err = ReadAttempts(ctx, e.blobs, s, func(a dataplane.Attempt) error {
@@ -345,6 +367,9 @@ func (e *Eraser) Segment(ctx context.Context, s dataplane.Segment) (successor da
 		if !ok {
 			gone = a.Student != "" && e.forgotten.Has(a.Student)
 			seen[a.Student] = gone
+		}
+		if e.VisitAttempt != nil {
+			e.VisitAttempt(&a, gone)
 		}
 		if gone {
 			a, holds = dataplane.Attempt{Seq: a.Seq}, true
@@ -355,8 +380,11 @@ func (e *Eraser) Segment(ctx context.Context, s dataplane.Segment) (successor da
 	if holds {
 		e.holds[s.Hash] = []string{""}
 	}
-	if err != nil || !holds {
-		return s, err
+	if successor = s; err == nil && holds {
+		successor, err = WriteAttempts(ctx, e.blobs, all)
 	}
-	return WriteAttempts(ctx, e.blobs, all)
+	if err == nil {
+		e.Clean[successor.Hash] = true
+	}
+	return successor, err
 }

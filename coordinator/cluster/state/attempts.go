@@ -128,6 +128,7 @@ func (t *tx) sealAttempts(c wire.SealAttempts) (string, *wire.Error) {
 		must(0, t.Delete(tableAttempts, a))
 		sealed = append(sealed, a)
 	}
+	t.noteSpellings(s.First, sealed)
 	l.Known = t.rememberSealed(sealed)
 	if l.Sealed, l.Oldest = s.Last, 0; l.Sealed < l.Last {
 		l.Oldest = firstRecord[attempt](t.Txn, tableAttempts, "id", s.Last+1).Come

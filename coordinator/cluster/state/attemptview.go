@@ -32,6 +32,15 @@ func (v *View) AttemptTail(limit int) []wire.Attempt {
 	return found
 }
 
+// SegmentOf returns the segment that has a position of the log. ok is false if the position is not sealed.
+func (v *View) SegmentOf(seq uint64) (s wire.AttemptSegment, ok bool) {
+	found, ok := must(v.txn.ReverseLowerBound(tableSegments, "id", seq)).Next().(*wire.AttemptSegment)
+	if !ok || found.Last < seq {
+		return s, false
+	}
+	return *found, true
+}
+
 // AttemptSegments returns the segments with attempts after a position of the log, in order.
 func (v *View) AttemptSegments(after uint64) []wire.AttemptSegment {
 	found := []wire.AttemptSegment{}

@@ -13,7 +13,7 @@ import (
 var namelessTables = []string{ //nolint:gochecknoglobals // only read
 	tableMeta, tableNodes, tableTasks, tableRequests, tableKeys, tableHistory, tableLog, tableKnown, tableAttempts, tableAlerts,
 	tableSilences, tableBackups, tableBlobHealth, tableTokens, tableAuthorities, tableAuditKey, tableAudit, tableEpochs,
-	tableForgotten, tableErased, tableCleaned, tableErasures, tableWrittenOff, tableDeferredRuns,
+	tableForgotten, tableErased, tableCleaned, tableErasures, tableWrittenOff, tableDeferredRuns, tableLookups, tableIrregular,
 }
 
 // WriteNaming writes the records that may name blobs, as text in which each hash stands as it is. It leaves out

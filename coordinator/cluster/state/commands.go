@@ -84,6 +84,8 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 
 	wire.CmdWriteOffBlob:  applyBody((*tx).writeOffBlob),
 	wire.CmdReinstateBlob: applyBody((*tx).reinstateBlob),
+
+	wire.CmdDropErasureLookups: applyBody((*tx).dropErasureLookups),
 }
 
 // Commands returns the numbers of all commands, ascending.

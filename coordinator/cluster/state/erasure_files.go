@@ -22,6 +22,10 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 	if c.Tail {
 		t.emptyTail(listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id"))
 	}
+	subtracted, err := t.subtractedSums(c.Sums)
+	if err != nil {
+		return "", err
+	}
 	for _, s := range c.Segments {
 		old := firstRecord[wire.AttemptSegment](t.Txn, tableSegments, "id", s.First)
 		if old == nil || old.Last != s.Last || s.Hash == "" {
@@ -31,6 +35,10 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 		t.put(tableSegments, &s)
 		t.restartQuestions(s.Last)
 	}
+	for _, q := range subtracted {
+		t.put(tableQuestions, q)
+	}
+	t.updateSpellings(c)
 	for _, l := range c.Learned {
 		if err := t.eraseVersion(l); err != nil {
 			return "", err
@@ -83,6 +91,9 @@ func (t *tx) eraseVersion(l wire.LearnedVersion) *wire.Error {
 		changed.Weights = ""
 	}
 	t.put(tableVersions, &changed)
+	if q := firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", l.Model, uint64(l.Version)); q != nil && l.OthersChanged {
+		t.resetSums(q)
+	}
 	return nil
 }
 
@@ -200,9 +211,13 @@ func (t *tx) isReading(record any) bool {
 	return j != nil && !j.Status.Final()
 }
 
-// mayName reports whether a record may name one of the hashes. It spares encoding most stages, of which there
-// are many.
+// mayName reports whether a record may name one of the hashes. It spares encoding most stages and segments, of
+// which there are many.
 func mayName(record any, replaced map[string]string) bool {
+	if s, ok := record.(*wire.AttemptSegment); ok {
+		_, ok = replaced[s.Hash]
+		return ok
+	}
 	s, ok := record.(*wire.Stage)
 	if !ok {
 		return true

@@ -31,6 +31,7 @@ func (t *tx) forgetStudents(c wire.ForgetStudents) (string, *wire.Error) {
 	if len(added) == 0 {
 		return "", nil
 	}
+	t.addLookups(c)
 	t.emptyTail(added)
 	return "", nil
 }
@@ -43,6 +44,9 @@ func (t *tx) emptyTail(students []*wire.ForgottenStudent) {
 		if !ok {
 			forgotten = a.Student != "" && set.Has(a.Student)
 			seen[a.Student] = forgotten
+			if forgotten && !wire.IsRegularID(a.Student) {
+				t.dropLookup(set.Find(a.Student)) // a seal in progress may store this spelling, which the lookup would miss
+			}
 		}
 		if forgotten {
 			t.put(tableAttempts, &attempt{wire.Attempt{Seq: a.Seq}, a.Index, a.Come})

@@ -63,6 +63,9 @@ func (t *tx) featureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	if before < wire.LevelSafeguards && c.Level >= wire.LevelSafeguards {
 		t.recordEarlierRollbacks()
 	}
+	if before < wire.LevelScale && c.Level >= wire.LevelScale {
+		t.markSegmentsIrregular()
+	}
 	return "", nil
 }
 

@@ -25,6 +25,9 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 	}
 	next := *had
 	next.Position, next.Blob, next.Bases, next.ModifyIndex = c.Position, c.Blob, c.Bases, t.index
+	if next.Inputs = c.Inputs; had.Blob != "" && had.Inputs != c.Inputs {
+		next.Inputs = ""
+	}
 	if c.Counts != "" {
 		next.Counts, next.Counted = c.Counts, c.Position
 	}
@@ -37,13 +40,18 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 func (t *tx) restartQuestions(last uint64) {
 	for _, q := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
 		if q.Began < last {
-			next := *q
-			if next.ModifyIndex = t.index; q.Blob != "" {
-				next.Position, next.Blob, next.Bases = q.Began, "", ""
-			}
-			t.put(tableQuestions, &next)
+			t.resetSums(q)
 		}
 	}
+}
+
+// resetSums has the leader compute a version's sums again from the log.
+func (t *tx) resetSums(q *wire.QuestionSums) {
+	next := *q
+	if next.ModifyIndex = t.index; q.Blob != "" {
+		next.Position, next.Blob, next.Bases, next.Inputs = q.Began, "", "", ""
+	}
+	t.put(tableQuestions, &next)
 }
 
 // deleteQuestions deletes the sums of a version that is deleted.

@@ -55,6 +55,9 @@ const (
 	tableWrittenOff   = "written_off_blobs"
 	tableDeferredRuns = "deferred_runs"
 
+	tableLookups   = "erasure_lookups"
+	tableIrregular = "irregular_segments"
+
 	tableWaits  = "waits"       // derived from the stages, so not in snapshots
 	tablePacked = "packed_jobs" // snapshots have its records in their own tables
 )
@@ -144,6 +147,8 @@ func tables() []table {
 		newTable[tailEntry](tableTails, newIndex("id", true, tailKey)),
 		newTable[wire.WrittenOffBlob](tableWrittenOff, newIndex("id", true, func(w *wire.WrittenOffBlob) []byte { return textKey(w.Hash) })),
 		newTable[deferredRuns](tableDeferredRuns, newIndex("id", true, func(d *deferredRuns) []byte { return textKey(d.Dataset) })),
+		newTable[wire.ErasureLookup](tableLookups, newIndex("id", true, func(l *wire.ErasureLookup) []byte { return textKey(l.ID) })),
+		newTable[irregularSegment](tableIrregular, newIndex("id", true, func(s *irregularSegment) []byte { return numberKey(s.First) })),
 	}
 }
 

@@ -107,6 +107,7 @@ func (t *tx) reinstateBlob(c wire.ReinstateBlob) (string, *wire.Error) {
 			reopened := *f
 			reopened.Erased, reopened.ModifyIndex = 0, t.index
 			t.put(tableForgotten, &reopened)
+			t.dropLookup(f.ID)
 		}
 	}
 	return c.Hash, nil

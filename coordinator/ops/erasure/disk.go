@@ -34,16 +34,19 @@ const (
 // cleanDisk removes from this coordinator's disk what it has of forgotten students, whenever the state has less of
 // them, until ctx ends. See DESIGN.md.
 func (s *Service) cleanDisk(ctx context.Context) {
+	var done cleanedSteps
 	for lastLogged := ""; ctx.Err() == nil; {
 		var change state.Watch
 		v := s.State.Read()
 		v.WatchErased(&change)
 		began := time.Now()
 		s.Disk.Begun(v.ErasedThrough())
+		end := s.metrics.begin(phaseDisk)
 		err := s.removeFiles(v)
 		if err == nil {
-			err = s.cleanRest(ctx, v)
+			err = s.cleanRest(ctx, v, &done)
 		}
+		end()
 		if err == nil {
 			lastLogged = ""
 			_ = change.Wait(ctx) // the only error is that of ctx
@@ -67,16 +70,24 @@ func (s *Service) removeFiles(v *state.View) error {
 	return nil
 }
 
+// cleanedSteps counts the steps of Disk.Clean that have succeeded for an erasure, so that a retry does not repeat them.
+type cleanedSteps struct {
+	through uint64
+	count   int
+}
+
 // cleanRest removes all else that this coordinator's disk has of the students who are erased, and reports that.
 // It does nothing if that is done.
-func (s *Service) cleanRest(ctx context.Context, v *state.View) error {
+func (s *Service) cleanRest(ctx context.Context, v *state.View, done *cleanedSteps) error {
 	through := v.ErasedThrough()
-	// A coordinator that has lost its disk since may have got old entries of the log again.
-	if through == 0 || s.hasReportedClean(v, through) && s.Disk.Compacted() >= through {
+	if through == 0 || cleanedThrough(v, s.ID, s.Disk.Compacted()) >= through {
 		return nil
 	}
-	for _, clean := range s.Disk.Clean {
-		if err := clean(ctx, v, through); err != nil {
+	if done.through != through {
+		*done = cleanedSteps{through: through}
+	}
+	for ; done.count < len(s.Disk.Clean); done.count++ {
+		if err := s.Disk.Clean[done.count](ctx, v, through); err != nil {
 			return err
 		}
 	}
@@ -84,13 +95,32 @@ func (s *Service) cleanRest(ctx context.Context, v *state.View) error {
 	return s.Disk.Report(ctx, wire.CleanedDisk{Coordinator: s.ID, Through: through})
 }
 
-func (s *Service) hasReportedClean(v *state.View, through uint64) bool {
+// cleanedThrough returns the index of the last erasure of which a coordinator's disk is clean. The report alone does not tell:
+// a coordinator that has lost its disk since may have received old entries of the log again.
+func cleanedThrough(v *state.View, coordinator string, compacted uint64) uint64 {
 	for _, d := range v.CleanedDisks() {
-		if d.Coordinator == s.ID {
-			return d.Through >= through
+		if d.Coordinator == coordinator {
+			return min(d.Through, compacted)
 		}
 	}
-	return false
+	return 0
+}
+
+// IndexedMasks returns the masks of the erased students who may still be in a coordinator's attempt index. compacted is the
+// result of Disk.Compacted. ok is false if a student has no lookup, so that the index must be rebuilt.
+func IndexedMasks(v *state.View, coordinator string, compacted uint64) (masks [][]byte, ok bool) {
+	cleaned := cleanedThrough(v, coordinator, compacted)
+	for _, f := range v.ForgottenStudents(nil) {
+		if f.Erased == 0 || f.ModifyIndex <= cleaned {
+			continue
+		}
+		lookup, ok := v.ErasureLookup(f.ID)
+		if !ok {
+			return nil, false
+		}
+		masks = append(masks, lookup.Masks...)
+	}
+	return masks, true
 }
 
 // serveCleanedDisk commits what a coordinator has reported.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -23,6 +22,8 @@ type Found struct {
 	wire.Erase
 	// Waiting are jobs that have not ended and read data of the students: these are erased afterwards.
 	Waiting []string
+	// Emptied are the attempts that the successors in Segments no longer have.
+	Emptied []wire.Attempt
 }
 
 // Nothing reports whether there is nothing to erase.
@@ -32,6 +33,7 @@ func (f *Found) Nothing() bool {
 
 // finder makes one pass over a state.
 type finder struct {
+	search    *search
 	view      *state.View
 	blobs     lake.Blobs
 	eraser    *lake.Eraser
@@ -48,16 +50,21 @@ type finder struct {
 }
 
 // Find looks through everything that a state names for data of its forgotten students. It writes data sets,
-// extractions, fold tables and segments of the attempt log without them, and changes nothing else.
+// extractions, fold tables and segments of the attempt log without them, and changes nothing else. It uses no index.
 func Find(ctx context.Context, v *state.View, blobs lake.Blobs, now time.Time) (Found, error) {
+	return (&search{blobs: blobs, metrics: newMetrics()}).find(ctx, v, now)
+}
+
+// find makes one pass, like Find.
+func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found, error) {
 	forgotten := wire.NewForgottenSet(v.ForgottenStudents(nil))
-	blobs = &searchedBlobs{Blobs: blobs, view: v}
+	blobs := &searchedBlobs{Blobs: s.blobs, view: v}
 	f := &finder{
-		view: v, blobs: blobs, eraser: lake.NewEraser(blobs, forgotten), forgotten: forgotten, now: now,
+		search: s, view: v, blobs: blobs, eraser: lake.NewEraser(blobs, forgotten), forgotten: forgotten, now: now,
 		successors: map[string]string{}, replaceable: map[string]bool{}, uploads: map[string]bool{}, makers: map[string]stagekind.Kind{},
 		incomplete: map[string]bool{},
 	}
-	f.eraser.DropLost = len(pendingStudents(v)) > 0
+	f.eraser.DropLost, f.eraser.Clean = len(pendingStudents(v)) > 0, s.cleanFiles(v)
 	for _, w := range v.WrittenOffBlobs() {
 		f.found.Unsearched = append(f.found.Unsearched, w.Hash)
 	}
@@ -65,11 +72,15 @@ func Find(ctx context.Context, v *state.View, blobs lake.Blobs, now time.Time) (
 	if v.Level() >= wire.LevelSafeguards {
 		f.startRedacting()
 	}
+	if err := f.findInLog(ctx); err != nil {
+		return Found{}, err
+	}
+	defer s.metrics.begin(phaseDatasets)()
 	jobs := v.Jobs(nil, 0)
 	slices.Reverse(jobs) // so that what a job reads was looked into with the job that made it
 	f.findMakers(jobs)
 	for _, look := range []func(context.Context) error{
-		f.findInLog, f.findInDatasets, f.findInResults,
+		f.findInDatasets, f.findInResults,
 		func(ctx context.Context) error { return f.findInJobs(ctx, jobs) },
 		f.findLearned,
 	} {
@@ -81,28 +92,6 @@ func Find(ctx context.Context, v *state.View, blobs lake.Blobs, now time.Time) (
 		return Found{}, err
 	}
 	return f.found, nil
-}
-
-// findInLog empties the attempts of the students in the sealed segments of the attempt log. The tail has some
-// of theirs only after a restore.
-func (f *finder) findInLog(ctx context.Context) error {
-	seen := map[string]bool{}
-	for _, a := range f.view.AttemptTail(0) {
-		if a.Student != "" && !seen[a.Student] {
-			seen[a.Student] = true
-			f.found.Tail = f.found.Tail || f.forgotten.Has(a.Student)
-		}
-	}
-	for _, s := range f.view.AttemptSegments(0) {
-		successor, err := f.eraser.Segment(ctx, attempts.StoredSegment(s))
-		if err != nil {
-			return err
-		}
-		if successor.Hash != s.Hash {
-			f.found.Segments = append(f.found.Segments, attempts.SegmentRecord(successor))
-		}
-	}
-	return nil
 }
 
 func (f *finder) findInDatasets(ctx context.Context) error {

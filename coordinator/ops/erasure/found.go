@@ -49,6 +49,7 @@ func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]
 			})
 		}
 	}
+	defer s.metrics.begin(phaseDatasets)()
 	blobs := &searchedBlobs{Blobs: s.Blobs, view: v}
 	for _, d := range v.Datasets(nil) {
 		masked := slices.Collect(maps.Keys(whose[d.Mask]))

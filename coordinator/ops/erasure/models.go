@@ -23,8 +23,9 @@ func (f *finder) findLearned(ctx context.Context) error {
 		var err error
 		if v.Remaining != nil {
 			l.Students, err = f.lookAgain(ctx, v.Remaining)
+			l.OthersChanged = f.changesOthers(v.Remaining.Dataset)
 		} else {
-			l.Remaining, l.Students, err = f.remainingData(ctx, v)
+			err = f.findRemaining(ctx, v, &l)
 		}
 		if err != nil {
 			return fmt.Errorf("read the data of model %s@%d: %w", v.Model, v.Version, err)
@@ -59,20 +60,35 @@ func (f *finder) lookAgain(ctx context.Context, r *wire.RemainingData) (students
 	return f.studentsIn(ctx, r.Dataset)
 }
 
-// remainingData returns the data of a version without forgotten students, and the ids of their records; nil if it has
-// learned from none of them.
-func (f *finder) remainingData(ctx context.Context, v *wire.ModelVersion) (r *wire.RemainingData, students []string, err error) {
+// changesOthers reports whether the successor of a dataset has different answers of the remaining students.
+func (f *finder) changesOthers(dataset string) bool {
+	return f.view.Level() >= wire.LevelScale && f.isTainted(dataset) && (f.eraser.IsRenamed(dataset) || f.incomplete[dataset])
+}
+
+// findRemaining fills in l for a version that has no remaining data yet.
+func (f *finder) findRemaining(ctx context.Context, v *wire.ModelVersion, l *wire.LearnedVersion) error {
 	text, err := lake.Read(ctx, f.blobs, v.Manifest)
 	if errors.Is(err, lake.ErrWrittenOff) {
-		return f.remainingWithoutManifest(ctx, v)
+		l.Remaining, l.Students, err = f.remainingWithoutManifest(ctx, v)
+		return err
 	}
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	var m wire.ModelManifest
 	if err := json.Unmarshal(text, &m); err != nil {
-		return nil, nil, fmt.Errorf("manifest %s: %w", v.Manifest, err)
+		return fmt.Errorf("manifest %s: %w", v.Manifest, err)
 	}
+	l.Remaining, l.Students, err = f.remainingData(ctx, v, &m)
+	// The extraction says how the dataset masks ids, so students may no longer be found without it.
+	losesExtraction := l.Remaining != nil && m.Extraction != "" && l.Remaining.Extraction == "" && f.view.Level() >= wire.LevelScale
+	l.OthersChanged = f.changesOthers(m.Dataset) || losesExtraction
+	return err
+}
+
+// remainingData returns the data of a version without forgotten students, and the ids of their records; nil if it has
+// learned from none of them.
+func (f *finder) remainingData(ctx context.Context, v *wire.ModelVersion, m *wire.ModelManifest) (r *wire.RemainingData, students []string, err error) {
 	r = &wire.RemainingData{Since: f.now.UnixMilli()}
 	if r.Dataset, err = f.look(ctx, stagekind.ContentDataset, m.Dataset); err != nil || r.Dataset == m.Dataset {
 		return nil, nil, err

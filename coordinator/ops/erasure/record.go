@@ -1,6 +1,8 @@
 package erasure
 
 import (
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table/value"
@@ -21,6 +23,14 @@ func NewRecord(salt []byte, student string, keys [][]byte, masked map[string]str
 	f := wire.ForgottenStudent{Salt: salt, ID: wire.HashStudent(salt, student), Masked: []string{}, Requested: now}
 	eachMaskedID(student, keys, masked, func(mask, id string) { f.Masked = append(f.Masked, wire.HashMasked(salt, mask, id)) })
 	return f
+}
+
+// addLookup adds the lookup of a student's record to a command, if the cluster can store it.
+func addLookup(v *state.View, c *wire.ForgetStudents, record, student string) {
+	if key := v.AuditKey(); key != nil && v.Level() >= wire.LevelScale {
+		c.LookupKey = wire.LookupKeyID(key)
+		c.Lookups = append(c.Lookups, wire.ErasureLookup{ID: record, Masks: [][]byte{access.MaskStudent(key, value.StoredID(student))}})
+	}
 }
 
 // eachMaskedID calls add for the ids that data sets may have for a student, with the fingerprint of the mask key.

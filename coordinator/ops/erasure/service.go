@@ -26,6 +26,12 @@ type Config struct {
 	Coordinators func() ([]string, error)
 	// Attempts returns how many attempts of a student are in the attempt log.
 	Attempts func(ctx context.Context, student string) (uint64, error)
+	// SeqsOf returns the log positions of a student's attempts from the index, by a mask of a wire.ErasureLookup.
+	SeqsOf func(ctx context.Context, mask []byte) ([]uint64, error)
+	// AwaitSeal returns once every seal that began earlier has failed or is in the state.
+	AwaitSeal func(ctx context.Context) error
+	// Subtract returns the item sums without attempts that are still in the segments of v. It omits sums that must be reset.
+	Subtract func(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error)
 	// NoteStudent has a student named in the record of the request of ctx.
 	NoteStudent func(ctx context.Context, student string)
 	Disk        Disk
@@ -38,13 +44,14 @@ type Config struct {
 // Service forgets students: in the state, in models, and on this coordinator's disk.
 type Service struct {
 	Config
+	metrics *metrics
 	waiting atomic.Pointer[[]string] // jobs that the erasure waits for; nil: none, or this coordinator has not led
 	blocked atomic.Pointer[error]    // the result of the last pass; nil: there was none
 }
 
 // New returns what a coordinator runs to forget students.
 func New(c Config) service.Service {
-	s := &Service{Config: c}
+	s := &Service{Config: c, metrics: newMetrics()}
 	return service.Service{
 		Routes: []service.Route{
 			{Pattern: "POST /v1/forgotten", Leader: true, Serve: s.serveForget},
@@ -52,8 +59,9 @@ func New(c Config) service.Service {
 			{Pattern: "GET /v1/forgotten", Leader: true, Serve: s.serveForgotten},
 			{Pattern: "POST /v1/coordinators/cleaned", Leader: true, Serve: s.serveCleanedDisk},
 		},
-		Run:  []func(context.Context){s.cleanDisk},
-		Lead: []func(context.Context){s.eraseFiles, s.retrain},
+		Run:     []func(context.Context){s.cleanDisk},
+		Lead:    []func(context.Context){s.eraseFiles, s.retrain, s.followProgress},
+		Metrics: s.metrics.collectors(),
 	}
 }
 
@@ -63,11 +71,15 @@ const (
 	restFactor = 10
 	// uploadsEvery is how often the leader looks for new files of clients that have forgotten students.
 	uploadsEvery = time.Hour
+	// A pass begins once no request has arrived for batchQuiet, or after batchLimit.
+	batchQuiet = 500 * time.Millisecond
+	batchLimit = 10 * time.Second
 )
 
 // eraseFiles erases what the state names of forgotten students, while this coordinator leads.
 func (s *Service) eraseFiles(ctx context.Context) {
-	lastUploads := time.Time{}
+	lastUploads, batched := time.Time{}, 0
+	search := &search{blobs: s.Blobs, seqsOf: s.SeqsOf, log: s.Log, metrics: s.metrics}
 	for sleep.For(ctx, time.Second) {
 		v := s.State.Read()
 		if len(v.ForgottenStudents(nil)) == 0 {
@@ -80,8 +92,9 @@ func (s *Service) eraseFiles(ctx context.Context) {
 		if !due {
 			continue
 		}
+		batched = s.awaitBatch(ctx, batched)
 		began := time.Now()
-		again, err := s.eraseFound(ctx)
+		again, err := s.eraseFound(ctx, search)
 		s.blocked.Store(&err)
 		if err != nil && ctx.Err() == nil {
 			s.Log.Warn("student data could not be erased; retrying", "error", err)
@@ -92,13 +105,41 @@ func (s *Service) eraseFiles(ctx context.Context) {
 	}
 }
 
+// awaitBatch waits while requests keep arriving, so that one pass and one disk cleanup serve them all. It takes and returns the
+// number of forgotten students.
+func (s *Service) awaitBatch(ctx context.Context, known int) int {
+	for range batchLimit / batchQuiet {
+		n := len(s.State.Read().ForgottenStudents(nil))
+		if n == known || !sleep.For(ctx, batchQuiet) {
+			break
+		}
+		known = n
+	}
+	return known
+}
+
+// settledView returns the state, and the record IDs of the students of whom no later segment can have attempts. A seal that
+// read the tail before a request still stores the student's attempts.
+func (s *Service) settledView(ctx context.Context) (v *state.View, settled map[string]bool, err error) {
+	settled = map[string]bool{}
+	for _, f := range s.State.Read().ForgottenStudents(nil) {
+		settled[f.ID] = true
+	}
+	err = s.AwaitSeal(ctx)
+	return s.State.Read(), settled, err
+}
+
 // eraseFound erases what can be erased now. again reports whether the rest can be looked for at once.
-func (s *Service) eraseFound(ctx context.Context) (again bool, err error) {
-	v := s.State.Read()
-	found, err := Find(ctx, v, s.Blobs, s.Now())
+func (s *Service) eraseFound(ctx context.Context, search *search) (again bool, err error) {
+	v, settled, err := s.settledView(ctx)
 	if err != nil {
 		return false, err
 	}
+	found, err := search.find(ctx, v, s.Now())
+	if err != nil {
+		return false, err
+	}
+	found.Students = slices.DeleteFunc(found.Students, func(id string) bool { return !settled[id] })
 	s.waiting.Store(&found.Waiting)
 	if found.Nothing() && !hasRunsToErase(v) {
 		return false, nil
@@ -111,10 +152,10 @@ func (s *Service) eraseFound(ctx context.Context) (again bool, err error) {
 	if err := s.eraseOrDeferRuns(ctx, v, datasets, &found.Erase); err != nil {
 		return false, err
 	}
-	if _, err := s.Commit(ctx, wire.CmdErase, found.Erase); err != nil {
+	if err := s.commitFound(ctx, v, &found); err != nil {
 		return false, err
 	}
-	s.Log.Info("student data was erased", "files", len(found.Removed), "segments", len(found.Segments),
+	s.Log.Info("student data was erased", "files", len(found.Removed), "segments", len(found.Segments), "item_sums_subtracted", len(found.Sums),
 		"model_versions", len(found.Learned), "students_done", len(found.Students), "waiting_for_jobs", len(found.Waiting))
 	return true, nil
 }
@@ -186,7 +227,9 @@ func (s *Service) commandOf(v *state.View, q wire.ForgetStudentsRequest) (c wire
 			}
 		}
 		for _, id := range idsOf(student.Student) {
-			c.Students = append(c.Students, NewRecord(salt, id, keys, student.Masked, s.Now().UnixMilli()))
+			record := NewRecord(salt, id, keys, student.Masked, s.Now().UnixMilli())
+			c.Students = append(c.Students, record)
+			addLookup(v, &c, record.ID, id)
 		}
 	}
 	return c, nil

@@ -76,6 +76,11 @@ func Needed(ctx context.Context, v *state.View, blobs lake.Blobs, known func(has
 	}
 	known = func(hash string) bool { return (held(hash) || hash != "" && listing[hash]) && !v.IsErased(hash) }
 	m := &marker{blobs: blobs, known: known, seen: map[string]reach{}}
+	for _, s := range v.AttemptSegments(0) {
+		if known(s.Hash) {
+			m.seen[s.Hash] = all // without opening it: a segment names no blobs
+		}
+	}
 	records := &hashFinder{known: known}
 	if err := v.WriteNaming(records); err != nil {
 		return nil, err

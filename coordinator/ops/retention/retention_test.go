@@ -266,7 +266,7 @@ func TestAnErasedFileIsNotNeededThoughAManifestNamesIt(t *testing.T) {
 	c.checkList()
 	fresh := c.write("just uploaded")
 	f, err := Find(t.Context(), c.files, c.files, time.Now().Add(-time.Hour), c.state.Read)
-	if err != nil || f.Fresh.Files != 1 || !f.FirstUse.Equal(c.files.held[fresh].Last) {
+	if err != nil || f.Fresh.Files != 1 || !f.LastUse[fresh].Equal(c.files.held[fresh].Last) {
 		t.Errorf("what nothing names yet: %+v, %v", f, err)
 	}
 }

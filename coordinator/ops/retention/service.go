@@ -50,6 +50,7 @@ type Service struct {
 	sweeping  sync.Mutex // held during a sweep
 	holdMu    sync.Mutex // guards heldUntil, and is held while a file is removed
 	heldUntil time.Time  // see Hold
+	leftovers leftovers  // used only by RemoveLeftovers
 }
 
 // New returns the service.
@@ -230,8 +231,15 @@ func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found 
 
 // RemoveLeftovers removes files that nothing names: uploads whose job never came, or what killed tasks have left.
 // They may have data of students. It returns an error as long as there may be some that were last used before
-// the last student was erased.
+// the last student was erased. It is for one goroutine.
 func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
+	grace, erased := min(s.Rules.Grace, wire.LeastGrace), int64(0)
+	for _, f := range v.ForgottenStudents(nil) {
+		erased = max(erased, f.Erased)
+	}
+	if s.Files != nil && s.leftovers.areWaiting(s.Files.Own, v, grace) {
+		return errLeftovers
+	}
 	s.deleteLogs(ctx)
 	if s.Files == nil || v.Empty() { // a backup may be restored into an empty cluster, files first
 		return nil
@@ -239,16 +247,12 @@ func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
 	if why := s.reasonToKeepAll(); why != "" {
 		return fmt.Errorf("unreferenced files cannot be removed now: %s", why)
 	}
-	found, err := s.removeUnused(ctx, min(s.Rules.Grace, wire.LeastGrace))
+	found, err := s.removeUnused(ctx, grace)
 	if err != nil {
 		return err
 	}
-	erased := int64(0)
-	for _, f := range v.ForgottenStudents(nil) {
-		erased = max(erased, f.Erased)
-	}
-	if !found.FirstUse.IsZero() && found.FirstUse.UnixMilli() <= erased {
-		return errors.New("unreferenced files may belong to a job that is about to start")
+	if s.leftovers = findLeftovers(found, v, erased); s.leftovers.newest != "" {
+		return errLeftovers
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ type Found struct {
 	Fresh    Sums     // needed by nothing either, but used since
 	Needed   Sums
 
-	FirstUse time.Time // the earliest last use of a file in Fresh; zero: there is none
+	LastUse map[string]time.Time // of each file in Fresh
 }
 
 // page is how many files are listed at once.
@@ -46,6 +46,7 @@ const page = 10_000
 // the state after Find calls view, and not before: what is named in the meantime was used lately.
 func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, view func() *state.View) (f Found, err error) {
 	held := map[string]lake.Usage{}
+	f.LastUse = map[string]time.Time{}
 	for after := ""; ; {
 		hashes, err := files.List(after, page)
 		if err != nil {
@@ -76,9 +77,7 @@ func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, v
 			f.Needed.add(u)
 		case u.Last.After(since):
 			f.Fresh.add(u)
-			if f.FirstUse.IsZero() || u.Last.Before(f.FirstUse) {
-				f.FirstUse = u.Last
-			}
+			f.LastUse[hash] = u.Last
 		default:
 			f.Gone.add(u)
 			f.Unneeded = append(f.Unneeded, hash)

@@ -9,6 +9,7 @@ package history
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -50,6 +51,7 @@ type Store struct {
 	students    *lru.Cache[studentKey, *Past]
 	queue       queue
 	indexes     indexSet
+	misses      atomic.Uint64 // see Misses
 }
 
 // studentKey names a student in a data set. Ids are not masked: that would take time for each request.
@@ -74,6 +76,9 @@ func (s *Store) Find(ctx context.Context, model string, version int, student str
 		return &Past{}, nil
 	}
 	d, err := s.datasetOf(ctx, v)
+	if err == nil && !d.lookAgain.IsZero() {
+		s.misses.Add(1)
+	}
 	if err != nil || d.parts == nil {
 		return &Past{}, err
 	}
@@ -84,7 +89,16 @@ func (s *Store) Find(ctx context.Context, model string, version int, student str
 	p, err := s.read(ctx, d, key)
 	if isGone(err) {
 		s.datasets.Put(datasetKey(v), s.missing(v, err))
+		s.misses.Add(1)
 		return &Past{}, nil
 	}
 	return p, err
+}
+
+// Misses returns how often Find has returned no answers because the data was gone. A nil Store has no misses.
+func (s *Store) Misses() uint64 {
+	if s == nil {
+		return 0
+	}
+	return s.misses.Load()
 }

@@ -28,6 +28,9 @@ import (
 // Config is what the service uses of its coordinator.
 type Config struct {
 	service.Core
+	MaskKey []byte // with which students are found in training data
+	// HistoryMisses counts the predictions that lacked a student's earlier history because training data was gone; may be nil.
+	HistoryMisses func() uint64
 	// ScopeOf returns the attempts that a version of a model sees.
 	ScopeOf func(ctx context.Context, model string, version int) (*attempts.Scope, error)
 	// HistoryThrough returns a student's history in a scope up to an entry of the attempt log.
@@ -160,6 +163,11 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 	if err := l.read(ctx, s.Blobs); err != nil {
 		return err
 	}
+	scope, err := s.ScopeOf(ctx, model, version)
+	if err != nil {
+		return err
+	}
+	misses := s.historyMisses()
 	failed := s.addSegments(ctx, v, &l)
 	if l.position == 0 {
 		return failed
@@ -167,6 +175,9 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 	c, err := l.store(ctx, s.Blobs)
 	if err != nil {
 		return err
+	}
+	if c.Blob != "" && v.Level() >= wire.LevelScale && s.historyMisses() == misses {
+		c.Inputs = s.inputsDigest(scope)
 	}
 	s.Try(ctx, wire.CmdPutQuestions, c)
 	s.stacks.put(c, l.sums)

@@ -33,6 +33,12 @@ type group struct {
 	through uint64 // last attempt of the segment that the answers are in
 }
 
+// groupOf returns the group of a student's sealed answer.
+func groupOf(v *state.View, student string, seq uint64) group {
+	segment, _ := v.SegmentOf(seq)
+	return group{student, segment.Last}
+}
+
 // predictSegment returns the answers of a segment that are in the version's scope, with what the model said before them. Each answer is predicted by the
 // student's history up to the end of its segment, so that late answers before it count if they came in by then. A correction
 // has the prediction of what it corrects.
@@ -41,22 +47,31 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.Qu
 	if err != nil {
 		return nil, err
 	}
+	var all []wire.Attempt
+	err = attempts.ReadSegment(ctx, s.Blobs, segment, func(a wire.Attempt) error {
+		all = append(all, a)
+		return nil
+	})
+	if err != nil {
+		return nil, err //nolint:wrapcheck // it names the segment
+	}
+	return s.predictAttempts(ctx, v, of, scope, all)
+}
+
+// predictAttempts is predictSegment for any sealed attempts. A student's entries do not depend on the attempts of other students.
+func (s *Service) predictAttempts(ctx context.Context, v *state.View, of *wire.QuestionSums, scope *attempts.Scope, all []wire.Attempt) (map[group][]entry, error) {
 	groups := map[group][]entry{}
 	var corrections []wire.Attempt
-	err = attempts.ReadSegment(ctx, s.Blobs, segment, func(a wire.Attempt) error {
+	for _, a := range all {
 		switch {
 		case a.Seq <= of.Began || a.Student == "": // a forgotten student has none
 		case !scope.Includes(&a):
 		case a.Corrects != 0:
 			corrections = append(corrections, a)
 		default:
-			g := group{a.Student, segment.Last}
+			g := groupOf(v, a.Student, a.Seq)
 			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, right: a.Correct, time: a.Time})
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, err //nolint:wrapcheck // it names the segment
 	}
 	for _, a := range corrections {
 		history, err := s.HistoryThrough(ctx, scope, a.Student, a.Seq)
@@ -67,7 +82,7 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.Qu
 			return nil, err //nolint:wrapcheck // it says what is missing
 		}
 		if a.Corrects == 0 { // the answer was written off, so its correction counts as the answer
-			g := group{a.Student, segment.Last}
+			g := groupOf(v, a.Student, a.Seq)
 			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, right: a.Correct, time: a.Time})
 			continue
 		}
@@ -76,7 +91,7 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.Qu
 			return nil, err //nolint:wrapcheck // it says what is missing
 		}
 		if first > of.Began {
-			g := group{a.Student, v.AttemptSegments(first - 1)[0].Last}
+			g := groupOf(v, a.Student, first)
 			groups[g] = append(groups[g], entry{first: first, item: a.Item, right: a.Correct, time: a.Time, corrects: true, wasRight: wasRight})
 		}
 	}

@@ -1,0 +1,52 @@
+package erasure
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
+)
+
+// followProgress exports the progress of erasures and drops the lookups of finished ones, while this coordinator leads.
+func (s *Service) followProgress(ctx context.Context) {
+	defer s.metrics.students.Reset()
+	for sleep.For(ctx, time.Second) {
+		v := s.State.Read()
+		cleaned, err := s.cleanedEverywhere(v)
+		if err != nil {
+			continue // the coordinator is shutting down
+		}
+		rewriting, cleaning, drop := 0, 0, false
+		for _, f := range v.ForgottenStudents(nil) {
+			switch {
+			case f.Erased == 0:
+				rewriting++
+			case f.ModifyIndex > cleaned:
+				cleaning++
+			case !drop:
+				_, drop = v.ErasureLookup(f.ID)
+			}
+		}
+		s.metrics.students.WithLabelValues("rewriting").Set(float64(rewriting))
+		s.metrics.students.WithLabelValues("cleaning_disks").Set(float64(cleaning))
+		if drop {
+			s.Try(ctx, wire.CmdDropErasureLookups, wire.DropErasureLookups{Through: cleaned})
+		}
+	}
+}
+
+// cleanedEverywhere returns the index of the last erasure for which all coordinators have reported clean disks.
+func (s *Service) cleanedEverywhere(v *state.View) (uint64, error) {
+	through := v.ErasedThrough()
+	if through == 0 {
+		return 0, nil
+	}
+	all, err := s.Coordinators()
+	for _, id := range all {
+		through = min(through, cleanedThrough(v, id, math.MaxUint64))
+	}
+	return through, err
+}

@@ -1,0 +1,37 @@
+package erasure
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/dataplane/lake"
+)
+
+// search has what the passes of one leader share. It is for one goroutine.
+type search struct {
+	blobs   lake.Blobs
+	seqsOf  func(ctx context.Context, mask []byte) ([]uint64, error) // nil: there is no index
+	log     *slog.Logger                                             // needed with seqsOf
+	metrics *metrics
+
+	clean    map[string]bool // blobs that hold none of the students
+	cleanFor []string        // the forgotten students and written-off blobs for which clean is valid
+}
+
+// cleanFiles returns the blobs in which earlier passes found none of the forgotten students of v. A blob's content never
+// changes, so a later pass need not read it again.
+func (s *search) cleanFiles(v *state.View) map[string]bool {
+	var key []string
+	for _, f := range v.ForgottenStudents(nil) {
+		key = append(key, f.ID)
+	}
+	for _, w := range v.WrittenOffBlobs() {
+		key = append(key, w.Hash)
+	}
+	if s.clean == nil || !slices.Equal(key, s.cleanFor) {
+		s.clean, s.cleanFor = map[string]bool{}, key
+	}
+	return s.clean
+}

@@ -1,0 +1,110 @@
+package erasure
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+)
+
+// findInLog empties the attempts of the students in the sealed segments of the attempt log. The tail has some
+// of theirs only after a restore.
+func (f *finder) findInLog(ctx context.Context) error {
+	defer f.search.metrics.begin(phaseAttempts)()
+	seen := map[string]bool{}
+	for _, a := range f.view.AttemptTail(0) {
+		if a.Student != "" && !seen[a.Student] {
+			seen[a.Student] = true
+			f.found.Tail = f.found.Tail || f.forgotten.Has(a.Student)
+		}
+	}
+	segments, ok := f.indexedSegments(ctx)
+	if !ok {
+		segments = f.view.AttemptSegments(0)
+	}
+	irregular := f.view.IrregularSegments()
+	for _, s := range segments {
+		if f.eraser.Clean[s.Hash] {
+			continue
+		}
+		regular, err := f.emptySegment(ctx, s)
+		if err != nil {
+			return err
+		}
+		if _, marked := slices.BinarySearch(irregular, s.First); marked && regular {
+			f.found.Regular = append(f.found.Regular, s.First)
+		}
+	}
+	f.findSpellings()
+	return nil
+}
+
+// indexedSegments returns the segments that may have attempts of the students whose erasure has not ended, in order. ok is false
+// if the index cannot tell.
+func (f *finder) indexedSegments(ctx context.Context) (segments []wire.AttemptSegment, ok bool) {
+	if f.search.seqsOf == nil || f.view.Level() < wire.LevelScale {
+		return nil, false
+	}
+	pending := pendingStudents(f.view)
+	if len(pending) == 0 {
+		return nil, true
+	}
+	seqs := f.view.IrregularSegments()
+	for _, id := range pending {
+		lookup, ok := f.view.ErasureLookup(id)
+		if !ok {
+			return nil, false
+		}
+		found, err := f.search.seqsOf(ctx, lookup.Masks[0]) // other spellings are in irregular segments
+		if err != nil {
+			f.search.log.Info("an erasure searches the whole attempt log, because the index is not available", "reason", err)
+			return nil, false
+		}
+		seqs = append(seqs, found...)
+	}
+	for _, seq := range seqs {
+		if s, sealed := f.view.SegmentOf(seq); sealed {
+			segments = append(segments, s)
+		}
+	}
+	slices.SortFunc(segments, func(a, b wire.AttemptSegment) int { return cmp.Compare(a.First, b.First) })
+	return slices.Compact(segments), true
+}
+
+// emptySegment stores a successor of a segment that has attempts of forgotten students. These attempts are empty in the
+// successor and keep their positions. regular reports whether wire.IsRegularID holds for all other students.
+func (f *finder) emptySegment(ctx context.Context, s wire.AttemptSegment) (regular bool, err error) {
+	f.search.metrics.segments.Inc()
+	regular = true
+	f.eraser.VisitAttempt = func(a *dataplane.Attempt, forgotten bool) {
+		if forgotten {
+			f.found.Emptied = append(f.found.Emptied, wire.Attempt(*a))
+		} else {
+			regular = regular && wire.IsRegularID(a.Student)
+		}
+	}
+	successor, err := f.eraser.Segment(ctx, attempts.StoredSegment(s))
+	if err == nil && successor.Hash != s.Hash {
+		f.found.Segments = append(f.found.Segments, attempts.SegmentRecord(successor))
+	}
+	return regular, err
+}
+
+// findSpellings adds the irregular ids of the emptied attempts to the lookups, so that coordinators remove them from their indexes.
+func (f *finder) findSpellings() {
+	seen := map[string]bool{}
+	for _, a := range f.found.Emptied {
+		if seen[a.Student] || wire.IsRegularID(a.Student) {
+			continue
+		}
+		seen[a.Student] = true
+		if lookup, ok := f.view.ErasureLookup(f.forgotten.Find(a.Student)); ok {
+			mask := access.MaskStudent(f.view.AuditKey(), a.Student)
+			f.found.Spellings = append(f.found.Spellings, wire.ErasureLookup{ID: lookup.ID, Masks: [][]byte{mask}})
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package erasure
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// subtractTries is how often the leader subtracts from item sums that keep changing, before it lets the command reset them.
+const subtractTries = 3
+
+// commitFound commits what a pass has found in a state. The same command subtracts the emptied attempts from the item sums.
+func (s *Service) commitFound(ctx context.Context, searched *state.View, found *Found) error {
+	for try := 0; ; try++ {
+		v := s.State.Read() // the sums may have advanced during the pass
+		found.Sums = nil
+		if try < subtractTries && len(found.Emptied) > 0 && searched.Level() >= wire.LevelScale {
+			if err := s.subtract(ctx, searched, v, found); err != nil {
+				return err
+			}
+		}
+		out, err := s.Commit(ctx, wire.CmdErase, found.Erase)
+		if err == nil {
+			s.metrics.resets.Add(float64(countResets(v, s.State.Read())))
+		}
+		if out.Code != wire.CodeConflict || !haveChanged(s.State.Read(), found.Sums) {
+			return err
+		}
+	}
+}
+
+// subtract sets found.Sums from the sums of v.
+func (s *Service) subtract(ctx context.Context, searched, v *state.View, found *Found) (err error) {
+	defer s.metrics.begin(phaseItemSums)()
+	for _, successor := range found.Segments {
+		was, _ := searched.SegmentOf(successor.First)
+		if is, _ := v.SegmentOf(successor.First); is.Hash != was.Hash {
+			return errors.New("a segment of the attempt log was replaced during the search")
+		}
+	}
+	found.Sums, err = s.Subtract(ctx, v, found.Emptied)
+	return err
+}
+
+// haveChanged reports whether sums that were subtracted from are no longer current.
+func haveChanged(v *state.View, sums []wire.SubtractedSums) bool {
+	return slices.ContainsFunc(sums, func(s wire.SubtractedSums) bool {
+		q, ok := v.Questions(s.Model, s.Version)
+		return !ok || q.ModifyIndex != s.CheckIndex
+	})
+}
+
+// countResets returns how many versions have lost their item sums between two states.
+func countResets(before, after *state.View) (n int) {
+	for _, had := range before.AllQuestions() {
+		if q, ok := after.Questions(had.Model, had.Version); ok && q.Position < had.Position {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,48 @@
+package retention
+
+import (
+	"errors"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+)
+
+var errLeftovers = errors.New("unreferenced files may belong to a job that is about to start")
+
+// leftovers describes the unreferenced files that predate an erasure and were too fresh to remove. Finding them lists every
+// blob, so RemoveLeftovers watches only the file that expires last until another search can succeed.
+type leftovers struct {
+	newest  string // hash of the file that was used last; empty: there are no leftovers
+	lastUse time.Time
+	jobs    uint64 // see lastJobChange
+}
+
+// findLeftovers returns the leftovers of an erasure that ended at a time, in Unix milliseconds.
+func findLeftovers(found Found, v *state.View, erased int64) leftovers {
+	l := leftovers{jobs: lastJobChange(v)}
+	for hash, used := range found.LastUse {
+		if used.UnixMilli() <= erased && used.After(l.lastUse) {
+			l.newest, l.lastUse = hash, used
+		}
+	}
+	return l
+}
+
+// areWaiting reports whether the newest leftover is still there, too fresh, and unreferenced. A later erasure only adds leftovers.
+func (l *leftovers) areWaiting(files Files, v *state.View, grace time.Duration) bool {
+	if l.newest == "" || l.jobs != lastJobChange(v) {
+		return false
+	}
+	u, err := files.Usage(l.newest)
+	return err == nil && u.Last.Equal(l.lastUse) && u.Last.After(UnusedSince(v, grace, time.Now()))
+}
+
+// lastJobChange returns the index at which a job was last submitted or has ended. Such a job may reference a leftover.
+func lastJobChange(v *state.View) (index uint64) {
+	for _, j := range v.Jobs(nil, 0) {
+		if index = max(index, j.CreateIndex); j.Status.Final() {
+			index = max(index, j.ModifyIndex)
+		}
+	}
+	return index
+}

@@ -1,0 +1,147 @@
+package monitor
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/mask"
+	"cohort/dkt/checkpoint"
+)
+
+// Reasons why a student's part of the item sums cannot be recomputed.
+var (
+	errNoReplica      = errors.New("the version has no replica")
+	errInputsChanged  = errors.New("the sums predate the upgrade, or mask.key or the available training data has changed")
+	errHistoryErased  = errors.New("the student's earlier history is already erased from the version's training data")
+	errHistoryMissing = errors.New("the version's training data is missing")
+	errPartNotInTotal = errors.New("the recomputed part does not match the sums")
+)
+
+// Subtract returns the item sums of v without some attempts, which are all sealed attempts of some forgotten students. The
+// segments, the index and the training data must still have these students. Sums are exact integers, so the result equals a
+// replay of the log without the attempts.
+//
+// Subtract omits a version whose sums it cannot recompute. The command that empties the attempts then resets these sums.
+func (s *Service) Subtract(ctx context.Context, v *state.View, emptied []wire.Attempt) (all []wire.SubtractedSums, err error) {
+	for _, had := range v.AllQuestions() {
+		if had.Blob == "" {
+			continue
+		}
+		blob, err := s.subtractFrom(ctx, v, had, emptied)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if err != nil {
+			s.Log.Info("an erasure resets a model's item statistics, which are then replayed from the attempt log",
+				"model", had.Model, "version", had.Version, "reason", err)
+			continue
+		}
+		all = append(all, wire.SubtractedSums{Model: had.Model, Version: had.Version, Blob: blob, CheckIndex: had.ModifyIndex})
+	}
+	return all, nil
+}
+
+// subtractFrom returns the blob of a version's sums without the attempts.
+func (s *Service) subtractFrom(ctx context.Context, v *state.View, had *wire.QuestionSums, emptied []wire.Attempt) (string, error) {
+	counted := slices.DeleteFunc(slices.Clone(emptied), func(a wire.Attempt) bool { return a.Seq <= had.Began || a.Seq > had.Position })
+	if len(counted) == 0 {
+		return had.Blob, nil
+	}
+	scope, err := s.ScopeOf(ctx, had.Model, had.Version)
+	if err != nil {
+		return "", err
+	}
+	if err := s.checkRecomputable(v, had, scope, counted); err != nil {
+		return "", err
+	}
+	misses := s.historyMisses()
+	answers, err := s.predictAttempts(ctx, v, had, scope, counted)
+	if err != nil {
+		return "", err
+	}
+	if s.historyMisses() != misses {
+		return "", errHistoryMissing
+	}
+	learned, err := checkpoint.ReadLearned(ctx, s.Blobs, had.Blob)
+	if err != nil {
+		return "", err //nolint:wrapcheck // it says what was read
+	}
+	sums, part := learned.Sums(), checkpoint.LearnedSums{}
+	addTo(part, answers)
+	if err := subtractPart(sums, part); err != nil {
+		return "", err
+	}
+	return checkpoint.WriteLearned(ctx, s.Blobs, had.Began, had.Position, sums) //nolint:wrapcheck // it says what was stored
+}
+
+// checkRecomputable returns an error unless the version predicts the attempts as it did when they were added to its sums.
+func (s *Service) checkRecomputable(v *state.View, had *wire.QuestionSums, scope *attempts.Scope, counted []wire.Attempt) error {
+	version, ok := v.Version(nil, had.Model, had.Version)
+	hasReplicas := func(d *wire.Deployment) bool { return d.Model == had.Model && d.Jobs[had.Version] != "" }
+	switch {
+	case !ok || !slices.ContainsFunc(v.Deployments(nil), hasReplicas):
+		return errNoReplica
+	case had.Inputs != s.inputsDigest(scope):
+		return errInputsChanged
+	case version.Remaining != nil && isErasedFrom(v, version.Remaining, counted):
+		return errHistoryErased
+	}
+	return nil
+}
+
+// isErasedFrom reports whether a student of the attempts may have been removed from a version's training data.
+func isErasedFrom(v *state.View, r *wire.RemainingData, counted []wire.Attempt) bool {
+	removed := map[string]bool{} // by masked id, which several records may share
+	for _, f := range v.ForgottenStudents(nil) {
+		if slices.Contains(r.Students, f.ID) {
+			for _, masked := range f.Masked {
+				removed[masked] = true
+			}
+		}
+	}
+	return len(r.Students) == 0 || slices.ContainsFunc(counted, func(a wire.Attempt) bool {
+		f, ok := v.ForgottenStudent(a.Student)
+		return !ok || slices.ContainsFunc(f.Masked, func(masked string) bool { return removed[masked] })
+	})
+}
+
+// subtractPart subtracts part from sums. It deletes the items that nobody else has answered, which a replay would not list.
+func subtractPart(sums, part checkpoint.LearnedSums) error {
+	for item, p := range part {
+		q := sums[item]
+		if q == nil {
+			return errPartNotInTotal
+		}
+		q.Excess -= p.Excess
+		q.Variance -= p.Variance
+		q.Answers -= p.Answers
+		q.Right -= p.Right
+		switch {
+		case q.Answers == 0 && q.Right == 0 && q.Excess == 0 && q.Variance == 0:
+			delete(sums, item)
+		case q.Answers <= 0 || q.Right < 0 || q.Right > q.Answers || q.Variance < 0:
+			return errPartNotInTotal
+		}
+	}
+	return nil
+}
+
+func (s *Service) historyMisses() uint64 {
+	if s.HistoryMisses == nil {
+		return 0
+	}
+	return s.HistoryMisses()
+}
+
+// inputsDigest identifies what predictions depend on besides the version, the log and the training data. The mask key decides
+// whether a student's earlier history is found. The scope changes if the version's manifest is written off.
+func (s *Service) inputsDigest(scope *attempts.Scope) string {
+	sum := sha256.Sum256([]byte(mask.New(s.MaskKey).Fingerprint() + " " + scope.Key()))
+	return hex.EncodeToString(sum[:8])
+}

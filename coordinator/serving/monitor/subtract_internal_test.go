@@ -1,0 +1,243 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/erasure"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/mask"
+)
+
+// erasing is a cluster from which ada is erased. Its segments have late answers and corrections.
+type erasing struct {
+	*cluster
+	config erasure.Config
+	draw   *rand.Rand
+	sent   []wire.Attempt
+}
+
+func newErasing(t *testing.T) *erasing {
+	t.Helper()
+	c := &erasing{cluster: newCluster(t), draw: rand.New(rand.NewPCG(7, 7))}
+	t.Cleanup(func() { c.check(c.log.Close()) })
+	c.apply(wire.CmdPutAudit, wire.PutAudit{Key: []byte("key")})
+	c.setReplicas(map[int]string{1: "replicas"})
+	c.config = erasure.Config{
+		Core: c.Core, SeqsOf: c.log.SeqsOfMask, AwaitSeal: c.log.AwaitSeal, Subtract: c.Subtract,
+		EraseRuns: func(context.Context, []string) error { return nil },
+	}
+	for k := range 4 {
+		c.answer(wire.Attempt{ID: fmt.Sprint("own ", k), Student: "ada", Skill: "s", Item: "only hers", Correct: k%2 == 0})
+		c.addSegment()
+		c.learnNow()
+	}
+	return c
+}
+
+func (c *erasing) setReplicas(jobs map[int]string) {
+	c.restoreWith(map[string]any{"deployments": wire.Deployment{Model: "m", Routes: []wire.Route{{Version: 1, Percent: 100}}, Jobs: jobs}})
+}
+
+// addSegment seals answers that arrive out of order, and corrections of answers in this and earlier segments.
+func (c *erasing) addSegment() {
+	for k := range 40 {
+		a := wire.Attempt{
+			ID: fmt.Sprint(len(c.sent)), Student: []string{"ada", "ben", "cy"}[c.draw.IntN(3)], Skill: "s", Item: fmt.Sprint("q", c.draw.IntN(4)),
+			Correct: c.draw.IntN(3) > 0, Time: 1_777_600_000_000_000 + c.draw.Int64N(1e9),
+		}
+		if k%4 == 3 {
+			a = c.sent[c.draw.IntN(len(c.sent))]
+			at, _ := c.State.Read().FindAttempt(a.Student, a.Key())
+			a.Correct, a.Corrects = !a.Correct, at.Seq
+		}
+		c.answer(a)
+		c.sent = append(c.sent, a)
+	}
+	c.seal()
+}
+
+func (c *erasing) missHistory() {
+	misses := uint64(0)
+	c.HistoryMisses = func() uint64 { misses++; return misses }
+}
+
+func (c *erasing) request() {
+	record := erasure.NewRecord([]byte("salt"), "ada", [][]byte{[]byte(mask.DefaultKey)}, nil, 1)
+	c.apply(wire.CmdForgetStudents, wire.ForgetStudents{
+		Students: []wire.ForgottenStudent{record}, LookupKey: wire.LookupKeyID([]byte("key")),
+		Lookups: []wire.ErasureLookup{{ID: record.ID, Masks: [][]byte{access.MaskStudent([]byte("key"), "ada")}}},
+	})
+}
+
+// lead runs a leader's erasure loop for a minute of simulated time, or until ctx ends.
+func (c *erasing) lead(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	erasure.New(c.config).Lead[0](ctx)
+}
+
+func (c *erasing) sums() wire.QuestionSums {
+	q, _ := c.State.Read().Questions("m", 1)
+	return *q
+}
+
+// sumBlobs returns the blobs with item sums that the state references.
+func (c *erasing) sumBlobs() (hashes []string) {
+	for _, r := range c.State.Read().References() {
+		if strings.Contains(r.What, "item statistics") {
+			hashes = append(hashes, r.Hash)
+		}
+	}
+	return hashes
+}
+
+// checkEqualsReplay compares the sums with those of a replay of the rewritten log.
+func (c *erasing) checkEqualsReplay() {
+	c.t.Helper()
+	if f := c.State.Read().ForgottenStudents(nil)[0]; f.Erased == 0 {
+		c.t.Fatal("the erasure has not ended")
+	}
+	if q := c.sums(); q.Blob == "" || q.Position != c.State.Read().AttemptLog().Sealed {
+		c.t.Fatalf("sums = %+v, want them kept up to the last segment", q)
+	}
+	subtracted := c.learned()
+	c.check(c.log.RebuildIndex(c.t.Context()))
+	c.apply(wire.CmdErase, wire.Erase{Segments: c.State.Read().AttemptSegments(0)}) // resets the sums
+	c.learnNow()
+	if d := cmp.Diff(c.learned(), subtracted); d != "" {
+		c.t.Errorf("sums (-replayed +subtracted):\n%s", d)
+	}
+}
+
+func TestSubtract_EqualsReplay(t *testing.T) {
+	t.Parallel()
+	for name, erase := range map[string]func(c *erasing){
+		"undisturbed": func(c *erasing) {
+			c.request()
+			before := c.sumBlobs()
+			c.lead(c.t.Context())
+			if after := c.sumBlobs(); len(after) != 1 || slices.Contains(before, after[0]) {
+				c.t.Errorf("the state references the sums %v, want one blob that is none of %v", after, before)
+			}
+		},
+		"segment not learned yet": func(c *erasing) {
+			c.addSegment()
+			c.request()
+			c.lead(c.t.Context())
+			if c.sums().Blob == "" {
+				c.t.Error("the sums were reset")
+			}
+			c.learnNow()
+		},
+		"concurrent PutQuestions": func(c *erasing) {
+			c.addSegment()
+			c.request()
+			c.config.Subtract = func(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error) {
+				defer c.learnNow()
+				return c.Subtract(ctx, v, emptied)
+			}
+			c.lead(c.t.Context())
+		},
+		"leader lost before the command": func(c *erasing) { c.loseLeader(false) },
+		"leader lost after the command":  func(c *erasing) { c.loseLeader(true) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := newErasing(t)
+				erase(c)
+				c.checkEqualsReplay()
+			})
+		})
+	}
+}
+
+// loseLeader ends a leader when it proposes its first command. Another leader finishes, and then that command arrives again.
+func (c *erasing) loseLeader(committed bool) {
+	c.request()
+	ctx, lose := context.WithCancel(c.t.Context())
+	defer lose()
+	var first wire.Envelope
+	c.config.Propose = func(ctx context.Context, env wire.Envelope) (wire.Outcome, error) {
+		defer lose()
+		if first = env; committed {
+			_, err := c.Propose(ctx, env)
+			c.check(err)
+		}
+		return wire.Outcome{}, context.Canceled
+	}
+	c.lead(ctx)
+	c.config.Propose = c.Propose
+	c.lead(c.t.Context())
+	if out, _ := c.Propose(c.t.Context(), first); out.Code != wire.CodeConflict {
+		c.t.Errorf("the lost leader's command: %+v, want a conflict", out)
+	}
+}
+
+func TestSubtract_FallsBackToReset(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(c *erasing){
+		"no replica": func(c *erasing) { c.setReplicas(nil) },
+		"replica fails": func(c *erasing) {
+			c.PredictedBefore = func(context.Context, string, int, *attempts.Recorded, []uint64) ([]attempts.Prediction, error) {
+				return nil, errors.New("no response")
+			}
+		},
+		"mask key changed": func(c *erasing) { c.MaskKey = []byte("other") },
+		"mask key changed and changed back": func(c *erasing) {
+			for _, key := range [][]byte{[]byte("other"), nil} {
+				c.MaskKey = key
+				c.addSegment()
+				c.learnNow()
+			}
+		},
+		"training data missing now": func(c *erasing) { c.missHistory() },
+		"training data missing earlier": func(c *erasing) {
+			c.missHistory()
+			c.addSegment()
+			c.learnNow()
+			c.HistoryMisses = nil
+		},
+		"earlier history erased": func(c *erasing) {
+			v, _ := c.State.Read().Version(nil, "m", 1)
+			changed := *v
+			changed.Stage = wire.Production
+			changed.Remaining = &wire.RemainingData{Dataset: wire.ErasedFile, Students: []string{wire.HashStudent([]byte("salt"), "ada")}}
+			c.restoreWith(map[string]any{"versions": changed})
+		},
+		"sums keep changing": func(c *erasing) {
+			c.config.Subtract = func(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error) {
+				c.answer(wire.Attempt{ID: fmt.Sprint("more ", v.Index()), Student: "ben", Skill: "s", Item: "q1"})
+				c.seal()
+				defer c.learnNow()
+				return c.Subtract(ctx, v, emptied)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := newErasing(t)
+				change(c)
+				c.request()
+				c.lead(t.Context())
+				if q := c.sums(); q.Blob != "" || q.Position != q.Began {
+					t.Errorf("sums = %+v, want them reset", q)
+				}
+			})
+		})
+	}
+}
