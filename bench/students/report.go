@@ -33,7 +33,7 @@ func rowsOf(s, l costs) []row {
 		{name: "attempt, CPU ms", small: s.attempt * ms, large: l.attempt * ms, maxRatio: maxRequestGrowth},
 		{name: "cold read, CPU ms", small: s.coldRead * ms, large: l.coldRead * ms, maxRatio: maxRequestGrowth},
 		{name: "page of 100 students, CPU ms", small: s.page * ms, large: l.page * ms, maxRatio: maxRequestGrowth},
-		{name: "first page after a restore, CPU s", small: s.firstPage, large: l.firstPage},
+		{name: "first page after a restore, CPU ms", small: s.firstPage * ms, large: l.firstPage * ms},
 		{name: "erasing a student, CPU s", small: s.erase, large: l.erase, maxRatio: maxErasureGrowth},
 		{name: "  plus rewriting datasets, CPU s", small: s.rewrite, large: l.rewrite},
 		{name: "  plus retraining, CPU s", small: s.retrain, large: l.retrain},
