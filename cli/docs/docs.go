@@ -26,7 +26,7 @@ func contents() (parts []string, topics [][]string) {
 		{
 			"data", "datasets", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment", "serving",
 			"students", "web-ui", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication", "operations",
-			"backup", "upgrades", "monitoring", "erasure", "troubleshooting",
+			"capacity", "backup", "upgrades", "monitoring", "erasure", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
 		{"rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},
