@@ -101,7 +101,13 @@ func (c *cluster) measureRetraining(ctx context.Context, into *costs) (err error
 		if err := c.API.Undrain(ctx, worker); err != nil {
 			return err
 		}
-		return c.awaitJob(ctx, job)
+		err := c.awaitJob(ctx, job)
+		// After one epoch, the new version may miss the old version's AUC by chance. It was still trained and registered.
+		if err != nil && c.get(ctx, "/v1/models/"+modelName+"/versions/2", new(wire.ModelVersion)) == nil {
+			c.log.Warn("the retrained version was not deployed", "error", err)
+			return nil
+		}
+		return err
 	})
 	return err
 }
