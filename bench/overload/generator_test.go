@@ -21,6 +21,7 @@ import (
 const (
 	requestTimeout = 5 * time.Second // from the time at which a request is due
 	maxConnections = 2000            // to each coordinator
+	maxDials       = 64              // in progress to each coordinator; more handshakes would saturate the generator's own CPU
 	students       = 100_000         // who send attempts
 	knownStudents  = 1000            // who have attempts before the measurement, and are read
 	skills         = 100
@@ -49,7 +50,7 @@ func (t *tally) add(due time.Time, status int, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
-	case errors.Is(err, os.ErrDeadlineExceeded):
+	case errors.Is(err, os.ErrDeadlineExceeded), time.Since(due) > requestTimeout:
 		t.timeouts++
 	case err == nil && status == http.StatusOK:
 		t.latencies = append(t.latencies, time.Since(due))
@@ -107,7 +108,7 @@ func (g *generator) send(c *connection, due time.Time, t *tally) bool {
 	} else {
 		c.request = fmt.Appendf(c.request[:0], "GET /v1/students/s%d HTTP/1.1\r\n%s\r\n", student%knownStudents, header)
 	}
-	status, reusable, err := c.roundTrip(due.Add(requestTimeout))
+	status, reusable, err := c.roundTrip(time.Now().Add(requestTimeout))
 	t.add(due, status, err)
 	switch {
 	case !isAttempt || status == http.StatusTooManyRequests:
@@ -159,9 +160,9 @@ func (g *generator) closedLoop(ctx context.Context, clients int, d time.Duration
 // pool holds the connections to one coordinator. As in http.Transport, a request that finds no idle connection starts
 // a new connection, and takes whichever connection is available first.
 type pool struct {
-	addr       string
-	due        chan time.Time // requests that wait for a connection
-	open, idle atomic.Int64
+	addr                 string
+	due                  chan time.Time // requests that wait for a connection
+	open, idle, dialling atomic.Int64
 }
 
 // openLoop sends requests at a fixed rate, whatever the responses are. It never retries and never backs off.
@@ -179,7 +180,8 @@ func (g *generator) openLoop(ctx context.Context, rate float64, d time.Duration)
 			sleep.For(ctx, wait)
 		}
 		p := pools[k%len(pools)]
-		if p.idle.Load() <= int64(len(p.due)) && p.open.Load() < maxConnections {
+		if p.idle.Load() <= int64(len(p.due)) && p.open.Load() < maxConnections && p.dialling.Load() < maxDials {
+			p.dialling.Add(1)
 			p.open.Add(1)
 			t.dialled++
 			all.Go(func() { g.serve(ctx, p, t) })
@@ -200,6 +202,7 @@ func (g *generator) openLoop(ctx context.Context, rate float64, d time.Duration)
 func (g *generator) serve(ctx context.Context, p *pool, t *tally) {
 	defer p.open.Add(-1)
 	c, err := g.dial(ctx, p.addr)
+	p.dialling.Add(-1)
 	if err != nil {
 		return // the request takes another connection, or times out
 	}
