@@ -118,11 +118,25 @@ func (h *history) newestOf(key string) (e entry, ok bool, err error) {
 		return h.tail[k], true, nil
 	}
 	seq, ok, err := h.index.seqOf(h.Student, key)
-	if err != nil || !ok || seq > h.through { // the index has grown since, by entries that tail would have
+	for ok && err == nil && seq > h.through { // the index has grown since the history was read
+		seq, err = h.correctedInIndex(seq)
+		ok = seq != 0
+	}
+	if err != nil || !ok {
 		return e, false, err
 	}
 	e, err = h.entryAt(seq)
 	return e, err == nil, err
+}
+
+// correctedInIndex returns the Seq of the entry that an entry of the index replaces; 0 if there is none.
+func (h *history) correctedInIndex(seq uint64) (corrected uint64, err error) {
+	at, err := h.index.position(h.Student, seq)
+	if err != nil {
+		return 0, err
+	}
+	err = h.index.window(h.Student, at, at+1, func(e entry) { corrected = e.Corrects })
+	return corrected, err
 }
 
 // lookUp returns the newest entry that an ID means in a request to the scope's model. An attempt that the scope includes
@@ -168,20 +182,20 @@ func (h *history) Newest() (uint64, error) {
 	return last[0].Seq, nil
 }
 
-// Begin returns the time of the first attempt in the scope that came in, in Unix microseconds. ok is false if there is none
-// whose time can be right.
-func (h *history) Begin() (at int64, ok bool, err error) {
+// Begin returns the time of the first attempt in the scope that came in, in Unix microseconds, and its Seq. seq is 0 if there
+// is none whose time can be right.
+func (h *history) Begin() (at int64, seq uint64, err error) {
 	const page = 100
 	for from, n := uint64(0), h.selected.count; from < n; from += page {
 		found, err := h.selectedEntries(from, min(from+page, n))
 		if err != nil {
-			return 0, false, err
+			return 0, 0, err
 		}
 		for _, e := range found {
 			if value.Clock(e.Time) {
-				return e.Time, true, nil
+				return e.Time, e.Seq, nil
 			}
 		}
 	}
-	return 0, false, nil
+	return 0, 0, nil
 }

@@ -121,10 +121,10 @@ type Logged struct {
 	Corrected bool // it has corrected another one
 }
 
-// Find returns the student's attempts in the scope that have one of a dataset's ids, by id, wherever they are in the log.
-// Those up to the Seq after may be left out.
-func (r *Recorded) Find(ids []string, after uint64) (map[string]Logged, error) {
-	found := map[string]Logged{}
+// Find returns every version of the student's attempts in the scope that have one of a dataset's ids, by id, wherever they
+// are in the log. Those up to the Seq after may be left out.
+func (r *Recorded) Find(ids []string, after uint64) (map[string][]Logged, error) {
+	found := map[string][]Logged{}
 	for _, course := range r.selected.courses {
 		own, suffix := course == r.scope.course(), dataplane.ForeignIDSuffix(course)
 		for _, id := range ids {
@@ -137,11 +137,16 @@ func (r *Recorded) Find(ids []string, after uint64) (map[string]Logged, error) {
 				continue
 			}
 			e, ok, err := r.newestOf(key)
+			for ok && err == nil {
+				if r.scope.includesEntry(&e) {
+					found[id] = append(found[id], Logged{e.Answer, e.Seq, e.Corrects != 0})
+				}
+				if ok = e.Corrects > after; ok {
+					e, err = r.entryAt(e.Corrects)
+				}
+			}
 			if err != nil {
 				return nil, err
-			}
-			if _, taken := found[id]; ok && (own || !taken) && r.scope.includesEntry(&e) {
-				found[id] = Logged{e.Answer, e.Seq, e.Corrects != 0}
 			}
 		}
 	}

@@ -227,3 +227,22 @@ func TestARequestIsASubmission(t *testing.T) {
 		}
 	}
 }
+
+func TestFind_IgnoresCorrectionSealedAfterTheRead(t *testing.T) {
+	t.Parallel()
+	for _, dir := range []string{"", t.TempDir()} {
+		c := newCluster(t, dir)
+		c.raise()
+		c.putKey()
+		c.record("ann", "a", true)
+		check(t, c.Seal(t.Context()))
+		r, err := c.HistoryThrough(t.Context(), nil, "ann", 1)
+		check(t, err)
+		_, err = c.send(true, wire.Attempt{Student: "ann", ID: "a", Skill: "s1"})
+		check(t, err)
+		check(t, c.Seal(t.Context()))
+		if found, err := r.Find([]string{"a"}, 0); err != nil || len(found["a"]) != 1 || found["a"][0].Seq != 1 {
+			t.Errorf("got %+v, %v; want the entry with Seq 1", found, err)
+		}
+	}
+}

@@ -18,21 +18,26 @@ type Past struct {
 	ids     []string          // of the answers; empty: the data have none
 	bytes   int64             // about what it takes in memory
 
-	mu sync.Mutex // guards below
-	// comparisons are by the key of a scope: models that share a dataset may see different attempts.
-	comparisons map[string]*comparison
+	mu          sync.Mutex // guards below
+	comparisons map[comparisonKey]*comparison
+}
+
+type comparisonKey struct {
+	scope string // models that share a dataset may see different attempts
+	lost  uint64 // a write-off removes attempts
 }
 
 // comparison says which answers of a Past are among the attempts of a scope.
 type comparison struct {
 	compared uint64         // Seq of the student's newest attempt that was compared with the answers
-	older    int            // number of answers that are older than the first attempt; valid if compared > 0
-	logged   map[int]uint64 // Seq of the attempts that are answers, too, by index in answers
+	first    uint64         // Seq of the first attempt with a valid time; 0: there is none
+	older    int            // number of answers that are older than that attempt; valid if compared > 0
+	logged   map[int]uint64 // Seq of the earliest entry that matches an answer, by index in answers
 }
 
 // newPast returns the past of a student with the given steps, see lake.Steps.
 func newPast(steps []dataplane.Event) *Past {
-	p := &Past{bytes: 512, answers: make([]attempts.Answer, len(steps)), ids: make([]string, len(steps)), comparisons: map[string]*comparison{}}
+	p := &Past{bytes: 512, answers: make([]attempts.Answer, len(steps)), ids: make([]string, len(steps)), comparisons: map[comparisonKey]*comparison{}}
 	for k, e := range steps {
 		// The texts are parts of a whole batch of events, which would stay in memory.
 		p.answers[k] = attempts.Answer{
@@ -46,7 +51,8 @@ func newPast(steps []dataplane.Event) *Past {
 }
 
 // Before returns the answers that the attempt log does not have: those that are older than the first attempt that came
-// in, and are none of the attempts up to log.Seq. Later attempts never make them more.
+// in, and are none of the attempts up to log.Seq. Later attempts never make them more. The result does not depend on
+// entries after log.Seq, because an erasure must reproduce earlier predictions exactly.
 func (p *Past) Before(log *attempts.Recorded) ([]attempts.Answer, error) {
 	newest, err := log.Newest()
 	if newest == 0 || len(p.answers) == 0 || err != nil {
@@ -54,15 +60,9 @@ func (p *Past) Before(log *attempts.Recorded) ([]attempts.Answer, error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c := p.comparisons[log.Scope().Key()]
-	if c == nil {
-		c = &comparison{}
-		p.comparisons[log.Scope().Key()] = c
-	}
-	if newest > c.compared {
-		if err := p.compare(c, log, newest); err != nil {
-			return nil, err
-		}
+	c, err := p.comparisonFor(log, newest)
+	if err != nil {
+		return nil, err
 	}
 	if len(c.logged) == 0 {
 		return p.answers[:c.older:c.older], nil
@@ -76,28 +76,51 @@ func (p *Past) Before(log *attempts.Recorded) ([]attempts.Answer, error) {
 	return before, nil
 }
 
-// compare finds the answers that are among the student's attempts, of which the last one is newest.
-func (p *Past) compare(c *comparison, log *attempts.Recorded, newest uint64) error {
-	begin, ok, err := log.Begin()
-	if err != nil {
-		return err
+// comparisonFor returns a comparison that is valid at log.Seq. newest is the Seq of the student's last entry. The caller holds p.mu.
+func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison, error) {
+	key := comparisonKey{log.Scope().Key(), log.Lost}
+	c := p.comparisons[key]
+	if c == nil {
+		c = &comparison{}
+		p.comparisons[key] = c
 	}
-	if c.older = len(p.answers); ok {
-		c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= begin })
+	if newest > c.compared {
+		begin, first, err := log.Begin()
+		if err != nil {
+			return nil, err
+		}
+		if c.first, c.older = first, len(p.answers); first != 0 {
+			c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= begin })
+		}
+		if err := p.compare(c, log); err != nil {
+			return nil, err
+		}
+		c.compared = newest
 	}
+	if c.first > log.Seq { // no attempt limits the answers yet
+		c = &comparison{older: len(p.answers)}
+		return c, p.compare(c, log)
+	}
+	return c, nil
+}
+
+// compare finds the answers that match the student's entries after c.compared.
+func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
 	found, err := log.Find(p.ids[:c.older], c.compared)
 	if err != nil {
 		return err
 	}
 	for k, id := range p.ids[:c.older] {
-		if a, ok := found[id]; ok && isSame(&p.answers[k], &a) {
+		for _, a := range found[id] {
+			if seq, ok := c.logged[k]; ok && seq <= a.Seq || !isSame(&p.answers[k], &a) {
+				continue
+			}
 			if c.logged == nil {
 				c.logged = map[int]uint64{}
 			}
 			c.logged[k] = a.Seq
 		}
 	}
-	c.compared = newest
 	return nil
 }
 

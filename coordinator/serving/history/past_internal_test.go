@@ -1,0 +1,72 @@
+package history
+
+import (
+	"log/slog"
+	"slices"
+	"testing"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+)
+
+func TestBefore_IgnoresLaterEntries(t *testing.T) {
+	t.Parallel()
+	const now = 1_780_000_000_000_000
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	store, index := state.New(), uint64(0)
+	apply := func(n wire.Number, body any) {
+		env, err := state.Envelope(n, body, "test", "")
+		check(err)
+		index++
+		check(store.Apply(index, env).Err())
+	}
+	log, err := attempts.Open(attempts.Config{State: store, Blobs: lake.NewMemory(), Logger: slog.New(slog.DiscardHandler)})
+	check(err)
+	t.Cleanup(func() { check(log.Close()) })
+	apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+
+	data := []dataplane.Event{
+		{ID: "a", Skill: "a", Correct: true, Time: now - 2},
+		{ID: "b", Skill: "b", Correct: true, Time: now - 1},
+		{ID: "c", Skill: "c", Correct: true, Time: now + 1},
+	}
+	entries := []struct {
+		wire.Attempt
+		want []string // skills of the result of Before, from this entry on
+	}{
+		{wire.Attempt{Student: "bob", ID: "a"}, []string{"a", "b", "c"}},
+		{wire.Attempt{Student: "ann", ID: "a", Correct: true}, []string{"b"}},
+		{wire.Attempt{Student: "ann", ID: "b"}, []string{"b"}}, // contradicts the data
+		{wire.Attempt{Student: "ann", ID: "a", Corrects: 2}, []string{"b"}},
+		{wire.Attempt{Student: "ann", ID: "b", Correct: true, Corrects: 3}, nil},
+		{wire.Attempt{Student: "ann", ID: "b", Corrects: 5}, nil},
+	}
+	cached := newPast(data)
+	for last, e := range entries {
+		e.Skill, e.Time = e.ID, now
+		apply(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{e.Attempt}})
+		for k := range last + 1 {
+			r, err := log.HistoryThrough(t.Context(), nil, "ann", uint64(k+1))
+			check(err)
+			for name, p := range map[string]*Past{"cached": cached, "new": newPast(data)} {
+				before, err := p.Before(r)
+				check(err)
+				var got []string
+				for _, a := range before {
+					got = append(got, a.Skill)
+				}
+				if !slices.Equal(got, entries[k].want) {
+					t.Errorf("%s past through %d of %d entries: got %v, want %v", name, k+1, last+1, got, entries[k].want)
+				}
+			}
+		}
+	}
+}
