@@ -49,12 +49,14 @@ func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err e
 
 // ForgetInIndex removes students from this coordinator's index and from its file. masks are their ids under
 // access.MaskStudent with the cluster's audit key. The segments must no longer have their attempts.
+//
+// A stale index is also rebuilt: a written-off segment may have had other spellings of the ids, for which there are no masks.
 func (l *Log) ForgetInIndex(ctx context.Context, masks [][]byte) error {
 	if len(masks) == 0 {
 		return nil
 	}
 	err := l.removeStudents(masks)
-	if errors.Is(err, errOtherMaskKey) {
+	if errors.Is(err, errOtherMaskKey) || err == nil && l.isStale() {
 		return l.RebuildIndex(ctx)
 	}
 	return err

@@ -6,7 +6,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
 )
 
 // The lost segment has an answer and a correction that later corrections refer to, both sealed and in the tail.
@@ -62,5 +64,32 @@ func TestWriteOff_KeepsCorrectionsOfLostAttempts(t *testing.T) {
 		if stored, err := c.index.lostCount(); dir != "" && stored != 4 {
 			t.Errorf("the index file has a lost count of %d, %v; want 4", stored, err)
 		}
+	}
+}
+
+// An erasure cannot read a written-off segment, so it has no mask for the spellings in that segment.
+func TestForgetInIndex_RebuildsStaleIndex(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, t.TempDir())
+	c.raise()
+	c.putKey()
+	for _, student := range []string{"12.0", "bob"} {
+		c.apply(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{{ID: "1", Student: student, Skill: "s"}}})
+		check(t, c.Seal(t.Context()))
+	}
+	lost := c.State.Read().AttemptSegments(0)[0]
+	placeholder, err := WritePlaceholder(t.Context(), c.Blobs, lost)
+	check(t, err)
+	c.apply(wire.CmdWriteOffBlob, wire.WriteOffBlob{Hash: lost.Hash, Reason: "test", Placeholder: &placeholder})
+
+	masks, blobs := [][]byte{access.MaskStudent(testKey, "12")}, c.Blobs
+	c.Blobs = lake.NewMemory()
+	if err := c.ForgetInIndex(t.Context(), masks); !errors.Is(err, lake.ErrNotFound) {
+		t.Errorf("with unreadable segments: got %v, want %v", err, lake.ErrNotFound)
+	}
+	c.Blobs = blobs
+	check(t, c.ForgetInIndex(t.Context(), masks))
+	if seqs, err := c.SeqsOf(t.Context(), "12.0"); err != nil || len(seqs) != 0 {
+		t.Errorf("the other spelling has the entries %v, %v; want none", seqs, err)
 	}
 }
