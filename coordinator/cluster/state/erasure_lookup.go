@@ -8,7 +8,7 @@ import (
 )
 
 // irregularSegment marks a segment that may have a student id for which wire.IsRegularID is false. The attempt index cannot
-// find such an id by a lookup, so every erasure reads the segment.
+// find such an id by a lookup, so every erasure reads the segment. noteSpellings has a second reason for the mark.
 type irregularSegment struct {
 	First uint64 `json:"first"`
 }
@@ -20,9 +20,11 @@ func (t *tx) markSegmentsIrregular() {
 	}
 }
 
-// noteSpellings marks a new segment if it has an irregular id.
+// noteSpellings marks a new segment if it has an irregular id or an attempt that was emptied in the tail. The segment may have been
+// written before the attempt was emptied, while an index has taken the empty attempt from the tail.
 func (t *tx) noteSpellings(first uint64, sealed []*attempt) {
-	if t.level() >= wire.LevelScale && slices.ContainsFunc(sealed, func(a *attempt) bool { return !wire.IsRegularID(a.Student) }) {
+	escapesLookup := func(a *attempt) bool { return a.Student == "" || !wire.IsRegularID(a.Student) }
+	if t.level() >= wire.LevelScale && slices.ContainsFunc(sealed, escapesLookup) {
 		t.put(tableIrregular, &irregularSegment{first})
 	}
 }

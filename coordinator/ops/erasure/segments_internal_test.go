@@ -196,6 +196,31 @@ func TestErase_FindsSealThatBeganBeforeTheRequest(t *testing.T) {
 	})
 }
 
+func TestErase_FindsSegmentThatWasIndexedFromEmptiedTail(t *testing.T) {
+	t.Parallel()
+	l := newLeader(t, wire.FeatureLevel)
+	l.answer("ada")
+	var seal wire.Envelope
+	errDeposed := errors.New("leadership lost")
+	l.log.Propose = func(_ context.Context, env wire.Envelope) (wire.Outcome, error) {
+		seal = env
+		return wire.Outcome{}, errDeposed
+	}
+	if err := l.log.Seal(t.Context()); !errors.Is(err, errDeposed) {
+		t.Fatalf("Seal() = %v, want %v", err, errDeposed)
+	}
+	l.apply(wire.CmdForgetStudents, l.command("ada"))
+	l.check(l.log.RebuildIndex(t.Context()))
+	out, err := l.Propose(t.Context(), seal) // the next leader commits the entry
+	l.check(errors.Join(err, out.Err()))
+	if read := l.finish(); read != 1 {
+		t.Errorf("read %d segments, want 1", read)
+	}
+	if marked := l.State.Read().IrregularSegments(); len(marked) != 0 {
+		t.Errorf("segments %v are still marked, want none", marked)
+	}
+}
+
 func TestErase_BatchesRequestsThatArriveTogether(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
