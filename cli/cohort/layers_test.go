@@ -14,7 +14,7 @@ import (
 // lower lines, never its own.
 var layers = []string{
 	"dataplane",
-	"coordinator/cron coordinator/experiments/mlflow/search coordinator/stagekind coordinator/api/webui coordinator/api/admission bench/proxy bench/history dataplane/settings dataplane/table/value dataplane/format/csv dataplane/storage/durable dataplane/support/envtest dataplane/support/reword dataplane/format/excel dataplane/support/intern dataplane/format/jsonscan dataplane/support/lru dataplane/support/sleep dataplane/format/spreadsheet cli/docs cli/fields cli/package/container cli/package/kubernetes cli/package/kubernetes/probe cli/package/machine cli/package/systemd",
+	"coordinator/cron coordinator/experiments/mlflow/search coordinator/stagekind coordinator/api/webui coordinator/api/admission bench/proxy bench/history dataplane/settings dataplane/table/value dataplane/format/csv dataplane/storage/durable dataplane/support/envtest dataplane/support/reword dataplane/format/excel dataplane/support/intern dataplane/format/jsonscan dataplane/support/lru dataplane/support/sleep dataplane/support/zstdframe dataplane/format/spreadsheet cli/docs cli/fields cli/package/container cli/package/kubernetes cli/package/kubernetes/probe cli/package/machine cli/package/systemd",
 	"dataplane/storage/objectstore dataplane/support/panics dataplane/format/parquet dataplane/storage/secret kernels dataplane/storage/durable/durabletest coordinator/ops/metrics/machine coordinator/cluster/simnet",
 	"dataplane/atrest dataplane/mask dataplane/storage/objectstore/objectstoretest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/table/logtest",
@@ -47,7 +47,7 @@ var owners = map[string]string{
 	"github.com/hashicorp/raft":       "coordinator/cluster/consensus coordinator/cluster/simnet",
 	"github.com/anishathalye":         "bench/history", // for tests
 	"go.etcd.io/bbolt":                "coordinator/cluster/consensus coordinator/serving/attempts",
-	"github.com/klauspost/compress":   "dataplane coordinator/ops/backup coordinator/cluster/journal coordinator/cluster/state",
+	"github.com/klauspost/compress":   "dataplane coordinator/ops/backup",
 	"github.com/minio/sio":            "dataplane/atrest",
 	"github.com/hashicorp/memberlist": "coordinator/cluster/gossip coordinator/cluster/simnet",
 	"github.com/hashicorp/go-memdb":   "coordinator/cluster/state",

@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/dataplane/support/lru"
 	"cohort/dataplane/support/panics"
+	"cohort/dataplane/support/zstdframe"
 )
 
 // Changes are what the entries of a part of the tail have changed.
@@ -203,7 +204,7 @@ func (x *index) readSeries(ctx context.Context, key string) (series []byte, err 
 		}
 		frames, err := at.cut(blob)
 		if err == nil {
-			series, err = decompressor().DecodeAll(frames, series)
+			series, err = zstdframe.Decompress(series, frames)
 		}
 		if err != nil {
 			return nil, wrapSegmentError(s.JournalSegment, err)

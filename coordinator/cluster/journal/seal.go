@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/support/zstdframe"
 )
 
 // When the tail is sealed.
@@ -99,7 +100,7 @@ func (c *change) encode(key string) (r row, err error) {
 		return r, fmt.Errorf("encode a record: %w", err)
 	}
 	if len(c.series) > 0 {
-		r.series = compressor().EncodeAll(c.series, nil)
+		r.series = zstdframe.Compress(c.series)
 	}
 	return r, nil
 }

@@ -8,22 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
-
-	"github.com/klauspost/compress/zstd"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/zstdframe"
 )
 
 // recordsHeader begins the content of a segment's blob of records. DESIGN.md has the format.
 const recordsHeader = "cohort journal 1\n"
-
-// Both fail only for wrong options.
-var (
-	compressor   = sync.OnceValue(func() *zstd.Encoder { e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest)); return e }) //nolint:gochecknoglobals // it has no state but buffers
-	decompressor = sync.OnceValue(func() *zstd.Decoder { d, _ := zstd.NewReader(nil); return d })                                           //nolint:gochecknoglobals // likewise
-)
 
 var errCutOff = errors.New("it is truncated")
 
@@ -82,7 +74,7 @@ func writeSegment(ctx context.Context, blobs lake.Blobs, first, last uint64, row
 	}
 	records, list := encodeRows(rows), encodeList(rows)
 	s := wire.JournalSegment{First: first, Last: last, Bytes: int64(len(records) + len(series))}
-	for hash, content := range map[*string][]byte{&s.Records: compressor().EncodeAll(records, nil), &s.Series: series, &s.Named: list} {
+	for hash, content := range map[*string][]byte{&s.Records: zstdframe.Compress(records), &s.Series: series, &s.Named: list} {
 		if len(content) == 0 {
 			continue
 		}
@@ -159,7 +151,7 @@ func decodeRows(data []byte) (rows []row, err error) {
 func readRows(ctx context.Context, blobs lake.Blobs, s wire.JournalSegment) (rows []row, err error) {
 	data, err := lake.Read(ctx, blobs, s.Records)
 	if err == nil {
-		data, err = decompressor().DecodeAll(data, nil)
+		data, err = zstdframe.Decompress(nil, data)
 	}
 	if err == nil {
 		rows, err = decodeRows(data)

@@ -10,9 +10,9 @@ import (
 	"weak"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/zstdframe"
 
 	"github.com/hashicorp/go-memdb"
-	"github.com/klauspost/compress/zstd"
 )
 
 // packedJob holds the records of a finished job, except the job's own, in compressed form. See "Finished jobs" in DESIGN.md.
@@ -40,10 +40,6 @@ var (
 		}
 		return all
 	})
-	compressor = sync.OnceValue(func() *zstd.Encoder {
-		return must(zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<17), zstd.WithLowerEncoderMem(true)))
-	})
-	decompressor = sync.OnceValue(func() *zstd.Decoder { return must(zstd.NewReader(nil)) })
 )
 
 // fingerprint returns a short hash of a text. Fingerprints only select candidates, so a collision just costs time.
@@ -156,7 +152,7 @@ type openedJob struct {
 	indexes map[[2]string][]indexEntry // by table and index, sorted by key
 }
 
-func (p *packedJob) decompress() []byte { return must(decompressor().DecodeAll(p.data, nil)) }
+func (p *packedJob) decompress() []byte { return must(zstdframe.Decompress(nil, p.data)) }
 
 func (p *packedJob) open() *openedJob {
 	p.mu.Lock()

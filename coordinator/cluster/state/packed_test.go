@@ -115,7 +115,9 @@ func bytesPerJob(t testing.TB, jobs int) (applied, restored, unpacked int) {
 	t.Helper()
 	l := newLog(t)
 	l.node("a", "s-a", 2)
-	l.runPipeline("warm-up", -1) // creates the compressor
+	for k := range 8 { // the shared compressor allocates its buffers on first use
+		l.runPipeline(fmt.Sprint("warm-up-", k), -1-k)
+	}
 	l.s.Read().Hash()
 	before := liveHeap()
 	for k := range jobs {

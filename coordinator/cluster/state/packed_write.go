@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/zstdframe"
 )
 
 // maxPackedRows is the maximum number of records in a packed job. It bounds the time that Apply takes to pack a job, and
@@ -103,7 +104,7 @@ func (t *tx) packJob(id string) {
 		}
 		p.addFingerprints(r.record)
 	}
-	p.data = bytes.Clone(compressor().EncodeAll(rows, nil))
+	p.data = bytes.Clone(zstdframe.Compress(rows))
 	p.links, p.mentions = sortedSet(p.links), sortedSet(p.mentions)
 	for _, r := range records {
 		must(0, t.Txn.Delete(r.table, r.record))
