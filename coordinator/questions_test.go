@@ -117,7 +117,7 @@ func TestAModelLearnsTheSameUnderAnyLeader(t *testing.T) {
 				t.Errorf("%+v, %v", live, err)
 			}
 		})
-		learned.Meta = wire.Meta{}
+		learned.Meta, learned.Inputs = wire.Meta{}, "" // Inputs covers the manifest, which differs between clusters
 		return learned
 	}
 	calm := learn(t, noFault)
