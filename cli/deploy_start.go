@@ -19,6 +19,7 @@ import (
 func (p *program) deployStartCommand() *cli.Command {
 	flags := clientFlags(
 		&cli.UintFlag{Name: "replicas", Usage: "run `N` replicas"},
+		&cli.UintFlag{Name: "cache-mb", Usage: "size of each replica's cache of knowledge states in `MIB`; 0 selects the default of 256"},
 		&cli.StringFlag{Name: "strategy", Usage: "rollout `STRATEGY`: blue-green or canary"},
 		&cli.StringFlag{Name: "canary", Usage: "comma-separated traffic `PERCENTAGES` for the canary steps, such as 10,50"},
 		&cli.DurationFlag{Name: "hold", Usage: "monitor each canary step for this `DURATION`"},
@@ -116,6 +117,9 @@ func deploySpec(c *cli.Context, api *client.Client, model string) (jobfile.Deplo
 	}
 	if c.IsSet("replicas") {
 		spec.Replicas = int(c.Uint("replicas"))
+	}
+	if c.IsSet("cache-mb") {
+		spec.CacheMB = int64(c.Uint("cache-mb")) //nolint:gosec // Check rejects a negative size
 	}
 	if c.IsSet("strategy") {
 		spec.Strategy = c.String("strategy")

@@ -10,6 +10,12 @@ import (
 // mostReplicas bounds a deployment.
 const mostReplicas = 100
 
+// The default and the maximum of DeploySpec.CacheMB.
+const (
+	DefaultCacheMB = 256
+	maxCacheMB     = 1 << 20
+)
+
 // Check returns all faults of a deployment's settings, each beginning with path and the field.
 func (s DeploySpec) Check(path string) error {
 	var faults []error
@@ -37,6 +43,9 @@ func (s DeploySpec) check(at func(key, format string, args ...any)) {
 			break
 		}
 		last = percent
+	}
+	if s.CacheMB < 0 || s.CacheMB > maxCacheMB {
+		at("cache_mb", "is %d; it must be from 1 to %d, or 0 for the default of %d", s.CacheMB, maxCacheMB, DefaultCacheMB)
 	}
 	s.checkBounds(at)
 }
@@ -97,6 +106,9 @@ type DeploySpec struct {
 	Calibration float64 `yaml:"calibration" json:"calibration"`
 	// For is how long a threshold must be exceeded before traffic is rolled back.
 	For string `yaml:"for" json:"for,omitempty"`
+	// CacheMB is the size of each replica's cache of knowledge states, in MiB. It does not affect predictions. If it
+	// is set, the scheduler reserves this memory for each replica. By default, the cache grows to 256 MiB without a reservation.
+	CacheMB int64 `yaml:"cache_mb,omitempty" json:"cache_mb,omitempty"`
 }
 
 // DefaultDeploy returns the defaults of a deployment.

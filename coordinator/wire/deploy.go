@@ -80,6 +80,20 @@ type ServeSettings struct {
 	Version   int    `json:"version"`
 	Signature []byte `json:"signature"`
 	Public    []byte `json:"public"` // key that must have signed
+	// CacheMB is the size of the cache of knowledge states in MiB, from LevelScale on. If it is 0, the replica uses
+	// jobfile.DefaultCacheMB and the scheduler does not count the cache.
+	CacheMB int64 `json:"cache_mb,omitempty"`
+}
+
+// CheckCacheSize returns an error if a deployment sets a cache size that the cluster cannot store at its feature level.
+func CheckCacheSize(spec jobfile.DeploySpec, level int) error {
+	if spec.CacheMB == 0 || level >= LevelScale {
+		return nil
+	}
+	return &Error{
+		Code:    CodeConflict,
+		Message: `deploy.cache_mb cannot be set until the cluster upgrade is finished: run "cohort operator upgrade finish"`,
+	}
 }
 
 // TaskReady reports that a service task is serving at an address. It is valid until the assignment ends.

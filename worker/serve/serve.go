@@ -5,11 +5,13 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
 	"time"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/lru"
@@ -27,7 +29,7 @@ type Config struct {
 	Version string        // which GET /version returns
 	Timeout time.Duration // of a request
 	Queue   int           // sequences that may wait; requests beyond that are refused
-	States  int64         // bytes of student states that are cached
+	States  int64         // bytes of student states that are cached; 0: as in the stage's settings
 	Logger  *slog.Logger
 }
 
@@ -35,7 +37,6 @@ type Config struct {
 const (
 	defaultTimeout = 60 * time.Second // as MLflow's
 	defaultQueue   = 20_000
-	defaultStates  = 256 << 20
 	headerTimeout  = 10 * time.Second
 	idleTimeout    = 2 * time.Minute
 	closeGrace     = 5 * time.Second
@@ -84,12 +85,12 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 	if c.Queue == 0 {
 		c.Queue = defaultQueue
 	}
-	if c.States == 0 {
-		c.States = defaultStates
-	}
 	s, err := readSettings(c.Stage)
 	if err != nil {
 		return nil, err
+	}
+	if c.States == 0 {
+		c.States = cmp.Or(s.CacheMB, jobfile.DefaultCacheMB) << 20
 	}
 	measures := newMetrics(s.Model, s.Version)
 	m, err := loadModel(ctx, c, s, measures.observeBatch)

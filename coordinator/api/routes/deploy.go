@@ -99,6 +99,9 @@ func (a *api) startDeployment(w http.ResponseWriter, r *http.Request) error {
 	if err := q.Spec.Check("deploy"); err != nil {
 		return invalidRequest("%v", err)
 	}
+	if err := wire.CheckCacheSize(q.Spec, view.Level()); err != nil {
+		return err
+	}
 	c := wire.StartDeployment{
 		Model: model, Version: version.Version, Spec: q.Spec, Auto: q.Auto, Force: q.Force, Reason: q.Reason, CheckIndex: q.CheckIndex,
 		Default: q.Default, Unattended: q.Unattended,

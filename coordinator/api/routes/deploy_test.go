@@ -207,3 +207,20 @@ func TestADeploymentThatMayNotBe(t *testing.T) {
 		t.Errorf("got %+v", d)
 	}
 }
+
+func TestStartDeployment_CountsCacheInReplicaMemory(t *testing.T) {
+	for set, want := range map[int64]int64{0: 0, 1024: 1024} {
+		b := newBench(t)
+		b.ready()
+		b.make("j1", "w1", 0.1)
+		q := wire.DeployRequest{Spec: jobfile.DefaultDeploy()}
+		q.Spec.CacheMB = set
+		if _, err := b.api.StartDeployment(t.Context(), "rasch", q); err != nil {
+			t.Fatal(err)
+		}
+		stage, _ := b.state.Read().Stage(nil, b.deployed().Jobs[1], "serve")
+		if got := b.state.Read().MemoryFor(stage); got != want {
+			t.Errorf("cache_mb %d: a replica needs %d MB, want %d", set, got, want)
+		}
+	}
+}

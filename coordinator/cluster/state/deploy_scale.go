@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"encoding/json"
 	"reflect"
 	"slices"
 
@@ -14,13 +15,19 @@ func (t *tx) changeSpec(d *wire.Deployment, version int, spec jobfile.DeploySpec
 	if t.level() < wire.LevelScaling || reflect.DeepEqual(d.Spec, spec) {
 		return
 	}
+	resizesCache := spec.CacheMB != d.Spec.CacheMB
 	t.setDeployment(*d, func(d *wire.Deployment) { d.Spec = spec })
 	job := d.Jobs[version]
 	s := t.stage(job, ServeStage)
 	if s == nil || s.Status.Final() {
 		return
 	}
-	t.setStage(*s, func(s *wire.Stage) { s.Tasks = spec.Replicas })
+	t.setStage(*s, func(s *wire.Stage) {
+		s.Tasks = spec.Replicas
+		if resizesCache {
+			s.Settings = withCacheMB(s.Settings, spec.CacheMB)
+		}
+	})
 	tasks := t.tasks(job, ServeStage)
 	wanted := WantedReplicas(tasks)
 	for index := 0; len(wanted) < spec.Replicas; index++ {
@@ -33,6 +40,16 @@ func (t *tx) changeSpec(d *wire.Deployment, version int, spec jobfile.DeploySpec
 		wanted = append(wanted, &next)
 	}
 	t.dropReplicas(tasks, wanted, len(wanted)-spec.Replicas)
+}
+
+// withCacheMB returns the settings of a serve stage with another cache size. Running replicas keep their size.
+func withCacheMB(settings json.RawMessage, mb int64) json.RawMessage {
+	var set wire.ServeSettings
+	if json.Unmarshal(settings, &set) != nil {
+		return settings // the replica reports that they are invalid
+	}
+	set.CacheMB = mb
+	return must(json.Marshal(set))
 }
 
 // dropReplicas deletes some of the wanted replicas: first those that do not answer, then the newest. Their workers stop them.

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -37,5 +38,21 @@ func TestADeployedVersionIsScaled(t *testing.T) {
 	index := l.deployment().ModifyIndex
 	if scale(1); l.deployment().ModifyIndex != index {
 		t.Error("the same settings change the deployment")
+	}
+}
+
+func TestStartDeployment_ResizesCacheOfDeployedVersion(t *testing.T) {
+	l := deployed(t)
+	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c := startOf(1)
+	c.Stages[0].Kind, c.Stages[0].Settings = stagekind.Serve, []byte(`{"version":1}`)
+	l.must(wire.CmdStartDeployment, c)
+	for _, size := range []int64{1024, 512, 0} {
+		c.Spec.CacheMB = size
+		l.must(wire.CmdStartDeployment, c)
+		s, _ := l.s.Read().Stage(nil, "serve1", state.ServeStage)
+		if got := l.s.Read().MemoryFor(s); got != size {
+			t.Errorf("cache_mb %d: a replica needs %d MB, want %d", size, got, size)
+		}
 	}
 }

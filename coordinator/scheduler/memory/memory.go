@@ -44,7 +44,18 @@ func Estimate(s *wire.Stage, data func() Data) int64 {
 	if n.Model > 0 && d.Skills > 0 {
 		bytes += ofModel(n, d, s.Kind != stagekind.Serve)
 	}
-	return toMegabytes(bytes)
+	return toMegabytes(bytes + cacheBytes(s))
+}
+
+// cacheBytes returns the size of a replica's cache of knowledge states, or 0 if the stage does not state one.
+// The default size is not counted: the four replicas of a rollout would reserve all of a 1 GiB worker for caches that
+// stay nearly empty in a small deployment.
+func cacheBytes(s *wire.Stage) int64 {
+	var set wire.ServeSettings
+	if s.Kind != stagekind.Serve || json.Unmarshal(s.Settings, &set) != nil {
+		return 0
+	}
+	return set.CacheMB << 20
 }
 
 // toMegabytes returns 0 for what is little.

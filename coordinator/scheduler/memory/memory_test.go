@@ -102,3 +102,14 @@ func TestEachKindOfModelHasItsOwnSize(t *testing.T) {
 		t.Errorf("an unknown kind: %d MB with 32 units, %d with 1024", small, large)
 	}
 }
+
+func TestEstimate_CountsReplicaCache(t *testing.T) {
+	t.Parallel()
+	data := memory.Data{Events: 1e6, Skills: 50_000, Trained: settings(t, jobfile.ModelSpec{Embed: 64, Hidden: 64, Layers: 1}, 200, 64)}
+	estimate := func(settings string) int64 {
+		return memory.Estimate(&wire.Stage{Kind: stagekind.Serve, Settings: []byte(settings)}, func() memory.Data { return data })
+	}
+	if without, with := estimate(`{}`), estimate(`{"cache_mb":1024}`); with != without+1024 {
+		t.Errorf("got %d MB with a cache of 1024 MB, want %d", with, without+1024)
+	}
+}

@@ -63,6 +63,9 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if rules := spec.NamedRules(); len(rules) > 0 && run.Level < stagekind.ReliablePredictions {
 		return nil, fmt.Errorf("%s requires a finished cluster upgrade; run cohort operator upgrade finish", rules[0])
 	}
+	if spec.Deploy.CacheMB != 0 && run.Level < wire.LevelScale {
+		return nil, errors.New("deploy.cache_mb requires a finished cluster upgrade; run cohort operator upgrade finish")
+	}
 	if spec.Course != "" && run.Level < wire.LevelCourses {
 		return nil, errors.New("the key \"course\" requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}

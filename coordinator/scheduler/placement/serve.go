@@ -18,7 +18,7 @@ func Serve(v *wire.ModelVersion, public []byte, spec jobfile.DeploySpec, id stri
 	b.add(wire.Stage{
 		Name: state.ServeStage, Kind: stagekind.Serve, Run: jobfile.Service, Tasks: spec.Replicas,
 		Inputs:   map[string]string{weights: v.Weights, "manifest": v.Manifest},
-		Settings: b.settings(wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature, Public: public}),
+		Settings: b.settings(wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature, Public: public, CacheMB: spec.CacheMB}),
 	})
 	b.stages[0].Resources = wire.Resources{}
 	job := wire.Job{ID: id, Name: wire.ServeName(v.Model, v.Version), Kind: "serve", Priority: servePriority}
