@@ -5,6 +5,6 @@ import "github.com/urfave/cli/v2"
 func (p *program) operatorCommand() *cli.Command {
 	return &cli.Command{
 		Name: "operator", Usage: "administer the cluster: joining, certificates, upgrades and backups", HideHelp: true,
-		Subcommands: []*cli.Command{p.operatorInitCommand(), p.leaderCommand(), p.upgradeCommand(), p.snapshotCommand(), p.operatorVerifyCommand(), p.writeOffCommand(), p.recoverCommand(), p.gcCommand(), p.joinTokenCommand(), p.caCommand()},
+		Subcommands: []*cli.Command{p.operatorInitCommand(), p.leaderCommand(), p.upgradeCommand(), p.snapshotCommand(), p.operatorVerifyCommand(), p.writeOffCommand(), p.recoverCommand(), p.gcCommand(), p.debugCommand(), p.joinTokenCommand(), p.caCommand()},
 	}
 }

@@ -33,6 +33,7 @@ import (
 	"cohort/coordinator/ops/alert/notify"
 	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/ops/backup"
+	"cohort/coordinator/ops/debug"
 	"cohort/coordinator/scheduler/leader"
 	"cohort/coordinator/serving/gateway"
 	"cohort/coordinator/wire"
@@ -102,6 +103,9 @@ type Config struct {
 	Backups    backup.Schedule
 	Retention  wire.Retention // what the leader forgets by itself; zero: wire.DefaultRetention
 	Audit      audit.Rules    // what becomes of this coordinator's audit trail
+
+	// PublicSettings are further settings that GET /v1/debug/config reports. They must not contain secrets.
+	PublicSettings map[string]any
 }
 
 // DefaultLease is how long a worker may go without renewing its lease before its tasks are
@@ -141,6 +145,7 @@ type Node struct {
 	server       *server
 	admission    *admission.Controller
 	panics       panicTimes
+	recentLogs   *debug.RecentLogs
 	loops        sync.WaitGroup // the node's goroutines
 	close        func() error
 }
@@ -153,9 +158,11 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		return nil, err
 	}
 	c.fill()
+	recentLogs := new(debug.RecentLogs)
+	c.Logger = recentLogs.Tee(c.Logger)
 	ctx, cancel := context.WithCancel(ctx)
 	n := &Node{
-		cfg: c, reloadable: newReloadable(Reloadable{c.Rules, c.Receivers, c.Backups}),
+		cfg: c, recentLogs: recentLogs, reloadable: newReloadable(Reloadable{c.Rules, c.Receivers, c.Backups}),
 		core: service.Core{ID: c.ID, State: state.New(), Log: c.Logger.With("coordinator", c.ID), Now: c.Now},
 	}
 	n.close = sync.OnceValue(func() error { //nolint:contextcheck // closing outlives ctx

@@ -115,7 +115,7 @@ func (n *Node) serveAPI() {
 		copies = n.replica.Own
 	}
 	progress := routes.NewProgress()
-	registry := machine.Registry(n.cfg.DataDir, append(n.serviceMetrics(), n.admission.Metrics(), metrics.New(metrics.Source{
+	registry := machine.Registry(n.cfg.DataDir, append(n.serviceMetrics(), n.admission.Metrics(), n.consensus.Metrics(), metrics.New(metrics.Source{
 		State: n.core.State, Raft: n.consensus.Stats, Progress: progress.Of, Leads: n.leader.Leads, Live: n.live().Live,
 	}))...)
 	api := routes.New(routes.Deps{
@@ -128,7 +128,7 @@ func (n *Node) serveAPI() {
 		StaticTokens: n.cfg.StaticTokens, Credentials: n.cfg.Credentials, PlainAPI: n.cfg.PlainAPI,
 		AdminToken: n.cfg.AdminToken, Login: n.cfg.Login, Origins: n.cfg.Origins, Parts: n.routes(), Audit: n.audit,
 		Metrics: machine.Handler(registry, n.core.Log), Now: n.cfg.Now, ConnectError: n.reachability.ConnectError,
-		Admission: n.admission,
+		Admission: n.admission, RecentLogs: n.recentLogs, Settings: n.settings,
 	})
 	n.server.api.Store(&api)
 }

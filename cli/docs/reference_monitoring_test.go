@@ -97,7 +97,7 @@ func declaredMetrics(t *testing.T) map[string]metric {
 	declaration := regexp.MustCompile(`(?s)(?:\.(Counter|Gauge|Histogram)Opts\{\s*Name: |gauge\()"(cohort_\w+)",\s*(?:Help: )?"([^"]*)"` +
 		`(?:, func|(.*?)\n\t+\}(?:, \[\]string\{(.*?)\})?\))`)
 	all := map[string]metric{}
-	for _, file := range []string{"coordinator/serving/gateway/metrics.go", "coordinator/ops/audit/audit.go", "coordinator/ops/erasure/metrics.go", "worker/serve/metrics.go"} {
+	for _, file := range []string{"coordinator/serving/gateway/metrics.go", "coordinator/ops/audit/audit.go", "coordinator/cluster/consensus/metrics.go", "coordinator/ops/erasure/metrics.go", "worker/serve/metrics.go"} {
 		source := read(t, "../../"+file)
 		found := declaration.FindAllStringSubmatch(source, -1)
 		if want := strings.Count(source, `"cohort_`); len(found) != want {

@@ -190,6 +190,10 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		ID: w.ID, DataDir: w.DataDir, Keys: w.keys, Since: w.since, Version: w.Version, Logger: w.Logger, Origins: w.Origins, AdminToken: w.AdminToken, MaskKey: w.MaskKey, Rules: w.Alerts.Filled().Rules, Backups: w.Backups, Retention: w.Retention, Audit: w.Audit,
 		Timings: consensus.MultipliedTimings(cmp.Or(w.RaftMultiplier, consensus.DefaultMultiplier)),
 	}
+	config.PublicSettings = map[string]any{
+		"http": w.HTTP, "raft": w.Raft, "gossip": w.Gossip, "stream": w.Stream, "routes": w.Routes, "join": w.Join,
+		"advertise": w.Advertise, "insecure": w.Insecure, "tls.mode": w.TLS.Mode, "tls.names": w.TLS.Names,
+	}
 	config.StaticTokens, config.PlainAPI = w.StaticTokens, w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
 	if config.Receivers, err = notify.Open(w.Alerts.Receivers); err != nil {
 		return config, err

@@ -13,15 +13,19 @@ import (
 	"cohort/worker"
 )
 
-// serveMetrics serves a worker's metrics and probes until the server is closed. With TLS, the metrics require a token.
+// serveMetrics serves a worker's metrics, profiles and probes until the server is closed. With TLS, metrics and profiles
+// require a token.
 func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 	mux, log := http.NewServeMux(), c.Logger
 	handler := machine.Handler(machine.Registry(c.DataDir, node.Metrics()), log)
+	var profiles http.Handler = http.HandlerFunc(serveProfile)
 	if p := c.protection; p.credentials != nil {
 		l = pki.Listen(l, p.credentials.PublicServer(nil), p.plain)
-		handler = (&scrapeGuard{coordinators: c.Coordinators, credentials: p.credentials}).wrap(handler)
+		guard := &scrapeGuard{coordinators: c.Coordinators, credentials: p.credentials}
+		handler, profiles = guard.wrap(handler), guard.requireAdmin(profiles)
 	}
 	mux.Handle("GET /metrics", handler)
+	mux.Handle("GET /v1/debug/pprof/{profile}", profiles)
 	mux.Handle("GET /live", probeHandler(node.Live))
 	mux.Handle("GET /ready", probeHandler(node.CheckReady))
 	s := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ErrorLog: panics.ServerLog(log)}

@@ -49,15 +49,23 @@ func (g *scrapeGuard) allows(ctx context.Context, token string) bool {
 	if time.Now().Before(until) {
 		return true
 	}
-	// The token speaks for itself here, so the worker's own certificate is not shown.
-	api := client.New(g.coordinators, client.Options{Token: token, Authority: g.credentials.AuthorityID()})
-	defer api.Close()
-	who, err := api.WhoAmI(ctx)
-	if err != nil || who.Role == wire.AccessApp || who.Role == wire.AccessNode {
+	if role := g.roleOf(ctx, token); role == "" || role == wire.AccessApp || role == wire.AccessNode {
 		return false
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.known = map[string]time.Time{hash: time.Now().Add(tokenMemory)} // there is one scraper, as a rule
 	return true
+}
+
+// roleOf asks the coordinators for the role of a token. It returns "" if they reject the token or do not respond.
+func (g *scrapeGuard) roleOf(ctx context.Context, token string) wire.Access {
+	// The token speaks for itself here, so the worker's own certificate is not shown.
+	api := client.New(g.coordinators, client.Options{Token: token, Authority: g.credentials.AuthorityID()})
+	defer api.Close()
+	who, err := api.WhoAmI(ctx)
+	if err != nil {
+		return ""
+	}
+	return who.Role
 }

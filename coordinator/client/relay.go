@@ -1,7 +1,7 @@
 package client
 
-// ForCoordinator returns a client whose Audit, AuditCheck, Checkup and MachineCheckup calls are relayed to the
-// coordinator with the given id, so that one load-balanced address is enough. It shares c's connections.
+// ForCoordinator returns a client whose Audit, AuditCheck, Checkup, MachineCheckup and Debug calls are relayed to
+// the coordinator with the given id, so that one load-balanced address is enough. It shares c's connections.
 // Coordinators of a release that cannot relay respond with wire.CodeNotFound.
 func (c *Client) ForCoordinator(id string) *Client {
 	relayed := &Client{addrs: c.addrs, http: c.http, actor: c.actor, token: c.token, patience: c.patience, onSilent: c.onSilent, target: id}

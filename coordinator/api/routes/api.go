@@ -25,6 +25,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/experiments/datasets"
 	"cohort/coordinator/ops/audit"
+	"cohort/coordinator/ops/debug"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -111,6 +112,9 @@ type Deps struct {
 	Metrics       http.Handler        // handler of /metrics; nil: none
 	Now           func() time.Time    // this machine's clock; nil: time.Now
 
+	RecentLogs *debug.RecentLogs     // nil: none
+	Settings   func() map[string]any // the configuration, without secrets; nil: none
+
 	// Admission queues and sheds requests under overload. If it is nil, the API creates its own.
 	Admission *admission.Controller
 
@@ -159,6 +163,7 @@ func newAPI(d Deps) *api {
 	}
 	a.serveCoordinators()
 	a.serveRelays()
+	a.serveDebug()
 	a.handleOnLeader("POST /v1/upgrade/finish", a.finishUpgrade)
 	a.handle("POST /v1/columns", a.recognizeColumns)
 	a.handleOnLeader("GET /v1/jobs", a.listJobs)

@@ -16,7 +16,7 @@ const relayProbe = 1500 * time.Millisecond
 
 // serveRelays serves the routes that reach a specific coordinator through any other, for clients behind a load balancer.
 func (a *api) serveRelays() {
-	for _, path := range []string{"/checkup", "/audit", "/audit/verify"} {
+	for _, path := range []string{"/checkup", "/audit", "/audit/verify", "/debug/config", "/debug/logs", "/debug/metrics"} {
 		a.handle("GET /v1/coordinators/{id}"+path, func(w http.ResponseWriter, r *http.Request) error {
 			return a.relay(w, r, r.PathValue("id"), "/v1"+path)
 		})

@@ -136,6 +136,16 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"GET /v1/coordinators/{id}/audit":        {admin, 0, "Relay /v1/audit to the specified coordinator", auditParameters(), nil, wire.AuditPage{}},
 	"GET /v1/coordinators/{id}/audit/verify": {admin, 0, "Relay /v1/audit/verify to the specified coordinator", nil, nil, wire.AuditCheck{}},
 
+	"GET /v1/debug/pprof/{profile}": {admin, 0, "Get a pprof profile of this coordinator: profile (CPU), heap, allocs, goroutine or threadcreate", profileParameters(), nil, octets},
+	"GET /v1/debug/config":          {admin, 0, "Get this coordinator's configuration, without secrets", nil, nil, anyJSON},
+	"GET /v1/debug/logs":            {admin, 0, "Get this coordinator's recent log records as JSON lines, with free text redacted", nil, nil, text},
+	"GET /v1/debug/metrics":         {admin, 0, "Get this coordinator's metrics; equivalent to /metrics", nil, nil, text},
+
+	"GET /v1/coordinators/{id}/debug/pprof/{profile}": {admin, 0, "Relay a request for a pprof profile to the specified coordinator", profileParameters(), nil, octets},
+	"GET /v1/coordinators/{id}/debug/config":          {admin, 0, "Relay /v1/debug/config to the specified coordinator", nil, nil, anyJSON},
+	"GET /v1/coordinators/{id}/debug/logs":            {admin, 0, "Relay /v1/debug/logs to the specified coordinator", nil, nil, text},
+	"GET /v1/coordinators/{id}/debug/metrics":         {admin, 0, "Relay /v1/debug/metrics to the specified coordinator", nil, nil, text},
+
 	"GET /v1/audit":        {admin, 0, "Read this coordinator's audit trail", auditParameters(), nil, wire.AuditPage{}},
 	"GET /v1/audit/verify": {admin, 0, "Verify the integrity of this coordinator's audit trail", nil, nil, wire.AuditCheck{}},
 	"POST /v1/audit/head":  {coordinator, 0, "Commit the head of a coordinator's audit trail", nil, wire.PutAudit{}, wire.SubmitReply{}},

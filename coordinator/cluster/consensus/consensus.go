@@ -20,6 +20,7 @@ import (
 	"cohort/dataplane/atrest"
 
 	"github.com/hashicorp/raft"
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Errors of proposals.
@@ -112,6 +113,8 @@ type Node struct {
 	// writing, so that no command is committed while the state is replaced.
 	proposing sync.RWMutex
 
+	commitSeconds prometheus.Histogram
+
 	elections *elections
 	cluster   *cluster
 	addresses *addresses // of the transport; nil: an in-memory transport, which has none
@@ -196,6 +199,7 @@ func Open(c Config) (*Node, error) {
 		s.logs, s.stable, s.snapshots = c.WrapStores(s.logs, s.stable, s.snapshots)
 	}
 	n := &Node{fsm: &fsm{state: c.State}, state: c.State, logs: s.logs, file: s.file, dir: c.Dir, operations: newOperations(), down: make(chan struct{}), stopped: make(chan struct{})}
+	n.commitSeconds = newCommitSeconds()
 	fail := func(err error) (*Node, error) { return nil, errors.Join(err, n.closeLog()) }
 	conf := raftConfig(c)
 	n.elections = &elections{log: c.Logger}
@@ -283,6 +287,7 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 	n.proposing.RLock()
 	defer n.proposing.RUnlock()
 	var f raft.ApplyFuture
+	began := time.Now()
 	err = n.await(ctx, func() raft.Future {
 		f = n.raft.Apply(entry, enqueueTimeout)
 		return f
@@ -293,6 +298,7 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 	if err != nil {
 		return wire.Outcome{}, err
 	}
+	n.commitSeconds.Observe(time.Since(began).Seconds())
 	out, ok := f.Response().(wire.Outcome)
 	if !ok {
 		return wire.Outcome{}, fmt.Errorf("consensus: a command returned the unexpected type %T", f.Response())

@@ -1,0 +1,27 @@
+package coordinator
+
+import "maps"
+
+// settings returns the configuration in use, for debug bundles. It names each value that it includes, so a new secret
+// cannot leak. Secrets, their references and URLs, which may contain credentials, are reported only as set or not set.
+func (n *Node) settings() map[string]any {
+	c := n.cfg
+	now, _ := n.reloadable.read()
+	conditions := make([]string, len(now.Rules))
+	for k, rule := range now.Rules {
+		conditions[k] = rule.When
+	}
+	all := map[string]any{
+		"id": c.ID, "version": c.Version, "feature_level": n.core.State.Read().Level(), "data_dir": c.DataDir,
+		"tls": c.Credentials != nil, "tls.plain_api": c.PlainAPI, "cors.origins": c.Origins, "retention": c.Retention,
+		"raft_election_timeout": c.Timings.Election.String(), "lease": c.Lease.String(),
+		"alerts.conditions": conditions, "alerts.receivers": len(now.Receivers),
+		"backup.every": now.Backups.Every.String(), "backup.keep": now.Backups.Keep.String(),
+		"is_set": map[string]bool{
+			"admin_token": c.AdminToken != "", "static_tokens.admin": c.StaticTokens.Admin != "", "mask.key": len(c.MaskKey) > 0,
+			"at_rest.key": c.Keys != nil, "login": c.Login != nil, "backup.to": now.Backups.To != "", "backup.key": now.Backups.Key != "",
+		},
+	}
+	maps.Copy(all, c.PublicSettings)
+	return all
+}
