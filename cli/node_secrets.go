@@ -14,7 +14,7 @@ import (
 func (p *program) initialJoinToken(path, reference, dir string) (string, error) {
 	token, err := p.nodeSecret(path, "join_token", reference)
 	if pki.Exists(dir) && (err != nil || !access.IsStatic(token)) {
-		return "", nil
+		return "", nil //nolint:nilerr // the node has joined, so the secret may be missing
 	}
 	return token, err
 }

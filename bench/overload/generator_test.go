@@ -39,14 +39,14 @@ type generator struct {
 	uncertain    atomic.Uint64 // attempts that were neither acknowledged nor shed, and may be stored
 }
 
-// tally counts the outcomes of the requests of one phase.
-type tally struct {
+// outcomes counts the responses to the requests of one phase.
+type outcomes struct {
 	mu                              sync.Mutex
 	latencies                       []time.Duration // of responses with status 200
 	shed, timeouts, failed, dialled int
 }
 
-func (t *tally) add(due time.Time, status int, err error) {
+func (t *outcomes) add(due time.Time, status int, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -61,7 +61,7 @@ func (t *tally) add(due time.Time, status int, err error) {
 	}
 }
 
-func (t *tally) percentile(p int) time.Duration {
+func (t *outcomes) percentile(p int) time.Duration {
 	if len(t.latencies) == 0 {
 		return 0
 	}
@@ -93,7 +93,7 @@ func (g *generator) dial(ctx context.Context, addr string) (*connection, error) 
 }
 
 // send sends the next request, and reports whether the connection can be used again.
-func (g *generator) send(c *connection, due time.Time, t *tally) bool {
+func (g *generator) send(c *connection, due time.Time, t *outcomes) bool {
 	n := g.sent.Add(1)
 	student := n / 2 * 7919 % students
 	header := "Host: cohort\r\n"
@@ -137,8 +137,8 @@ func (c *connection) roundTrip(deadline time.Time) (status int, reusable bool, e
 }
 
 // closedLoop runs clients that each send their next request when they have the response to the previous request.
-func (g *generator) closedLoop(ctx context.Context, clients int, d time.Duration) *tally {
-	t, end := &tally{}, time.Now().Add(d)
+func (g *generator) closedLoop(ctx context.Context, clients int, d time.Duration) *outcomes {
+	t, end := &outcomes{}, time.Now().Add(d)
 	var all sync.WaitGroup
 	for k := range clients {
 		all.Go(func() {
@@ -166,8 +166,8 @@ type pool struct {
 }
 
 // openLoop sends requests at a fixed rate, whatever the responses are. It never retries and never backs off.
-func (g *generator) openLoop(ctx context.Context, rate float64, d time.Duration) *tally {
-	t, total := &tally{}, int(rate*d.Seconds())
+func (g *generator) openLoop(ctx context.Context, rate float64, d time.Duration) *outcomes {
+	t, total := &outcomes{}, int(rate*d.Seconds())
 	pools := make([]*pool, len(g.addrs))
 	for k, addr := range g.addrs {
 		pools[k] = &pool{addr: addr, due: make(chan time.Time, total)}
@@ -199,7 +199,7 @@ func (g *generator) openLoop(ctx context.Context, rate float64, d time.Duration)
 }
 
 // serve opens a connection, and sends the pool's requests until the connection fails or the phase ends.
-func (g *generator) serve(ctx context.Context, p *pool, t *tally) {
+func (g *generator) serve(ctx context.Context, p *pool, t *outcomes) {
 	defer p.open.Add(-1)
 	c, err := g.dial(ctx, p.addr)
 	p.dialling.Add(-1)

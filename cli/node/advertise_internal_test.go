@@ -32,7 +32,7 @@ func fakeDNS(exists func(name string) bool) *net.Resolver {
 
 // serveDNS responds to one query in the framing of DNS over TCP.
 func serveDNS(conn net.Conn, exists func(name string) bool) {
-	defer conn.Close()
+	defer conn.Close() //nolint:errcheck // nothing was written
 	var size uint16
 	if binary.Read(conn, binary.BigEndian, &size) != nil {
 		return

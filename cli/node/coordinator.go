@@ -218,7 +218,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	config.HTTPAddr = w.reached(config.HTTP)
 	if c := w.protection.credentials; c != nil {
 		own := ownCertificate(w.TLS, w.Logger)
-		config.HTTP = pki.Listen(config.HTTP, admission.PaceHandshakes(c.PublicServer(own)), w.protection.plain || config.PlainAPI)
+		config.HTTP = pki.Listen(config.HTTP, admission.PaceHandshakes(c.PublicServer(own)), w.protection.plain || config.PlainAPI) //nolint:contextcheck // each handshake has its own context
 		config.CertificateEnds = func() time.Time {
 			if own != nil {
 				if cert := own(); cert != nil {

@@ -30,8 +30,8 @@ func (c corrections) of(item int64) float32 {
 }
 
 func (c corrections) find(item int64) itemCorrection {
-	for k := len(c) - 1; k >= 0; k-- {
-		if found, ok := c[k].byItem[item]; ok {
+	for _, layer := range slices.Backward(c) {
+		if found, ok := layer.byItem[item]; ok {
 			return found
 		}
 	}

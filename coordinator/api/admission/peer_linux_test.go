@@ -28,12 +28,12 @@ func TestAdmit_DropsQueuedRequestOfClosedConnection(t *testing.T) {
 	}
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(err)
-	defer listener.Close()
+	defer listener.Close() //nolint:errcheck // nothing was written
 	client, err := new(net.Dialer).DialContext(t.Context(), "tcp", listener.Addr().String())
 	must(err)
 	server, err := listener.Accept()
 	must(err)
-	defer server.Close()
+	defer server.Close() //nolint:errcheck // nothing was written
 	c := newController(1)
 	ctx := c.ConnContext(t.Context(), tls.Server(server, nil))
 	_, err = client.Write([]byte("body"))

@@ -182,11 +182,7 @@ func newAPI(d Deps) *api {
 	a.serveStudies()
 	a.serveAlerts()
 	a.serveNodes()
-	a.handleOnLeader("POST /v1/tasks/result", a.reportResult)
-	a.handleOnLeader("POST /v1/tasks/checkpoint", a.putCheckpoint)
-	a.handleOnLeader("POST /v1/tasks/plan", a.putPlan)
-	a.handleOnLeader("POST /v1/tasks/progress", a.reportProgress)
-	a.handleOnLeader("POST /v1/tasks/muster", a.requestRound)
+	a.serveTasks()
 	a.serveDatasets()
 	a.handleOnLeader("POST /v1/jobs/{job}/delete", a.deleteJob)
 	a.handleOnLeader("GET /v1/features", a.listFeatureSets)
@@ -205,6 +201,15 @@ func newAPI(d Deps) *api {
 	a.handle("GET /v1/openapi.json", serveOpenAPI)
 	a.handle("/", a.refusePage)
 	return a
+}
+
+// serveTasks serves the routes with which workers report on their tasks.
+func (a *api) serveTasks() {
+	a.handleOnLeader("POST /v1/tasks/result", a.reportResult)
+	a.handleOnLeader("POST /v1/tasks/checkpoint", a.putCheckpoint)
+	a.handleOnLeader("POST /v1/tasks/plan", a.putPlan)
+	a.handleOnLeader("POST /v1/tasks/progress", a.reportProgress)
+	a.handleOnLeader("POST /v1/tasks/muster", a.requestRound)
 }
 
 // handler writes the response, or returns an error, which is then written.

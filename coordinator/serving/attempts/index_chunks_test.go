@@ -129,7 +129,7 @@ func TestChunkLayout_AgreesWithMemory(t *testing.T) {
 		students, _, err := x.students(nil, 10)
 		check(t, err)
 		for _, s := range students {
-			all = append(all, fmt.Sprint(s.mask, s.count, s.last))
+			all = append(all, fmt.Sprintf("%x %d %d", s.mask, s.count, s.last))
 		}
 		return append(all, seqs)
 	}

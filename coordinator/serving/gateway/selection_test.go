@@ -57,8 +57,14 @@ func TestSelection_ReturnsPartOfTheFullResponse(t *testing.T) {
 	t.Parallel()
 	some := []string{"7", "21", "3", "never", "12"}
 	selections := []wire.Selection{
-		{Skills: some}, {Skills: []string{"never"}}, {Skills: some, Fields: []string{"p"}}, {Skills: some, Fields: []string{"mastery", "next"}},
-		{Fields: []string{"p"}}, {Fields: []string{"next"}}, {Fields: []string{"mastery"}}, {Fields: []string{}},
+		{Skills: some},
+		{Skills: []string{"never"}},
+		{Skills: some, Fields: []string{"p"}},
+		{Skills: some, Fields: []string{"mastery", "next"}},
+		{Fields: []string{"p"}},
+		{Fields: []string{"next"}},
+		{Fields: []string{"mastery"}},
+		{Fields: []string{}},
 	}
 	for name, shape := range realShapes() {
 		for _, kind := range []replicaKind{current, earlier} {
