@@ -81,6 +81,7 @@ func (p *program) coordinator(c *cli.Context) error {
 	config.Founds = func() bool { return namesNoOthers(c) }
 	config.JoinToken = func() (string, error) { return p.nodeSecret(c.String("config"), "join_token", f.JoinToken) }
 	founds := len(f.Join) == 0 && !pki.Exists(f.DataDir) && f.StaticTokens.Admin == ""
+	node.RelaxCollector(c.Context)
 	n, err := node.StartCoordinator(c.Context, config)
 	if err != nil {
 		return err
