@@ -39,14 +39,14 @@ func (c *Client) Audit(ctx context.Context, q AuditQuery) (r wire.AuditPage, err
 	if q.Wait > 0 {
 		v.Set("wait", q.Wait.String())
 	}
-	_, err = c.do(ctx, http.MethodGet, c.localPath("/audit?")+v.Encode(), nil, &r)
+	_, err = c.do(ctx, http.MethodGet, c.localPath("/v1/audit?")+v.Encode(), nil, &r)
 	return r, err
 }
 
 // AuditCheck has the coordinator that answers check its whole audit trail. The client must have
 // one address, or come from ForCoordinator.
 func (c *Client) AuditCheck(ctx context.Context) (r wire.AuditCheck, err error) {
-	_, err = c.do(ctx, http.MethodGet, c.localPath("/audit/verify"), nil, &r)
+	_, err = c.do(ctx, http.MethodGet, c.localPath("/v1/audit/verify"), nil, &r)
 	return r, err
 }
 

@@ -16,13 +16,13 @@ func (c *Client) Coordinators(ctx context.Context) (r []wire.Coordinator, err er
 
 // Checkup says how the coordinator that answers finds its machine, and its way to the others.
 func (c *Client) Checkup(ctx context.Context) (r wire.Checkup, err error) {
-	_, err = c.do(ctx, http.MethodGet, c.localPath("/checkup"), nil, &r)
+	_, err = c.do(ctx, http.MethodGet, c.localPath("/v1/checkup"), nil, &r)
 	return r, err
 }
 
 // MachineCheckup is Checkup without the way to the others, for those who ask often.
 func (c *Client) MachineCheckup(ctx context.Context) (r wire.Checkup, err error) {
-	_, err = c.do(ctx, http.MethodGet, c.localPath("/checkup?ports=false"), nil, &r)
+	_, err = c.do(ctx, http.MethodGet, c.localPath("/v1/checkup?ports=false"), nil, &r)
 	return r, err
 }
 

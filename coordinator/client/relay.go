@@ -1,5 +1,7 @@
 package client
 
+import "strings"
+
 // ForCoordinator returns a client whose Audit, AuditCheck, Checkup, MachineCheckup and Debug calls are relayed to
 // the coordinator with the given id, so that one load-balanced address is enough. It shares c's connections.
 // Coordinators of a release that cannot relay respond with wire.CodeNotFound.
@@ -9,10 +11,10 @@ func (c *Client) ForCoordinator(id string) *Client {
 	return relayed
 }
 
-// localPath returns the API path of a resource that each coordinator has for itself.
-func (c *Client) localPath(resource string) string {
+// localPath routes the path of a resource that each coordinator has for itself to the client's target, if there is one.
+func (c *Client) localPath(path string) string {
 	if c.target == "" {
-		return "/v1" + resource
+		return path
 	}
-	return "/v1/coordinators/" + escapePath(c.target) + resource
+	return "/v1/coordinators/" + escapePath(c.target) + strings.TrimPrefix(path, "/v1")
 }
