@@ -16,8 +16,8 @@ _CLASS = 100  # students that a request may name
 class Students:
     """The client's student methods. They use the cluster's default model unless model=NAME is given.
 
-    Where a method returns a knowledge state, skills limits the state to these skills. fields lists the optional fields to
-    return: "p", "next" and "mastery", and "history" for student(). The default is all skills and fields.
+    Where a method returns a knowledge state, skills limits the state to these skills. fields lists the optional fields
+    to return: "p", "next" and "mastery", and "history" for student(). The default is all skills and fields.
     """
 
     _transport: Transport
