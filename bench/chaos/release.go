@@ -13,7 +13,7 @@ import (
 
 // ReleaseBefore is the last commit of the feature level below wire.FeatureLevel: the
 // release that can return until an upgrade is finished.
-const ReleaseBefore = "21558cbf396ac45a20b9fe97569a2d76f95cef7d"
+const ReleaseBefore = "1cdaf4de082e7940cffea2f49ac321e8214562b7"
 
 // ErrNoHistory says that a commit is not in this copy of the repository.
 var ErrNoHistory = errors.New("the repository's history is not here (a shallow clone?)")
