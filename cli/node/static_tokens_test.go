@@ -86,6 +86,8 @@ func newStaticCluster(t *testing.T, host string) *staticCluster {
 		for k := range s.coordinators {
 			s.stop(k)
 		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
 		for _, token := range []string{adminToken, coordinatorToken, workerToken} {
 			if strings.Contains(s.log.String(), token) {
 				t.Errorf("the log contains the token %s", token)

@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"slices"
@@ -87,6 +86,7 @@ type Gossip struct {
 	meta   *metaDelegate
 	events chan Event
 	log    *slog.Logger
+	lines  *debugWriter
 
 	change     sync.Mutex // held while the member changes or closes; guards the fields below
 	current    Meta       // as last published
@@ -110,7 +110,7 @@ const (
 func New(c Config) (*Gossip, error) {
 	g := &Gossip{
 		conf: c, meta: &metaDelegate{}, events: make(chan Event, 256), log: c.Logger, encrypts: !c.Plain,
-		alive: map[string]Member{}, seen: map[string]bool{}, advertised: c.Advertise,
+		alive: map[string]Member{}, seen: map[string]bool{}, advertised: c.Advertise, lines: &debugWriter{log: c.Logger},
 	}
 	if err := g.setMeta(c.Meta); err != nil {
 		return nil, err
@@ -143,7 +143,7 @@ func (g *Gossip) open(port int) error {
 	}
 	conf.Name, conf.Transport = fullName(c.Meta.Role, c.Name), c.Transport
 	conf.Delegate, conf.Events = g.meta, eventDelegate{g}
-	conf.LogOutput = debugWriter{c.Logger}
+	conf.LogOutput = g.lines
 	list, err := memberlist.Create(conf)
 	if err != nil {
 		return fmt.Errorf("gossip: %w", err)
@@ -225,6 +225,7 @@ func (g *Gossip) Events() <-chan Event { return g.events }
 func (g *Gossip) Close() error {
 	g.change.Lock()
 	defer g.change.Unlock()
+	defer g.lines.close()
 	g.closed = true
 	list := g.list.Load()
 	_ = list.Leave(leaveTimeout)
@@ -235,6 +236,7 @@ func (g *Gossip) Close() error {
 func (g *Gossip) Abandon() error {
 	g.change.Lock()
 	defer g.change.Unlock()
+	defer g.lines.close()
 	g.closed = true
 	return g.list.Load().Shutdown()
 }
@@ -312,14 +314,4 @@ func (g *Gossip) report(m Member, alive bool) {
 	case g.events <- Event{m, alive}:
 	default:
 	}
-}
-
-// debugWriter logs memberlist's lines at the debug level.
-type debugWriter struct{ log *slog.Logger }
-
-var _ io.Writer = debugWriter{}
-
-func (w debugWriter) Write(p []byte) (int, error) {
-	w.log.Debug("gossip", "line", strings.TrimSpace(string(p)))
-	return len(p), nil
 }
