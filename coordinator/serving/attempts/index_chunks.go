@@ -194,15 +194,3 @@ func (x *chunkLayout) maskWith(_ *bolt.DB, key []byte) error {
 	}
 	return nil
 }
-
-func (x *chunkLayout) students(tx *bolt.Tx, after []byte, limit int) (found []maskedStudent, err error) {
-	var c chunkCursor
-	heads := tx.Bucket([]byte(bucketHeads)).Cursor()
-	for mask, sealed := seekAfter(heads, after); mask != nil && len(found) < limit; mask, sealed = heads.Next() {
-		if err := errors.Join(x.openChunk(&c, mask, sealed), c.skipToEnd()); err != nil {
-			return nil, err
-		}
-		found = append(found, maskedStudent{bytes.Clone(mask), c.end - c.current.Corrections, c.current.Newest, c.current.Seq})
-	}
-	return found, nil
-}

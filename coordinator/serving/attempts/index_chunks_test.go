@@ -45,7 +45,7 @@ func deleteAttempts(x index) error {
 	file, _ := x.(*fileIndex)
 	file.db.NoSync = true
 	return file.db.Update(func(tx *bolt.Tx) (err error) {
-		for _, name := range []string{bucketIDs, bucketAttempts, bucketStudents, bucketHeads, bucketChunks} {
+		for _, name := range []string{bucketIDs, bucketAttempts, bucketStudents, bucketHeads, bucketChunks, bucketSummaries} {
 			if tx.Bucket([]byte(name)) != nil {
 				err = errors.Join(err, tx.DeleteBucket([]byte(name)), createBuckets(tx, name))
 			}
@@ -183,6 +183,34 @@ func TestChunkLayout_ResumesInterruptedAdd(t *testing.T) {
 			t.Errorf("students (-want +got):\n%s", d)
 		}
 		check(t, c.Seal(t.Context()))
+	}
+}
+
+func TestChunkLayout_RestoresSummariesAfterPreviousRelease(t *testing.T) {
+	t.Parallel()
+	erased := access.MaskStudent(testKey, "student-7")
+	for name, previousRelease := range map[string]func(*bolt.Tx) error{
+		"wrote the file": func(tx *bolt.Tx) error {
+			return errors.Join(tx.DeleteBucket([]byte(bucketSummaries)), tx.Bucket([]byte(bucketHeads)).Delete(erased))
+		},
+		"changed the file": func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketHeads)).Delete(erased) },
+	} {
+		dir, keys := t.TempDir(), atresttest.NewKeyring(t)
+		x := openFormat(t, dir, keys, testKey)
+		check(t, x.add(randomAttempts(rand.New(rand.NewPCG(1, 2)), 1, 2000, 50)))
+		want, _, err := x.students(nil, 100)
+		check(t, err)
+		want = slices.DeleteFunc(want, func(s maskedStudent) bool { return bytes.Equal(s.mask, erased) })
+		file, _ := x.(*fileIndex)
+		check(t, errors.Join(file.db.Update(previousRelease), x.close()))
+
+		x, err = openIndex(dir, keys)
+		check(t, err)
+		got, _, err := x.students(nil, 100)
+		check(t, errors.Join(err, x.close()))
+		if d := cmp.Diff(want, got, cmp.AllowUnexported(maskedStudent{})); d != "" || len(got) != 49 {
+			t.Errorf("the previous release %s: got %d students, want 49 (-want +got):\n%s", name, len(got), d)
+		}
 	}
 }
 

@@ -54,8 +54,10 @@ func (x *chunkLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
 	batches, pageSize := x.groupByStudent(attempts), int64(db.Info().PageSize)
 	var c chunkCursor
 	for done := false; !done; {
-		err := db.Update(func(tx *bolt.Tx) error {
-			tx.Bucket([]byte(bucketHeads)).FillPercent, tx.Bucket([]byte(bucketChunks)).FillPercent = pageFill, pageFill
+		err := commit(db, func(tx *bolt.Tx) error {
+			for _, name := range []string{bucketHeads, bucketChunks, bucketSummaries} {
+				tx.Bucket([]byte(name)).FillPercent = pageFill
+			}
 			pages := min(max(tx.Size()/pageSize/transactionFraction, minTransactionPages), maxTransactionPages)
 			for range maxTransactionStudents {
 				if stats := tx.Stats(); len(batches) == 0 || stats.GetNodeCount() >= pages {
@@ -109,7 +111,7 @@ func (x *chunkLayout) addStudent(tx *bolt.Tx, c *chunkCursor, b *studentBatch) (
 		}
 		head = c.appendAttempt(head, a)
 	}
-	return heads.Put(mask, x.cipher.seal(mask, head))
+	return errors.Join(heads.Put(mask, x.cipher.seal(mask, head)), x.putSummary(tx, mask, c))
 }
 
 // putFull stores a copy of a full chunk in bucketChunks.
@@ -135,7 +137,7 @@ func (x *chunkLayout) remove(tx *bolt.Tx, masks [][]byte) error {
 		for key, _ := cursor.Seek(mask); bytes.HasPrefix(key, mask); key, _ = cursor.Next() {
 			keys = append(keys, bytes.Clone(key))
 		}
-		if err := heads.Delete(mask); err != nil {
+		if err := errors.Join(heads.Delete(mask), tx.Bucket([]byte(bucketSummaries)).Delete(mask)); err != nil {
 			return err
 		}
 	}

@@ -87,8 +87,11 @@ func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex
 	}
 	db.AllocSize = growthStep
 	f := &fileIndex{path: path, keys: keys, db: db}
-	err = db.Update(func(tx *bolt.Tx) (err error) {
+	err = commit(db, func(tx *bolt.Tx) (err error) {
 		f.layout, err = openLayout(tx, keys, format)
+		if chunks, ok := f.layout.(*chunkLayout); ok && err == nil {
+			return chunks.restoreSummaries(tx)
+		}
 		return err
 	})
 	if err != nil {

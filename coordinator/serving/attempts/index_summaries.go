@@ -1,0 +1,78 @@
+package attempts
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// bucketSummaries is the student list of chunkLayout: mask → attempts, time of the newest attempt, Seq of the last entry.
+// It repeats what the heads contain, so that a page of the list reads two pages of the file instead of forty.
+const bucketSummaries = "summaries"
+
+// keySummarized, in bucketMeta, is the ID of the last transaction that maintained bucketSummaries.
+const keySummarized = "summarized"
+
+// commit is db.Update for a transaction that maintains bucketSummaries, if the file has that bucket.
+func commit(db *bolt.DB, write func(*bolt.Tx) error) error {
+	return db.Update(func(tx *bolt.Tx) error {
+		if err := write(tx); err != nil || tx.Bucket([]byte(bucketSummaries)) == nil {
+			return err
+		}
+		return tx.Bucket([]byte(bucketMeta)).Put([]byte(keySummarized), encodeNumber(uint64(tx.ID())))
+	})
+}
+
+// restoreSummaries derives the summaries from the heads if the last transaction came from a release that has no summaries.
+func (x *chunkLayout) restoreSummaries(tx *bolt.Tx) error {
+	if tx.Bucket([]byte(bucketSummaries)) != nil {
+		if decodeNumber(tx.Bucket([]byte(bucketMeta)).Get([]byte(keySummarized))) == uint64(tx.ID())-1 {
+			return nil
+		}
+		if err := tx.DeleteBucket([]byte(bucketSummaries)); err != nil {
+			return err
+		}
+	}
+	summaries, err := tx.CreateBucket([]byte(bucketSummaries))
+	if err != nil {
+		return err
+	}
+	summaries.FillPercent = pageFill
+	var c chunkCursor
+	return tx.Bucket([]byte(bucketHeads)).ForEach(func(mask, sealed []byte) error {
+		if err := errors.Join(x.openChunk(&c, mask, sealed), c.skipToEnd()); err != nil {
+			return err
+		}
+		return x.putSummary(tx, mask, &c)
+	})
+}
+
+// putSummary stores the summary of a student, given a cursor at the student's last entry.
+func (x *chunkLayout) putSummary(tx *bolt.Tx, mask []byte, c *chunkCursor) error {
+	value := binary.AppendUvarint(nil, c.end-c.current.Corrections)
+	value = binary.AppendUvarint(value, uint64(c.current.Newest))
+	value = binary.AppendUvarint(value, c.current.Seq)
+	return tx.Bucket([]byte(bucketSummaries)).Put(mask, x.cipher.seal(mask, value))
+}
+
+func (x *chunkLayout) students(tx *bolt.Tx, after []byte, limit int) (found []maskedStudent, err error) {
+	summaries := tx.Bucket([]byte(bucketSummaries)).Cursor()
+	for mask, sealed := seekAfter(summaries, after); mask != nil && len(found) < limit; mask, sealed = summaries.Next() {
+		value, err := x.cipher.open(mask, sealed)
+		if err != nil {
+			return nil, err
+		}
+		var fields [3]uint64
+		for k := range fields {
+			var n int
+			if fields[k], n = binary.Uvarint(value); n <= 0 {
+				return nil, errCorruptIndex
+			}
+			value = value[n:]
+		}
+		found = append(found, maskedStudent{mask: bytes.Clone(mask), count: fields[0], last: int64(fields[1]), seq: fields[2]})
+	}
+	return found, nil
+}
