@@ -32,7 +32,7 @@ func (c Class) String() string {
 }
 
 // slotsPerCPU is the minimum concurrency limit of a class, for each CPU that the process may use.
-const slotsPerCPU = 64
+const slotsPerCPU = 32
 
 // Controller admits the requests of one coordinator. It is safe for concurrent use.
 type Controller struct {

@@ -91,6 +91,17 @@ func TestAdmit_KeepsGoodputAndLatencyUnderOverload(t *testing.T) {
 	}
 }
 
+func TestAdmit_ShedsFloodBeforeBacklogGrowsLarge(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimulation(t, 2*time.Millisecond)
+		s.offer(2500, 250*time.Millisecond)
+		if s.requests.Wait(); s.shed == 0 {
+			t.Error("shed no request during 250 ms at five times the capacity")
+		}
+	})
+}
+
 func TestAdmit_DoesNotShedWhenMerelyBusy(t *testing.T) {
 	t.Parallel()
 	for name, run := range map[string]func(s *simulation){

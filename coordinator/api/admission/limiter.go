@@ -15,6 +15,11 @@ const (
 	targetLatency = 100 * time.Millisecond // the limit is the number of requests that complete in this time
 	slotLifetime  = 5 * time.Second        // a request that runs longer, such as a slow upload, is parked
 
+	// A window ends after shortWindow if the backlog has grown by steepGrowth requests. Clients open a connection for
+	// each waiting request, and those connections make every later request more expensive.
+	shortWindow = 40 * time.Millisecond
+	steepGrowth = 32
+
 	// Overload begins when the backlog has grown in growingWindows consecutive windows, and exceeds both
 	// toleratedBurst and toleratedDelay. It ends when no request was rejected for calmTime.
 	growingWindows = 3
@@ -153,14 +158,15 @@ func (l *limiter) dispatch() {
 // measure ends the window if it is over. It adapts the limit, and decides whether the class is overloaded.
 func (l *limiter) measure(now time.Time) {
 	elapsed := now.Sub(l.windowStart)
-	if elapsed < window {
-		return
-	}
-	completedIn := func(d time.Duration) int { return int(time.Duration(l.completed) * d / elapsed) }
 	backlog := l.queue.Len()
 	if backlog > 0 {
 		backlog += int(l.handshakes.Load())
 	}
+	isSteep := elapsed >= shortWindow && l.completed > 0 && backlog >= l.backlog+steepGrowth
+	if elapsed < window && !isSteep {
+		return
+	}
+	completedIn := func(d time.Duration) int { return int(time.Duration(l.completed) * d / elapsed) }
 	switch {
 	case backlog <= l.backlog+l.completed/10: // fluctuation is not growth
 		l.growing = 0
