@@ -46,14 +46,17 @@ func BenchmarkOverload(b *testing.B) {
 				g.addrs = []string{c.Addrs[s.Leader[1]-'1']}
 			}
 			for b.Loop() {
-				capacity := findCapacity(b, g)
-				report("%s: capacity %.0f requests/s\n", name, capacity)
-				report("%5s %9s %12s %11s %7s %7s %8s %8s %7s %14s %11s %12s %11s\n", "load", "offered/s", "successful/s", "of capacity",
-					"p50 ms", "p99 ms", "429s", "timeouts", "errors", "leader changes", "connections", "max probe ms", "cluster CPU")
+				clients, peak := findPeak(b, g)
+				report("%s: at most %.0f requests/s in a short run, with %d clients\n", name, peak, clients)
+				report("%5s %10s %9s %12s %11s %7s %7s %8s %8s %7s %14s %11s %12s %11s %7s\n", "load", "capacity/s", "offered/s", "successful/s",
+					"of capacity", "p50 ms", "p99 ms", "429s", "timeouts", "errors", "leader changes", "connections",
+					"max probe ms", "cluster CPU", "steal")
 				for text := range strings.SplitSeq(*loads, ",") {
 					load, err := strconv.ParseFloat(text, 64)
 					must(b, err)
-					runPhase(c, g, load, capacity)
+					// The capacity is measured before each phase, because the speed of a virtual machine drifts. The run is long
+					// enough to include the deferred work that attempts cause: sealing, indexing and online learning.
+					runPhase(c, g, load, measureRate(b, g, clients, *duration/2))
 				}
 			}
 			checkStored(c, g)
@@ -67,24 +70,32 @@ func report(format string, args ...any) {
 	_, _ = fmt.Fprintf(os.Stdout, format, args...) // there is nowhere else to report to
 }
 
-// findCapacity returns the highest rate of successful responses that closed loops of several sizes reach.
-func findCapacity(b *testing.B, g *generator) (capacity float64) {
+// findPeak returns the size of the closed loop that reaches the highest rate in a short run, and that rate.
+func findPeak(b *testing.B, g *generator) (best int, peak float64) {
 	for _, clients := range []int{24, 72, 216} {
-		start := time.Now()
-		t := g.closedLoop(b.Context(), clients, min(*duration/4, 5*time.Second))
-		if t.shed+t.timeouts+t.failed > 0 {
-			b.Errorf("%d clients in a closed loop: %d requests were shed, %d timed out and %d failed; want none", clients, t.shed, t.timeouts, t.failed)
+		if rate := measureRate(b, g, clients, min(*duration/4, 5*time.Second)); rate > peak {
+			best, peak = clients, rate
 		}
-		capacity = max(capacity, float64(len(t.latencies))/time.Since(start).Seconds())
 	}
-	return capacity
+	return best, peak
+}
+
+// measureRate returns the successful responses per second of a closed loop.
+func measureRate(b *testing.B, g *generator, clients int, d time.Duration) float64 {
+	sleep.For(b.Context(), 3*time.Second) // ends the overload of an earlier phase
+	start := time.Now()
+	t := g.closedLoop(b.Context(), clients, d)
+	if t.shed+t.timeouts+t.failed > 0 {
+		b.Errorf("%d clients in a closed loop: %d requests were shed, %d timed out and %d failed; want none", clients, t.shed, t.timeouts, t.failed)
+	}
+	return float64(len(t.latencies)) / time.Since(start).Seconds()
 }
 
 // runPhase offers a multiple of the capacity to a cluster that is at rest, and reports the outcome.
 func runPhase(c *cluster, g *generator, load, capacity float64) {
 	b := c.b
 	sleep.For(b.Context(), 3*time.Second) // so that the phase includes the onset of the overload
-	term, cpu := c.term(), c.cpu()
+	term, cpu, stolen := c.term(), c.cpu(), stolenTime(b)
 	probing, stopProbes := context.WithCancel(b.Context())
 	slowestProbe := make(chan time.Duration, 1)
 	go func() { slowestProbe <- c.probe(probing) }()
@@ -94,11 +105,26 @@ func runPhase(c *cluster, g *generator, load, capacity float64) {
 	stopProbes()
 	busy := (c.cpu() - cpu).Seconds() / elapsed.Seconds()
 	goodput, p99, elections := float64(len(t.latencies))/elapsed.Seconds(), t.percentile(99), c.term()-term
-	report("%4gx %9.0f %12.0f %10.0f%% %7d %7d %8d %8d %7d %14d %11d %12d %10.0f%%\n", load, load*capacity, goodput, 100*goodput/capacity,
-		t.percentile(50).Milliseconds(), p99.Milliseconds(), t.shed, t.timeouts, t.failed, elections, t.dialled, (<-slowestProbe).Milliseconds(), 100*busy)
+	report("%4gx %10.0f %9.0f %12.0f %10.0f%% %7d %7d %8d %8d %7d %14d %11d %12d %10.0f%% %6.0f%%\n", load, capacity, load*capacity, goodput,
+		100*goodput/capacity, t.percentile(50).Milliseconds(), p99.Milliseconds(), t.shed, t.timeouts, t.failed, elections, t.dialled,
+		(<-slowestProbe).Milliseconds(), 100*busy, 100*(stolenTime(b)-stolen).Seconds()/elapsed.Seconds())
 	if goodput < minGoodput*min(load, 1)*capacity || p99 > maxP99 || elections > 0 {
 		b.Errorf("%gx missed a target: want at least %.0f%% of the capacity, a p99 under %v and no leader change", load, 100*minGoodput, maxP99)
 	}
+}
+
+// stolenTime returns how long the hypervisor has withheld the cluster's CPU. A phase with much steal is not comparable with its capacity.
+func stolenTime(b *testing.B) time.Duration {
+	const stealField, tick = 7, 10 * time.Millisecond // see proc_stat(5)
+	text, err := os.ReadFile("/proc/stat")
+	must(b, err)
+	_, line, found := strings.Cut(string(text), fmt.Sprintf("\ncpu%d ", *clusterCPU))
+	if !found {
+		b.Fatalf("/proc/stat does not list CPU %d", *clusterCPU)
+	}
+	ticks, err := strconv.Atoi(strings.Fields(line)[stealField])
+	must(b, err)
+	return time.Duration(ticks) * tick
 }
 
 // checkStored checks that the attempt log has grown by the acknowledged attempts, and not by attempts that were shed.
