@@ -13,7 +13,7 @@ import (
 
 // ReleaseBefore is the last commit of the feature level below wire.FeatureLevel: the
 // release that can return until an upgrade is finished.
-const ReleaseBefore = "1cdaf4de082e7940cffea2f49ac321e8214562b7"
+const ReleaseBefore = "cb48c6fe7da3b58eebcb8c51f07e35b05e225746"
 
 // ErrNoHistory says that a commit is not in this copy of the repository.
 var ErrNoHistory = errors.New("the repository's history is not here (a shallow clone?)")

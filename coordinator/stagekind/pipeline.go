@@ -78,14 +78,18 @@ const ReliablePredictions = 16
 // would read all courses.
 const Courses = 16
 
+// PlatformExports is the first feature level at which imports and lake sources skip uncommitted files, and read quiz
+// scores and .NET ticks correctly. It raised the versions of the stages that read sources.
+const PlatformExports = 18
+
 var (
 	_ = define(Import, Definition{
-		Levels:  []int{1, 5, DataForms, LocalTimes},
+		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports},
 		Inputs:  contents{"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral},
 		Outputs: contents{"dataset": ContentDataset, "folds": ContentFolds},
 	})
 	_ = define(Extract, Definition{
-		Levels: []int{1, 5, DataForms, LocalTimes, Courses}, Reusable: true,
+		Levels: []int{1, 5, DataForms, LocalTimes, Courses, PlatformExports}, Reusable: true,
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral, "base": ContentExtraction, "recorded": ContentExtraction,
 		},

@@ -29,6 +29,8 @@ type File struct {
 	Plain bool
 	// BelowLevel10 is that of the Mapper.
 	BelowLevel10 bool
+	// BelowLevel18 is that of the Mapper.
+	BelowLevel18 bool
 
 	header func([]string)    // see Header
 	keys   [NumFields]string // of the job file, which name the columns; empty: those of data.columns

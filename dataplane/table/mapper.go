@@ -61,6 +61,9 @@ type Mapper struct {
 	// BelowLevel10 reads values only as releases below feature level 10 do: months are English, and typed times
 	// without a zone are in UTC. It is for datasets that were begun by them, and is set wherever Plain is.
 	BelowLevel10 bool
+	// BelowLevel18 keeps the results that releases below feature level 18 gave for inputs that they accepted but misread.
+	// It is for datasets that those releases began, and is set wherever BelowLevel10 is.
+	BelowLevel18 bool
 	// Encoding is that of text files; empty: it is recognised.
 	Encoding string
 	// Sequences means that a row of a file has a list of answers.

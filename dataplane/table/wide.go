@@ -1,12 +1,10 @@
 package table
 
 import (
-	"strconv"
 	"strings"
 
 	"cohort/dataplane"
 	"cohort/dataplane/settings"
-	"cohort/dataplane/table/value"
 )
 
 // In the layout "wide" a row has all answers of a student: quiz tools export a column for each question. Each such cell
@@ -133,40 +131,4 @@ func (t *tableDecoder) cellOf(row [][]byte, f Field) []byte {
 		return row[at[0]]
 	}
 	return joinCells(row, t.places[f], f)
-}
-
-// shareOf returns the share of the points that the student of a row has for the answer. answered is false if there is none.
-func (q *question) shareOf(row [][]byte) (share string, answered bool) {
-	if q.solution == 0 {
-		return q.share(string(row[q.score]))
-	}
-	given, right := value.ID(string(row[q.response])), value.ID(string(row[q.solution]))
-	if strings.EqualFold(given, right) {
-		return "1", right != ""
-	}
-	return "0", given != "" && given != "-"
-}
-
-// share returns the points in a cell as a share of those that the answer may have. answered is false if there are none.
-func (q *question) share(text string) (share string, answered bool) {
-	text = strings.TrimSpace(text)
-	if text == "" || text == "-" {
-		return "", false
-	}
-	points, most := text, q.most
-	if got, of, ok := strings.Cut(text, "/"); ok { // Google Forms writes 1.00 / 1
-		if v, ok := parsePoints(of); ok {
-			points, most = got, v
-		}
-	}
-	if v, ok := parsePoints(points); ok && most > 0 {
-		return strconv.FormatFloat(v/most, 'f', -1, 64), true
-	}
-	return text, true
-}
-
-// parsePoints parses a number that may have a decimal comma.
-func parsePoints(text string) (float64, bool) {
-	v, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(text), ",", ".", 1), 64)
-	return v, err == nil && v >= 0
 }

@@ -15,8 +15,11 @@ import (
 // may be gone from the source, so they stay as they are, with the students masked as they were.
 // Names and the order of answers always follow the current rules.
 func (x *extractor) resolveRules(ctx context.Context) error {
-	if !x.unplaced {
-		x.made.Rules = min(x.a.Stage.CodeVersion(), timeRules) // later versions convert rows in the same way
+	switch version := x.a.Stage.CodeVersion(); {
+	case version >= exportRules:
+		x.made.Rules = exportRules
+	case !x.unplaced:
+		x.made.Rules = min(version, timeRules) // the versions between them convert rows in the same way
 	}
 	for _, earlier := range []string{x.in["base"], x.in["recorded"]} {
 		if earlier == "" {
@@ -29,6 +32,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		x.made.Rules = e.Rules
 	}
 	x.mask.AsWritten, x.plain, x.belowLevel10 = x.made.MasksAsWritten(), x.made.Rules < formRules, x.made.Rules < timeRules
+	x.belowLevel18 = x.made.Rules < exportRules
 	return nil
 }
 

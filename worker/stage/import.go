@@ -50,6 +50,7 @@ type importer struct {
 	unplaced bool           // answers with the same time are not kept in order, see orderedRules
 
 	belowLevel10 bool               // rows are read as releases below feature level 10 do, see timeRules
+	belowLevel18 bool               // see table.Mapper.BelowLevel18
 	times        *quality.TimeCheck // of the first reading; empty if belowLevel10
 	wrong        []wire.LeftOut     // events that the second reading has left out, see readEvents
 }
@@ -64,6 +65,7 @@ func runImport(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResu
 	}
 	i := &importer{env: env, s: s, in: a.Stage.Inputs, unplaced: a.Stage.CodeVersion() < orderedRules, plain: a.Stage.CodeVersion() < formRules}
 	i.belowLevel10 = a.Stage.CodeVersion() < timeRules
+	i.belowLevel18 = a.Stage.CodeVersion() < stagekind.VersionAt(stagekind.Import, stagekind.PlatformExports)
 	if err := i.prepareMask(ctx, a.Level); err != nil {
 		return r, err
 	}

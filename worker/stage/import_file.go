@@ -111,13 +111,15 @@ func (i *importer) scanFile(ctx context.Context, to *table.Reader) error {
 
 // file returns a client's file.
 func (i *importer) file(name, hash string) table.File {
-	return table.File{Name: name, Encoding: i.s.Encoding, Plain: i.plain, BelowLevel10: i.belowLevel10, Open: func(ctx context.Context) (io.ReadCloser, error) {
+	f := table.File{Name: name, Encoding: i.s.Encoding, Plain: i.plain, BelowLevel10: i.belowLevel10, BelowLevel18: i.belowLevel18}
+	f.Open = func(ctx context.Context) (io.ReadCloser, error) {
 		rc, err := lake.GetAhead(ctx, i.env.Blobs, hash)
 		if err != nil {
 			return nil, fmt.Errorf("open %s: %w", name, err)
 		}
 		return rc, nil
-	}}
+	}
+	return f
 }
 
 // isUncorrected reports whether the first record of an answer counts, and not the newest.
@@ -127,7 +129,7 @@ func (i *importer) isUncorrected() bool {
 
 // setForms sets how rows and values are written.
 func (i *importer) setForms(ctx context.Context, to *table.Reader) (err error) {
-	to.BelowLevel10 = i.belowLevel10
+	to.BelowLevel10, to.BelowLevel18 = i.belowLevel10, i.belowLevel18
 	to.Plain, to.Encoding, to.Sequences = i.plain, i.s.Encoding, i.s.Layout == jobfile.Sequences
 	if hash := i.in["lookup"]; hash != "" {
 		i.env.Progress(wire.Progress{Message: "reading " + i.s.Lookup.FileName})

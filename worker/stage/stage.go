@@ -74,6 +74,9 @@ const formRules = 3
 // BelowLevel10, and whose imports leave out answers with times that can't be right.
 const timeRules = 4
 
+// exportRules is the first version of the extract stage that reads rows as table.Mapper does without BelowLevel18.
+const exportRules = 6
+
 // momentRules is the first version of the shard stage that marks answers which were given together.
 const momentRules = 4
 

@@ -72,7 +72,7 @@ func (l *Source) refreshVersions(ctx context.Context, all []object) error {
 
 // file returns an object as a file with rows. Of Parquet files only the columns that are needed are read.
 func (l *Source) file(o object, r *table.Reader) table.File {
-	f := table.File{Name: o.Name, Plain: r.Plain, BelowLevel10: r.BelowLevel10, Encoding: r.Encoding}
+	f := table.File{Name: o.Name, Plain: r.Plain, BelowLevel10: r.BelowLevel10, BelowLevel18: r.BelowLevel18, Encoding: r.Encoding}
 	if o.kind() == kindParquet {
 		f.OpenParts = func(ctx context.Context) (table.Parts, error) {
 			c, err := l.store.open(ctx, o)
