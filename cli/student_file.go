@@ -34,7 +34,7 @@ func isNamedAfterStudent(ctx context.Context, path string, data jobfile.DataSpec
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || !table.IsLog(name) || strings.EqualFold(filepath.Ext(name), ".zip") {
 		return false // an archive cannot be packed again
 	}
-	if data.Columns.Student == "$file" {
+	if strings.Contains(data.Columns.Student, "$file") {
 		return true
 	}
 	ids, masker := studentIDs{}, mask.New(nil)

@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"net/url"
 	"regexp"
 	"strings"
 	"unicode"
@@ -76,7 +77,11 @@ func (r *Redactor) redact(text string, keepNumbers bool) string {
 				return false
 			}
 		}
-		return r.isErased(id)
+		return r.isErased(id) || r.isEscapedID(id)
+	}
+	longest := maxIDBytes
+	if strings.Contains(text, "%") {
+		longest *= len("%C3")
 	}
 	var out strings.Builder
 	copied := 0
@@ -86,7 +91,7 @@ func (r *Redactor) redact(text string, keepNumbers bool) string {
 		}
 		end := 0
 		for _, to := range bounds[k+1:] {
-			if to-from > maxIDBytes {
+			if to-from > longest {
 				break
 			}
 			if isID(from, to) {
@@ -99,6 +104,13 @@ func (r *Redactor) redact(text string, keepNumbers bool) string {
 		}
 	}
 	return out.String() + text[copied:]
+}
+
+// isEscapedID reports whether a text is the percent-encoded id of an erased student, as in the name of the Hive partition
+// user_id=ann%40example.org.
+func (r *Redactor) isEscapedID(text string) bool {
+	id, err := url.PathUnescape(text)
+	return err == nil && id != text && r.isErased(id)
 }
 
 func isAlphanumeric(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) }

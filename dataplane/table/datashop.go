@@ -1,7 +1,6 @@
 package table
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -26,15 +25,6 @@ func repeatedColumns(name string, header []string) []int {
 		}
 	}
 	return all
-}
-
-// joinSkills returns the skills of an answer, which stand in several columns, as a list.
-func joinSkills(row [][]byte, places []int) []byte {
-	all := make([][]byte, len(places))
-	for k, at := range places {
-		all[k] = row[at]
-	}
-	return bytes.Join(all, []byte(value.ListSeparator))
 }
 
 // transactionColumns returns the columns of DataShop's export by transaction. ok is false for any other header.

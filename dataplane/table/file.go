@@ -17,7 +17,7 @@ import (
 // File is a file with rows: one that a client has sent, or an object of a lake. Its format,
 // compression and encoding are recognised by its bytes.
 type File struct {
-	Name string // for messages
+	Name string // for messages and $file; directories such as skill=7/ in it are columns
 	// Open returns the bytes of the file from its start. It is called once more where a value alone
 	// does not say what it means, such as 01/02/2024.
 	Open func(ctx context.Context) (io.ReadCloser, error)
@@ -37,6 +37,9 @@ type File struct {
 	packed bool              // it is a file in an archive
 	among  bool              // it is one file of several in an archive, of which some may be no logs
 	names  [NumFields]string // all columns that are read, where one is read again; empty: those of the sender
+	shape  *jsonShape        // of JSON, once it is known
+
+	sequences bool // see Mapper.Sequences
 }
 
 // Parts are the bytes of an open file, which are read at any place.
@@ -62,11 +65,12 @@ func ScanFile(ctx context.Context, f File, to *Reader) error {
 // ScanFiles is ScanFile for one file after the other. It also returns the name of the file whose rows were passed
 // last.
 func ScanFiles(ctx context.Context, all []File, to *Reader) (last string, err error) {
-	err = decodeAhead(ctx, to.Names(), func(b *rowBatch) error {
+	err = decodeAhead(ctx, to.fileNames(), func(b *rowBatch) error {
 		last = b.file
 		return to.takeBatch(b)
 	}, func(s *sender) error {
 		for _, f := range all {
+			f.sequences = to.Sequences
 			if err := f.decode(s); err != nil {
 				return err
 			}
@@ -99,11 +103,17 @@ func (f *File) scan(ctx context.Context, names [NumFields]string, visit func(row
 // errEnough ends a scan that has seen enough.
 var errEnough = errors.New("enough")
 
+// errNotStored ends the scan of a column that is not stored in the file.
+var errNotStored = errors.New("the column is not stored in the file")
+
 // columnScanner returns a function that reads a column of the file again. names are all columns that are read.
 func (f *File) columnScanner(ctx context.Context, all [NumFields]string) columnScan {
 	again := *f
 	again.names = all
 	return func(name string, visit func(string) bool) error {
+		if isBuiltIn(name) {
+			return errNotStored
+		}
 		var names [NumFields]string
 		names[FieldTime] = name
 		err := again.scan(ctx, names, func(_ int64, v *Values) error {
@@ -161,7 +171,7 @@ func (f *File) decodeFormat(s *sender, in *bufio.Reader) error {
 	case f.Plain:
 		return f.decodeText(s, in)
 	case startsWith(in, magicParquet):
-		return f.decodeStored(s, in, func(s *sender, c *spooled) error { return f.decodeParquet(s, c, c.size) })
+		return f.decodeStored(s, in, f.decodeSpooledParquet)
 	case startsWith(in, magicZip):
 		return f.decodeStored(s, in, f.decodeZip)
 	case startsWith(in, magicOldExcel):

@@ -3,6 +3,7 @@ package table
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -22,25 +23,28 @@ func (f *File) fieldKeys() [NumFields]string {
 	return keys
 }
 
-// locateColumns returns where each field is in a row: in one column, or in several that are joined.
-func (f *File) locateColumns(header []string, names [NumFields]string) (at [NumFields][]int, err error) {
+// bindTable resolves the expressions for a text or a sheet. If its columns are named by position, header is its first row.
+func (f *File) bindTable(header []string, names [NumFields]string) (*mapping, error) {
 	keys := f.fieldKeys()
-	positions := arePositions(names) && !hasNames(header, names)
-	for field, name := range names {
-		switch {
-		case name == "", isWideName(name):
-		case positions:
-			at[field], err = f.position(keys[field], name, len(header))
-		case Field(field) == FieldSkill && !f.Plain && repeatedColumns(name, header) != nil:
-			at[field] = repeatedColumns(name, header)
-		default:
-			at[field], err = f.locateColumn(keys[field], name, header)
-		}
-		if err != nil {
-			return at, err
-		}
+	if f.lacksHeader(header, names) {
+		return f.bind(nil, names, func(field Field, name string) ([]int, error) { return f.position(keys[field], name, len(header)) })
 	}
-	return at, f.checkRowIsAnswer(header, names, at)
+	m, err := f.bind(header, names, func(field Field, name string) ([]int, error) {
+		if field == FieldSkill && name == names[field] && !f.Plain && repeatedColumns(name, header) != nil {
+			return repeatedColumns(name, header), nil
+		}
+		return f.locateColumn(keys[field], name, header)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return m, f.checkRowIsAnswer(header, names, m.places)
+}
+
+// lacksHeader reports whether the columns are named by numbers that the first row does not have.
+func (f *File) lacksHeader(first []string, names [NumFields]string) bool {
+	own := f.ownNames(names)
+	return arePositions(own) && !hasNames(first, own)
 }
 
 // position returns the index of a column that is named by its position, from 1 on.
@@ -52,49 +56,31 @@ func (f *File) position(key, name string, width int) ([]int, error) {
 	return []int{k - 1}, nil
 }
 
-// locateColumn returns the index of a column or, for a name such as "Problem Name + Step Name", of
-// those that it joins.
+// locateColumn returns the index of a column of a text or a sheet.
 func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
-	k, err := findColumn(f.Name, key, name, header)
-	if err == nil {
-		return []int{k}, nil
-	}
-	if parts := strings.Split(name, " + "); len(parts) > 1 {
-		var all []int
-		for _, part := range parts {
-			k, err := findColumn(f.Name, key, part, header)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, k)
-		}
-		return all, nil
-	}
+	k, err := f.findColumn(key, name, header)
 	if k < 0 && !areNames(header) && wideHint(header) == "" {
 		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: fmt.Sprintf(
 			"no such column, for %s. The first row has %d fields, which do not look like column names. If the "+
 				"file has no header, name each column by its position, 1 to %[2]d", key, len(header))}
 	}
-	return nil, err
+	return []int{k}, err
 }
 
 // arePositions reports whether all columns are named by numbers.
 func arePositions(names [NumFields]string) bool {
-	any := false
-	for _, name := range names {
-		if _, err := strconv.Atoi(name); err != nil && name != "" {
-			return false
-		}
-		any = any || name != ""
-	}
-	return any
+	all := operandNames(names[:]...)
+	return len(all) > 0 && !slices.ContainsFunc(all, func(name string) bool {
+		_, err := strconv.Atoi(name)
+		return err != nil
+	})
 }
 
 // hasNames reports whether a row has all the names.
 func hasNames(row []string, names [NumFields]string) bool {
 	for _, name := range names {
-		for part := range strings.SplitSeq(name, " + ") {
-			if part != "" && !isWideName(part) && matchColumn(name, row) < 0 && matchColumn(part, row) < 0 {
+		for _, part := range operandNames(name) {
+			if !isVirtual(part) && matchColumn(name, row) < 0 && matchColumn(part, row) < 0 {
 				return false
 			}
 		}
@@ -110,28 +96,28 @@ func (f *File) scoreHeader(row []string, names [NumFields]string) int {
 	return scoreHeader(row, f.allNames(names))
 }
 
+// columnScore is what each named column adds to the score of a header. No row has as many fields.
+const columnScore = 1 << 20
+
 // scoreHeader says how well a row does as the header: by how many of the columns it names, and then
 // by its number of fields.
 func scoreHeader(row []string, names [NumFields]string) int {
-	const mostFields = 1 << 20
 	score := 0
 	if arePositions(names) && !hasNames(row, names) {
-		return min(len(row), mostFields-1)
+		return min(len(row), columnScore-1)
 	}
 	if hasNames(row, names) && !isWide(names) {
 		return math.MaxInt // further headers may stand below, with more columns
 	}
-	for _, name := range names {
-		for part := range strings.SplitSeq(name, " + ") {
-			if part != "" && matchColumn(part, row) >= 0 {
-				score += mostFields
-			}
+	for _, name := range operandNames(names[:]...) {
+		if matchColumn(name, row) >= 0 {
+			score += columnScore
 		}
 	}
 	if isWide(names) && len(findQuestions(row)) > 0 {
-		score += mostFields
+		score += columnScore
 	}
-	return score + min(len(row), mostFields-1)
+	return score + min(len(row), columnScore-1)
 }
 
 // areNames reports whether a first row consists of column names, so that an error may list them. If
@@ -149,13 +135,13 @@ func areNames(row []string) bool {
 
 // findColumn returns the index of a name in all. It returns an error if the name is missing (and
 // −1) or occurs more than once.
-func findColumn(file, field, name string, all []string) (int, error) {
+func (f *File) findColumn(field, name string, all []string) (int, error) {
 	k := matchColumn(name, all)
 	if k < 0 {
-		return k, noColumn(file, field, name, all)
+		return k, noColumn(f.Name, field, name, slices.Concat(all, f.partitionsOutside(all).names))
 	}
 	if countColumns(all[k], all) > 1 {
-		return k, &dataplane.InputError{File: file, Column: name, Text: "more than one column has this name, so it cannot be used for " + field}
+		return k, &dataplane.InputError{File: f.Name, Column: name, Text: "more than one column has this name, so it cannot be used for " + field}
 	}
 	return k, nil
 }

@@ -11,7 +11,8 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// Header returns the names of a file's columns. For JSON they are those of the first object.
+// Header returns the names of a file's columns. For JSON they are the keys of the first objects. The Hive
+// partitions in the file's name follow them.
 func Header(ctx context.Context, f File) ([]string, error) {
 	var columns []string
 	f.header = func(names []string) { columns = slices.Clone(names) }
@@ -25,7 +26,7 @@ func Header(ctx context.Context, f File) ([]string, error) {
 // Check reads the first rows of a file as a job would. It returns an error if a column is missing, or if no
 // row is an event.
 func Check(ctx context.Context, f File, m *Mapper, rows int64) error {
-	f.Encoding = m.Encoding
+	f.Encoding, f.sequences = m.Encoding, m.Sequences
 	var first *dataplane.InputError
 	to := &Reader{Mapper: m, Emit: func(dataplane.Event) error { return nil }}
 	to.Reject = func(r lake.Reject) error {
@@ -34,7 +35,7 @@ func Check(ctx context.Context, f File, m *Mapper, rows int64) error {
 		}
 		return nil
 	}
-	err := decodeAhead(ctx, to.Names(), func(b *rowBatch) error {
+	err := decodeAhead(ctx, to.fileNames(), func(b *rowBatch) error {
 		if err := to.takeBatch(b); err != nil {
 			return err
 		}
@@ -57,7 +58,7 @@ func (f *File) tellHeader(names []string) error {
 	if f.header == nil {
 		return nil
 	}
-	f.header(names)
+	f.header(f.withPartitions(names))
 	return errEnough
 }
 

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"regexp"
 	"slices"
 
@@ -21,22 +20,40 @@ func startsJSON(text *bufio.Reader) bool {
 	return bytes.HasPrefix(head, []byte("{")) || bytes.HasPrefix(head, []byte("[")) && bytes.HasPrefix(bytes.TrimSpace(head[1:]), []byte("{"))
 }
 
-// jsonObjects returns one JSON object after the other. The error is io.EOF after the last.
-type jsonObjects func() ([]byte, error)
+// jsonForm describes a JSON file for people.
+const jsonForm = "JSON objects"
 
-// decodeJSON sends the rows of JSON lines, or of a list of objects.
-func (f *File) decodeJSON(s *sender, text *bufio.Reader) error {
-	keys := f.sampleKeys(s, text)
-	if len(keys) > 0 && f.header != nil {
-		return f.tellHeader(keys)
-	}
-	x, next, w := f.jsonFields(s, keys), objectsOf(text), newBatchBuilder(s, f)
-	for number := int64(1); ; number++ {
-		object, err := next()
-		if errors.Is(err, io.EOF) {
-			return w.finish("JSON objects")
+// decodeJSON sends the rows of a JSON text. See jsonKind for where they may be.
+func (f *File) decodeJSON(s *sender, text *bufio.Reader) (err error) {
+	file := *f
+	if file.shape == nil {
+		if file.shape, err = f.findShape(s, text); err != nil {
+			return err
 		}
-		if err != nil {
+	}
+	objects := file.shape.objects(text)
+	switch {
+	case f.header != nil && len(file.shape.keys) > 0:
+		return f.tellHeader(file.shape.keys)
+	case isWide(s.names):
+		return file.decodeWideJSON(s, objects)
+	}
+	return file.decodeObjects(s, objects)
+}
+
+// decodeObjects sends a row for each object.
+func (f *File) decodeObjects(s *sender, objects jsonObjects) (err error) {
+	columns, w, header := &jsonColumns{file: f}, newBatchBuilder(s, f), f.shape.keys
+	if f.BelowLevel18 {
+		header = append(slices.Clone(header), s.names[:]...) // there, "a + b" is a key
+	}
+	if w.mapping, err = f.bind(header, s.names, columns.locate); err != nil {
+		return err
+	}
+	columns.prepare(s.ctx)
+	number := int64(0)
+	for object, err := range objects {
+		if number++; err != nil {
 			if flushed := w.flush(); flushed != nil {
 				return flushed
 			}
@@ -45,38 +62,83 @@ func (f *File) decodeJSON(s *sender, text *bufio.Reader) error {
 		if f.header != nil {
 			return f.tellHeader(keysOf(object))
 		}
-		var v Values
-		if fault := x.Values(string(object), &v); fault != nil {
-			err = w.addFault(number, fault)
-		} else {
-			err = w.addValues(number, &v)
-		}
-		if err != nil {
+		if err := columns.addRow(w, number, object); err != nil {
 			return err
 		}
 	}
+	return w.finish(jsonForm)
 }
 
-// objectsOf returns the objects of JSON lines, or of a list.
-func objectsOf(text *bufio.Reader) jsonObjects {
-	if head, _ := text.Peek(readAhead); bytes.HasPrefix(bytes.TrimSpace(head), []byte("[")) {
-		return jsonList(text)
+// jsonColumns takes the mapped columns from objects. A JSONFields extracts one column for each field, so an object is
+// parsed once for each operand of the longest expression.
+type jsonColumns struct {
+	file   *File
+	passes []jsonPass
+	cells  []jsonCell // by column
+}
+
+type jsonPass struct {
+	names  [NumFields]string
+	fields *JSONFields
+	values Values
+}
+
+type jsonCell struct {
+	pass  int
+	field Field
+}
+
+// locate is a locator. It accepts any name, since later objects may have keys that the first ones lack.
+func (c *jsonColumns) locate(field Field, name string) ([]int, error) {
+	shape := c.file.shape
+	name = shape.withoutPath(name)
+	if k := matchColumn(name, shape.keys); k >= 0 {
+		name = shape.keys[k]
 	}
-	return jsonLines(text)
+	pass := slices.IndexFunc(c.passes, func(p jsonPass) bool { return p.names[field] == "" })
+	if pass < 0 {
+		pass, c.passes = len(c.passes), append(c.passes, jsonPass{})
+	}
+	c.passes[pass].names[field] = name
+	c.cells = append(c.cells, jsonCell{pass, field})
+	return []int{len(c.cells) - 1}, nil
 }
 
-// jsonFields returns what takes the columns from the objects of a file that has the keys.
-func (f *File) jsonFields(s *sender, keys []string) *JSONFields {
+// prepare is called after all columns are located.
+func (c *jsonColumns) prepare(ctx context.Context) {
+	for k := range c.passes {
+		c.passes[k].fields = c.file.jsonFields(ctx, c.passes[k].names)
+	}
+}
+
+func (c *jsonColumns) addRow(w *batchBuilder, number int64, object []byte) error {
+	if len(object) > dataplane.MaxLine {
+		return w.addFault(number, &Fault{Text: errLongObject.Error()})
+	}
+	text := string(object)
+	for k := range c.passes {
+		if fault := c.passes[k].fields.Values(text, &c.passes[k].values); fault != nil {
+			return w.addFault(number, fault)
+		}
+	}
+	w.begin(number)
+	for _, cell := range c.cells {
+		w.addText([]byte(c.passes[cell.pass].values[cell.field]))
+	}
+	return w.end()
+}
+
+// jsonFields returns what takes the named columns from the objects of the file.
+func (f *File) jsonFields(ctx context.Context, names [NumFields]string) *JSONFields {
 	if f.BelowLevel10 {
-		return NewJSONFields(matchKeys(s.names, keys))
+		return NewJSONFields(names)
 	}
-	names := matchKeys(s.names, keys)
 	x := NewConnectFields(names)
 	known := map[Field]bool{}
 	x.hasKey = func(field Field) bool {
 		has, looked := known[field]
 		if !looked {
-			has = f.hasKey(s.ctx, names[field])
+			has = f.hasKey(ctx, names[field])
 			known[field] = has
 		}
 		return has
@@ -99,121 +161,55 @@ func (f *File) hasKey(ctx context.Context, name string) bool {
 	return errors.Is(err, errEnough) || errors.As(err, &fault) && fault.Column != "" // a list is a value, too
 }
 
-// sampleKeys returns the keys of the first objects: one may lack some.
-func (f *File) sampleKeys(s *sender, text *bufio.Reader) (all []string) {
-	most := 100
-	if f.BelowLevel10 {
-		most = 1
-	}
-	sample, _ := text.Peek(dataplane.MaxLine) // an error comes again when the file is read
-	next := objectsOf(bufio.NewReaderSize(bytes.NewReader(sample), len(sample)))
-	for range most {
-		object, err := next()
-		if err != nil {
-			break
-		}
-		if _, payload, ok := cutEnvelope(string(object)); ok && !f.BelowLevel10 {
-			object = []byte(payload)
-		}
-		for _, key := range keysOf(object) {
-			if !slices.Contains(all, key) {
-				all = append(all, key)
-			}
-		}
-		if f.header == nil && hasNames(all, withoutPayload(s.names)) {
-			break
-		}
-	}
-	return all
+// keySample collects the keys of the first objects: one may lack some.
+type keySample struct {
+	file   *File
+	wanted [NumFields]string
+	all    []string
+	left   int // number of objects
 }
 
-// addValues adds a row whose values are texts.
-func (w *batchBuilder) addValues(number int64, v *Values) error {
-	w.begin(number)
-	for f, name := range w.s.names {
-		if name != "" {
-			w.addText([]byte(v[f]))
+func (f *File) newKeySample(s *sender) *keySample {
+	k := &keySample{file: f, wanted: withoutPayload(f.ownNames(s.names)), left: 100}
+	if f.BelowLevel10 {
+		k.left = 1
+	}
+	return k
+}
+
+// add adds the keys of an object, and reports whether more objects are wanted.
+func (k *keySample) add(object []byte) bool {
+	if _, payload, ok := cutEnvelope(string(object)); ok && !k.file.BelowLevel10 {
+		object = []byte(payload)
+	}
+	for _, key := range keysOf(object) {
+		if !slices.Contains(k.all, key) {
+			k.all = append(k.all, key)
 		}
 	}
-	return w.end()
+	k.left--
+	return k.left > 0 && (k.file.header != nil || isWide(k.wanted) || !hasNames(k.all, k.wanted))
 }
 
 // pythonNaN matches the missing numbers that Python writes, which are no JSON.
 var pythonNaN = regexp.MustCompile(`(:\s*)NaN\b`)
 
+func withoutNaN(object []byte) []byte { return pythonNaN.ReplaceAll(object, []byte("${1}null")) }
+
 // keysOf returns the keys of an object, and those of nested objects after a dot.
 func keysOf(object []byte) []string {
 	var all map[string]any
-	_ = json.Unmarshal(pythonNaN.ReplaceAll(object, []byte("${1}null")), &all) // a fault is that of the first row
+	_ = json.Unmarshal(withoutNaN(object), &all) // a fault is that of the first row
 	return objectKeys(all)
-}
-
-// matchKeys returns the names as the first object of a file writes them, if only their letter case
-// or punctuation differs.
-func matchKeys(names [NumFields]string, keys []string) [NumFields]string {
-	for f, name := range names {
-		if k := matchColumn(name, keys); name != "" && k >= 0 {
-			names[f] = keys[k]
-		}
-	}
-	return names
-}
-
-// jsonLines returns the lines that are not empty.
-func jsonLines(in *bufio.Reader) jsonObjects {
-	end := byte('\n')
-	if head, _ := in.Peek(readAhead); bytes.IndexByte(head, end) < 0 && bytes.IndexByte(head, '\r') >= 0 {
-		end = '\r'
-	}
-	return func() ([]byte, error) {
-		for {
-			line, err := in.ReadSlice(end)
-			line = bytes.TrimSpace(line)
-			if len(line) > 0 && (err == nil || errors.Is(err, io.EOF)) {
-				return line, nil
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-	}
-}
-
-// jsonList returns the elements of a list.
-func jsonList(in *bufio.Reader) jsonObjects {
-	d := json.NewDecoder(in)
-	begun, ended := false, false
-	return func() ([]byte, error) {
-		if !begun {
-			begun = true
-			if _, err := d.Token(); err != nil {
-				return nil, err
-			}
-		}
-		if ended {
-			return nil, io.EOF
-		}
-		if !d.More() {
-			ended = true
-			if _, err := d.Token(); err != nil {
-				return nil, io.ErrUnexpectedEOF // no closing bracket
-			}
-			return nil, io.EOF
-		}
-		var element json.RawMessage
-		err := d.Decode(&element)
-		return element, err
-	}
 }
 
 // jsonError returns the error for JSON that can't be read on.
 func (f *File) jsonError(number int64, err error) error {
-	var syntax *json.SyntaxError
 	switch {
 	case errors.Is(err, bufio.ErrBufferFull):
 		return &dataplane.InputError{File: f.Name, Row: number, Text: rowErrorText(csv.ErrLong)}
-	case errors.As(err, &syntax):
-		return &dataplane.InputError{File: f.Name, Row: number, Text: "the JSON is not well formed: " + syntax.Error()}
+	case errors.Is(err, errMalformed), errors.Is(err, errNoList):
+		return &dataplane.InputError{File: f.Name, Row: number, Text: err.Error()}
 	}
 	return f.textError(number, err)
 }

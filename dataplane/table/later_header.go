@@ -115,21 +115,20 @@ func (t *tableDecoder) hasName(row []string, f Field) bool {
 	return len(at) == 1 && matchColumn(t.w.s.names[f], row) == at[0]
 }
 
-// allNames returns the names of all columns that are read of the file, where only the named ones are read again.
+// allNames returns the names of all columns that are read from the file's rows, even while only one is read again.
 func (f *File) allNames(names [NumFields]string) [NumFields]string {
 	if f.names != ([NumFields]string{}) {
-		return f.names
+		names = f.names
 	}
-	return names
+	return f.ownNames(names)
 }
 
 // followHeader leaves out a further header. The rows after it have their columns where it says.
 func (t *tableDecoder) followHeader(row [][]byte) error {
 	number, header := t.rows.number(), textsOf(row)
-	places, err := t.file.locateColumns(header, t.w.s.names)
-	if err == nil {
-		t.places, t.width = places, len(header)
-		err = t.noteHeader(header)
+	var err error
+	if !slices.Equal(header, t.header) {
+		err = t.useHeader(header)
 	}
 	if fault, ok := errors.AsType[*dataplane.InputError](err); ok {
 		fault.Row = number

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"context"
 	"io"
 	"strings"
 
@@ -9,7 +10,8 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// decodeParquet sends the rows of a Parquet file, which is read at any place.
+// decodeParquet sends the rows of a Parquet file, which is read at any place. Only the mapped columns are read, unless the
+// layout is wide.
 func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	p, err := parquet.Open(f.Name, content, size)
 	if err != nil {
@@ -19,43 +21,50 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	if err := f.tellHeader(p.Columns()); err != nil {
 		return err
 	}
-	if err := f.refuseWide(s.names); err != nil {
+	if isWide(s.names) {
+		return f.decodeTable(s, newParquetRows(p), func() string { return "Parquet" })
+	}
+	m, err := f.bind(p.Columns(), s.names, func(field Field, name string) ([]int, error) {
+		k, err := f.parquetColumn(p, field, name)
+		return []int{k}, err
+	})
+	if err != nil {
 		return err
 	}
-	var columns [NumFields]int
-	for field, name := range s.names {
-		if columns[field] = -1; name == "" {
-			continue
+	var again columnScan
+	if !f.BelowLevel18 { // there, numbers such as 20240331 only give an order
+		again = f.columnScanner(s.ctx, s.names)
+	}
+	for in, first := (parquetReader{file: p, columns: m.columns}), int64(1); ; {
+		b := s.batch()
+		b.file, b.first, b.mapping, b.again = f.Name, first, m, again
+		if b.columns, b.n, err = in.read(b.columns, batchRows); b.n == 0 {
+			return err
 		}
-		if columns[field], err = f.parquetColumn(p, Field(field), name); err != nil {
+		first += int64(b.n)
+		if err := s.sendRows(b); err != nil {
 			return err
 		}
 	}
-	first := int64(1)
-	for k := range p.RowGroups() {
-		g, err := p.RowGroup(k, columns[:])
-		if err != nil {
-			return err
-		}
-		for left := g.Rows; left > 0; {
-			b := s.batch()
-			b.file, b.first, b.n = f.Name, first, int(min(left, batchRows))
-			if err := g.Read(b.n, b.texts[:]); err != nil {
-				return err
-			}
-			if !s.send(chunk{rows: b}) {
-				return s.ctx.Err()
-			}
-			left, first = left-int64(b.n), first+int64(b.n)
-		}
-	}
-	return nil
 }
+
+// decodeSpooledParquet sends the rows of a temporary copy of the file. A column is read again from the same copy.
+func (f *File) decodeSpooledParquet(s *sender, c *spooled) error {
+	copied := *f
+	copied.OpenParts = func(context.Context) (Parts, error) { return sharedParts{c}, nil }
+	return copied.decodeParquet(s, c, c.size)
+}
+
+// sharedParts is a temporary file that stays open for its other readers.
+type sharedParts struct{ *spooled }
+
+// Close implements io.Closer.
+func (sharedParts) Close() error { return nil }
 
 // parquetColumn returns the number of a column by its path. Only the skills may be a list.
 func (f *File) parquetColumn(p *parquet.File, field Field, name string) (int, error) {
 	key, names := f.fieldKeys()[field], p.Columns()
-	k, err := findColumn(f.Name, key, name, names)
+	k, err := f.findColumn(key, name, names)
 	if k < 0 && field == FieldSkill {
 		if k := p.FindList(value.Name(name)); k >= 0 {
 			return k, nil
@@ -75,4 +84,79 @@ func (f *File) parquetColumn(p *parquet.File, field Field, name string) (int, er
 		return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "is a list, but " + key + " needs a single value"}
 	}
 	return k, nil
+}
+
+// parquetReader reads some columns of all row groups.
+type parquetReader struct {
+	file    *parquet.File
+	columns []int // −1: a column that stays empty
+	group   *parquet.RowGroup
+	opened  int   // number of row groups
+	left    int64 // rows of group
+}
+
+// read returns the values of up to limit rows by column, in the memory of reuse. n is 0 after the last row or an error.
+func (r *parquetReader) read(reuse [][]string, limit int) (columns [][]string, n int, err error) {
+	for r.left == 0 {
+		if r.opened == r.file.RowGroups() {
+			return reuse, 0, nil
+		}
+		if r.group, err = r.file.RowGroup(r.opened, r.columns); err != nil {
+			return reuse, 0, err
+		}
+		r.opened, r.left = r.opened+1, r.group.Rows
+	}
+	if columns = reuse; len(columns) != len(r.columns) {
+		columns = make([][]string, len(r.columns))
+	}
+	n = int(min(r.left, int64(limit)))
+	if err := r.group.Read(n, columns); err != nil {
+		return columns, 0, err
+	}
+	r.left -= int64(n)
+	return columns, n, nil
+}
+
+// parquetRows presents a Parquet file as a header and rows, for the layout "wide".
+type parquetRows struct {
+	in      parquetReader
+	columns [][]string // rows that were read ahead
+	at, n   int        // the next of these rows, and their number
+	row     int64      // −1: the header is next
+	cells   [][]byte
+}
+
+func newParquetRows(p *parquet.File) *parquetRows {
+	r := &parquetRows{in: parquetReader{file: p}, row: -1, cells: toBytes(p.Columns())}
+	for k := range r.cells {
+		if p.ListDepth(k) > 1 {
+			k = -1 // lists of lists cannot be read
+		}
+		r.in.columns = append(r.in.columns, k)
+	}
+	return r
+}
+
+func (r *parquetRows) number() int64 { return r.row }
+
+func (r *parquetRows) next() (row [][]byte, err error) {
+	const rowsAhead = 256 // few, since there may be thousands of columns
+	if r.row++; r.row == 0 {
+		return r.cells, nil
+	}
+	if r.at == r.n {
+		if r.columns, r.n, err = r.in.read(r.columns, rowsAhead); err != nil {
+			return nil, err
+		}
+		if r.at = 0; r.n == 0 {
+			return nil, io.EOF
+		}
+	}
+	for k, column := range r.columns {
+		if r.cells[k] = r.cells[k][:0]; len(column) > 0 {
+			r.cells[k] = append(r.cells[k], column[r.at]...)
+		}
+	}
+	r.at++
+	return r.cells, nil
 }

@@ -4,21 +4,22 @@ package table
 
 // rowForms is what tells the rows of a table apart.
 type rowForms struct {
-	header    []string
-	headers   headerWords
-	questions []question // of a table with a row for each student; nil: a row is an answer
-	students  idForm
+	header   []string
+	headers  headerWords
+	students idForm
 }
 
-// noteHeader remembers the header, whose columns are located.
-func (t *tableDecoder) noteHeader(header []string) (err error) {
-	names := t.w.s.names
-	if isWide(names) {
-		if t.questions, err = t.file.questionsOf(header, names, t.places); err != nil {
-			return err
-		}
+// useHeader binds the mapping to a header, for the rows after it.
+func (t *tableDecoder) useHeader(header []string) error {
+	m, err := t.file.bindTable(header, t.w.s.names)
+	if err != nil {
+		return err
 	}
-	if t.header = header; !t.file.Plain && !arePositions(names) {
+	if err := t.w.flush(); err != nil { // the rows of a batch share one mapping
+		return err
+	}
+	t.mapping, t.w.mapping, t.header, t.width = m, m, header, len(header)
+	if !t.file.Plain && !arePositions(t.file.ownNames(t.w.s.names)) {
 		t.headers.add(header)
 	}
 	return nil

@@ -5,9 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"cohort/dataplane"
@@ -76,6 +74,15 @@ type sender struct {
 	text  *bufio.Reader     // see textBuffer
 }
 
+// sendRows applies the mapping to a batch of cells, and sends it.
+func (s *sender) sendRows(b *rowBatch) error {
+	b.mapping.apply(b)
+	if !s.send(chunk{rows: b}) {
+		return s.ctx.Err()
+	}
+	return nil
+}
+
 // sendForm tells how a file was read; empty: there is nothing to tell.
 func (s *sender) sendForm(form string) error {
 	if form != "" && !s.send(chunk{rows: &rowBatch{form: form}}) {
@@ -111,7 +118,7 @@ func (s *sender) batch() *rowBatch {
 	select {
 	case b := <-s.free:
 		b.numbers, b.faults, b.left, b.questions = b.numbers[:0], nil, nil, b.questions[:0]
-		b.again, b.form, b.semicolons, b.fields = nil, "", false, nil
+		b.again, b.form, b.semicolons, b.width = nil, "", false, 0
 		return b
 	default:
 		return &rowBatch{}
@@ -124,13 +131,15 @@ type rowBatch struct {
 	first   int64   // index of the first row among those of the file, from 1 on
 	numbers []int64 // number of each row for messages; empty: first, first+1, …
 	n       int
-	// Parquet has values by column, and a batchBuilder by row.
-	texts  [NumFields][]string // by field, then row; empty: not mapped
-	fields []Field             // those that are mapped; nil: the values are in texts
-	all    string              // the values of fields, row by row
-	bounds []int               // of the values in all: 0, and the end of each
-	faults map[int]*Fault      // rows that could not be divided into values
-	left   map[int]string      // why rows are left out, whatever their values are
+	mapping *mapping
+	// The cells are those of mapping.columns. Parquet supplies them by column, and a batchBuilder by row.
+	columns  [][]string
+	width    int                 // number of cells of a row in all; 0: the cells are in columns
+	all      string              // the cells, row by row
+	bounds   []int               // of the cells in all: 0, and the end of each
+	computed [NumFields][]string // by field, then row; see mapping.apply
+	faults   map[int]*Fault      // rows that could not be divided into values
+	left     map[int]string      // why rows are left out, whatever their values are
 	// questions has the name of each row's question, if a row of the file has the answers to several.
 	questions []string
 	// again reads a column of the whole file from its start; nil: the file can't be read again.
@@ -156,39 +165,25 @@ func (b *rowBatch) place(k int) string {
 	return place
 }
 
+// cell returns a cell of row k.
+func (b *rowBatch) cell(k, cell int) string {
+	if b.width == 0 {
+		return b.columns[cell][k]
+	}
+	at := k*b.width + cell
+	return b.all[b.bounds[at]:b.bounds[at+1]]
+}
+
 // values sets v to the values of row k.
 func (b *rowBatch) values(k int, v *Values) {
 	*v = Values{}
-	if b.fields != nil {
-		bounds := b.bounds[k*len(b.fields):]
-		for n, f := range b.fields {
-			v[f] = b.all[bounds[n]:bounds[n+1]]
-		}
-		return
-	}
-	for f := range v {
-		if len(b.texts[f]) > 0 {
-			v[f] = b.texts[f][k]
+	for n := range b.mapping.fields {
+		if e := &b.mapping.fields[n]; e.cell >= 0 {
+			v[e.field] = b.cell(k, e.cell)
+		} else {
+			v[e.field] = b.computed[e.field][k]
 		}
 	}
-}
-
-// Names of columns that every file has, whatever it holds.
-const (
-	columnFile = "$file" // the name of the file, without its folder and endings
-	columnRow  = "$row"  // a number that grows from row to row
-)
-
-// isBuiltIn reports whether a column comes from the file as such, and not from its rows.
-func isBuiltIn(name string) bool { return name == columnFile || name == columnRow }
-
-// builtIn returns the value of a column that every file has.
-func (b *rowBatch) builtIn(name string, k int) string {
-	if name == columnRow {
-		return strconv.FormatInt(b.first+int64(k), 10)
-	}
-	stem, _, _ := strings.Cut(path.Base(strings.ReplaceAll(b.file, `\`, "/")), ".")
-	return stem
 }
 
 // takeBatch passes the rows of a batch to the mapper.
@@ -200,7 +195,7 @@ func (r *Reader) takeBatch(b *rowBatch) error {
 	}
 	r.addForm(b.form)
 	var v Values
-	k, builtIns := 0, namedFields(r.builtIns)
+	k := 0
 	at := func() string { return b.place(k) }
 	for k = range b.n {
 		if fault := b.faults[k]; fault != nil {
@@ -214,9 +209,6 @@ func (r *Reader) takeBatch(b *rowBatch) error {
 			continue
 		}
 		b.values(k, &v)
-		for _, f := range builtIns {
-			v[f] = b.builtIn(r.builtIns[f], k)
-		}
 		var err error
 		if r.Sequences {
 			err = r.takeSequence(at, b.first+int64(k), &v)
@@ -249,12 +241,12 @@ type batchBuilder struct {
 	next       int64      // index of the next row in the file
 	semicolons bool
 	b          *rowBatch
-	fields     []Field // that are mapped
-	arena      []byte  // texts of the batch, row by row
+	mapping    *mapping // of the next row
+	arena      []byte   // texts of the batch, row by row
 }
 
 func newBatchBuilder(s *sender, f *File) *batchBuilder {
-	return &batchBuilder{s: s, file: f, again: f.columnScanner(s.ctx, s.names), next: 1, fields: namedFields(s.names)}
+	return &batchBuilder{s: s, file: f, again: f.columnScanner(s.ctx, s.names), next: 1}
 }
 
 // finish sends the last batch, with how the file is written.
@@ -269,7 +261,7 @@ func (w *batchBuilder) finish(form string) error {
 func (w *batchBuilder) startBatch() {
 	w.b = w.s.batch()
 	w.b.file, w.b.first, w.b.n, w.b.again, w.b.semicolons = w.file.Name, w.next, 0, w.again, w.semicolons
-	w.arena, w.b.fields, w.b.bounds = w.arena[:0], w.fields, append(w.b.bounds[:0], 0)
+	w.arena, w.b.mapping, w.b.width, w.b.bounds = w.arena[:0], w.mapping, w.mapping.cellsPerRow(), append(w.b.bounds[:0], 0)
 }
 
 // begin returns the batch to which the next row belongs.
@@ -283,7 +275,14 @@ func (w *batchBuilder) begin(number int64) *rowBatch {
 	return w.b
 }
 
-// addText appends a value to the row that was begun. Each mapped field of a row has one, in order.
+// addCells appends the mapped columns of a table's row to the row that was begun.
+func (w *batchBuilder) addCells(row [][]byte) {
+	for _, column := range w.mapping.columns {
+		w.addText(row[column])
+	}
+}
+
+// addText appends a cell to the row that was begun.
 func (w *batchBuilder) addText(text []byte) {
 	w.arena = append(w.arena, text...)
 	w.b.bounds = append(w.b.bounds, len(w.arena))
@@ -311,7 +310,7 @@ func (w *batchBuilder) addLeft(number int64, reason string) error {
 
 // endEmpty finishes a row without values.
 func (w *batchBuilder) endEmpty() error {
-	for range w.fields {
+	for range w.b.width {
 		w.addText(nil)
 	}
 	return w.end()
@@ -332,8 +331,5 @@ func (w *batchBuilder) flush() error {
 	}
 	b := w.b
 	b.all, w.b = string(w.arena), nil
-	if !w.s.send(chunk{rows: b}) {
-		return w.s.ctx.Err()
-	}
-	return nil
+	return w.s.sendRows(b)
 }

@@ -20,9 +20,6 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	decoded, encoding := f.toUTF8(in)
 	text := s.textBuffer(decoded)
 	if !f.Plain && startsJSON(text) {
-		if err := f.refuseWide(s.names); err != nil {
-			return err
-		}
 		return f.decodeJSON(s, text)
 	}
 	sample, err := text.Peek(sampleBytes)
@@ -34,9 +31,10 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	}
 	found := csv.Found{Dialect: csv.Standard()}
 	if !f.Plain {
-		named := !arePositions(s.names)
+		own := f.ownNames(s.names)
+		named := !arePositions(own)
 		found = csv.Recognise(sample, err != nil, func(row []string) int {
-			named = named || hasNames(row, s.names)
+			named = named || hasNames(row, own)
 			return f.scoreHeader(row, s.names)
 		})
 		if !named {
@@ -78,7 +76,7 @@ func (t textRows) number() int64           { return t.Row() }
 
 // isRowError reports whether an error is about one row, after which others can be read.
 func isRowError(err error) bool {
-	return errors.Is(err, csv.ErrQuote) || errors.Is(err, csv.ErrLong)
+	return errors.Is(err, csv.ErrQuote) || errors.Is(err, csv.ErrLong) || errors.Is(err, errNotObject) || errors.Is(err, errLongObject)
 }
 
 // rowErrorText describes an error of one row.
@@ -118,21 +116,17 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	if err := f.tellHeader(header); err != nil {
 		return err
 	}
-	t := &tableDecoder{file: f, rows: rows, width: len(header), w: newBatchBuilder(s, f)}
+	t := &tableDecoder{file: f, rows: rows, w: newBatchBuilder(s, f)}
 	if text, ok := rows.(textRows); ok {
 		t.w.semicolons = text.Separator == ';'
 	}
-	if t.places, err = f.locateColumns(header, s.names); err != nil {
+	if err := t.useHeader(header); err != nil {
 		return err
 	}
-	t.manySkills = !f.Plain && repeatedColumns(s.names[FieldSkill], header) != nil
-	if arePositions(s.names) && !hasNames(header, s.names) {
+	if f.lacksHeader(header, s.names) {
 		if err := t.addRow(first); err != nil {
 			return err
 		}
-	}
-	if err := t.noteHeader(header); err != nil {
-		return err
 	}
 	for {
 		row, err := rows.next()
@@ -158,14 +152,12 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 // tableDecoder sends the mapped columns of a table.
 type tableDecoder struct {
 	rowForms
+	*mapping // of the last header
 
-	file   *File
-	rows   tableRows
-	width  int // number of columns
-	places [NumFields][]int
-	w      *batchBuilder
-
-	manySkills bool // the skills stand in several columns of the same name
+	file  *File
+	rows  tableRows
+	width int // number of columns
+	w     *batchBuilder
 }
 
 func (t *tableDecoder) addRow(row [][]byte) error {
@@ -179,16 +171,7 @@ func (t *tableDecoder) addRow(row [][]byte) error {
 		return t.w.addFault(t.rows.number(), &Fault{Text: "the row has another number of fields than the header, which has " + strconv.Itoa(t.width)})
 	}
 	t.w.begin(t.rows.number())
-	for _, f := range t.w.fields {
-		switch places := t.places[f]; {
-		case f == FieldSkill && t.manySkills:
-			t.w.addText(joinSkills(row, places))
-		case len(places) == 1:
-			t.w.addText(row[places[0]])
-		default:
-			t.w.addText(joinCells(row, places, f))
-		}
-	}
+	t.w.addCells(row)
 	return t.w.end()
 }
 
@@ -208,17 +191,4 @@ func isBlank(row [][]byte) bool {
 		}
 	}
 	return true
-}
-
-// joinCells returns the value of a column that joins others: a date and a time, or parts of a name.
-func joinCells(row [][]byte, places []int, f Field) []byte {
-	between := " / "
-	if f == FieldTime {
-		between = " "
-	}
-	all := make([][]byte, len(places))
-	for k, at := range places {
-		all[k] = bytes.TrimSpace(row[at])
-	}
-	return bytes.Join(all, []byte(between))
 }

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"slices"
 	"strings"
 
 	"cohort/dataplane"
@@ -17,12 +18,7 @@ func isWideName(name string) bool {
 
 // isWide reports whether the columns are those of the layout "wide".
 func isWide(names [NumFields]string) bool {
-	for _, name := range names {
-		if isWideName(name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(operandNames(names[:]...), isWideName)
 }
 
 // GuessWide returns the columns of a table with a row for each student, by their names. ok is false if the header does not
@@ -69,14 +65,6 @@ func (f *File) checkRowIsAnswer(header []string, names [NumFields]string, at [Nu
 	return nil
 }
 
-// refuseWide returns an error if the columns are those of the layout "wide", and the file has no table.
-func (f *File) refuseWide(names [NumFields]string) error {
-	if isWide(names) {
-		return f.fault("data.layout: wide applies only to tables: save the file as CSV or Excel")
-	}
-	return nil
-}
-
 // questionsOf returns the questions of a table with a row for each student: the columns that columns.correct names or, for
 // $score, those whose names say it.
 func (f *File) questionsOf(header []string, names [NumFields]string, at [NumFields][]int) (all []question, err error) {
@@ -107,28 +95,11 @@ func (t *tableDecoder) addAnswers(number int64, row [][]byte) error {
 			b.questions = append(b.questions, "")
 		}
 		b.questions = append(b.questions, q.name)
-		for f, name := range t.w.s.names {
-			switch {
-			case name == "":
-			case name == settings.QuestionColumn:
-				t.w.addText([]byte(q.name))
-			case Field(f) == FieldCorrect:
-				t.w.addText([]byte(share))
-			default:
-				t.w.addText(t.cellOf(row, Field(f)))
-			}
-		}
+		t.w.addCells(row)
+		t.w.addText([]byte(share))
 		if err := t.w.end(); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// cellOf returns the value of a column.
-func (t *tableDecoder) cellOf(row [][]byte, f Field) []byte {
-	if at := t.places[f]; len(at) == 1 {
-		return row[at[0]]
-	}
-	return joinCells(row, t.places[f], f)
 }

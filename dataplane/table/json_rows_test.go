@@ -1,0 +1,93 @@
+package table_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
+	"cohort/dataplane/table"
+	"cohort/dataplane/table/logtest"
+	"cohort/dataplane/table/tabletest"
+)
+
+const (
+	annRow  = `{"user":"ann","hints":[{"user":"x"}],"skill":"a]\"}","correct":1,"time":"01/02/2026"}`
+	boRow   = `{"user":"bo","hints":[],"skill":"b","correct":0,"time":"13/02/2026"}`
+	rowList = "[" + annRow + "," + boRow + "]"
+)
+
+func TestJSON_FindsTheRows(t *testing.T) {
+	t.Parallel()
+	large := `"` + strings.Repeat("x", dataplane.MaxLine) + `"`
+	nested := `{"user":"admin","result":"ok","links":[{"rel":"next"}],"ids":[1,2],"data":{"errors":[],"items":` + rowList + `},"more":""}`
+	want := []string{`ann||a]"}|true|2026-02-01 00:00`, "bo||b|false|2026-02-13 00:00"}
+	for name, text := range map[string]string{
+		"one line":           `{"statements":` + rowList + `}`,
+		"nested":             nested + "\n",
+		"indented":           indent(t, nested),
+		"a line for each":    "{\"data\": [\r\n" + annRow + ",\r\n" + boRow + "\r\n]}\r\n",
+		"after large values": `{"logo":` + large + `,"mean":NaN,"data":` + rowList + `,"notes":[` + large + `]}`,
+		"pages":              `{"data":[` + annRow + "]}\n" + `{"data":[` + boRow + "]}\n" + `{"data":[]}`,
+		"JSON Lines":         annRow + "\n" + boRow,
+		"indented objects":   indent(t, annRow) + "\n" + indent(t, boRow),
+	} {
+		f := tabletest.TextFile("log.json", text)
+		header, err := table.Header(t.Context(), f)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		got, err := scanAnswers(t, f, table.GuessColumns(header))
+		if d := cmp.Diff(want, got); err != nil || d != "" {
+			t.Errorf("%s with the header %q: error %v, difference (-want +got):\n%s", name, header, err, d)
+		}
+	}
+}
+
+func TestJSON_NamesAmbiguousLists(t *testing.T) {
+	t.Parallel()
+	c := columnsOf("user", "", "skill", "correct", "time")
+	f := tabletest.TextFile("log.json", `{"train":`+rowList+`,"test":[`+boRow+`]}`)
+	_, err := scanAnswers(t, f, c)
+	logtest.MustFail(t, err, "train, test", "train.user")
+	c.Student = "test.user"
+	if got, err := scanAnswers(t, f, c); err != nil || len(got) != 1 {
+		t.Errorf("got %q and error %v, want the answer in the list test", got, err)
+	}
+	c.Student = "student"
+	_, err = scanAnswers(t, tabletest.TextFile("log.json", `{"ann":`+rowList+`,"bo":`+rowList+`}`), c)
+	if err == nil || strings.Contains(err.Error(), "ann") {
+		t.Errorf("got error %v, want one without a student id", err)
+	}
+}
+
+func TestJSON_ReportsDamage(t *testing.T) {
+	t.Parallel()
+	c := columnsOf("user", "", "skill", "correct", "time")
+	c.TimeFormat = "dmy"
+	for text, want := range map[string]string{
+		`{"data":[` + annRow + "," + boRow + `,{"user`: "truncated",
+		`{"data":` + rowList:                           "truncated",
+		`{"data":[` + annRow + "," + boRow + boRow:     "not well formed",
+		`{"data":` + rowList + "}\n" + `{"error":500}`: "lacks the list",
+	} {
+		_, err := scanAnswers(t, tabletest.TextFile("log.json", text), c)
+		logtest.MustFail(t, err, want)
+	}
+	if got, err := scanAnswers(t, tabletest.TextFile("log.json", `{"statements":[],"more":""}`), c); err != nil || len(got) != 0 {
+		t.Errorf("got %q and error %v for an empty list, want neither", got, err)
+	}
+	// A truncated first line does not turn JSON Lines into one object.
+	for _, first := range []string{`{"user":"ann","hints":[`, `{"user":"ann","hints":[{"user":"x"}],"sk`} {
+		r := &table.Reader{Mapper: table.NewMapper(c, mask.New(nil), table.Bounds{})}
+		r.Emit, r.Reject = func(dataplane.Event) error { return nil }, func(lake.Reject) error { return nil }
+		err := table.ScanFile(t.Context(), tabletest.TextFile("log.json", first+"\n"+annRow+"\n"+boRow), r)
+		if err != nil || r.Stats.Kept != 2 || r.Stats.Rejected != 1 {
+			t.Errorf("after %s: got %+v and error %v, want 2 answers and 1 rejected row", first, r.Stats, err)
+		}
+	}
+}

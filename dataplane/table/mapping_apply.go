@@ -1,0 +1,143 @@
+package table
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"cohort/dataplane/table/value"
+)
+
+// Separators between the operands of an expression.
+const (
+	nameSeparator   = " / "
+	timeSeparator   = " "
+	skillsSeparator = value.ListSeparator
+)
+
+// separatorOf returns what stands between the joined values of a field: a date and a time, or parts of a name.
+func separatorOf(f Field) string {
+	if f == FieldTime {
+		return timeSeparator
+	}
+	return nameSeparator
+}
+
+// apply computes the fields of a batch that are not simply one of its cells. It runs on the decoding goroutine.
+func (m *mapping) apply(b *rowBatch) {
+	for k := range m.fields {
+		if e := &m.fields[k]; e.cell < 0 {
+			b.computed[e.field] = slices.Grow(b.computed[e.field][:0], b.n)[:b.n]
+			e.compute(b, b.computed[e.field])
+		}
+	}
+}
+
+// compute sets the value of each row of a batch.
+func (e *expression) compute(b *rowBatch, out []string) {
+	values := make([]string, len(e.operands))
+	for row := range out {
+		for k := range e.operands {
+			values[k] = e.operands[k].value(b, row)
+		}
+		switch {
+		case e.listed:
+			out[row] = e.joinLists(values, ",", b.answersIn(row))
+		case len(values) == 1:
+			out[row] = values[0]
+		case e.field == FieldSkill && e.separator != skillsSeparator && slices.ContainsFunc(values, isSkillList):
+			out[row] = e.joinLists(values, skillsSeparator, 1)
+		default:
+			out[row] = e.join(values)
+		}
+	}
+}
+
+func isSkillList(text string) bool { return strings.Contains(text, skillsSeparator) }
+
+func (o *operand) value(b *rowBatch, row int) string {
+	switch o.kind {
+	case fromCell:
+		return b.cell(row, o.cell)
+	case fromRowNumber:
+		return strconv.FormatInt(b.first+int64(row), 10)
+	case fromQuestion:
+		if row < len(b.questions) {
+			return b.questions[row]
+		}
+	case fromConstant:
+	}
+	return o.text
+}
+
+// answersIn returns the number of answers in a row of the layout "sequences".
+func (b *rowBatch) answersIn(row int) int {
+	for _, e := range b.mapping.fields {
+		if e.field == FieldCorrect && e.cell >= 0 {
+			return strings.Count(b.cell(row, e.cell), ",") + 1
+		}
+	}
+	return 1
+}
+
+// join joins the values of the operands. It may change values.
+func (e *expression) join(values []string) string {
+	for k := range values {
+		values[k] = strings.TrimSpace(values[k])
+	}
+	if e.field == FieldTime && len(values) == 2 {
+		switch {
+		case isTimeOfDay(values[1]):
+			values[0] = withoutMidnight(values[0])
+		case hasOwnDate(values[1]):
+			return values[1] // beside a partition such as date=2026-03-16, the column "time" often holds timestamps
+		}
+	}
+	return strings.Join(values, e.separator)
+}
+
+// joinLists joins values element by element. A single value is joined with every element. The result has n elements,
+// unless a list has another number, which the caller may then report.
+func (e *expression) joinLists(values []string, separator string, n int) string {
+	lists, length := make([][]string, len(values)), n
+	for k, text := range values {
+		if lists[k] = strings.Split(text, separator); len(lists[k]) > 1 && len(lists[k]) != n {
+			length = len(lists[k])
+		}
+	}
+	elements := make([]string, length)
+	for at := range elements {
+		for k, list := range lists {
+			values[k] = list[min(at, len(list)-1)]
+		}
+		elements[at] = e.join(values)
+	}
+	return strings.Join(elements, separator)
+}
+
+// isTimeOfDay reports whether a text begins like 9:05 or 09:05.
+func isTimeOfDay(text string) bool {
+	digits := strings.IndexFunc(text, isNoDigit)
+	return (digits == 1 || digits == 2) && text[digits] == ':'
+}
+
+// withoutMidnight returns the date of a timestamp such as 2026-03-16T00:00:00. pandas has no other type for dates.
+func withoutMidnight(text string) string {
+	const n = len(time.DateOnly)
+	if len(text) > n && (text[n] == 'T' || text[n] == ' ') && text[4] == '-' && strings.Trim(text[n+1:], "0:.Z") == "" {
+		return text[:n]
+	}
+	return text
+}
+
+// hasOwnDate reports whether a text is a complete time: a date, or a Unix time.
+func hasOwnDate(text string) bool {
+	const unixDigits = 10 // of seconds since 2001
+	if whole, _, _ := strings.Cut(text, "."); isNumber(text) {
+		return len(whole) >= unixDigits
+	}
+	_, day := readMoment(text, dayFirst, time.UTC, false)
+	_, month := readMoment(text, monthFirst, time.UTC, false)
+	return day == noFault || month == noFault
+}
