@@ -19,6 +19,8 @@ type sheet struct {
 	row   int      // number of the current row, from 1
 	cells []string // of the current row
 	done  bool
+
+	merges *merges // nil until Rows.Merged is called
 }
 
 func (b *workbook) openSheet(name string) (*sheet, error) {
