@@ -22,6 +22,9 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	if !f.Plain && startsJSON(text) {
 		return f.decodeJSON(s, text)
 	}
+	if found, err := f.decodeBlocks(s, text); found {
+		return err
+	}
 	sample, err := text.Peek(sampleBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return f.textError(1, err)
