@@ -64,17 +64,33 @@ func isErrorCell(text string) bool {
 	return text[0] == '#' && slices.Contains([]string{"#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#NULL!", "#NUM!"}, text)
 }
 
-// parseAnswer returns whether an answer is correct. Partial credit without a threshold is left out.
+// parseAnswer returns whether an answer is correct. It skips answers that are not graded yet, questions that are worth 0
+// points, and partial credit without a threshold.
 func (m *Mapper) parseAnswer(v *Values) (right bool, left string, fault *Fault) {
-	c, text := &m.c.Correct, v[FieldCorrect]
+	text := v[FieldCorrect]
+	if right, left, fault = m.parseGrade(text, v[FieldKey]); fault == nil || m.Plain || m.BelowLevel10 || m.BelowLevel18 {
+		return right, left, fault
+	}
+	if reason := unscoredReason(text); reason != "" {
+		return false, reason, nil
+	}
+	if share, _ := new(question).share(text); share != text && share != "" && m.c.Correct.Right == "" && m.c.Correct.Threshold <= 1 {
+		return m.parseGrade(share, "") // a score such as 1 / 2
+	}
+	return false, "", fault
+}
+
+// parseGrade interprets a word or a number that grades an answer, or compares a response with the answer key.
+func (m *Mapper) parseGrade(text, key string) (right bool, left string, fault *Fault) {
+	c := &m.c.Correct
 	switch {
 	case text == "":
 		return false, "", m.emptyAnswer()
 	case c.Equals != "":
-		if v[FieldKey] == "" {
+		if key == "" {
 			return false, c.Equals + " is empty", nil
 		}
-		return strings.EqualFold(value.ID(text), value.ID(v[FieldKey])), "", nil
+		return strings.EqualFold(value.ID(text), value.ID(key)), "", nil
 	case c.Right != "":
 		return m.compareAnswer(text)
 	case c.Threshold <= 1 && (text == "1" || text == "0"):

@@ -13,6 +13,7 @@ type question struct {
 	response int     // the column of what the student has answered; 0: there is none
 	solution int     // the column of the right answer, if there are no points: the response is compared with it
 	most     float64 // points of a right answer; 0: 1, or each cell says it
+	noPoints bool    // the header says that the question is worth 0 points
 }
 
 // How quiz tools name the columns of a question.
@@ -52,7 +53,7 @@ func findCanvas(names []string) (all []question) {
 	for k := range len(names) - 1 {
 		id := canvasQuestion.FindStringSubmatch(names[k])
 		if most, ok := parsePoints(names[k+1]); ok && id != nil {
-			all = append(all, question{name: id[1], score: k + 1, response: k, most: most})
+			all = append(all, question{name: id[1], score: k + 1, response: k, most: most, noPoints: most == 0})
 		}
 	}
 	return all
@@ -62,7 +63,7 @@ func findMoodle(names []string) (all []question) {
 	for k, name := range names {
 		if parts := moodleQuestion.FindStringSubmatch(name); parts != nil {
 			most, _ := parsePoints(parts[2]) // digits
-			all = append(all, question{name: parts[1], score: k, most: most})
+			all = append(all, question{name: parts[1], score: k, most: most, noPoints: most == 0})
 		}
 	}
 	return atLeastTwo(all)

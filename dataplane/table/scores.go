@@ -25,16 +25,27 @@ func (q *question) share(text string) (share string, answered bool) {
 	if text == "" || text == "-" {
 		return "", false
 	}
-	points, most := text, q.most
-	if got, of, ok := strings.Cut(text, "/"); ok { // Google Forms writes 1.00 / 1
-		if v, ok := parsePoints(of); ok {
-			points, most = got, v
-		}
+	points, most, ok := cutScore(text)
+	switch {
+	case !ok && q.noPoints:
+		return "0 / 0", true // the mapper skips and counts it, as in a long layout
+	case !ok:
+		points, most = text, q.most
 	}
 	if v, ok := parsePoints(points); ok && most > 0 {
 		return strconv.FormatFloat(v/most, 'f', -1, 64), true
 	}
 	return text, true
+}
+
+// cutScore splits a score such as "1.00 / 2", which Google Forms writes, into the points and their maximum.
+func cutScore(text string) (points string, maximum float64, ok bool) {
+	points, of, found := strings.Cut(text, "/")
+	if !found {
+		return "", 0, false
+	}
+	maximum, ok = parsePoints(of)
+	return points, maximum, ok
 }
 
 // parsePoints parses a number that may have a decimal comma.

@@ -77,6 +77,9 @@ func (f *File) questionsOf(header []string, names [NumFields]string, at [NumFiel
 	if all = findQuestions(header); len(all) == 0 {
 		err = &dataplane.InputError{File: f.Name, Text: "no column name looks like a question score, such as Q1: list the score columns, as in data.columns.correct: A + B + C. The file has " + strings.Join(header, ", ")}
 	}
+	for k := range all {
+		all[k].noPoints = all[k].noPoints && !f.BelowLevel18
+	}
 	return all, err
 }
 
