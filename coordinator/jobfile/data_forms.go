@@ -10,6 +10,7 @@ import (
 
 	"cohort/dataplane/format/csv"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/value"
 )
 
 // Layouts of files in which a row is no single answer.
@@ -31,6 +32,12 @@ func (s *DataSpec) HasNames() bool {
 	c := s.Columns
 	return s.Layout == Wide || len(c.Missing) > 0 || c.SkillSeparator == settings.OneSkill || c.Together != "" ||
 		c.Updated != "" && c.Updated != settings.FirstRecord // they always take the first record
+}
+
+// HasEpoch reports whether data.columns.time_unit names an epoch, which requires the feature level stagekind.PlatformExports.
+func (s *DataSpec) HasEpoch() bool {
+	unit, ok := value.ParseTimeUnit(s.Columns.TimeUnit)
+	return ok && unit.Scale != s.Columns.TimeUnit
 }
 
 // HasForms reports whether the section says anything that releases below the feature level

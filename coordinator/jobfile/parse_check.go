@@ -92,8 +92,8 @@ func (d *decoder) checkColumns(s *DataSpec) {
 		}
 	}
 	d.checkCorrect(s.Columns.Correct)
-	if u := s.Columns.TimeUnit; u != "" {
-		d.oneOf("data.columns.time_unit", u, "s", "ms", "us", "ns")
+	if u := s.Columns.TimeUnit; u != "" && !s.HasEpoch() {
+		d.oneOf("data.columns.time_unit", u, "s", "ms", "us", "ns", "ticks", "filetime", "s since 2001-01-01")
 	}
 	if u := s.Columns.ElapsedUnit; u != "" {
 		d.oneOf("data.columns.elapsed_unit", u, "ms", "s")

@@ -13,13 +13,15 @@ type Columns struct {
 	Correct Correct `json:"correct" yaml:"correct"`
 	// Time is the column of the timestamp, or of a number that orders the answers.
 	Time string `json:"time" yaml:"time"`
-	// TimeUnit is the unit of numeric timestamps: `s`, `ms`, `us` or `ns`. Default: detected.
+	// TimeUnit is the unit of numeric timestamps: `s`, `ms`, `us` or `ns` since 1970, the same with another epoch as in
+	// `s since 2001-01-01`, `ticks` (.NET, in `time_zone`) or `filetime` (Windows). Default: detected.
 	//
 	// The detected unit is the one in which the number is a plausible date.
 	TimeUnit string `json:"time_unit,omitempty" yaml:"time_unit,omitempty"`
 	// TimeFormat is the order of day, month and year in dates such as 01/02/24: `dmy`, `mdy` or `ymd`. Default: detected.
 	TimeFormat string `json:"time_format,omitempty" yaml:"time_format,omitempty"`
-	// TimeZone is the IANA time zone of timestamps that do not specify a zone, such as `Europe/Berlin`. Default: `UTC`.
+	// TimeZone is the IANA time zone of timestamps that do not specify a zone, such as `Europe/Berlin`. It also selects
+	// the meaning of an ambiguous zone name such as `CST`. Default: `UTC`.
 	TimeZone string `json:"time_zone,omitempty" yaml:"time_zone,omitempty"`
 	// Order is a column of integers that orders answers with the same timestamp.
 	Order string `json:"order,omitempty" yaml:"order,omitempty"`

@@ -30,7 +30,11 @@ func (m *Mapper) factsOf(f Field) *columnFacts {
 		return m.facts[f]
 	}
 	facts := &columnFacts{}
-	if err := m.columnScan(m.names[f], func(text string) bool { facts.add(strings.TrimSpace(text), m.BelowLevel10); return true }); err != nil {
+	add := func(text string) bool {
+		facts.add(m.withoutZoneName(strings.TrimSpace(text)), m.BelowLevel10)
+		return true
+	}
+	if err := m.columnScan(m.names[f], add); err != nil {
 		m.columnScan = nil
 		return nil
 	}
@@ -198,7 +202,7 @@ func (m *Mapper) sampleTimes() *timeSample {
 			if text = strings.TrimSpace(text); value.Missing(text) {
 				return true
 			}
-			_, fault := readMoment(text, dayFirst, time.UTC, m.BelowLevel10)
+			_, fault := readMoment(m.withoutZoneName(text), dayFirst, time.UTC, m.BelowLevel10)
 			_, compact := compactDate(text)
 			s.dates, s.compact = s.dates || fault == noFault, s.compact && compact
 			seen++

@@ -170,7 +170,7 @@ func TestWhatIsAmbiguousIsAnError(t *testing.T) {
 	}{
 		"day or month":    {days, "time_format", func(c *settings.Columns) { c.TimeFormat = "mdy" }},
 		"both":            {with("2024-12-31", "13/04/2024", "2025-01-02", "04/13/2024", "13:06", "13:06") + "1,1,1,1,02/03/2024,1\n", "some dates have the day first", nil},
-		"name of a zone":  {with("13:05:00", "13:05:00 CET"), "time_zone", nil},
+		"name of a zone":  {with("13:05:00", "13:05:00 IST"), "time_zone", nil},
 		"long ids":        {with("1,10", "1.23457E+15,10"), "rounded", nil},
 		"shortened time":  {with("2024-12-31 13:05:00", "1.73565E+12"), "rounded", nil},
 		"number in dates": {with("2025-01-02 09:00:00", "35"), "the other values in the column are dates", nil},

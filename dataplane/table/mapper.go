@@ -84,8 +84,9 @@ type Mapper struct {
 
 	forms    []string // how the files are written
 	timeUnit string   // of the last time that was a number and a date
-	ordered  bool     // some times were numbers that only give an order
-	lists    bool     // some texts were lists of skills
+	numeric  numericTimes
+	ordered  bool // some times were numbers that only give an order
+	lists    bool // some texts were lists of skills
 
 	// Of the file that is being read.
 	order      dateOrder // of day and month
@@ -315,6 +316,9 @@ func (m *Mapper) parseUpdated(s string) (int64, bool) {
 		return n, true
 	}
 	at, fault := readMoment(s, dateOrderOf(m.c.TimeFormat), m.zone, false)
+	if fault != noFault {
+		at, fault = m.readTime(s, dateOrderOf(m.c.TimeFormat))
+	}
 	return at, fault == noFault
 }
 

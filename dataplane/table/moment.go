@@ -29,8 +29,9 @@ type momentFault int
 const (
 	noFault momentFault = iota
 	notMoment
-	ambiguous   // either number may be the month
-	unknownZone // the text ends in the name of a zone, such as CET
+	ambiguous     // either number may be the month
+	unknownZone   // the text ends in a word that may name a zone
+	ambiguousZone // the zone name has several meanings, and data.columns.time_zone selects none
 	unknownMonth
 )
 

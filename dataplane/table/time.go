@@ -9,11 +9,6 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// timeUnits returns the values that data.columns.time_unit may have. If it has none, a number is in
-// the first of these units in which it is a date. Numbers that only give an order (1, 2, 3, …) are in
-// seconds.
-func timeUnits() []string { return []string{"s", "ms", "us", "ns"} }
-
 // micro is the number of microseconds in a second.
 const micro = 1_000_000
 
@@ -26,6 +21,9 @@ func parseNumber(s, unit string) (int64, bool) {
 	case "ns":
 		v, ok := parseDecimal(s, 0)
 		return v / 1000, ok
+	case "100ns":
+		v, ok := parseDecimal(s, 0)
+		return v / 10, ok
 	case "ms":
 		return parseDecimal(s, 3)
 	}
@@ -107,14 +105,13 @@ func (m *Mapper) timeOf(s string) (int64, *Fault) {
 	}
 	switch {
 	case ok && value.Clock(at):
+		m.numeric.add(at)
 		return at, nil
 	case ok && m.bounds == Bounds{}, !ok && len(s) == len("20060102150405"):
 		return m.orderOf(s, at)
 	}
-	for _, unit := range timeUnits() {
-		if at, ok := parseNumber(s, unit); ok && value.Clock(at) {
-			return 0, m.fault(FieldTime, "the number is no time in %s but one in %s: set data.columns.time_unit to %[2]s", cmp.Or(m.c.TimeUnit, "s"), unit)
-		}
+	if unit, _ := m.detectUnit(s); unit != "" {
+		return 0, m.fault(FieldTime, "the number is no time in %s but one in %s: set data.columns.time_unit to %[2]s", cmp.Or(m.c.TimeUnit, "s"), unit)
 	}
 	if !ok {
 		return 0, m.fault(FieldTime, "the number is too large for a time")
@@ -141,13 +138,11 @@ const clockFrom, clockTo = 631_152_000, 4_102_444_800
 // parseTimeNumber parses a time that is a number.
 func (m *Mapper) parseTimeNumber(s string) (int64, bool) {
 	if m.c.TimeUnit != "" || m.Plain {
-		return parseNumber(s, m.c.TimeUnit)
+		return m.timeIn(s, m.configuredUnit())
 	}
-	for _, unit := range timeUnits() {
-		if at, ok := parseNumber(s, unit); ok && value.Clock(at) {
-			m.timeUnit = unit
-			return at, true
-		}
+	if unit, at := m.detectUnit(s); unit != "" {
+		m.timeUnit = unit
+		return at, true
 	}
 	if at, ok := m.serialTime(s); ok {
 		m.timeUnit = "days of a spreadsheet"
@@ -165,7 +160,7 @@ func isNumber(s string) bool {
 
 // momentOf parses a date and time.
 func (m *Mapper) momentOf(s string) (int64, *Fault) {
-	at, fault := readMoment(s, m.order, m.zone, m.BelowLevel10)
+	at, fault := m.readTime(s, m.order)
 	if fault == ambiguous {
 		if m.orderFault == nil {
 			m.orderFault = m.findDateOrder()
@@ -173,19 +168,23 @@ func (m *Mapper) momentOf(s string) (int64, *Fault) {
 		if m.orderFault != nil {
 			return 0, m.orderFault
 		}
-		at, fault = readMoment(s, m.order, m.zone, m.BelowLevel10)
+		at, fault = m.readTime(s, m.order)
 	}
 	switch fault {
 	case noFault:
 		return at, nil
 	case unknownZone:
 		return 0, m.fault(FieldTime, "the time ends in the name of a zone: write an offset such as +01:00, or no zone and set data.columns.time_zone")
+	case ambiguousZone:
+		_, name := cutZoneName(s) // an abbreviation of the table, so it is not personal data
+		return 0, m.formFault(FieldTime, "the zone name "+name+" has several meanings: set data.columns.time_zone to a zone that uses it, "+
+			"such as America/Chicago for CST, Europe/London for BST or Asia/Kolkata for IST")
 	case unknownMonth:
 		return 0, m.formFault(FieldTime, "the name of the month is not known: write it in English or as a number, such as 2006-01-02")
 	case notMoment, ambiguous:
 	}
 	if m.order != unknownOrder {
-		if _, fault := readMoment(s, unknownOrder, m.zone, m.BelowLevel10); fault == noFault {
+		if _, fault := m.readTime(s, unknownOrder); fault == noFault {
 			return 0, m.fault(FieldTime, "day and month are in another order than in the rest of the column: set data.columns.time_format to dmy or mdy")
 		}
 	}

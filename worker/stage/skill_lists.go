@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"cohort/dataplane"
 	"cohort/dataplane/settings"
@@ -30,6 +31,9 @@ func (i *importer) checkSkillLists(from string, names []string) error {
 func (i *importer) warnOfNames(read *table.Reader, names []string) (all []string) {
 	if why := read.ExplainUnskilled(); why != "" {
 		all = append(all, "rows without a skill were left out: "+reword.Stored(why))
+	}
+	if why := read.EpochWarning(time.Now()); why != "" {
+		all = append(all, why)
 	}
 	if why := i.warnOfSkillLists(names); why != "" {
 		all = append(all, why)

@@ -51,6 +51,9 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if (spec.Data.HasForms() || spec.Source.HasForms()) && run.Level < stagekind.DataForms || spec.Data.HasNames() && run.Level < stagekind.LocalTimes {
 		return nil, errors.New("some keys under \"data\" or \"source\" require a finished cluster upgrade; run cohort operator upgrade finish")
 	}
+	if spec.Data.HasEpoch() && run.Level < stagekind.PlatformExports {
+		return nil, errors.New("data.columns.time_unit with an epoch requires a finished cluster upgrade; run cohort operator upgrade finish")
+	}
 	if spec.Mastered.Right > 0 && run.Level < stagekind.Clocks {
 		return nil, errors.New("the key \"mastered\" requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}

@@ -1,6 +1,7 @@
 package placement_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -81,5 +82,15 @@ func TestSubmit_ReKTWithoutItemsRequiresUpgrade(t *testing.T) {
 		if _, err := placement.Submit(text, placement.Run{Level: level}); (err == nil) != want {
 			t.Errorf("level %d: got error %v, want accepted %t", level, err, want)
 		}
+	}
+}
+
+func TestSubmit_AcceptsEpochAfterTheUpgrade(t *testing.T) {
+	file := "name: j\nkind: import\ndata: {events: 'sha256:" + strings.Repeat("a", 64) + "', columns: {time_unit: s since 2001-01-01}}\n"
+	if _, err := placement.Submit(file, placement.Run{Level: stagekind.PlatformExports - 1}); err == nil {
+		t.Error("an epoch was accepted before the upgrade was finished")
+	}
+	if _, err := placement.Submit(file, placement.Run{Level: stagekind.PlatformExports}); err != nil {
+		t.Error(err)
 	}
 }

@@ -1,0 +1,95 @@
+package table
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"time"
+
+	"cohort/dataplane/table/value"
+)
+
+// numericTimes is the Mapper's state for times that are numbers.
+type numericTimes struct {
+	unit        value.TimeUnit // of data.columns.time_unit; Scale is empty until configuredUnit has parsed it
+	first, last int64          // range of the numbers that were read as dates, in Unix microseconds; 0: none
+}
+
+func (n *numericTimes) add(at int64) {
+	if at < n.first || n.first == 0 {
+		n.first = at
+	}
+	n.last = max(n.last, at)
+}
+
+// timeUnits returns the units that are detected. A number has the first unit in which it is a date. Numbers that only give an
+// order (1, 2, 3, …) are in seconds. Ticks precede nanoseconds, in which all ticks up to the year 2100 fall before 1991.
+func (m *Mapper) timeUnits() []string {
+	if m.Plain || m.BelowLevel10 || m.BelowLevel18 {
+		return unixUnits
+	}
+	return allUnits
+}
+
+//nolint:gochecknoglobals // constant tables
+var (
+	unixUnits = []string{"s", "ms", "us", "ns"}
+	allUnits  = []string{"s", "ms", "us", "ticks", "ns", "filetime"}
+)
+
+// configuredUnit returns the unit that the job file names, or seconds.
+func (m *Mapper) configuredUnit() value.TimeUnit {
+	if m.numeric.unit.Scale == "" {
+		m.numeric.unit, _ = value.ParseTimeUnit(cmp.Or(m.c.TimeUnit, "s")) // the job file was checked
+	}
+	return m.numeric.unit
+}
+
+// detectUnit returns the name of the first unit in which a number is a date, and that date. The name is empty if there is none.
+func (m *Mapper) detectUnit(number string) (name string, at int64) {
+	for _, name := range m.timeUnits() {
+		unit, _ := value.ParseTimeUnit(name)
+		if at, ok := m.timeIn(number, unit); ok && value.Clock(at) {
+			return name, at
+		}
+	}
+	return "", 0
+}
+
+// timeIn converts a number to Unix microseconds.
+func (m *Mapper) timeIn(number string, unit value.TimeUnit) (int64, bool) {
+	at, ok := parseNumber(number, unit.Scale)
+	if !ok || unit.Epoch > 0 && at > math.MaxInt64-unit.Epoch || unit.Epoch < 0 && at < math.MinInt64-unit.Epoch {
+		return 0, false
+	}
+	if at += unit.Epoch; unit.Local && m.zone != time.UTC {
+		t := time.UnixMicro(at).UTC()
+		at = time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), m.zone).UnixMicro()
+	}
+	return at, true
+}
+
+// EpochWarning returns a warning if all numbers that were read as Unix time give dates before 2000, or more than a year after
+// now. It returns "" otherwise, and if data.columns.time_unit names an epoch.
+func (m *Mapper) EpochWarning(now time.Time) string {
+	const firstPlausibleYear = 2000
+	name := cmp.Or(m.c.TimeUnit, m.timeUnit)
+	if unit, ok := value.ParseTimeUnit(name); !ok || unit.Scale != name || m.numeric.first == 0 {
+		return ""
+	}
+	first, last := time.UnixMicro(m.numeric.first).UTC(), time.UnixMicro(m.numeric.last).UTC()
+	var advice string
+	switch {
+	case name == "ns" && last.Year() <= 1990:
+		advice = `"ticks" for .NET`
+	case last.Year() < firstPlausibleYear:
+		advice = fmt.Sprintf(`"%s since 2001-01-01" for Apple platforms`, name)
+	case first.After(now.AddDate(1, 0, 0)):
+		advice = fmt.Sprintf(`"%[1]s since 1960-01-01" for SAS and Stata, or "%[1]s since 1900-01-01" for NTP`, name)
+	default:
+		return ""
+	}
+	return fmt.Sprintf("as Unix time, the numbers in column %q are dates from %s to %s, which is implausible. If they count from another "+
+		`epoch, set data.columns.time_unit, such as %s. If the dates are correct, set it to "%s since 1970-01-01"`,
+		m.names[FieldTime], first.Format(time.DateOnly), last.Format(time.DateOnly), advice, name)
+}
