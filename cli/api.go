@@ -65,7 +65,7 @@ type store interface {
 	Put(ctx context.Context, r io.Reader) (hash string, size int64, err error)
 }
 
-// upload stores a client file under its hash, unless the cluster has it. With pack, it stores an archive that holds the file.
+// upload stores a client file under its hash, unless the cluster has it. With pack, it stores the archive of packFolder.
 func (p *program) upload(ctx context.Context, to store, path string, pack bool) (hash string, err error) {
 	f, err := openClientFile(ctx, path, pack)
 	if err != nil {
@@ -104,10 +104,13 @@ func (p *program) upload(ctx context.Context, to store, path string, pack bool) 
 	return hash, nil
 }
 
-// openClientFile opens a file, or an archive of the files in a folder.
+// openClientFile opens a file, or an archive of all files in a directory. With pack, it opens the archive of packFolder.
 func openClientFile(ctx context.Context, path string, pack bool) (*os.File, error) {
-	if info, err := os.Stat(path); err == nil && (pack || info.IsDir()) {
+	switch {
+	case pack:
 		return packFolder(ctx, path)
+	case isDirectory(path):
+		return packAll(ctx, path)
 	}
 	return os.Open(path)
 }
@@ -140,7 +143,7 @@ func (p *program) resolve(ctx context.Context, to store, spec *jobfile.Spec, dir
 		if pack {
 			name = neutralName
 		}
-		hash, err := p.upload(ctx, to, path, pack)
+		hash, err := p.upload(ctx, to, path, pack || f.key == "data.events" && isDirectory(path))
 		if err != nil {
 			return err
 		}

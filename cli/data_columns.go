@@ -2,10 +2,7 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -85,53 +82,11 @@ func setColumns(c *cli.Context, columns *jobfile.Columns) (n int) {
 	return n
 }
 
-// headerOf returns the names of the columns of a file, or of the first one in a folder.
+// headerOf returns the names of the columns of a file, or of the first log in a directory.
 func headerOf(ctx context.Context, path string) ([]string, error) {
-	info, err := os.Stat(path)
+	log, err := localLog(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	if info.IsDir() {
-		if path, err = firstFile(path); err != nil {
-			return nil, err
-		}
-	}
-	return table.Header(ctx, table.LocalFile(path))
-}
-
-// firstFile returns the first log in a folder, by name.
-func firstFile(dir string) (first string, err error) {
-	err = eachFile(dir, func(path string) error {
-		info, err := os.Stat(path)
-		if err != nil || info.Size() == 0 || !table.IsLog(filepath.ToSlash(path)) {
-			return err
-		}
-		first = path
-		return fs.SkipAll
-	})
-	if err == nil && first == "" {
-		err = fmt.Errorf("directory %s contains no event log files", dir)
-	}
-	return first, err
-}
-
-// eachFile calls visit for each file in a folder and the folders in it, in the order of their names.
-// Hidden ones are left out.
-func eachFile(dir string, visit func(path string) error) error {
-	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		hidden := path != dir && strings.HasPrefix(d.Name(), ".")
-		switch {
-		case err != nil:
-			return err
-		case hidden && d.IsDir():
-			return fs.SkipDir
-		case hidden || !d.Type().IsRegular():
-			return nil
-		}
-		return visit(path)
-	})
-	if errors.Is(err, fs.SkipAll) {
-		return nil
-	}
-	return err
+	return table.Header(ctx, log)
 }

@@ -7,13 +7,83 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
+
+	"cohort/dataplane/source/files"
+	"cohort/dataplane/table"
 )
 
-// packFolder returns an open archive of the files in a folder, or of one file. Equal files give equal bytes. Its file is
-// removed already, and is gone once it is closed.
+func isDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// localLog returns a file, or the logs in a directory as one file.
+func localLog(ctx context.Context, path string) (table.File, error) {
+	if !isDirectory(path) {
+		_, err := os.Stat(path)
+		return table.LocalFile(path), err
+	}
+	d, err := files.SelectLocal(ctx, path)
+	if err != nil {
+		return table.File{}, err
+	}
+	for k := range d.Files {
+		d.Files[k].Name = filepath.Base(path) + "/" + d.Files[k].Name
+	}
+	return d.File(filepath.Base(path)), nil
+}
+
+// packFolder returns an open archive of an event log: one file, or the files that are selected in a directory. Of a
+// skipped file it holds only the name and the cause.
 func packFolder(ctx context.Context, dir string) (*os.File, error) {
+	if !isDirectory(dir) {
+		return writeArchive(dir, func(w *zip.Writer) error { return addFile(ctx, w, filepath.Base(dir), dir) })
+	}
+	d, err := files.SelectLocal(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	return writeArchive(dir, func(w *zip.Writer) error {
+		for _, f := range d.Files {
+			if err := addFile(ctx, w, f.Name, filepath.Join(dir, filepath.FromSlash(f.Name))); err != nil {
+				return err
+			}
+		}
+		for _, skip := range d.Skipped {
+			if _, err := w.CreateHeader(table.OmittedEntry(skip)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// packAll returns an open archive of all files in a directory that are not hidden.
+func packAll(ctx context.Context, dir string) (*os.File, error) {
+	return writeArchive(dir, func(w *zip.Writer) error {
+		empty := true
+		err := eachFile(dir, func(path string) error {
+			empty = false
+			name, err := filepath.Rel(dir, path)
+			if err != nil {
+				return err
+			}
+			return addFile(ctx, w, filepath.ToSlash(name), path)
+		})
+		if err == nil && empty {
+			return errors.New("the directory contains no files")
+		}
+		return err
+	})
+}
+
+// writeArchive returns an open archive of what fill adds. Equal files give equal bytes. The archive's file is already removed,
+// and is gone once it is closed.
+func writeArchive(source string, fill func(*zip.Writer) error) (*os.File, error) {
 	file, err := os.CreateTemp("", "cohort-")
 	if err != nil {
 		return nil, err
@@ -21,30 +91,31 @@ func packFolder(ctx context.Context, dir string) (*os.File, error) {
 	_ = os.Remove(file.Name()) // where an open file can't be removed, it is left behind
 	w := zip.NewWriter(file)
 	w.RegisterCompressor(zip.Deflate, func(out io.Writer) (io.WriteCloser, error) { return flate.NewWriter(out, flate.BestSpeed) })
-	files := 0
-	if info, statErr := os.Stat(dir); statErr == nil && !info.IsDir() {
-		files, err = 1, addFile(ctx, w, filepath.Base(dir), dir)
-	} else {
-		err = eachFile(dir, func(path string) error {
-			files++
-			name, err := filepath.Rel(dir, path)
-			if err != nil {
-				return err
-			}
-			return addFile(ctx, w, filepath.ToSlash(name), path)
-		})
-	}
-	if err == nil && files == 0 {
-		err = errors.New("the directory contains no files")
-	}
-	if err = errors.Join(err, w.Close()); err == nil {
+	if err = errors.Join(fill(w), w.Close()); err == nil {
 		_, err = file.Seek(0, io.SeekStart)
 	}
 	if err != nil {
 		_ = file.Close() // the first error says more
-		return nil, fmt.Errorf("pack %s: %w", dir, err)
+		return nil, fmt.Errorf("pack %s: %w", source, err)
 	}
 	return file, nil
+}
+
+// eachFile calls visit for each file below a directory, in the order of their names. It leaves out names that begin with
+// a dot.
+func eachFile(dir string, visit func(path string) error) error {
+	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		hidden := path != dir && strings.HasPrefix(d.Name(), ".")
+		switch {
+		case err != nil:
+			return err
+		case hidden && d.IsDir():
+			return fs.SkipDir
+		case hidden || !d.Type().IsRegular():
+			return nil
+		}
+		return visit(path)
+	})
 }
 
 // addFile adds a file to an archive, without its time.

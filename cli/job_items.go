@@ -30,15 +30,15 @@ func lacksItemColumn(ctx context.Context, data jobfile.DataSpec, dir string) boo
 	if err != nil || data.Events == "" {
 		return false
 	}
-	info, err := os.Stat(path)
-	if err == nil && info.IsDir() {
-		path, err = firstFile(path)
+	if info, err := os.Stat(path); err != nil || !info.IsDir() && !info.Mode().IsRegular() { // a pipe can be read only once
+		return false
 	}
-	if err != nil || !info.IsDir() && !info.Mode().IsRegular() { // a pipe can be read only once
+	log, err := localLog(ctx, path)
+	if err != nil {
 		return false
 	}
 	m := table.NewMapper(data.Columns, mask.New(nil), table.Bounds{})
 	m.Encoding, m.Sequences = data.Encoding, data.Layout == jobfile.Sequences
-	input, ok := errors.AsType[*dataplane.InputError](table.Check(ctx, table.LocalFile(path), m, 1))
+	input, ok := errors.AsType[*dataplane.InputError](table.Check(ctx, log, m, 1))
 	return ok && table.IsMissingItem(input)
 }

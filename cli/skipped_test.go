@@ -24,7 +24,7 @@ func TestFilesThatAreNotReadAreSaid(t *testing.T) {
 		t.Fatal(err)
 	}
 	job := write(t, "retrain.yaml", pipelineOf(fmt.Sprintf("source: {kind: lake, lake: {url: %q}}\nvalidate: {drift: false}", dir)))
-	const said = "left out: 1 file, no format that is read ends in .csv.zst"
+	const said = "left out: 1 file, the header does not have the columns of an event log"
 	run := cohort(t, "", nil, "job", "run", job, "--addr", url)
 	run.expect(t, 0, "")
 	_, id, _ := strings.Cut(run.err, "job ")

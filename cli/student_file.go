@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/listing"
 )
 
 // neutralName replaces the name of a log that is named after a student. The name of an upload becomes part of the job
@@ -31,7 +32,7 @@ func (studentIDs) FindMasked(string, string) string { return "" }
 // isNamedAfterStudent reports whether the name of a log contains the id of a student in its first rows.
 func isNamedAfterStudent(ctx context.Context, path string, data jobfile.DataSpec) bool {
 	name := filepath.Base(path)
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || !table.IsLog(name) || strings.EqualFold(filepath.Ext(name), ".zip") {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || !listing.IsLog(name) || strings.EqualFold(filepath.Ext(name), ".zip") {
 		return false // an archive cannot be packed again
 	}
 	if strings.Contains(data.Columns.Student, "$file") {

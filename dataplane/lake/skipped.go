@@ -2,10 +2,10 @@ package lake
 
 import "fmt"
 
-// SkippedFiles counts files of a folder or bucket that are not read, because their ending belongs
-// to no known format.
+// SkippedFiles counts the files of a directory, a bucket or an archive that are not read for one reason.
 type SkippedFiles struct {
 	Ending  string `json:"ending,omitempty"` // ".csv.zst"; empty if the files have none
+	Cause   string `json:"cause,omitempty"`  // why they are not read; empty: because of their ending
 	Files   int64  `json:"files"`
 	Example string `json:"example"` // name of one of the files
 }
@@ -15,6 +15,9 @@ const OtherEndings = "other"
 
 // Reason says why the files are not read.
 func (s SkippedFiles) Reason() string {
+	if s.Cause != "" {
+		return s.Cause
+	}
 	switch s.Ending {
 	case "":
 		return "no ending tells the format"

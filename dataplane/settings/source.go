@@ -53,8 +53,8 @@ type Lake struct {
 	// URL is a directory on the worker, or a `file://`, `s3://` (Amazon S3), `gs://` (Google Cloud Storage) or `azblob://`
 	// (Azure Blob Storage) URL.
 	URL string `yaml:"url" json:"url,omitempty"`
-	// Pattern is a glob pattern for the file names below the URL, such as `day=*/*.parquet`. Default: all Parquet and CSV
-	// files.
+	// Pattern is a glob pattern for the file names below the URL, such as `day=*/*.parquet`. Default: all
+	// event logs.
 	Pattern string `yaml:"pattern" json:"pattern,omitempty"`
 }
 

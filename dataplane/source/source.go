@@ -47,6 +47,8 @@ type Cluster struct {
 	Earlier bool
 	// Redactor keeps the ids of erased students out of plans; may be nil.
 	Redactor *mask.Redactor
+	// Mapper will map the rows; may be nil. A lake uses it to tell logs from other files.
+	Mapper *table.Mapper
 }
 
 // Open opens the source that s describes. The caller closes it. A new kind of source is a folder of its own, and a case
@@ -60,7 +62,7 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 	case "lake":
 		l, err := files.Open(ctx, s.Lake)
 		if err == nil {
-			l.LegacyPlans, l.Redactor = c.Earlier, c.Redactor
+			l.LegacyPlans, l.Redactor, l.Mapper = c.Earlier, c.Redactor, c.Mapper
 		}
 		return opened(l, err)
 	case settings.Attempts:

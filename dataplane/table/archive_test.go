@@ -38,7 +38,7 @@ func TestOtherFilesInAnArchiveAreLeftOut(t *testing.T) {
 	if got, _, err := read(t, archive("class.xlsx", workbook(t), "log.csv", log), columns()); err != nil || len(got) != len(formatRows())+1 {
 		t.Errorf("%d events with a workbook, %v", len(got), err)
 	}
-	if _, _, err := read(t, archive("inner.zip", text), columns()); err == nil || !strings.Contains(err.Error(), "unpack the outer archive first") {
+	if _, _, err := read(t, archive("outer.zip", archive("inner.zip", text)), columns()); err == nil || !strings.Contains(err.Error(), "unpack the outer archive first") {
 		t.Errorf("%v", err)
 	}
 	students := strings.Replace(log, "user", "student", 1)

@@ -12,6 +12,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/reword"
+	"cohort/dataplane/table/listing"
 )
 
 // File is a file with rows: one that a client has sent, or an object of a lake. Its format,
@@ -21,7 +22,7 @@ type File struct {
 	// Open returns the bytes of the file from its start. It is called once more where a value alone
 	// does not say what it means, such as 01/02/2024.
 	Open func(ctx context.Context) (io.ReadCloser, error)
-	// OpenParts opens a Parquet file of which only the parts that are needed are read; nil: Open has the bytes.
+	// OpenParts opens the file for random access, so that of a Parquet file only the needed columns are read; may be nil.
 	OpenParts func(ctx context.Context) (Parts, error)
 	Encoding  string // of text; empty: it is recognised
 	// Plain reads only what releases below feature level 7 read: CSV with commas and the header in
@@ -34,12 +35,16 @@ type File struct {
 
 	header func([]string)    // see Header
 	keys   [NumFields]string // of the job file, which name the columns; empty: those of data.columns
-	packed bool              // it is a file in an archive
-	among  bool              // it is one file of several in an archive, of which some may be no logs
 	names  [NumFields]string // all columns that are read, where one is read again; empty: those of the sender
 	shape  *jsonShape        // of JSON, once it is known
 
 	sequences bool // see Mapper.Sequences
+
+	directory  *Directory      // the file stands for these files
+	member     *member         // it is one file of a directory, and may not be a log
+	depth      int             // number of archives around it
+	lentHeader []string        // of another part, if the file has no header
+	skipped    *[]listing.Skip // collects the files of directories that are not read; may be nil
 }
 
 // Parts are the bytes of an open file, which are read at any place.
@@ -65,18 +70,20 @@ func ScanFile(ctx context.Context, f File, to *Reader) error {
 // ScanFiles is ScanFile for one file after the other. It also returns the name of the file whose rows were passed
 // last.
 func ScanFiles(ctx context.Context, all []File, to *Reader) (last string, err error) {
+	var skipped []listing.Skip
 	err = decodeAhead(ctx, to.fileNames(), func(b *rowBatch) error {
 		last = b.file
 		return to.takeBatch(b)
 	}, func(s *sender) error {
 		for _, f := range all {
-			f.sequences = to.Sequences
+			f.sequences, f.skipped = to.Sequences, &skipped
 			if err := f.decode(s); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+	to.Stats.Skipped = append(to.Stats.Skipped, CountSkipped(skipped)...)
 	return last, err
 }
 
@@ -131,13 +138,13 @@ func (f *File) columnScanner(ctx context.Context, all [NumFields]string) columnS
 
 // decode sends the rows of the file.
 func (f *File) decode(s *sender) error {
+	if f.directory != nil {
+		return f.decodeDirectory(s)
+	}
 	if f.OpenParts != nil {
-		parts, err := f.OpenParts(s.ctx)
-		if err != nil {
+		if isParquet, err := f.decodeParts(s); isParquet || err != nil {
 			return err
 		}
-		defer parts.Close() //nolint:errcheck // read only
-		return explainResult(s.ctx, parts, f.decodeParquet(s, parts, parts.Size()))
 	}
 	rc, err := f.Open(s.ctx)
 	if err != nil {
@@ -149,6 +156,25 @@ func (f *File) decode(s *sender) error {
 		err = f.decodeFormat(s, in)
 	}
 	return explainResult(s.ctx, rc, f.readError(err))
+}
+
+// decodeParts sends the rows of the file if it is a Parquet file.
+func (f *File) decodeParts(s *sender) (isParquet bool, err error) {
+	parts, err := f.OpenParts(s.ctx)
+	if err != nil {
+		return false, err
+	}
+	defer parts.Close() //nolint:errcheck // read only
+	if f.Open != nil {
+		magic := make([]byte, min(parts.Size(), int64(len(magicParquet))))
+		if _, err := parts.ReadAt(magic, 0); err != nil && !errors.Is(err, io.EOF) {
+			return false, explainResult(s.ctx, parts, err)
+		}
+		if string(magic) != magicParquet && string(magic) != magicEncryptedParquet {
+			return false, nil
+		}
+	}
+	return true, explainResult(s.ctx, parts, f.decodeParquet(s, parts, parts.Size()))
 }
 
 // explainResult returns the result of reading an open file. The file may know more about it, such as that it has changed
@@ -189,9 +215,10 @@ func startsWith(in *bufio.Reader, magic string) bool {
 
 // First bytes of formats.
 const (
-	magicParquet  = "PAR1"
-	magicZip      = "PK\x03\x04"
-	magicOldExcel = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
+	magicParquet          = "PAR1"
+	magicEncryptedParquet = "PARE"
+	magicZip              = "PK\x03\x04"
+	magicOldExcel         = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
 )
 
 func (f *File) fault(format string, args ...any) error {

@@ -18,6 +18,9 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 		return err
 	}
 	p.Typed = !f.BelowLevel10
+	if err := f.checkHeader(p.Columns(), false); err != nil {
+		return err
+	}
 	if err := f.tellHeader(p.Columns()); err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package table
 
 import (
 	"archive/zip"
-	"bufio"
 	"context"
 	"errors"
 	"io"
@@ -11,7 +10,7 @@ import (
 	"strings"
 
 	"cohort/dataplane/atrest"
-	"cohort/dataplane/lake"
+	"cohort/dataplane/table/listing"
 )
 
 // decodeStored decodes a format that is not read from start to end. The file is first copied to a temporary
@@ -25,6 +24,9 @@ func (f *File) decodeStored(s *sender, in io.Reader, decode func(*sender, *spool
 	return decode(s, copied)
 }
 
+// maxArchiveDepth allows archives in a directory, which the client packs into another archive.
+const maxArchiveDepth = 2
+
 // decodeZip sends the rows of an Excel workbook, or of the files in an archive.
 func (f *File) decodeZip(s *sender, c *spooled) error {
 	all, err := zip.NewReader(c, c.size)
@@ -34,8 +36,8 @@ func (f *File) decodeZip(s *sender, c *spooled) error {
 	if _, err := all.Open("[Content_Types].xml"); err == nil {
 		return f.decodeExcel(s, c)
 	}
-	if f.packed {
-		return f.fault("nested archives are not supported: unpack the outer archive first")
+	if f.depth == maxArchiveDepth {
+		return f.fault("the archives are nested too deeply: unpack the outer archive first")
 	}
 	return f.decodeArchive(s, all)
 }
@@ -54,108 +56,91 @@ func copyToTemp(in io.Reader) (*spooled, error) {
 	return &spooled{temp, temp.Size()}, nil
 }
 
-// decodeArchive sends the rows of all files in a zip archive, by name. Each is a file of its own:
-// its name is the column $file.
+// decodeArchive sends the rows of the logs in a zip archive. Each is a file of its own: its name is the column $file.
 func (f *File) decodeArchive(s *sender, all *zip.Reader) error {
-	var files []*zip.File
-	var left []string
-	for _, z := range all.File {
-		switch {
-		case strings.HasSuffix(z.Name, "/"), strings.HasPrefix(z.Name, "__MACOSX/"), z.UncompressedSize64 == 0:
-		case IsLog(z.Name):
-			files = append(files, z)
-		default:
-			left = append(left, path.Base(z.Name))
-		}
+	entries := map[string]*zip.File{}
+	selected, err := f.selectEntries(s.ctx, all, entries)
+	if err != nil {
+		return err
 	}
-	if len(files) == 0 {
-		return f.fault("the archive contains no files")
+	if len(selected.Data) == 0 && f.member == nil {
+		return NoFilesError(f.Name, "the archive contains no files to read", selected.Skipped)
 	}
-	slices.SortFunc(files, func(a, b *zip.File) int { return strings.Compare(a.Name, b.Name) })
-	others := []string{}
-	for _, z := range files {
-		err := decodeEntry(s, f.entry(z, true), z)
-		if errors.Is(err, errOther) {
-			others = append(others, path.Base(z.Name))
-			continue
-		}
-		if err != nil {
-			return err
-		}
+	archive := *f
+	archive.directory = &Directory{}
+	for _, skip := range selected.Skipped {
+		archive.directory.Skipped = append(archive.directory.Skipped, listing.Skip{Name: f.Name + "/" + skip.Name, Cause: skip.Cause})
 	}
-	if len(others) == len(files) {
-		return decodeEntry(s, f.entry(files[0], false), files[0]) // its error says what it lacks
+	for _, name := range selected.Data {
+		archive.directory.Files = append(archive.directory.Files, f.entry(entries[name]))
 	}
-	return s.sendForm(leftOut("file", append(others, left...)))
+	return archive.decodeDirectory(s)
 }
 
-// errOther says that a file in an archive is no log.
-var errOther = errors.New("the file has neither students nor answers")
+// selectEntries selects the files of an archive, and stores them in entries by the names that the selection uses.
+func (f *File) selectEntries(ctx context.Context, all *zip.Reader, entries map[string]*zip.File) (selected listing.Selection, err error) {
+	names := make([]string, len(all.File))
+	for k, z := range all.File {
+		names[k] = strings.TrimLeft(strings.TrimPrefix(strings.ReplaceAll(z.Name, `\`, "/"), "./"), "/")
+	}
+	root := listing.ArchiveRoot(names)
+	l := listing.Listing{Root: path.Join(f.Name, root), Open: func(name string) (io.ReadCloser, error) { return f.entry(entries[name]).Open(ctx) }}
+	var omitted []listing.Skip
+	for k, z := range all.File {
+		name := strings.TrimPrefix(names[k], root)
+		if f.BelowLevel18 {
+			name = z.Name
+		}
+		for entries[name] != nil { // an archive may have a name twice
+			name += " "
+		}
+		entries[name] = z
+		l.Entries = append(l.Entries, listing.Entry{Name: name, Size: z.FileInfo().Size()})
+		if cause, ok := strings.CutPrefix(z.Comment, omittedComment); ok && listing.Cause(cause).IsByName() {
+			omitted = append(omitted, listing.Skip{Name: name, Cause: listing.Cause(cause)})
+		}
+		if f.BelowLevel18 && z.UncompressedSize64 > 0 && listing.IsLogBelowLevel18(z.Name) {
+			selected.Data = append(selected.Data, name)
+		}
+	}
+	if f.BelowLevel18 {
+		slices.Sort(selected.Data)
+		return selected, nil
+	}
+	selected, err = l.Select()
+	selected.Skipped = append(selected.Skipped, omitted...)
+	return selected, err
+}
+
+// omittedComment begins the comment of an entry that OmittedEntry has made.
+const omittedComment = "cohort left out: "
+
+// OmittedEntry returns an empty entry that stands for a skipped file in an archive. The file is then counted in the result
+// of an import without being uploaded.
+func OmittedEntry(s listing.Skip) *zip.FileHeader {
+	return &zip.FileHeader{Name: s.Name, Comment: omittedComment + string(s.Cause)}
+}
 
 // entry returns a file in an archive.
-func (f *File) entry(z *zip.File, among bool) *File {
+func (f *File) entry(z *zip.File) File {
 	part := *f
-	part.Name, part.packed, part.among = f.Name+"/"+z.Name, true, among
-	part.Open = func(context.Context) (io.ReadCloser, error) { return z.Open() }
-	return &part
+	part.Name, part.depth, part.member, part.OpenParts = f.Name+"/"+z.Name, f.depth+1, nil, nil
+	part.Open = func(context.Context) (io.ReadCloser, error) {
+		rc, err := z.Open()
+		return entryReader{rc, &part}, part.zipError(err)
+	}
+	return part
 }
 
-// checkOther returns errOther for a table in an archive that has neither students nor answers: texts about the data, and
-// tables of questions, lie beside logs.
-func (f *File) checkOther(header []string, names [NumFields]string) error {
-	if !f.among || f.Plain || arePositions(names) {
-		return nil
-	}
-	if f.header != nil {
-		c := GuessColumns(header)
-		names[FieldStudent], names[FieldCorrect] = c.Student, c.Correct.Column
-		if _, wide := GuessWide(header); wide {
-			return nil
-		}
-	}
-	known := false
-	for _, field := range []Field{FieldStudent, FieldCorrect} {
-		for part := range strings.SplitSeq(names[field], " + ") {
-			if known = known || part != ""; matchColumn(part, header) >= 0 {
-				return nil
-			}
-		}
-	}
-	if known || f.header != nil {
-		return errOther
-	}
-	return nil
+// entryReader reads a file in an archive.
+type entryReader struct {
+	io.ReadCloser
+	file *File
 }
 
-// IsLog reports whether a file in a folder may be a log, by its name: it is neither hidden nor of a kind
-// that lies beside logs.
-func IsLog(name string) bool {
-	base := path.Base(name)
-	for _, prefix := range []string{".", "_", "~", "readme", "license", "licence"} {
-		if strings.HasPrefix(strings.ToLower(base), prefix) {
-			return false
-		}
-	}
-	switch strings.ToLower(path.Ext(base)) {
-	case ".md", ".pdf", ".html", ".htm", ".doc", ".docx", ".ppt", ".pptx", ".png", ".jpg", ".jpeg", ".gif", ".db", ".ini", ".crc",
-		".py", ".r", ".ipynb", ".sql", ".sh", ".yaml", ".yml", ".xml":
-		return false
-	}
-	return true
-}
-
-// decodeEntry sends the rows of a file in an archive.
-func decodeEntry(s *sender, part *File, z *zip.File) error {
-	rc, err := z.Open()
-	if err != nil {
-		return part.zipError(err)
-	}
-	defer rc.Close() //nolint:errcheck // read only
-	in, err := unpack(bufio.NewReaderSize(lake.ContextReader(s.ctx, rc), readAhead))
-	if err == nil {
-		err = part.decodeFormat(s, in)
-	}
-	return part.zipError(part.readError(err))
+func (r entryReader) Read(p []byte) (int, error) {
+	n, err := r.ReadCloser.Read(p)
+	return n, r.file.zipError(err)
 }
 
 func (f *File) zipError(err error) error {

@@ -20,6 +20,9 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	decoded, encoding := f.toUTF8(in)
 	text := s.textBuffer(decoded)
 	if !f.Plain && startsJSON(text) {
+		if err := f.checkJSON(text); err != nil {
+			return err
+		}
 		return f.decodeJSON(s, text)
 	}
 	if found, err := f.decodeBlocks(s, text); found {
@@ -40,7 +43,7 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 			named = named || hasNames(row, own)
 			return f.scoreHeader(row, s.names)
 		})
-		if !named {
+		if !named || f.lentHeader != nil {
 			found.Header = 0 // there is none: each row is an answer
 		}
 	}
@@ -113,7 +116,11 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 		return f.textError(rows.number(), err)
 	}
 	header := textsOf(first)
-	if err := f.checkOther(header, f.allNames(s.names)); err != nil {
+	if f.lentHeader != nil {
+		header = f.lentHeader
+	}
+	_, isText := rows.(textRows)
+	if err := f.checkHeader(header, isText); err != nil {
 		return err
 	}
 	if err := f.tellHeader(header); err != nil {
@@ -128,6 +135,11 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	}
 	if f.lacksHeader(header, s.names) {
 		if err := t.addRow(first); err != nil {
+			return err
+		}
+	}
+	if f.lentHeader != nil {
+		if err := t.takeRow(first); err != nil {
 			return err
 		}
 	}

@@ -147,7 +147,7 @@ func (x *extractor) readAll(ctx context.Context) error {
 		return x.readFile(ctx)
 	}
 	src, err := source.Open(ctx, x.source, source.Cluster{
-		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.unplaced, Redactor: x.redactor,
+		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.unplaced, Redactor: x.redactor, Mapper: x.read.Mapper,
 	})
 	if err != nil {
 		return err

@@ -113,7 +113,7 @@ func runImport(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResu
 	r.Result, err = encodeResult("dataset", imported{
 		ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: stats.Rows, Dropped: stats.Dropped,
 		ReadAs: read.Forms(), From: clockText(i.from), To: clockText(i.to), Answers: found.Answers, Right: float64(found.Right) / float64(found.Answers),
-		LeftOut: slices.Concat(omittedRows(addCounts(nil, stats.Dropped), 0, nil), i.wrong, repeats), Warnings: warnings,
+		LeftOut: slices.Concat(omittedFiles(stats.Skipped), omittedRows(addCounts(nil, stats.Dropped), 0, nil), i.wrong, repeats), Warnings: warnings,
 	})
 	env.Logger.Info("imported", "file", s.File, "rows", stats.Rows, "events", m.Events, "students", m.Students,
 		"skills", len(m.Skills), "dataset", id)

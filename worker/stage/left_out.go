@@ -17,8 +17,7 @@ const (
 	repeated  = "records an answer and skill that is there already"
 )
 
-// omittedFiles describes the files that were skipped because their extension is not that of a
-// format that can be read.
+// omittedFiles describes the files that were skipped.
 func omittedFiles(skipped []lake.SkippedFiles) (all []wire.LeftOut) {
 	for _, s := range skipped {
 		all = append(all, wire.LeftOut{Count: s.Files, What: leftFile, Reason: s.Reason(), At: s.Example})

@@ -1,10 +1,11 @@
-// Package files reads event logs from Parquet and CSV files in a directory or a bucket.
+// Package files reads event logs from the files in a directory or a bucket.
 package files
 
 import (
 	"context"
 	"encoding/json"
 	"io"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,23 +14,28 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table"
+	"cohort/dataplane/table/listing"
 )
 
-// Source is a Source for the Parquet and CSV files in a folder or below a bucket's prefix.
+// Source is a Source for the files in a directory or below a bucket's prefix.
 type Source struct {
 	store       store
 	pattern     *pattern
 	LegacyPlans bool // makes plans that releases below feature level 5 can read, without the files that were skipped
 	// Redactor keeps the ids of erased students out of plans; may be nil.
 	Redactor *mask.Redactor
+	// Mapper has the columns and the version of the rules, by which a plan tells logs from other files. If it is nil, the
+	// current rules apply, and other files are left out only when the plan is read.
+	Mapper *table.Mapper
 }
 
 // A store is a folder or a bucket. An *InputError from it means that trying again does not help;
 // other errors may go away. Each has one line.
 type store interface {
 	// list calls visit for each object whose name begins with prefix. Names are relative to the
-	// store's root. A folder may leave out hidden files. If these belong to a table format, it must
-	// at least visit the name of their folder, with a slash at the end.
+	// store's root. For a directory whose content does not matter (listing.IsOpaque), a store may
+	// visit only its name, with a slash at the end.
 	list(ctx context.Context, prefix string, visit func(object) error) error
 	// open opens the object. It returns an *InputError if the object is no longer as o describes
 	// it.
@@ -91,45 +97,30 @@ func (l *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 	if err != nil {
 		return nil, false, err
 	}
-	if err := l.refuseTablesAbove(ctx); err != nil {
-		return nil, false, err
-	}
-	known := before.known()
-	next := lakePlan{Version: lakePlanVersion, Earlier: known, Hashed: before.Hashed}
-	found, skipped := tables{}, skippedFiles{}
-	err = l.store.list(ctx, l.pattern.prefix(), func(o object) error {
-		found.add(o.Name)
-		if !l.pattern.match(o.Name) {
-			if l.pattern.isDefault() {
-				skipped.add(o)
-			}
-			return nil
-		}
-		digest, old := known.get(o.Name)
-		switch {
-		case !old:
-			next.New = append(next.New, o)
-			return o.validate()
-		case digest != o.digest():
-			return &dataplane.InputError{File: o.Name, Text: "was extracted before and has changed since; extract it in full again"}
-		}
-		return nil
-	})
+	v, selected, err := l.selectFiles(ctx)
 	if err != nil {
 		return nil, false, err
 	}
-	if err := found.refuse(l.store, next); err != nil {
+	next := lakePlan{Version: lakePlanVersion, Earlier: before.known(), Hashed: before.Hashed}
+	if err := v.RejectTables(slices.Collect(maps.Keys(next.Earlier))); err != nil {
+		return nil, false, err
+	}
+	if err := l.leaveOutOthers(ctx, v, &selected, next.Earlier); err != nil {
+		return nil, false, err
+	}
+	if next.New, err = newObjects(v.named(selected.Data), selected.Removed, next.Earlier); err != nil {
 		return nil, false, err
 	}
 	if !l.LegacyPlans {
-		next.Skipped = skipped.list()
+		next.Skipped = table.CountSkipped(selected.Skipped)
 	}
-	slices.SortFunc(next.New, func(a, b object) int { return strings.Compare(a.Name, b.Name) })
 	next.redact(l.Redactor)
 	switch {
+	case len(next.New) == 0 && last == nil && l.pattern.isDefault():
+		return nil, false, table.NoFilesError(l.store.String(), "contains no files to read", selected.Skipped)
 	case len(next.New) == 0 && last == nil:
-		return nil, false, l.noFilesError(skipped.list())
-	case len(next.New) == 0 && slices.Equal(next.Skipped, before.Skipped):
+		return nil, false, table.NoFilesError(l.store.String(), "contains no file that matches "+l.pattern.String(), selected.Skipped)
+	case len(next.New) == 0 && slices.Equal(lasting(next.Skipped), lasting(before.Skipped)):
 		return last, false, nil
 	}
 	// A change of the skipped files also makes a new plan, so that the user is told about them.
@@ -137,13 +128,59 @@ func (l *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 	return plan, true, err
 }
 
-// noFilesError returns the error for a folder without any file to read. It lists the skipped files.
-func (l *Source) noFilesError(skipped []lake.SkippedFiles) error {
-	text := []string{"contains no file that matches " + l.pattern.String()}
-	for _, s := range skipped {
-		text = append(text, s.String())
+func (l *Source) isBelowLevel18() bool { return l.Mapper != nil && l.Mapper.BelowLevel18 }
+
+// newObjects returns the objects that no earlier plan has read. It returns an error if a file that was read has changed,
+// or if an overwrite has removed it: the files that replace it would add its answers a second time.
+func newObjects(all []object, removed []string, known folders) (fresh []object, err error) {
+	for _, name := range removed {
+		if _, old := known.get(name); old {
+			return nil, &dataplane.InputError{File: name, Text: "was extracted before, and a later write has removed it; to read the whole source again, set fresh: true"}
+		}
 	}
-	return &dataplane.InputError{File: l.store.String(), Text: strings.Join(text, "; ")}
+	for _, o := range all {
+		digest, old := known.get(o.Name)
+		if old && digest != o.digest() {
+			return nil, &dataplane.InputError{File: o.Name, Text: "was extracted before and has changed since; extract it in full again"}
+		}
+		if !old {
+			if err := o.validate(); err != nil {
+				return nil, err
+			}
+			fresh = append(fresh, o)
+		}
+	}
+	return fresh, nil
+}
+
+// leaveOutOthers moves the files whose content is not a log from the data to the skipped files. Manifests and notes are
+// often rewritten, which is an error for a file in a plan. New Parquet and CSV files are nearly always logs, so they are
+// checked only when they are read.
+func (l *Source) leaveOutOthers(ctx context.Context, v *inventory, s *listing.Selection, known folders) error {
+	if l.Mapper == nil || l.Mapper.BelowLevel18 {
+		return nil
+	}
+	d := table.Directory{Files: l.files(v.named(s.Data), l.Mapper)}
+	others, err := d.Classify(ctx, l.Mapper, func(name string) bool {
+		_, old := known.get(name)
+		return !old && !isParquetOrCSV(name)
+	})
+	if err != nil || len(others) == len(s.Data) && len(known) == 0 { // reading them says which columns are missing
+		return err
+	}
+	s.Skipped = append(s.Skipped, others...)
+	s.Data = slices.DeleteFunc(s.Data, func(name string) bool {
+		_, found := slices.BinarySearchFunc(others, name, func(o listing.Skip, name string) int { return strings.Compare(o.Name, name) })
+		return found
+	})
+	return nil
+}
+
+// lasting returns the counts without those of writes in progress, which are no reason for a new plan.
+func lasting(all []lake.SkippedFiles) []lake.SkippedFiles {
+	return slices.DeleteFunc(slices.Clone(all), func(s lake.SkippedFiles) bool {
+		return s.Cause == string(listing.Unfinished) || s.Cause == string(listing.Uncommitted)
+	})
 }
 
 // Close implements Source.

@@ -119,7 +119,7 @@ func TestAPlanHoldsWhatIsNewAndADigestOfTheRest(t *testing.T) {
 	if err != nil || !more {
 		t.Fatal(more, err)
 	}
-	const golden = `{"version":1,"new":[{"name":"b.csv.gz","size":2,"version":"1793588645000006000"},{"name":"day=1/a.csv","size":1,"version":"1793588645000006000"}],"skipped":[{"ending":".md","files":1,"example":"README.md"}]}`
+	const golden = `{"version":1,"new":[{"name":"b.csv.gz","size":2,"version":"1793588645000006000"},{"name":"day=1/a.csv","size":1,"version":"1793588645000006000"}],"skipped":[{"cause":"temporary output of an unfinished write","files":1,"example":"_temporary/c.csv"},{"ending":".md","files":1,"example":"README.md"}]}`
 	if d := gocmp.Diff(golden, string(first)); d != "" {
 		t.Error(d)
 	}
@@ -128,7 +128,7 @@ func TestAPlanHoldsWhatIsNewAndADigestOfTheRest(t *testing.T) {
 	if err != nil || !more {
 		t.Fatal(more, err)
 	}
-	const next = `{"version":1,"new":[{"name":"day=2/a.csv","size":1,"version":"1793588645000006000"}],"earlier":{"":{"b.csv.gz":"DlLI5sdcWdFl"},"day=1/":{"a.csv":"vcY76FHiv5Bm"}},"skipped":[{"ending":".md","files":1,"example":"README.md"}]}`
+	const next = `{"version":1,"new":[{"name":"day=2/a.csv","size":1,"version":"1793588645000006000"}],"earlier":{"":{"b.csv.gz":"DlLI5sdcWdFl"},"day=1/":{"a.csv":"vcY76FHiv5Bm"}},"skipped":[{"cause":"temporary output of an unfinished write","files":1,"example":"_temporary/c.csv"},{"ending":".md","files":1,"example":"README.md"}]}`
 	if d := gocmp.Diff(next, string(second)); d != "" {
 		t.Error(d)
 	}
@@ -136,9 +136,8 @@ func TestAPlanHoldsWhatIsNewAndADigestOfTheRest(t *testing.T) {
 
 func TestPatternsChooseBySegments(t *testing.T) {
 	t.Parallel()
-	names := []string{"a.csv", "day=1/a.csv", "day=1/a.parquet", "day=1/x/b.parquet", "other/a.parquet", "day=1/_x/b.parquet", "day=1/.b.parquet", "x.txt"}
+	names := []string{"a.csv", "day=1/a.csv", "day=1/a.parquet", "day=1/x/b.parquet", "other/a.parquet", "x.txt"}
 	for pattern, want := range map[string]string{
-		"":                  "a.csv day=1/a.csv day=1/a.parquet day=1/x/b.parquet other/a.parquet",
 		"*":                 "a.csv x.txt",
 		"day=*/*.parquet":   "day=1/a.parquet",
 		"day=?/a.*":         "day=1/a.csv day=1/a.parquet",
@@ -422,8 +421,8 @@ func TestWrongLakesAreToldInOneLine(t *testing.T) {
 		}
 	}
 	for pattern, parts := range map[string][]string{
-		"":      {dir, "contains no file that matches *.parquet"},
-		"*.txt": {"x.txt", "does not end in .parquet"},
+		"":      {dir, "contains no files to read"},
+		"*.txt": {"contains no file that matches *.txt"},
 		"day=*": {"day=*"},
 	} {
 		_, _, err := openLake(t, dir, pattern).Plan(t.Context(), nil)
@@ -434,7 +433,7 @@ func TestWrongLakesAreToldInOneLine(t *testing.T) {
 		logtest.MustFail(t, err, "plan")
 		logtest.MustFail(t, openLake(t, dir, "").Read(t.Context(), json.RawMessage(plan), nil), "plan")
 	}
-	logtest.Put(t, dir, "a\xff.csv", nil)
+	logtest.Put(t, dir, "a\xff.csv", []byte("x"))
 	_, _, err := openLake(t, dir, "*.csv").Plan(t.Context(), nil)
 	logtest.MustFail(t, err, `a\xff.csv`, "not UTF-8")
 }

@@ -7,11 +7,13 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/table/listing"
 )
 
 // folder is a store in the worker's file system. Files that it may not read are an error, and a
@@ -35,7 +37,7 @@ func folderError(name string, err error) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return &dataplane.InputError{File: name, Text: "no such file or directory"}
 	case errors.Is(err, fs.ErrPermission):
-		return &dataplane.InputError{File: name, Text: "this worker does not have permission to read it"}
+		return &dataplane.InputError{File: name, Text: "this process does not have permission to read it"}
 	}
 	return fmt.Errorf("read %s: %w", name, err)
 }
@@ -74,23 +76,9 @@ func (f *folder) walk(ctx context.Context, below, prefix string, visit func(obje
 		if !strings.HasPrefix(name, prefix) && !strings.HasPrefix(prefix, name+"/") {
 			continue
 		}
-		if isHidden(entry.Name()) {
-			if _, format := tableOf(name + "/"); format != "" {
-				if err := visit(object{Name: name + "/"}); err != nil {
-					return err
-				}
-			}
-			continue
-		}
-		info, err := os.Stat(f.path(name))
-		if err != nil {
-			return folderError(name, err)
-		}
-		switch {
-		case info.IsDir():
-			err = f.walk(ctx, name+"/", prefix, visit)
-		case info.Mode().IsRegular():
-			err = visit(object{name, info.Size(), fileVersion(info)})
+		err := f.visitEntry(ctx, name, prefix, visit)
+		if _, isFault := errors.AsType[*dataplane.InputError](err); isFault && listing.IsHidden(name) && !isRecord(name) {
+			continue // writers delete their temporary files at any time, and may keep them private
 		}
 		if err != nil {
 			return err
@@ -98,6 +86,25 @@ func (f *folder) walk(ctx context.Context, below, prefix string, visit func(obje
 	}
 	return nil
 }
+
+// visitEntry calls visit for a file, or for the files below a directory.
+func (f *folder) visitEntry(ctx context.Context, name, prefix string, visit func(object) error) error {
+	info, err := os.Stat(f.path(name))
+	switch {
+	case err != nil:
+		return folderError(name, err)
+	case info.IsDir() && listing.IsOpaque(path.Base(name)):
+		return visit(object{Name: name + "/"})
+	case info.IsDir():
+		return f.walk(ctx, name+"/", prefix, visit)
+	case info.Mode().IsRegular():
+		return visit(object{name, info.Size(), fileVersion(info)})
+	}
+	return nil
+}
+
+// isRecord reports whether a name is that of the log of a streaming sink, without which its parts cannot be selected.
+func isRecord(name string) bool { return path.Base(name)+"/" == listing.SinkLogPrefix }
 
 func (f *folder) path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 
@@ -142,10 +149,16 @@ func (f *localFile) stream() (io.ReadCloser, error) {
 	return io.NopCloser(io.NewSectionReader(f.File, 0, f.planned.Size)), nil
 }
 
-func changedError(o object) error {
-	return &dataplane.InputError{File: o.Name, Text: "has changed since this extraction was planned"}
-}
+const (
+	changedText  = "has changed since this extraction was planned"
+	vanishedText = "was deleted after this extraction was planned"
+)
 
-func vanishedError(o object) error {
-	return &dataplane.InputError{File: o.Name, Text: "was deleted after this extraction was planned"}
+func changedError(o object) error  { return &dataplane.InputError{File: o.Name, Text: changedText} }
+func vanishedError(o object) error { return &dataplane.InputError{File: o.Name, Text: vanishedText} }
+
+// isStale reports whether an error says that an object is no longer as it was listed.
+func isStale(err error) bool {
+	fault, ok := errors.AsType[*dataplane.InputError](err)
+	return ok && (fault.Text == changedText || fault.Text == vanishedText)
 }

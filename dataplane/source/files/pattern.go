@@ -2,16 +2,13 @@ package files
 
 import (
 	"path"
-	"slices"
 	"strings"
 
 	"cohort/dataplane"
 )
 
 // A pattern selects objects by name. Its segments are matched one by one as by path.Match, except
-// that ** stands for any number of segments. An empty pattern selects all files of a known format.
-// Names with a segment that begins with _ or . are never selected, because writers use them for
-// markers and unfinished files.
+// that ** stands for any number of segments. An empty pattern leaves the choice to package listing.
 type pattern struct{ segments []string }
 
 func parsePattern(s string) (*pattern, error) {
@@ -27,14 +24,9 @@ func parsePattern(s string) (*pattern, error) {
 	return p, nil
 }
 
-func (p *pattern) String() string {
-	if p.isDefault() {
-		return "*.parquet, *.csv or *.csv.gz"
-	}
-	return strings.Join(p.segments, "/")
-}
+func (p *pattern) String() string { return strings.Join(p.segments, "/") }
 
-// isDefault reports whether all files of a known format are selected.
+// isDefault reports whether the pattern is empty.
 func (p *pattern) isDefault() bool { return p.segments == nil }
 
 // prefix returns the text with which all matching names begin.
@@ -48,14 +40,7 @@ func (p *pattern) prefix() string {
 }
 
 func (p *pattern) match(name string) bool {
-	segments := strings.Split(name, "/")
-	if slices.ContainsFunc(segments, isHidden) {
-		return false
-	}
-	if p.isDefault() {
-		return object{Name: name}.kind() != ""
-	}
-	return matchSegments(p.segments, segments)
+	return matchSegments(p.segments, strings.Split(name, "/"))
 }
 
 // matchSegments reports whether the segments of a name match those of a pattern. For ** it tries
@@ -79,5 +64,3 @@ func matchSegments(pattern, name []string) bool {
 	}
 	return len(pattern) == len(name)
 }
-
-func isHidden(segment string) bool { return segment == "" || segment[0] == '_' || segment[0] == '.' }

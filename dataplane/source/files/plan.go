@@ -27,9 +27,6 @@ func (o object) validate() error {
 	if !utf8.ValidString(o.Name) {
 		return &dataplane.InputError{File: fmt.Sprintf("%q", o.Name), Text: "the file's name is not UTF-8"}
 	}
-	if o.kind() == "" {
-		return &dataplane.InputError{File: o.Name, Text: "the name does not end in .parquet, .csv or .csv.gz"}
-	}
 	return nil
 }
 
@@ -42,21 +39,7 @@ func (o object) digest() string {
 	return base64.RawURLEncoding.EncodeToString(sum[:digestBytes])
 }
 
-// kind returns the ending of a known format; empty: the format is not known.
-func (o object) kind() string {
-	name := strings.ToLower(o.Name)
-	for _, kind := range []string{".parquet", ".csv", ".csv.gz"} {
-		if strings.HasSuffix(name, kind) {
-			return kind
-		}
-	}
-	return ""
-}
-
-const (
-	kindParquet     = ".parquet"
-	lakePlanVersion = 1
-)
+const lakePlanVersion = 1
 
 // lakePlan has the objects that an extraction reads. Of objects that earlier extractions have read,
 // it has only a digest each, grouped by folder, so that a plan stays small after years of daily
@@ -65,7 +48,7 @@ type lakePlan struct {
 	Version int      `json:"version"`
 	New     []object `json:"new"` // sorted by name, before any name is hashed
 	Earlier folders  `json:"earlier,omitempty"`
-	// Skipped counts the files that existed but were not read, because their ending is not known.
+	// Skipped counts the files that existed but were not read.
 	Skipped []lake.SkippedFiles `json:"skipped,omitempty"`
 	// Hashed is set if some names are hashed. Releases below feature level 15 refuse the field, and so cannot misread them.
 	Hashed bool `json:"hashed,omitempty"`

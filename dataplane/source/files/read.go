@@ -9,6 +9,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/listing"
 )
 
 // Read implements Source. It reads the plan's new objects in order.
@@ -17,7 +18,7 @@ func (l *Source) Read(ctx context.Context, plan json.RawMessage, r *table.Reader
 	if err != nil {
 		return err
 	}
-	r.Stats.Skipped = p.Skipped // every plan lists all skipped files, not only new ones
+	r.Stats.Skipped = slices.Clone(p.Skipped) // every plan lists all skipped files, not only new ones
 	if p.New, err = l.resolveNames(ctx, p.New, r.Again); err != nil {
 		return err
 	}
@@ -26,9 +27,10 @@ func (l *Source) Read(ctx context.Context, plan json.RawMessage, r *table.Reader
 			return err
 		}
 	}
-	all := make([]table.File, len(p.New))
-	for k, o := range p.New {
-		all[k] = l.file(o, r)
+	all := l.files(p.New, r.Mapper)
+	if !r.BelowLevel18 {
+		d := table.Directory{Files: all, Earlier: func(ctx context.Context) ([]table.File, error) { return l.earlierFiles(ctx, p.Earlier, r.Mapper) }}
+		all = []table.File{d.File(l.store.String())}
 	}
 	last, err := table.ScanFiles(ctx, all, r)
 	if _, isFault := errors.AsType[*dataplane.InputError](err); isFault {
@@ -70,32 +72,47 @@ func (l *Source) refreshVersions(ctx context.Context, all []object) error {
 	})
 }
 
-// file returns an object as a file with rows. Of Parquet files only the columns that are needed are read.
-func (l *Source) file(o object, r *table.Reader) table.File {
-	f := table.File{Name: o.Name, Plain: r.Plain, BelowLevel10: r.BelowLevel10, BelowLevel18: r.BelowLevel18, Encoding: r.Encoding}
-	if o.kind() == kindParquet {
-		f.OpenParts = func(ctx context.Context) (table.Parts, error) {
-			c, err := l.store.open(ctx, o)
-			if err != nil {
-				return nil, err
+// earlierFiles returns the files that earlier plans have read, and that are still unchanged.
+func (l *Source) earlierFiles(ctx context.Context, earlier folders, m *table.Mapper) ([]table.File, error) {
+	var all []object
+	err := l.store.list(ctx, l.pattern.prefix(), func(o object) error {
+		if digest, _ := earlier.get(o.Name); digest == o.digest() {
+			all = append(all, o)
+		}
+		return nil
+	})
+	return l.files(all, m), err
+}
+
+// files returns objects as files with rows. The name of a file only affects how it is fetched: of a Parquet file that
+// is not named like text, only the columns that are needed are read.
+func (l *Source) files(objects []object, m *table.Mapper) []table.File {
+	all := make([]table.File, len(objects))
+	for k, o := range objects {
+		all[k] = table.File{Name: o.Name, Plain: m.Plain, BelowLevel10: m.BelowLevel10, BelowLevel18: m.BelowLevel18, Encoding: m.Encoding}
+		all[k].Open = func(ctx context.Context) (io.ReadCloser, error) { return openStream(ctx, l.store, o) }
+		if !listing.HasTableEnding(o.Name) || listing.EndingOf(o.Name) == ".parquet" {
+			all[k].OpenParts = func(ctx context.Context) (table.Parts, error) {
+				c, err := l.store.open(ctx, o)
+				return objectParts{c, o.Size}, err
 			}
-			return objectParts{c, o.Size}, nil
 		}
-		return f
 	}
-	f.Open = func(ctx context.Context) (io.ReadCloser, error) {
-		c, err := l.store.open(ctx, o)
-		if err != nil {
-			return nil, err
-		}
-		text, err := c.stream()
-		if err != nil {
-			_ = c.Close() // the first error says more
-			return nil, err
-		}
-		return &objectReader{text, c}, nil
+	return all
+}
+
+// openStream opens an object for reading from its start.
+func openStream(ctx context.Context, in store, o object) (io.ReadCloser, error) {
+	c, err := in.open(ctx, o)
+	if err != nil {
+		return nil, err
 	}
-	return f
+	text, err := c.stream()
+	if err != nil {
+		_ = c.Close() // the first error says more
+		return nil, err
+	}
+	return &objectReader{text, c}, nil
 }
 
 // objectParts is an object that is read at any place.

@@ -8,13 +8,15 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/storage/objectstore/objectstoretest"
+	"cohort/dataplane/table"
+	"cohort/dataplane/table/listing"
 	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 
 	gocmp "github.com/google/go-cmp/cmp"
 )
 
-func TestFilesWithoutAKnownEndingAreCounted(t *testing.T) {
+func TestPlan_CountsOtherEndingsBelowLevel18(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
@@ -25,8 +27,9 @@ func TestFilesWithoutAKnownEndingAreCounted(t *testing.T) {
 		logtest.Put(t, dir, name, []byte(text))
 	}
 	l := openLake(t, dir, "")
+	l.Mapper = &table.Mapper{BelowLevel18: true}
 	_, _, err := l.Plan(t.Context(), nil)
-	logtest.MustFail(t, err, dir, "contains no file that matches *.parquet, *.csv or *.csv.gz", "left out: 2 files, no format that is read ends in .csv.zst (day=1/A.CSV.ZST)",
+	logtest.MustFail(t, err, dir, "contains no files to read", "left out: 2 files, no format that is read ends in .csv.zst (day=1/A.CSV.ZST)",
 		"left out: 1 file, no ending tells the format (day=1/events)", ".json.gz", ".tsv")
 
 	logtest.Put(t, dir, "day=1/a.csv", logtest.CSVBytes(t, logtest.Answers(3)))
@@ -62,12 +65,12 @@ func TestFilesWithoutAKnownEndingAreCounted(t *testing.T) {
 
 func TestRareEndingsAreCountedTogether(t *testing.T) {
 	t.Parallel()
-	s := skippedFiles{}
+	var s []listing.Skip
 	for k := range 20 {
-		s.add(object{Name: fmt.Sprintf("a.x%02d", k), Size: 1})
+		s = append(s, listing.Skip{Name: fmt.Sprintf("a.x%02d", k)})
 	}
-	all := s.list()
-	if last := all[len(all)-1]; len(all) != maxEndings || last != (lake.SkippedFiles{Ending: lake.OtherEndings, Files: 13, Example: "a.x07"}) {
+	all := table.CountSkipped(s)
+	if last := all[len(all)-1]; len(all) != 8 || last != (lake.SkippedFiles{Ending: lake.OtherEndings, Files: 13, Example: "a.x07"}) {
 		t.Errorf("%+v", all)
 	}
 }

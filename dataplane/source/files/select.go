@@ -1,0 +1,197 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"cohort/dataplane"
+	"cohort/dataplane/table"
+	"cohort/dataplane/table/listing"
+)
+
+// inventory is a listing of a store, with the versions of its objects.
+type inventory struct {
+	listing.Listing
+	objects map[string]storedObject
+}
+
+// storedObject is an object and its store, which for a commit record may be above the root.
+type storedObject struct {
+	object
+	in store
+}
+
+// add adds the objects whose names begin with prefix. as is put before their names.
+func (v *inventory) add(ctx context.Context, in store, prefix, as string) error {
+	return in.list(ctx, prefix, func(o object) error {
+		if _, listed := v.objects[as+o.Name]; !listed {
+			v.objects[as+o.Name] = storedObject{o, in}
+			v.Entries = append(v.Entries, listing.Entry{Name: as + o.Name, Size: o.Size})
+		}
+		return nil
+	})
+}
+
+// selectFiles lists the store and selects the files that may be logs.
+func (l *Source) selectFiles(ctx context.Context) (v *inventory, s listing.Selection, err error) {
+	if err := l.rejectTablesAbove(ctx); err != nil {
+		return nil, s, err
+	}
+	v = &inventory{objects: map[string]storedObject{}}
+	v.Root = l.store.String()
+	v.Open = func(name string) (io.ReadCloser, error) {
+		r, err := openStream(ctx, v.objects[name].in, v.objects[name].object)
+		if isStale(err) {
+			return nil, &dataplane.Outage{Text: "read " + name + ": the commit record changed while the files were listed"}
+		}
+		return r, err
+	}
+	if !l.pattern.isDefault() {
+		v.Match = l.pattern.match
+	}
+	if err := v.add(ctx, l.store, l.pattern.prefix(), ""); err != nil {
+		return nil, s, err
+	}
+	if l.isBelowLevel18() {
+		s = v.selectBelowLevel18()
+		return v, s, v.RejectTables(s.Data)
+	}
+	if slices.ContainsFunc(v.Entries, func(e listing.Entry) bool { return listing.IsPart(e.Name) }) {
+		if err := l.addOuterRecords(ctx, v); err != nil {
+			return nil, s, err
+		}
+	}
+	s, err = v.Select()
+	return v, s, err
+}
+
+// selectBelowLevel18 selects the files as releases below feature level 18 did. They read no commit records, and without
+// a pattern only Parquet and CSV files.
+func (v *inventory) selectBelowLevel18() (s listing.Selection) {
+	for _, e := range v.Entries {
+		switch {
+		case slices.ContainsFunc(strings.Split(e.Name, "/"), isHidden):
+		case v.Match == nil && isParquetOrCSV(e.Name), v.Match != nil && v.Match(e.Name):
+			s.Data = append(s.Data, e.Name)
+		case v.Match == nil && e.Size > 0 && !slices.Contains([]string{".crc", ".md5", ".sha1", ".sha256"}, listing.EndingOf(e.Name)):
+			s.Skipped = append(s.Skipped, listing.Skip{Name: e.Name, Cause: listing.Ending})
+		}
+	}
+	slices.Sort(s.Data)
+	return s
+}
+
+func isHidden(segment string) bool { return segment == "" || segment[0] == '_' || segment[0] == '.' }
+
+func isParquetOrCSV(name string) bool {
+	return slices.Contains([]string{".parquet", ".csv", ".csv.gz"}, listing.EndingOf(name))
+}
+
+// prefixDirectories returns the directories of the store that contain all objects of the pattern, from the innermost to
+// the root.
+func (l *Source) prefixDirectories() (all []string) {
+	for dir, _ := path.Split(l.pattern.prefix()); dir != ""; dir, _ = path.Split(strings.TrimSuffix(dir, "/")) {
+		all = append(all, dir)
+	}
+	return append(all, "")
+}
+
+// addOuterRecords adds the commit records that the pattern's prefix has hidden, and those of a streaming sink of which
+// the root is a partition.
+func (l *Source) addOuterRecords(ctx context.Context, v *inventory) error {
+	for _, prefix := range listing.RecordPrefixes() {
+		for _, dir := range l.prefixDirectories() {
+			if strings.HasPrefix(dir+prefix, l.pattern.prefix()) {
+				continue
+			}
+			if err := unlessDenied(v.add(ctx, l.store, dir+prefix, "")); err != nil {
+				return err
+			}
+		}
+	}
+	at := l.store
+	for at != nil && strings.Contains(path.Base(at.String()), "=") {
+		at = at.parent()
+	}
+	if at == nil || at == l.store {
+		return nil
+	}
+	return unlessDenied(v.add(ctx, at, listing.SinkLogPrefix, listing.Parent))
+}
+
+// unlessDenied ignores that a listing outside the pattern is not permitted, since credentials are often limited to the
+// lake's prefix.
+func unlessDenied(err error) error {
+	if _, denied := errors.AsType[*dataplane.InputError](err); denied {
+		return nil
+	}
+	return err
+}
+
+// rejectTablesAbove returns an error if the directory that contains all objects of the pattern, or any directory above
+// it, is a table. The lake's URL may name a single partition of a table.
+func (l *Source) rejectTablesAbove(ctx context.Context) error {
+	for _, dir := range l.prefixDirectories() {
+		if err := rejectTable(ctx, l.store, dir); err != nil {
+			return err
+		}
+	}
+	for at := l.store.parent(); at != nil; at = at.parent() {
+		if err := rejectTable(ctx, at, ""); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var errTable = errors.New("this is a table")
+
+// rejectTable returns an error if a directory is the root of a table.
+func rejectTable(ctx context.Context, in store, dir string) error {
+	for _, f := range listing.TableFormats() {
+		err := in.list(ctx, dir+f.Directory, func(o object) error {
+			if root, format := listing.TableOf(o.Name); format == f.Name && root == dir {
+				return errTable
+			}
+			return nil
+		})
+		if errors.Is(err, errTable) {
+			return listing.TableError(in.String()+"/"+dir, f.Name)
+		}
+		if err := unlessDenied(err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SelectLocal selects the files of a directory of this machine as a lake source without a pattern does. Their names are
+// relative to the directory. It returns an error if there is no file to read.
+func SelectLocal(ctx context.Context, dir string) (*table.Directory, error) {
+	st, err := openFolder(dir)
+	if err != nil {
+		return nil, err
+	}
+	l := &Source{store: st, pattern: &pattern{}}
+	v, selected, err := l.selectFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(selected.Data) == 0 {
+		return nil, table.NoFilesError(dir, "the directory contains no files to read", selected.Skipped)
+	}
+	return &table.Directory{Files: l.files(v.named(selected.Data), &table.Mapper{}), Skipped: selected.Skipped}, nil
+}
+
+// named returns the objects with these names.
+func (v *inventory) named(names []string) []object {
+	all := make([]object, len(names))
+	for k, name := range names {
+		all[k] = v.objects[name].object
+	}
+	return all
+}

@@ -1,0 +1,194 @@
+package listing
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cohort/dataplane"
+)
+
+// Two writers put parts at their final names before they commit them.
+//
+// Databricks creates _started_ID in each directory that a write changes, and names the parts part-N-tid-ID-…. On success
+// it creates _committed_ID, which lists the added and the removed files. A vacuum deletes old markers, so a part without
+// any marker is committed.
+//
+// A Spark Structured Streaming file sink lists the parts of batch N in _spark_metadata/N. N.compact lists those of all
+// batches up to N.
+
+const (
+	startedPrefix   = "_started_"
+	committedPrefix = "_committed_"
+	sinkLog         = "_spark_metadata"
+	partPrefix      = "part-"
+)
+
+// Parent begins the names of entries in the root of a streaming sink, if the root of the listing is
+// one of the partitions of that sink.
+const Parent = "../"
+
+// SinkLogPrefix begins the names of the commit records of a streaming sink, relative to its root.
+const SinkLogPrefix = sinkLog + "/"
+
+// RecordPrefixes returns the prefixes of the names of commit records, relative to their directory.
+func RecordPrefixes() []string { return []string{startedPrefix, committedPrefix, SinkLogPrefix} }
+
+// IsPart reports whether a file is named like the output of Spark. Only such a file can be uncommitted.
+func IsPart(name string) bool {
+	base := path.Base(name)
+	return strings.HasPrefix(base, partPrefix) || transactionID.MatchString(base)
+}
+
+var transactionID = regexp.MustCompile(`-tid-([0-9a-z]+)-`)
+
+// commits has the content of the commit records in a listing.
+type commits struct {
+	tracked map[string]bool            // directory + ID of each Databricks write that has a marker
+	added   map[string]bool            // by path
+	removed map[string]bool            // by path
+	sinks   map[string]map[string]bool // base names of the committed parts, by the root of the sink
+}
+
+func (l Listing) readCommits() (*commits, error) {
+	c := &commits{map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]map[string]bool{}}
+	batches := map[string][]string{}
+	for _, e := range l.Entries {
+		dir, base := path.Split(e.Name)
+		if root, ok := strings.CutSuffix("/"+dir, "/"+sinkLog+"/"); ok {
+			root = dir[:len(root)]
+			batches[root] = append(batches[root], base)
+		} else if id, ok := strings.CutPrefix(base, startedPrefix); ok {
+			c.tracked[dir+id] = true
+		} else if id, ok := strings.CutPrefix(base, committedPrefix); ok && e.Size > 0 && !IsHidden(dir) && !strings.Contains(id, ".") {
+			c.tracked[dir+id] = true
+			if err := l.readRecord(e.Name, func(r io.Reader) error { return c.addTransaction(dir, r) }); err != nil {
+				return nil, err
+			}
+		}
+	}
+	for _, root := range slices.Sorted(maps.Keys(batches)) {
+		c.sinks[root] = map[string]bool{}
+		for _, batch := range currentBatches(batches[root]) {
+			if err := l.readRecord(root+sinkLog+"/"+batch, func(r io.Reader) error { return addBatch(c.sinks[root], r) }); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c, nil
+}
+
+// readRecord passes a commit record to a decoder. A corrupt record is an error, because any guess could lose or double answers.
+func (l Listing) readRecord(name string, decode func(io.Reader) error) error {
+	r, err := l.Open(name)
+	if err != nil {
+		return err
+	}
+	defer r.Close() //nolint:errcheck // read only
+	err = decode(r)
+	_, syntax := errors.AsType[*json.SyntaxError](err)
+	_, mistyped := errors.AsType[*json.UnmarshalTypeError](err)
+	if syntax || mistyped || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return &dataplane.InputError{
+			File: l.Root + "/" + name,
+			Text: "the commit record is corrupt, so it is unknown which files are valid: export the data again to an empty directory",
+		}
+	}
+	return err
+}
+
+// addTransaction adds the content of a _committed_ID file.
+func (c *commits) addTransaction(dir string, r io.Reader) error {
+	var changes struct {
+		Added   []string `json:"added"`
+		Removed []string `json:"removed"`
+	}
+	if err := json.NewDecoder(r).Decode(&changes); err != nil {
+		return err
+	}
+	for _, name := range changes.Added {
+		c.added[dir+name] = true
+	}
+	for _, name := range changes.Removed {
+		c.removed[dir+name] = true
+	}
+	return nil
+}
+
+// currentBatches returns the files of a sink's log from the last compaction on, in order.
+func currentBatches(names []string) (current []string) {
+	byNumber := map[int]string{}
+	for _, name := range names {
+		if n, err := strconv.Atoi(strings.TrimSuffix(name, ".compact")); err == nil {
+			byNumber[n] = max(byNumber[n], name)
+		}
+	}
+	for _, n := range slices.Sorted(maps.Keys(byNumber)) {
+		if strings.HasSuffix(byNumber[n], ".compact") {
+			current = nil
+		}
+		current = append(current, byNumber[n])
+	}
+	return current
+}
+
+// addBatch adds a file of a sink's log: a line with the version, and a JSON object for each part. The paths are absolute
+// URIs of the place where the sink was written, so only their base names, which are unique, identify the parts of a copy.
+func addBatch(parts map[string]bool, r io.Reader) error {
+	text := bufio.NewReader(r)
+	if _, err := text.ReadString('\n'); err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	for d := json.NewDecoder(text); ; {
+		var part struct {
+			Path   string `json:"path"`
+			Action string `json:"action"`
+		}
+		if err := d.Decode(&part); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		name := path.Base(part.Path)
+		if plain, err := url.PathUnescape(name); err == nil {
+			name = plain
+		}
+		parts[name] = part.Action != "delete"
+	}
+}
+
+// excludes reports whether the records exclude a file, and why.
+func (c *commits) excludes(name string) (Cause, bool) {
+	dir, base := path.Split(name)
+	if c.removed[name] {
+		return Removed, true
+	}
+	if id := transactionID.FindStringSubmatch(base); id != nil && c.tracked[dir+id[1]] {
+		return Uncommitted, !c.added[name]
+	}
+	parts := c.sinkOf(dir)
+	return Uncommitted, parts != nil && strings.HasPrefix(base, partPrefix) && !parts[base]
+}
+
+// sinkOf returns the committed parts of the sink whose root or partition a directory is, or nil.
+func (c *commits) sinkOf(dir string) map[string]bool {
+	for ; dir != ""; dir, _ = path.Split(strings.TrimSuffix(dir, "/")) {
+		if parts := c.sinks[dir]; parts != nil || !isPartition(path.Base(dir)) {
+			return parts
+		}
+	}
+	if parts := c.sinks[""]; parts != nil {
+		return parts
+	}
+	return c.sinks[Parent]
+}
+
+func (c *commits) removedFiles() []string { return slices.Sorted(maps.Keys(c.removed)) }

@@ -1,0 +1,116 @@
+// Package listing decides which files of a directory, a bucket or an archive may hold an event log. Imports and lake
+// sources share these rules, so the same directory gives the same dataset in both.
+//
+// The rules use names and the commit records that writers leave beside their output. Package table then checks the
+// content of the selected files.
+package listing
+
+import (
+	"io"
+	"slices"
+	"strings"
+)
+
+// Entry is a file in a listing. An entry whose name ends in a slash is a directory.
+type Entry struct {
+	Name string // relative to the root, with slashes
+	Size int64
+}
+
+// Cause says why a file is not read. The text is shown to users and stored in plans.
+type Cause string
+
+// The causes. Ending has no text, because the message names the ending.
+const (
+	Ending      Cause = ""
+	Hidden      Cause = "the name of the file or its directory begins with _ or ."
+	Unfinished  Cause = "temporary output of an unfinished write"
+	Uncommitted Cause = "not committed according to _started_*, _committed_* or _spark_metadata"
+	Removed     Cause = "removed by a later write according to _committed_*"
+
+	// Package table finds these causes in the content.
+	NoColumns Cause = "the header does not have the columns of an event log"
+	NoHeader  Cause = "no header row, and the header of the neighboring files does not fit"
+	NoFormat  Cause = "the content is not in a supported format"
+)
+
+// IsByName reports whether Select gives this cause.
+func (c Cause) IsByName() bool {
+	return slices.Contains([]Cause{Ending, Hidden, Unfinished, Uncommitted, Removed}, c)
+}
+
+// Skip is a file that is not read.
+type Skip struct {
+	Name  string
+	Cause Cause
+}
+
+// Listing has the files below a root.
+type Listing struct {
+	Root    string // for messages
+	Entries []Entry
+	// Match reports whether the user's pattern selects a name. If it is nil, all names except those of documents,
+	// images, programs and backups are selected.
+	Match func(name string) bool
+	// Open opens a commit record among the entries.
+	Open func(name string) (io.ReadCloser, error)
+}
+
+// Selection is the result of Select. Markers, checksums and empty files hold no answers, and appear nowhere in it.
+type Selection struct {
+	Data    []string // sorted
+	Skipped []Skip
+	Removed []string // all files that commit records have removed, even if they no longer exist; sorted
+}
+
+// Select returns the files to read. It returns an *InputError if one belongs to a Delta Lake, Iceberg or Hudi table.
+func (l Listing) Select() (s Selection, err error) {
+	for _, e := range l.Entries {
+		if e.Size == 0 || isAuxiliary(e.Name) || l.Match != nil && !l.Match(e.Name) {
+			continue
+		}
+		switch {
+		case isUnfinished(e.Name):
+			s.Skipped = append(s.Skipped, Skip{e.Name, Unfinished})
+		case IsHidden(e.Name):
+			s.Skipped = append(s.Skipped, Skip{e.Name, Hidden})
+		case l.Match == nil && isDocument(e.Name):
+			s.Skipped = append(s.Skipped, Skip{e.Name, Ending})
+		default:
+			s.Data = append(s.Data, e.Name)
+		}
+	}
+	slices.Sort(s.Data)
+	if err := l.RejectTables(s.Data); err != nil {
+		return s, err
+	}
+	records, err := l.readCommits()
+	if err != nil {
+		return s, err
+	}
+	s.Data = slices.DeleteFunc(s.Data, func(name string) bool {
+		cause, excluded := records.excludes(name)
+		if excluded {
+			s.Skipped = append(s.Skipped, Skip{name, cause})
+		}
+		return excluded
+	})
+	s.Removed = records.removedFiles()
+	return s, nil
+}
+
+// ArchiveRoot returns the directory that contains all files of an archive, with a slash at its end, or "". Its name was
+// chosen by the person who packed it, so it does not hide the files.
+func ArchiveRoot(names []string) (root string) {
+	for _, name := range names {
+		first, _, nested := strings.Cut(name, "/")
+		switch {
+		case first == macResources:
+		case !nested, root != "" && root != first+"/", isUnfinished(first + "/"), isMetadataDirectory(first):
+			return ""
+		default:
+			root = first + "/"
+		}
+	}
+	return root
+}

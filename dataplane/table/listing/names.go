@@ -1,0 +1,111 @@
+package listing
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// macResources is the directory in which the Finder stores file attributes in an archive.
+const macResources = "__MACOSX"
+
+// EndingOf returns the ending of a name in lower case, or "". If the last ending only says how the file is compressed,
+// the ending before it is included: ".csv.zst".
+func EndingOf(name string) string {
+	base := strings.ToLower(path.Base(name))
+	ending := path.Ext(base)
+	switch ending {
+	case ".gz", ".zst", ".bz2", ".xz", ".lz4", ".snappy", ".br":
+		ending = path.Ext(strings.TrimSuffix(base, ending)) + ending
+	}
+	if ending == base {
+		return ""
+	}
+	return strings.ToValidUTF8(ending, "?")
+}
+
+// HasTableEnding reports whether a name says that the file holds rows in a supported format.
+func HasTableEnding(name string) bool {
+	format, _, _ := strings.Cut(strings.TrimPrefix(EndingOf(name), "."), ".")
+	return slices.Contains([]string{"csv", "tsv", "parquet", "jsonl", "ndjson", "xlsx"}, format)
+}
+
+// isDocument reports whether a name is that of a document, an image, a program or a backup copy.
+func isDocument(name string) bool {
+	base := strings.ToLower(path.Base(name))
+	return hasDocumentEnding(base) || hasSuffix(base, ".bak", ".orig", "~") || hasDocumentPrefix(base) && !HasTableEnding(base)
+}
+
+func hasDocumentPrefix(base string) bool { return hasPrefix(base, "readme", "license", "licence") }
+
+func hasDocumentEnding(base string) bool {
+	return hasSuffix(base, ".md", ".pdf", ".html", ".htm", ".doc", ".docx", ".ppt", ".pptx", ".png", ".jpg", ".jpeg", ".gif", ".db", ".ini",
+		".py", ".r", ".ipynb", ".sql", ".sh", ".yaml", ".yml", ".xml")
+}
+
+// IsLog reports whether a name alone lets a file of an archive be read, at any feature level.
+func IsLog(name string) bool {
+	return IsLogBelowLevel18(name) && !isAuxiliary(name) && !isUnfinished(name) && !IsHidden(name) && !isDocument(name)
+}
+
+// IsLogBelowLevel18 reports whether releases below feature level 18 read a file of an archive.
+func IsLogBelowLevel18(name string) bool {
+	base := strings.ToLower(path.Base(name))
+	return !hasPrefix(name, macResources+"/") && !hasPrefix(base, ".", "_", "~") && !hasSuffix(base, ".crc") &&
+		!hasDocumentPrefix(base) && !hasDocumentEnding(base)
+}
+
+// IsHidden reports whether the name of a file or of one of its directories begins with _ or a dot. As in Spark, a
+// partition such as _day=1 is not hidden.
+func IsHidden(name string) bool {
+	dir, base := path.Split(name)
+	for segment := range strings.SplitSeq(dir, "/") {
+		if hasPrefix(segment, ".") || hasPrefix(segment, "_") && !isPartition(segment) {
+			return true
+		}
+	}
+	return hasPrefix(base, ".", "_")
+}
+
+func isPartition(segment string) bool { return strings.Contains(segment, "=") }
+
+// stagingDirectory matches the directories in which Hadoop, Spark, Hive, Impala, S3A, Beam and Kafka Connect keep output
+// until it is committed.
+var stagingDirectory = regexp.MustCompile(
+	`(^|/)(_temporary|\.spark-staging|\.hive-staging|_tmp\.|_task_tmp\.|_impala_insert_staging|__magic|\.?temp-beam-|\+tmp/)[^/]*(/|$)`)
+
+// isUnfinished reports whether a name is that of a file that is still being written, or whose writer has failed.
+func isUnfinished(name string) bool {
+	dir, base := path.Split(name)
+	base = strings.ToLower(base)
+	download, isDownload := strings.CutSuffix(base, ".part")
+	return stagingDirectory.MatchString(dir) || isDownload && HasTableEnding(download) || strings.Contains(base, ".inprogress") ||
+		hasSuffix(base, "._copying_", ".in-progress", ".pending", ".tmp", ".gstmp", ".partial", ".filepart", ".crdownload")
+}
+
+// isAuxiliary reports whether a file cannot hold answers of its own: it is a marker, a checksum or the state of a tool.
+func isAuxiliary(name string) bool {
+	dir, base := path.Split(name)
+	for segment := range strings.SplitSeq(dir, "/") {
+		if segment == sinkLog || IsOpaque(segment) {
+			return true
+		}
+	}
+	return base == "" || hasPrefix(base, "._", "~$") || hasSuffix(strings.ToLower(base), ".crc", ".md5", ".sha1", ".sha256") ||
+		hasPrefix(base, ".", "_") && !HasTableEnding(base) && !hasSuffix(base, ".json") && !isUnfinished(base)
+}
+
+// IsOpaque reports whether the content of a directory with this base name does not matter, as with .git. A listing needs
+// only an entry for the directory itself.
+func IsOpaque(directory string) bool {
+	return directory == macResources || directory == deltaLog || hasPrefix(directory, ".") && !isUnfinished(directory+"/")
+}
+
+func hasPrefix(s string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
+}
+
+func hasSuffix(s string, suffixes ...string) bool {
+	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(s, suffix) })
+}
