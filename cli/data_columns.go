@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -50,6 +51,10 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 	s.Columns = table.GuessColumns(header)
 	if wide, ok := table.GuessWide(header); ok || slices.Contains(c.StringSlice("set"), "data.layout="+jobfile.Wide) {
 		s.Layout, s.Columns = jobfile.Wide, wide
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !c.IsSet("student") {
+		// In a directory, the next best column may number the responses of each file, so the import warns instead.
+		s.Columns.Student = table.GuessStudent(c.Context, table.LocalFile(path), header, s.Columns)
 	}
 	setColumns(c, &s.Columns)
 	for _, f := range columnFields(&s.Columns) {

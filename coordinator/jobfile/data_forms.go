@@ -67,6 +67,9 @@ func (d *decoder) checkForms(s *DataSpec) {
 	if c.SkillSeparator != "" && c.SkillSeparator != settings.OneSkill && c.Item == "" && c.ID == "" {
 		d.at("data.columns.skill_separator", "needs data.columns.item or data.columns.id to tell which skills belong to the same answer")
 	}
+	for _, field := range c.MergeSpellings {
+		d.oneOf("data.columns.merge_spellings", field, settings.MergeSkill, settings.MergeItem)
+	}
 	if s.Encoding != "" && !csv.KnownEncoding(s.Encoding) {
 		d.at("data.encoding", "%q is not a known encoding such as windows-1251", s.Encoding)
 	}

@@ -24,5 +24,6 @@ func (d *decoder) setAttemptColumns(s *Spec) {
 			d.at(c.path, "is %q, but the attempt log always uses %s: remove data.columns", c.value, c.want)
 		}
 	}
+	fixed.MergeSpellings = s.Data.Columns.MergeSpellings
 	s.Data.Columns = fixed
 }

@@ -119,6 +119,9 @@ func (e *Events) Len() int { return e.n }
 // Found returns what WriteDataset has counted. Call it after WriteDataset.
 func (e *Events) Found() Found { return e.found }
 
+// Items returns the distinct names of the items as they were added.
+func (e *Events) Items() []string { return e.items.All() }
+
 // names returns the names of items and skills by number, as they are after JoinNumbers.
 func (e *Events) names() (items, skills []string) {
 	items, skills = e.items.All(), e.skills.All()

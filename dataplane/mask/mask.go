@@ -58,6 +58,15 @@ func (m *Masker) Mask(student string) string {
 	return m.masked[m.last]
 }
 
+// Len returns the number of distinct ids that Mask has been given. They are numbered from 0, in order of first use.
+func (m *Masker) Len() int { return len(m.masked) }
+
+// Last returns the number of the id that was masked last.
+func (m *Masker) Last() int { return int(m.last) }
+
+// ID returns the unmasked id with a number. It must not be stored or shown.
+func (m *Masker) ID(number int) string { return m.seen.Text(uint32(number)) }
+
 // compute is Mask for an id that has not been seen.
 func (m *Masker) compute(student string) string {
 	id := m.formOf(student)

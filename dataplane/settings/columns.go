@@ -46,7 +46,18 @@ type Columns struct {
 	//
 	// The default is that of value.Missing.
 	Missing []string `json:"missing,omitempty" yaml:"missing,omitempty"`
+	// MergeSpellings lists the fields, `skill` and `item`, whose names are merged if they differ only in letter case, character
+	// width, or punctuation between and after words. All names of these fields are stored in lower case with one space between
+	// words: `Linear_Equations.` becomes `linear equations`. Requests to the model must use the stored form. Symbols and
+	// punctuation in numbers and formulas are kept, as in `c++`, `1.1` and `x-1`.
+	MergeSpellings []string `json:"merge_spellings,omitempty" yaml:"merge_spellings,omitempty"`
 }
+
+// The fields that Columns.MergeSpellings can list.
+const (
+	MergeSkill = "skill"
+	MergeItem  = "item"
+)
 
 // Correct specifies which answers are correct. If Right, Wrong and Equals are empty, the column contains 0 or 1, or
 // words such as true and false.

@@ -27,14 +27,7 @@ func Header(ctx context.Context, f File) ([]string, error) {
 // row is an event.
 func Check(ctx context.Context, f File, m *Mapper, rows int64) error {
 	f.Encoding, f.sequences = m.Encoding, m.Sequences
-	var first *dataplane.InputError
-	to := &Reader{Mapper: m, Emit: func(dataplane.Event) error { return nil }}
-	to.Reject = func(r lake.Reject) error {
-		if first == nil {
-			first = &dataplane.InputError{File: r.At, Column: r.Column, Text: r.Reason}
-		}
-		return nil
-	}
+	to := &Reader{Mapper: m, Emit: func(dataplane.Event) error { return nil }, Reject: func(lake.Reject) error { return nil }}
 	err := decodeAhead(ctx, to.fileNames(), func(b *rowBatch) error {
 		if err := to.takeBatch(b); err != nil {
 			return err
@@ -47,8 +40,8 @@ func Check(ctx context.Context, f File, m *Mapper, rows int64) error {
 	switch {
 	case err != nil && !errors.Is(err, errEnough):
 		return err
-	case to.Stats.Kept == 0 && first != nil:
-		return first
+	case to.Stats.Kept == 0 && to.firstReject != nil:
+		return to.firstReject
 	}
 	return nil
 }

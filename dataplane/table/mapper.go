@@ -43,8 +43,8 @@ const (
 // divided by ListSeparator.
 type Values [NumFields]string
 
-// A Fault says why a row is not a valid event. It never repeats a value of the row: if columns are
-// mixed up, any value may be the student's id.
+// A Fault says why a row is not a valid event. Its text is stored in rejects, so it never repeats a value of the row: if
+// columns are mixed up, any value may be the student's id. Only Mapper.explain adds the value, to an error.
 type Fault struct {
 	Column string // empty: the whole row
 	Text   string
@@ -219,6 +219,9 @@ func (m *Mapper) Event(v *Values) (e dataplane.Event, left string, fault *Fault)
 	}
 	if fault := m.splitSkills(v[FieldSkill]); fault != nil {
 		return e, "", fault
+	}
+	if len(m.c.MergeSpellings) > 0 {
+		m.mergeSpellings(v)
 	}
 	if len(m.skills) == 0 {
 		m.noteUnskilled()

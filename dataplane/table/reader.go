@@ -3,7 +3,6 @@ package table
 import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/support/reword"
 )
 
 // A Reader takes the rows of a source. It converts them to events, counts them and passes the
@@ -24,6 +23,9 @@ type Reader struct {
 	// changed. Files that have changed since are then read as they are now, instead of causing an
 	// error.
 	Again bool
+
+	survey      survey
+	firstReject *dataplane.InputError
 }
 
 // reportRows is the number of rows between two reports of progress.
@@ -36,12 +38,13 @@ func (r *Reader) Row(at func() string, v *Values) error {
 	e, left, fault := r.Event(v)
 	switch {
 	case fault != nil:
-		return r.reject(at(), fault)
+		return r.reject(at(), fault, v)
 	case left != "":
 		r.Stats.countDropped(left, at)
 		return nil
 	}
 	r.Stats.Kept++
+	r.surveyRow(v)
 	for _, e.Skill = range r.Skills() {
 		if err := r.emit(e, at); err != nil {
 			return err
@@ -60,7 +63,7 @@ func (r *Reader) emit(e dataplane.Event, at func() string) error {
 // Bad takes a row that could not be divided into values.
 func (r *Reader) Bad(at string, fault *Fault) error {
 	r.countRow()
-	return r.reject(at, fault)
+	return r.reject(at, fault, nil)
 }
 
 // Leave counts a row that is left out without looking at its values, such as a Kafka tombstone.
@@ -70,6 +73,7 @@ func (r *Reader) Leave(reason string, at func() string) {
 }
 
 func (r *Reader) beginFile() {
+	r.surveyFile()
 	if r.BeginFile != nil {
 		r.BeginFile()
 	}
@@ -83,10 +87,19 @@ func (r *Reader) countRow() {
 }
 
 // reject passes a row that is not a valid event to Reject, or returns it as an *InputError. See Fault.Stops.
-func (r *Reader) reject(at string, fault *Fault) error {
-	if r.Reject == nil || fault.Stops {
-		return &dataplane.InputError{File: at, Column: fault.Column, Text: reword.Stored(fault.Text)}
+// v is nil if the row could not be divided into values.
+func (r *Reader) reject(at string, fault *Fault, v *Values) error {
+	if stops := r.Reject == nil || fault.Stops; stops || r.firstReject == nil {
+		err := &dataplane.InputError{File: at, Column: fault.Column, Text: r.explain(fault, v)}
+		if stops {
+			return err
+		}
+		r.firstReject = err
 	}
 	r.Stats.Rejected++
 	return r.Reject(lake.Reject{At: at, Column: fault.Column, Reason: fault.Text})
 }
+
+// FirstReject returns the error of the first row that was passed to Reject, or nil. It may show the value of a cell, so it is
+// only for the error that ends a task.
+func (r *Reader) FirstReject() *dataplane.InputError { return r.firstReject }

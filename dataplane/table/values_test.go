@@ -113,8 +113,8 @@ func TestTimesThatAreNoneAreNotHeldAgainstBounds(t *testing.T) {
 	}
 }
 
-// No error repeats what stands in a row: any column may hold the student.
-func TestErrorsRepeatNoValue(t *testing.T) {
+// No error repeats the id of a row's student, whichever column contains it.
+func TestErrorsRepeatNoStudent(t *testing.T) {
 	t.Parallel()
 	const secret = "s3cret"
 	names := strings.Join(logtest.TextFields(), ",") + "\n"
@@ -122,9 +122,9 @@ func TestErrorsRepeatNoValue(t *testing.T) {
 		"no header":           secret + ",i1,k1,1,2025-01-01,1,2\n",
 		"no header, no digit": "secret,i,k,true,,,\n",
 		"near":                strings.ReplaceAll(names, "user", "user5") + "\n",
-		"answer":              names + "u,i,k," + secret + ",1,1,1\n",
-		"time":                names + "u,i,k,1," + secret + ",1,1\n",
-		"response time":       names + "u,i,k,1,1,1," + secret + "\n",
+		"answer":              names + secret + ",i,k," + secret + ",1,1,1\n",
+		"time":                names + secret + ",i,k,1," + secret + ",1,1\n",
+		"response time":       names + secret + ",i,k,1,1,1," + secret + "\n",
 		"quote":               names + `"` + secret + `"x,i,k,1,1,1,1` + "\n",
 	} {
 		var events []dataplane.Event

@@ -101,7 +101,7 @@ func TestAnUnknownMonthStopsTheFile(t *testing.T) {
 	croatian := "1,u,i,k,1,4. Mart 2026\n2,u,i,k,1,4. svibnja 2026\n"
 	_, _, err := scan(croatian, false)
 	var fault *dataplane.InputError
-	if !errors.As(err, &fault) || !strings.Contains(err.Error(), "row 3") || !strings.Contains(err.Error(), "month") || strings.Contains(err.Error(), "svibnja") {
+	if !errors.As(err, &fault) || !strings.Contains(err.Error(), "row 3") || !strings.Contains(err.Error(), "month") || !strings.Contains(err.Error(), "svibnja") {
 		t.Errorf("%v", err)
 	}
 	if _, rejected, err := scan(croatian, true); err != nil || len(rejected) != 2 {

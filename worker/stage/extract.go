@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/settings"
 	"cohort/dataplane/source"
 	"cohort/dataplane/table"
 )
@@ -56,6 +57,7 @@ func runExtract(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 	x := &extractor{
 		importer: importer{
 			env: env, s: s.ImportSettings, in: a.Stage.Inputs, unplaced: a.Stage.CodeVersion() < orderedRules,
+			fixedColumns: s.Source.Kind == settings.Attempts,
 		},
 		a: a, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
 	}
@@ -266,7 +268,7 @@ func (x *extractor) continueFrom(ctx context.Context, base string) error {
 func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	read := x.read.Stats
 	if x.events.Len() == 0 {
-		return &dataplane.InputError{File: x.name(), Text: explainNoEvents(x.read, x.firstReject())}
+		return &dataplane.InputError{File: x.name(), Text: explainNoEvents(x.read)}
 	}
 	x.env.Progress(wire.Progress{Message: "writing the dataset", Done: read.Rows, Total: read.Rows})
 	m, id, err := x.writeDataset(ctx)
@@ -297,7 +299,7 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 		imported: imported{
 			ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows, Dropped: read.Dropped, ReadAs: x.read.Forms(),
 			LeftOut:  append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
-			Warnings: x.warnOfNames(x.read, m.Skills),
+			Warnings: x.checkPlausibility(x.read, x.events, m),
 		},
 		Read: read.Rows, Rejected: e.Rejected,
 	})

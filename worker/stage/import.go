@@ -49,6 +49,8 @@ type importer struct {
 	from, to int64          // times of the first and the last event, microseconds
 	unplaced bool           // answers with the same time are not kept in order, see orderedRules
 
+	fixedColumns bool // the source is the attempt log, whose student column cannot be wrong
+
 	belowLevel10 bool               // rows are read as releases below feature level 10 do, see timeRules
 	belowLevel18 bool               // see table.Mapper.BelowLevel18
 	times        *quality.TimeCheck // of the first reading; empty if belowLevel10
@@ -105,7 +107,7 @@ func runImport(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResu
 	for _, w := range warnings {
 		env.Logger.Warn(w) //nolint:sloglint // the result has the same text
 	}
-	warnings = append(warnings, i.warnOfNames(read, m.Skills)...)
+	warnings = append(warnings, i.checkPlausibility(read, events, m)...)
 	r.Outputs["dataset"] = id
 	r.Dataset = &wire.Dataset{
 		ID: id, Name: s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask,

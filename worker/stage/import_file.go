@@ -85,7 +85,7 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e dataplane.Even
 		left := i.wrong[0]
 		return nil, nil, &dataplane.InputError{File: left.At, Column: i.s.Columns.Time, Text: "no event is left: " + left.Reason}
 	case events.Len() == 0:
-		return nil, nil, &dataplane.InputError{File: i.s.File, Text: explainNoEvents(read, nil)}
+		return nil, nil, &dataplane.InputError{File: i.s.File, Text: explainNoEvents(read)}
 	case len(missing) > 0:
 		return nil, nil, i.unknownStudents(ctx, missing)
 	}

@@ -3,17 +3,16 @@ package stage
 import (
 	"fmt"
 
-	"cohort/dataplane/lake"
 	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table"
 )
 
-// explainNoEvents says why an import or an extraction has no event. first is the first row that is none, or nil.
-func explainNoEvents(read *table.Reader, first *lake.Reject) string {
+// explainNoEvents says why an import or an extraction has no event.
+func explainNoEvents(read *table.Reader) string {
 	rows, dropped := read.Stats.Rows, read.Stats.Dropped
 	switch {
-	case first != nil:
-		return fmt.Sprintf("none of the %d rows is a valid event; the first error: %s: %s", rows, first.Place(), reword.Stored(first.Reason))
+	case read.FirstReject() != nil:
+		return fmt.Sprintf("none of the %d rows is a valid event; the first error: %v", rows, read.FirstReject())
 	case len(dropped) == 0:
 		return "no events"
 	}

@@ -4,12 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"cohort/dataplane"
 	"cohort/dataplane/settings"
-	"cohort/dataplane/support/reword"
-	"cohort/dataplane/table"
 )
 
 // checkSkillLists returns an error if names of skills are lists of the same skills in another order, such as area;angle
@@ -25,20 +22,6 @@ func (i *importer) checkSkillLists(from string, names []string) error {
 	return &dataplane.InputError{File: from, Column: i.s.Columns.Skill, Text: fmt.Sprintf(
 		"some values are lists of the same skills in another order, such as A%[1]sB and B%[1]sA: set data.columns.skill_separator to %[1]q, "+
 			"or to %[2]s if each list is one skill", separator, settings.OneSkill)}
-}
-
-// warnOfNames returns warnings about names of skills that may not be meant so.
-func (i *importer) warnOfNames(read *table.Reader, names []string) (all []string) {
-	if why := read.ExplainUnskilled(); why != "" {
-		all = append(all, "rows without a skill were left out: "+reword.Stored(why))
-	}
-	if why := read.EpochWarning(time.Now()); why != "" {
-		all = append(all, why)
-	}
-	if why := i.warnOfSkillLists(names); why != "" {
-		all = append(all, why)
-	}
-	return all
 }
 
 // warnOfSkillLists returns a warning if names of skills may be lists, and nothing proves it; empty: there are none.

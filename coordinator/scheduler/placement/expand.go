@@ -54,6 +54,9 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if spec.Data.HasEpoch() && run.Level < stagekind.PlatformExports {
 		return nil, errors.New("data.columns.time_unit with an epoch requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}
+	if len(spec.Data.Columns.MergeSpellings) > 0 && run.Level < stagekind.PlatformExports {
+		return nil, errors.New("data.columns.merge_spellings requires a finished cluster upgrade; run cohort operator upgrade finish")
+	}
 	if spec.Mastered.Right > 0 && run.Level < stagekind.Clocks {
 		return nil, errors.New("the key \"mastered\" requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}

@@ -1,0 +1,109 @@
+package table
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"cohort/dataplane/support/reword"
+)
+
+// explain returns the text of the error that a fault causes: the reason, the setting that would handle the cell, and the
+// cell's value. v is nil if the row could not be divided into values. The text must not be stored in a reject.
+func (m *Mapper) explain(fault *Fault, v *Values) string {
+	text := reword.Stored(fault.Text)
+	f := Field(slices.Index(m.names[:], fault.Column))
+	if v == nil || f < 0 || fault.Column == "" {
+		return text
+	}
+	if advice := m.advise(f, text, v[f]); advice != "" {
+		text += "; " + advice
+	}
+	switch {
+	case v[f] == "":
+		return text
+	case m.mayNameStudent(f, v):
+		return EndSentence(text) + " The value is not shown, because it may identify a student"
+	}
+	return EndSentence(text) + fmt.Sprintf(" The value is %q", clipWords(v[f]))
+}
+
+// advise names the setting that would handle a cell, as far as the reason does not.
+func (m *Mapper) advise(f Field, reason, cell string) string {
+	key := "data." + FieldKeys()[f]
+	switch {
+	case !utf8.ValidString(cell):
+		return "for a text file, set data.encoding, such as windows-1252"
+	case f == FieldCorrect && isNumber(strings.Replace(cell, ",", ".", 1)) && cell[0] != '-' && m.c.Correct.Right == "":
+		return "if the values are points, set data.columns.correct.threshold to the minimum for a correct answer"
+	case f == FieldCorrect && cell != "":
+		return "to skip such rows, list the value in data.columns.correct.drop"
+	case strings.Contains(reason, "data.columns."):
+		return ""
+	case f == FieldTime && isNumber(cell) && !isShortened(cell):
+		return "check data.columns.time and data.columns.time_unit"
+	case f == FieldElapsed, f == FieldOrder, f == FieldUpdated:
+		return "if it marks a missing value, list it in data.columns.missing; to ignore the column, remove " + key
+	}
+	return "if this is the wrong column, set " + key
+}
+
+// mayNameStudent reports whether a cell is in the student column, contains the id of the row's student, equals the id of
+// another student, or looks like an email address.
+func (m *Mapper) mayNameStudent(f Field, v *Values) bool {
+	studentColumns := strings.Split(m.names[FieldStudent], " + ")
+	if f == FieldStudent || strings.Contains(v[f], "@") ||
+		slices.ContainsFunc(strings.Split(m.names[f], " + "), func(name string) bool { return slices.Contains(studentColumns, name) }) {
+		return true
+	}
+	cell := strings.ToLower(v[f])
+	for id := range strings.SplitSeq(strings.ToLower(v[FieldStudent]), " / ") { // the parts of joined columns
+		if containsID(cell, id) {
+			return true
+		}
+	}
+	if isWhole(cell) && len(cell) < distinctiveID {
+		return false // points, far more often than another student
+	}
+	for n := range m.mask.Len() {
+		if strings.EqualFold(m.mask.ID(n), cell) {
+			return true
+		}
+	}
+	return false
+}
+
+// distinctiveID is the length in bytes from which an id inside a longer word or number is not taken for a coincidence.
+const distinctiveID = 4
+
+// containsID reports whether a text contains an id. A short id does not count as part of a longer word or number: nearly
+// every date contains a 1.
+func containsID(text, id string) bool {
+	if len(id) >= distinctiveID {
+		return strings.Contains(text, id)
+	}
+	for at := 0; id != "" && at+len(id) <= len(text); at++ {
+		end := at + len(id)
+		if text[at:end] == id && (at == 0 || !sameClass(text[at-1], id[0])) && (end == len(text) || !sameClass(text[end], id[len(id)-1])) {
+			return true
+		}
+	}
+	return false
+}
+
+// sameClass reports whether two bytes are both digits or both lower-case ASCII letters.
+func sameClass(a, b byte) bool {
+	within := func(low, high byte) bool { return low <= min(a, b) && max(a, b) <= high }
+	return within('0', '9') || within('a', 'z')
+}
+
+// clipWords is ClipValue that cuts only at a space, because an erasure cannot recognise part of an id.
+func clipWords(s string) string {
+	clipped := ClipValue(s)
+	if clipped == s {
+		return s
+	}
+	return clipped[:strings.LastIndexFunc(clipped, func(r rune) bool { return r <= unicode.MaxASCII && unicode.IsSpace(r) })+1] + "…"
+}

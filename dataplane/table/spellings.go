@@ -1,0 +1,35 @@
+package table
+
+import (
+	"slices"
+
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table/value"
+)
+
+// mergeSpellings replaces the item and the skills of a row by their value.Spelling, as far as data.columns.merge_spellings
+// lists them.
+func (m *Mapper) mergeSpellings(v *Values) {
+	if slices.Contains(m.c.MergeSpellings, settings.MergeItem) {
+		v[FieldItem] = m.spellingOf(value.Name(v[FieldItem]))
+	}
+	if !slices.Contains(m.c.MergeSpellings, settings.MergeSkill) {
+		return
+	}
+	merged := m.skills[:0]
+	for _, skill := range m.skills {
+		if skill = m.spellingOf(skill); skill != "" && !slices.Contains(merged, skill) {
+			merged = append(merged, skill)
+		}
+	}
+	m.skills = merged
+}
+
+// spellingOf returns the value.Spelling of a name, or "" if that marks a missing value, as for "None.". An increment would
+// drop such a name when it reads the previous dataset, so a full run must drop it too.
+func (m *Mapper) spellingOf(name string) string {
+	if name = value.Spelling(name); m.IsMissing(name) {
+		return ""
+	}
+	return name
+}

@@ -1,0 +1,185 @@
+package table
+
+import (
+	"hash/fnv"
+	"slices"
+	"strings"
+	"unicode"
+
+	"cohort/dataplane/settings"
+)
+
+// Findings lists the signs that a mapping misreads a log. They are those that only the rows show, because a dataset has
+// neither student ids nor files. Findings contain no student id and no file name.
+type Findings struct {
+	Placeholder     string // the most frequent student "id" that identifies nobody, such as "anonymous"; empty: there is none
+	PlaceholderRows int64  // answers of all placeholders
+	CaseVariants    int    // student ids that differ from another id only in letter case
+	CountingFiles   int    // files whose student column counts 1, 2, 3, if there are several
+	SharingFiles    int    // files that use the question numbers of another file
+	Shared          Field  // FieldItem or FieldSkill: the field that has these numbers
+}
+
+// survey collects Findings while rows are read. It needs 8 bytes per student and a bounded amount besides.
+type survey struct {
+	answers   []int64 // by the student's number in the Masker
+	file      fileSurvey
+	counting  int               // files whose students count up
+	questions map[string]uint64 // of earlier files, see fileSurvey.questions
+	sharing   int               // files that use the question numbers of an earlier file
+}
+
+// fileSurvey describes the first rows of a file.
+type fileSurvey struct {
+	remaining int // rows that are still to be examined
+
+	rows, students int64 // students: runs of rows with the same id
+	first, last    int64 // student ids, while they count up
+	unordered      bool  // the student ids do not count up
+
+	questions  map[string]uint64 // a Bloom filter of the skills of each numbered question
+	hasFirst   bool              // a question has the number 0 or 1
+	unnumbered bool              // some items of a long layout are not question numbers
+}
+
+const (
+	surveyRows    = 1 << 10 // rows that are examined in each file
+	maxQuestions  = 1 << 12 // question numbers that are remembered across files
+	maxQuizLength = 200     // a higher number is an id, not a position in a quiz
+)
+
+// surveyRow records a row that has become an event.
+func (r *Reader) surveyRow(v *Values) {
+	s, n := &r.survey, r.mask.Last()
+	if n >= len(s.answers) {
+		s.answers = append(s.answers, make([]int64, n+1-len(s.answers))...)
+	}
+	s.answers[n]++
+	if s.file.remaining > 0 {
+		s.file.remaining--
+		s.file.addStudent(v[FieldStudent])
+		s.file.addQuestion(v[r.questionField()], r.skills, r.isWide())
+	}
+}
+
+// isWide reports whether the answers come from a table with one column per question.
+func (m *Mapper) isWide() bool {
+	return m.c.Correct.Column == settings.ScoreColumn || strings.Contains(m.c.Item+m.c.Skill, settings.QuestionColumn)
+}
+
+// questionField returns the field that may hold bare question numbers.
+func (m *Mapper) questionField() Field {
+	if m.c.Skill == settings.QuestionColumn && m.c.Item != settings.QuestionColumn {
+		return FieldSkill
+	}
+	return FieldItem
+}
+
+func (f *fileSurvey) addStudent(id string) {
+	f.rows++
+	n, ok := wholeNumber(id)
+	switch {
+	case !ok || n < f.last:
+		f.unordered = true
+	case f.students == 0:
+		f.first, f.last, f.students = n, n, 1
+	case n > f.last:
+		f.last = n
+		f.students++
+	}
+}
+
+// countsUp reports whether the student ids count from about 1, with few gaps such as deleted responses leave.
+func (f *fileSurvey) countsUp() bool {
+	return !f.unordered && f.students > 1 && f.first <= f.students && f.last <= 2*f.students
+}
+
+func (f *fileSurvey) addQuestion(name string, skills []string, wide bool) {
+	if f.unnumbered {
+		return
+	}
+	n, ok := questionNumber(name)
+	if !ok {
+		f.unnumbered = !wide
+		return
+	}
+	filter := f.questions[name]
+	for _, skill := range skills {
+		h := fnv.New32a()
+		_, _ = h.Write([]byte(skill)) // never fails
+		filter |= 1 << (h.Sum32() % 61)
+	}
+	if filter != f.questions[name] {
+		f.questions[strings.Clone(name)] = filter
+	}
+	f.hasFirst = f.hasFirst || n <= 1
+}
+
+// questionNumber returns the number in a name such as "3", "Q3", "Q. 3" or "Question 3".
+func questionNumber(name string) (int64, bool) {
+	n, ok := wholeNumber(strings.TrimLeft(strings.TrimLeftFunc(name, unicode.IsLetter), " ._-#"))
+	return n, ok && n <= maxQuizLength
+}
+
+// surveyFile finishes the survey of a file, and starts that of the next one.
+func (r *Reader) surveyFile() {
+	s, f := &r.survey, &r.survey.file
+	// Class lists number students from 1 too. They differ in the column's name, or in having several rows per student.
+	if f.countsUp() && (!namesStudents(r.c.Student) || f.rows == f.students) {
+		s.counting++
+	}
+	if f.hasFirst && !f.unnumbered {
+		s.compareQuestions(r.isWide())
+	}
+	if f.questions == nil {
+		f.questions, s.questions = map[string]uint64{}, map[string]uint64{}
+	}
+	clear(f.questions)
+	*f = fileSurvey{remaining: surveyRows, questions: f.questions}
+}
+
+// compareQuestions compares the question numbers of a file with those of earlier files. The files of a long layout normally
+// share their items, so there it takes evidence: most shared numbers have other skills than before.
+func (s *survey) compareQuestions(wide bool) {
+	shared, changed := 0, 0
+	for name, skills := range s.file.questions {
+		earlier, ok := s.questions[name]
+		if ok {
+			shared++
+		}
+		if ok && earlier&skills == 0 {
+			changed++
+		}
+	}
+	if wide && shared > 0 || changed > 1 && 2*changed > shared {
+		s.sharing++
+	}
+	if len(s.questions) < maxQuestions {
+		for name, skills := range s.file.questions {
+			s.questions[name] |= skills
+		}
+	}
+}
+
+// namesStudents reports whether the name of a column says that it holds students.
+func namesStudents(column string) bool {
+	column = looseName(column)
+	return slices.ContainsFunc(append(fieldNames()[FieldStudent], "pupil", "matric", "matrikel", "roll"), func(name string) bool {
+		return strings.Contains(column, looseName(name))
+	})
+}
+
+// Findings returns what the rows have shown. Call it after the last row.
+func (r *Reader) Findings() Findings {
+	r.surveyFile()
+	s := &r.survey
+	found := Findings{CaseVariants: r.countCaseVariants(), Shared: r.questionField()}
+	found.Placeholder, found.PlaceholderRows = r.findPlaceholders()
+	if s.counting > 1 {
+		found.CountingFiles = s.counting
+	}
+	if s.sharing > 0 {
+		found.SharingFiles = s.sharing + 1
+	}
+	return found
+}

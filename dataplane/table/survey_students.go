@@ -1,0 +1,104 @@
+package table
+
+import (
+	"context"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table/value"
+)
+
+// placeholderOf returns the word with which an id says that the student is unknown; empty: the id may identify a student.
+func placeholderOf(id string) string {
+	const nilUUID = "00000000-0000-0000-0000-000000000000"
+	if id == "-1" || id == nilUUID {
+		return id
+	}
+	name, _, _ := strings.Cut(id, "@")
+	if strings.ContainsAny(name, "0123456789") {
+		return "" // guest17 is one guest
+	}
+	switch name = value.Spelling(strings.Trim(name, "()[]<>")); name {
+	case "anonymous", "anonymous user", "anonymoususer", "anonymous student", "anon", "anonym", "anonyme", "anónimo", "anônimo", "anonimo", "anoniem",
+		"anonimowy", "анонимный", "аноним", "匿名", "익명",
+		"guest", "guest user", "gast", "invité", "invitado", "convidado", "ospite", "гость", "ゲスト", "访客", "游客", "visitor",
+		"unknown", "unknown user", "unbekannt", "inconnu", "desconocido", "undefined", "not set", "not logged in", "unauthenticated", "nobody",
+		"no name", "deleted", "deleted user", "redacted", "hidden", "-", "--", "?":
+		return name
+	}
+	return ""
+}
+
+// findPlaceholders returns the most frequent placeholder in the student column, and the number of answers of all placeholders.
+func (r *Reader) findPlaceholders() (word string, rows int64) {
+	var top, zero, other int64 // answers of word, of the id 0, and of the most active other student
+	for n, answers := range r.survey.answers {
+		id := r.mask.ID(n)
+		switch found := placeholderOf(id); {
+		case id == "0":
+			zero = answers
+		case found == "":
+			other = max(other, answers)
+		case answers > top:
+			word, top = found, answers
+			fallthrough
+		default:
+			rows += answers
+		}
+	}
+	// Moodle and WordPress write 0 for visitors, but research datasets number their students from 0.
+	if rows == 0 && other > 0 && zero >= 3*other && 5*zero >= r.Stats.Kept {
+		return "0", zero
+	}
+	return word, rows
+}
+
+// countCaseVariants returns the number of student ids that differ from another id only in letter case, not counting the first
+// spelling of each.
+func (r *Reader) countCaseVariants() int {
+	var hashes []uint64
+	seed := maphash.MakeSeed()
+	for n, answers := range r.survey.answers {
+		if id := r.mask.ID(n); answers > 0 && !isWhole(id) && placeholderOf(id) == "" {
+			hashes = append(hashes, maphash.String(seed, strings.ToLower(id)))
+		}
+	}
+	slices.Sort(hashes)
+	return len(hashes) - len(slices.Compact(hashes))
+}
+
+// GuessStudent checks the student column that was guessed from a file's header against its values. If the column identifies
+// nobody, as Email does in an anonymous form, it returns the next best column that does. Otherwise it returns c.Student.
+func GuessStudent(ctx context.Context, f File, header []string, c settings.Columns) string {
+	header = slices.Clone(header)
+	wide := NewMapper(c, nil, Bounds{}).isWide()
+	for column := c.Student; column != ""; {
+		if !f.identifiesNobody(ctx, column) {
+			return column
+		}
+		k := slices.Index(header, column)
+		if k < 0 {
+			break
+		}
+		header[k] = ""
+		next := GuessColumns(header)
+		if wide {
+			next, _ = GuessWide(header)
+		}
+		column = next.Student
+	}
+	return c.Student
+}
+
+// identifiesNobody reports whether all values of a column are placeholders or missing. The import reports any read error.
+func (f *File) identifiesNobody(ctx context.Context, column string) bool {
+	nobody := true
+	err := f.columnScanner(ctx, [NumFields]string{FieldStudent: column})(column, func(id string) bool {
+		id = value.Name(id)
+		nobody = value.Missing(id) || placeholderOf(id) != ""
+		return nobody
+	})
+	return nobody && err == nil
+}

@@ -1,0 +1,96 @@
+package value
+
+import (
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// Spelling returns the form that a name shares with its other spellings: those that differ in letter case, character
+// width, or punctuation between and after words. The form is in lower case, has one space between words, and does not end
+// in a full stop: "Linear_Equations." becomes "linear equations".
+//
+// Symbols, and punctuation that is not next to a word, carry meaning and are kept. So C, C++ and C# remain three names, and
+// 1.1 and 11, x+1 and x-1, and x² and x2 remain two.
+//
+// The name must be in the form that Name returns. Datasets store the result, so a change needs a feature level.
+func Spelling(name string) string {
+	if !strings.ContainsFunc(name, func(r rune) bool { return (r < '0' || r > '9') && (r < 'a' || r > 'z') }) {
+		return name
+	}
+	plain := []rune(norm.NFC.String(strings.Map(plainRune, name)))
+	out := make([]rune, 0, len(plain))
+	for k := 0; k < len(plain); {
+		end := k
+		for end < len(plain) && strings.ContainsRune(punctuation, plain[end]) {
+			end++
+		}
+		if end == k {
+			out, k = append(out, plain[k]), k+1
+			continue
+		}
+		out, k = append(out, []rune(plainPunctuation(plain[:k], string(plain[k:end]), plain[end:]))...), end
+	}
+	return string(out)
+}
+
+// punctuation lists the characters that people write between and after words without changing the meaning.
+const punctuation = " _-.,:;!?'"
+
+// plainRune returns a character in lower case and ordinary width, and typographic punctuation as ASCII.
+func plainRune(r rune) rune {
+	switch {
+	case r <= unicode.MaxASCII:
+	case r == '。', r == '｡':
+		return '.'
+	case r == '、', r == '､':
+		return ','
+	case r == '’', r == '‘':
+		return '\''
+	case r == '“', r == '”':
+		return '"'
+	case r == '−', '‐' <= r && r <= '―':
+		return '-'
+	case r == 'ς':
+		return 'σ'
+	case '！' <= r && r <= 'ﾟ': // full-width ASCII and half-width katakana; NFKC of other characters would turn x² into x2
+		r = []rune(norm.NFKC.String(string(r)))[0]
+	}
+	return unicode.ToLower(r)
+}
+
+// plainPunctuation returns what Spelling writes for a run of punctuation.
+func plainPunctuation(before []rune, run string, after []rune) string {
+	followsWord := isWord(before[max(0, len(before)-wordLetters):])
+	switch {
+	case len(before) == 0: // -1, .NET
+		return run
+	case len(after) == 0 && followsWord && !strings.Contains(run, "-"):
+		return ""
+	case len(after) == 0: // n!, f', anion-
+		return strings.TrimRight(run, " .,:;")
+	case run == "'" && followsWord: // Ohm's law
+		return ""
+	case run == "'", !followsWord && !isWord(after[:min(len(after), wordLetters)]):
+		return run
+	case strings.HasSuffix(run, " -"), strings.HasSuffix(run, " ."): // add -1, round .5
+		return run[len(run)-2:]
+	case !unicode.IsLetter(after[0]) && !unicode.IsDigit(after[0]) && !strings.HasSuffix(run, " "): // left!=right
+		return run
+	}
+	return " "
+}
+
+// wordLetters is the minimum length of a word. Shorter runs of letters may be variables.
+const wordLetters = 3
+
+// isWord reports whether the characters next to some punctuation are part of a word.
+func isWord(text []rune) bool {
+	for _, r := range text {
+		if !unicode.IsLetter(r) && !unicode.IsMark(r) {
+			return false
+		}
+	}
+	return len(text) == wordLetters || len(text) > 0 && unicode.Is(unicode.Han, text[0])
+}

@@ -1,0 +1,138 @@
+package stage
+
+import (
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+	"time"
+
+	"cohort/dataplane/lake"
+	"cohort/dataplane/settings"
+	"cohort/dataplane/support/reword"
+	"cohort/dataplane/table"
+	"cohort/dataplane/table/value"
+)
+
+// checkPlausibility returns warnings about a mapping that probably misreads the log, for imports and extractions alike. The
+// events have been written as the dataset m. Viewers see the warnings, so they contain no student id and no file name.
+func (i *importer) checkPlausibility(read *table.Reader, events *lake.Events, m *lake.Manifest) []string {
+	found := read.Findings()
+	unskilled := read.ExplainUnskilled()
+	if unskilled != "" {
+		unskilled = "rows without a skill were left out: " + reword.Stored(unskilled)
+	}
+	return slices.DeleteFunc(slices.Concat(
+		[]string{
+			i.warnOfStudentColumn(found, m.Students, events.Found().Answers), i.warnOfStudentCase(found), i.warnOfQuestionNumbers(found),
+			unskilled, read.EpochWarning(time.Now()), i.warnOfSkillLists(m.Skills),
+		},
+		i.warnOfSpellings(m.Skills, events.Items()),
+	), func(w string) bool { return w == "" })
+}
+
+// Minimum numbers of answers from which a dataset's number of students is suspicious.
+const (
+	minSingleAnswers = 5  // if every student has one answer
+	minSoleStudent   = 12 // if one student has all answers
+)
+
+// warnOfStudentColumn returns a warning if the student column does not seem to identify students.
+func (i *importer) warnOfStudentColumn(f table.Findings, students, answers int64) string {
+	const fix = "set --student (data.columns.student) to a column that identifies the student"
+	column := i.s.Columns.Student
+	switch {
+	case i.fixedColumns:
+	case f.Placeholder != "":
+		return fmt.Sprintf("%d answers have a placeholder such as %q in column %q, so different people count as one student: %s, or remove these rows",
+			f.PlaceholderRows, f.Placeholder, column, fix)
+	case f.CountingFiles > 0:
+		return fmt.Sprintf("column %q counts 1, 2, 3 in each of %d files. If it numbers the responses, different people count as one student: %s, "+
+			"or to '$file + %[1]s' to keep the files apart", column, f.CountingFiles, fix)
+	case students == 1 && answers >= minSoleStudent:
+		return fmt.Sprintf("all %d answers belong to one student, because column %q has only one value. If several people answered, %s", answers, column, fix)
+	case answers >= minSingleAnswers && float64(students) >= (1-doubtful)*float64(answers):
+		return fmt.Sprintf("%d answers belong to %d students, so there are no histories to learn from. If column %q numbers the responses, %s",
+			answers, students, column, fix)
+	}
+	return ""
+}
+
+func (i *importer) warnOfStudentCase(f table.Findings) string {
+	if f.CaseVariants == 0 || i.fixedColumns {
+		return ""
+	}
+	return fmt.Sprintf("%d student IDs in column %q differ from another ID only in letter case, and count as separate students. "+
+		"If they are the same people, convert the column to lower case in the source", f.CaseVariants, i.s.Columns.Student)
+}
+
+// warnOfQuestionNumbers returns a warning if several files number their questions in the same way.
+func (i *importer) warnOfQuestionNumbers(f table.Findings) string {
+	if f.SharingFiles == 0 {
+		return ""
+	}
+	c := i.s.Columns
+	var merged, flags, keys []string
+	add := func(field, column string) {
+		merged, keys = append(merged, "one "+field), append(keys, "data.columns."+field)
+		flags = append(flags, fmt.Sprintf("--%s '$file + %s'", field, column))
+	}
+	if f.Shared == table.FieldItem {
+		add("item", c.Item)
+	}
+	if f.Shared == table.FieldSkill || c.Skill == c.Item {
+		add("skill", c.Skill)
+	}
+	return fmt.Sprintf("%d files use the same question numbers, so questions with the same number count as %s. This is correct if the files are "+
+		"exports of the same quiz. If they are different quizzes, pass %s (%s)",
+		f.SharingFiles, strings.Join(merged, " and "), strings.Join(flags, " "), strings.Join(keys, ", "))
+}
+
+// warnOfSpellings returns a warning each for skills and for items whose names differ only in how they were typed.
+func (i *importer) warnOfSpellings(skills, items []string) (all []string) {
+	merge := slices.Clone(i.s.Columns.MergeSpellings)
+	for k, field := range []string{settings.MergeSkill, settings.MergeItem} {
+		if n, a, b := findSpellings([][]string{skills, items}[k]); n > 0 {
+			merge = append(merge, field)
+			all = append(all, fmt.Sprintf("%d %s names differ from another only in letter case, punctuation or character width, such as %q and %q, "+
+				"and count as separate %[2]ss. To merge them, set data.columns.merge_spellings", n, field, table.ClipValue(a), table.ClipValue(b)))
+		}
+	}
+	for k := range all {
+		all[k] += ": [" + strings.Join(merge, ", ") + "]"
+	}
+	return all
+}
+
+// findSpellings returns the number of names that share their value.Spelling with another name, and two such names. The result
+// does not depend on the order of the names.
+func findSpellings(names []string) (n int, a, b string) {
+	// A log may have millions of items, so only hashes are kept, and only of spellings that differ from a name.
+	seed, groups := maphash.MakeSeed(), map[uint64]int32{}
+	hashes := make([]uint64, len(names))
+	for k, name := range names {
+		spelling := value.Spelling(name)
+		if hashes[k] = maphash.String(seed, spelling); spelling != name {
+			groups[hashes[k]] = 0
+		}
+	}
+	for _, h := range hashes {
+		if _, ok := groups[h]; ok {
+			groups[h]++
+		}
+	}
+	var example uint64
+	for k, name := range names {
+		if groups[hashes[k]] > 1 {
+			if n++; n == 1 || name < a {
+				a, example = name, hashes[k]
+			}
+		}
+	}
+	for k, name := range names {
+		if n > 0 && hashes[k] == example && name != a && (b == "" || name < b) {
+			b = name
+		}
+	}
+	return n, a, b
+}
