@@ -19,11 +19,11 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 	found, left := 0, []string{}
 	for {
 		rows := &sheetRows{sheet: book, ignoreMerges: f.BelowLevel18}
-		if err := rows.findHeader(func(row []string) int { return f.scoreHeader(row, s.names) }); err != nil {
+		if err := rows.findHeader(f.headerScorer(s.names)); err != nil {
 			return f.textError(rows.number(), err)
 		}
 		if f.hasColumns(rows.header(), s.names) {
-			if arePositions(s.names) && !hasNames(rows.header(), s.names) {
+			if f.lacksHeader(rows.header(), s.names) {
 				rows.headerRow-- // the sheet has no header, so its first row is data
 			}
 			sheet := *f
@@ -56,7 +56,7 @@ func (f *File) explainSheet(s *sender, c *spooled) error {
 	}
 	defer book.Close() //nolint:errcheck // read only
 	rows := &sheetRows{sheet: book, ignoreMerges: f.BelowLevel18}
-	if err := rows.findHeader(func(row []string) int { return f.scoreHeader(row, s.names) }); err != nil {
+	if err := rows.findHeader(f.headerScorer(s.names)); err != nil {
 		return f.textError(rows.number(), err)
 	}
 	return f.decodeTable(s, rows, func() string { return "" })
@@ -65,9 +65,10 @@ func (f *File) explainSheet(s *sender, c *spooled) error {
 // hasColumns reports whether a table with this header has the columns of a log.
 func (f *File) hasColumns(header []string, names [NumFields]string) bool {
 	if f.header == nil {
+		names = f.ownNames(names)
 		return arePositions(names) || hasNames(header, names)
 	}
-	c := GuessColumns(header)
+	c := GuessColumns(f.withPartitions(header))
 	return c.Student != "" && c.Correct.Column != ""
 }
 

@@ -69,18 +69,23 @@ func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
 
 // arePositions reports whether all columns are named by numbers.
 func arePositions(names [NumFields]string) bool {
-	all := operandNames(names[:]...)
-	return len(all) > 0 && !slices.ContainsFunc(all, func(name string) bool {
-		_, err := strconv.Atoi(name)
-		return err != nil
-	})
+	found := false
+	for _, name := range names {
+		for part := range strings.SplitSeq(name, joinOperator) {
+			if _, err := strconv.Atoi(part); err != nil && name != "" {
+				return false
+			}
+			found = found || name != ""
+		}
+	}
+	return found
 }
 
 // hasNames reports whether a row has all the names.
 func hasNames(row []string, names [NumFields]string) bool {
 	for _, name := range names {
-		for _, part := range operandNames(name) {
-			if !isVirtual(part) && matchColumn(name, row) < 0 && matchColumn(part, row) < 0 {
+		for part := range strings.SplitSeq(name, joinOperator) {
+			if part != "" && !isVirtual(part) && matchColumn(name, row) < 0 && matchColumn(part, row) < 0 {
 				return false
 			}
 		}
@@ -88,12 +93,13 @@ func hasNames(row []string, names [NumFields]string) bool {
 	return true
 }
 
-// scoreHeader says how well a row does as the header.
-func (f *File) scoreHeader(row []string, names [NumFields]string) int {
+// headerScorer returns a function that says how well a row does as the header.
+func (f *File) headerScorer(names [NumFields]string) func(row []string) int {
 	if f.header != nil {
-		return guessHeader(row)
+		return guessHeader
 	}
-	return scoreHeader(row, f.allNames(names))
+	names = f.allNames(names)
+	return func(row []string) int { return scoreHeader(row, names) }
 }
 
 // columnScore is what each named column adds to the score of a header. No row has as many fields.

@@ -246,7 +246,7 @@ func (f *File) scoreKeys(s *sender, shape *jsonShape) int {
 	if len(shape.keys) == 0 {
 		return 0
 	}
-	score := f.scoreHeader(shape.keys, withoutPayload(s.names))
+	score := f.headerScorer(withoutPayload(s.names))(shape.keys)
 	if score == math.MaxInt {
 		return score
 	}

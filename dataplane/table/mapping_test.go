@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -230,6 +231,24 @@ func TestPartitions_CombineWithPositions(t *testing.T) {
 	t.Parallel()
 	got, err := scanAnswers(t, tabletest.TextFile("k=sets/000000_0", "ann,1,2026-03-16,09:00\n"), columnsOf("1", "", "k", "2", "3 + 4"))
 	if d := cmp.Diff([]string{"ann||sets|true|2026-03-16 09:00"}, got); err != nil || d != "" {
+		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
+	}
+}
+
+func TestPartitions_ApplyToEverySheet(t *testing.T) {
+	t.Parallel()
+	book := excelize.NewFile()
+	defer book.Close() //nolint:errcheck // in memory
+	_, err := book.NewSheet("Sheet2")
+	for sheet, student := range map[string]string{"Sheet1": "ann", "Sheet2": "bo"} {
+		err = errors.Join(err, book.SetSheetRow(sheet, "A1", &[]any{"u", "ok"}), book.SetSheetRow(sheet, "A2", &[]any{student, 1}))
+	}
+	var out bytes.Buffer
+	if err := errors.Join(err, book.Write(&out)); err != nil {
+		t.Fatal(err)
+	}
+	got, err := scanAnswers(t, tabletest.TextFile("k=sets/k=all.xlsx", out.String()), columnsOf("u", "", "k", "ok", "$row"))
+	if d := cmp.Diff([]string{"ann||sets|true|-", "bo||sets|true|-"}, got); err != nil || d != "" {
 		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
 	}
 }

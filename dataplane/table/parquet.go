@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"strings"
@@ -38,10 +39,14 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	if !f.BelowLevel18 { // there, numbers such as 20240331 only give an order
 		again = f.columnScanner(s.ctx, s.names)
 	}
-	for in, first := (parquetReader{file: p, columns: m.columns}), int64(1); ; {
+	in, first := parquetReader{file: p, columns: m.columns}, int64(1)
+	for {
+		if more, err := in.advance(); !more {
+			return err
+		}
 		b := s.batch()
 		b.file, b.first, b.mapping, b.again = f.Name, first, m, again
-		if b.columns, b.n, err = in.read(b.columns, batchRows); b.n == 0 {
+		if b.columns, b.n, err = in.read(b.columns, batchRows); err != nil {
 			return err
 		}
 		first += int64(b.n)
@@ -98,26 +103,25 @@ type parquetReader struct {
 	left    int64 // rows of group
 }
 
-// read returns the values of up to limit rows by column, in the memory of reuse. n is 0 after the last row or an error.
-func (r *parquetReader) read(reuse [][]string, limit int) (columns [][]string, n int, err error) {
-	for r.left == 0 {
-		if r.opened == r.file.RowGroups() {
-			return reuse, 0, nil
-		}
+// advance opens the next row group if the current one is used up, and reports whether there are more rows.
+func (r *parquetReader) advance() (more bool, err error) {
+	for r.left == 0 && r.opened < r.file.RowGroups() {
 		if r.group, err = r.file.RowGroup(r.opened, r.columns); err != nil {
-			return reuse, 0, err
+			return false, err
 		}
 		r.opened, r.left = r.opened+1, r.group.Rows
 	}
+	return r.left > 0, nil
+}
+
+// read returns the values of up to limit rows by column, in the memory of reuse. It is called after advance.
+func (r *parquetReader) read(reuse [][]string, limit int) (columns [][]string, n int, err error) {
 	if columns = reuse; len(columns) != len(r.columns) {
 		columns = make([][]string, len(r.columns))
 	}
 	n = int(min(r.left, int64(limit)))
-	if err := r.group.Read(n, columns); err != nil {
-		return columns, 0, err
-	}
 	r.left -= int64(n)
-	return columns, n, nil
+	return columns, n, r.group.Read(n, columns)
 }
 
 // parquetRows presents a Parquet file as a header and rows, for the layout "wide".
@@ -148,12 +152,13 @@ func (r *parquetRows) next() (row [][]byte, err error) {
 		return r.cells, nil
 	}
 	if r.at == r.n {
+		if more, err := r.in.advance(); !more {
+			return nil, cmp.Or(err, io.EOF)
+		}
 		if r.columns, r.n, err = r.in.read(r.columns, rowsAhead); err != nil {
 			return nil, err
 		}
-		if r.at = 0; r.n == 0 {
-			return nil, io.EOF
-		}
+		r.at = 0
 	}
 	for k, column := range r.columns {
 		if r.cells[k] = r.cells[k][:0]; len(column) > 0 {

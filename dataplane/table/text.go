@@ -37,11 +37,11 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	}
 	found := csv.Found{Dialect: csv.Standard()}
 	if !f.Plain {
-		own := f.ownNames(s.names)
+		own, score := f.ownNames(s.names), f.headerScorer(s.names)
 		named := !arePositions(own)
 		found = csv.Recognise(sample, err != nil, func(row []string) int {
 			named = named || hasNames(row, own)
-			return f.scoreHeader(row, s.names)
+			return score(row)
 		})
 		if !named || f.lentHeader != nil {
 			found.Header = 0 // there is none: each row is an answer
