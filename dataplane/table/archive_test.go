@@ -46,6 +46,10 @@ func TestOtherFilesInAnArchiveAreLeftOut(t *testing.T) {
 	if names, err := table.Header(t.Context(), tabletest.TextFile("a.zip", archive("Items.csv", questions, "log.csv", students))); err != nil || len(names) != 6 {
 		t.Errorf("%q, %v", names, err)
 	}
+	// If no header is recognised, the file that is most like a log is shown.
+	if names, err := table.Header(t.Context(), tabletest.TextFile("a.zip", archive("Items.csv", questions, "log.csv", "user,a,b\n"))); err != nil || len(names) != 3 {
+		t.Errorf("got columns %q, %v; want those of log.csv", names, err)
+	}
 	// A log whose column has another name is an error.
 	if _, _, err := read(t, archive("a.csv", log, "b.csv", strings.Replace(log, "skill", "topic", 1)), columns()); err == nil || !strings.Contains(err.Error(), `b.csv, column "skill"`) {
 		t.Errorf("%v", err)

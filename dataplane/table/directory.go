@@ -62,7 +62,7 @@ type member struct {
 	accepted bool          // it is a log, and is not checked again when a column is read a second time
 	header   []string      // of a log in delimited text
 	firstRow []string      // of delimited text that seems to have no header
-	matches  int           // number of a log's main columns that the file has
+	matches  int           // number of a log's main columns that the file has, if the student or the answer is among them
 	cause    listing.Cause // why the file is left out; empty if it has no content
 	// The nearest files with a header of their own, once they are known.
 	before, after *member

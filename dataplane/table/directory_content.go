@@ -68,7 +68,7 @@ func (m *member) isLog(header []string, names [NumFields]string) bool {
 	}
 	var found [NumFields]bool
 	named := 0
-	m.matches = 0
+	matches := 0
 	for _, field := range []Field{FieldStudent, FieldItem, FieldSkill, FieldCorrect} {
 		operands := slices.DeleteFunc(operandNames(names[field]), isVirtual)
 		if len(operands) == 0 {
@@ -77,13 +77,14 @@ func (m *member) isLog(header []string, names [NumFields]string) bool {
 		named++
 		found[field] = slices.ContainsFunc(append(operands, names[field]), func(name string) bool { return matchColumn(name, header) >= 0 })
 		if found[field] {
-			m.matches++
+			matches++
 		}
 	}
-	if m.file.header == nil && m.matches == named {
-		return true
+	isAboutAnswers := found[FieldStudent] || found[FieldCorrect]
+	if isAboutAnswers {
+		m.matches = matches
 	}
-	return (found[FieldStudent] || found[FieldCorrect]) && m.matches > 1
+	return m.file.header == nil && matches == named || isAboutAnswers && matches > 1
 }
 
 var jsonKey = regexp.MustCompile(`("[^"\n]+")\s*:`)

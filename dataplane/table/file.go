@@ -83,7 +83,7 @@ func ScanFiles(ctx context.Context, all []File, to *Reader) (last string, err er
 		}
 		return nil
 	})
-	to.Stats.Skipped = append(to.Stats.Skipped, CountSkipped(skipped)...)
+	to.Stats.Skipped = addSkipped(to.Stats.Skipped, skipped)
 	return last, err
 }
 

@@ -44,6 +44,18 @@ func CountSkipped(files []listing.Skip) []lake.SkippedFiles {
 	return all[:last+1]
 }
 
+// addSkipped adds files to the counts, so that each cause is listed once.
+func addSkipped(counts []lake.SkippedFiles, files []listing.Skip) []lake.SkippedFiles {
+	for _, more := range CountSkipped(files) {
+		if k := slices.IndexFunc(counts, func(s lake.SkippedFiles) bool { return s.Cause == more.Cause && s.Ending == more.Ending }); k >= 0 {
+			counts[k].Files += more.Files
+		} else {
+			counts = append(counts, more)
+		}
+	}
+	return counts
+}
+
 // NoFilesError returns the error for a directory without any file to read. It lists the skipped files after the text.
 func NoFilesError(directory, text string, skipped []listing.Skip) error {
 	for _, s := range CountSkipped(skipped) {

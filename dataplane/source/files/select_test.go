@@ -49,6 +49,9 @@ func observe(t *testing.T, read func(*table.Reader) error) (o outcome) {
 		if o.Skipped == nil {
 			o.Skipped = map[listing.Cause]int64{}
 		}
+		if s.Cause != "" && o.Skipped[listing.Cause(s.Cause)] > 0 {
+			t.Errorf("cause %q is listed twice, want once", s.Cause)
+		}
 		o.Skipped[listing.Cause(s.Cause)] += s.Files
 	}
 	return o
