@@ -20,7 +20,7 @@ import (
 // jsonShape says where the rows of a JSON text are.
 type jsonShape struct {
 	kind jsonKind
-	path string   // of inObject: the keys that lead to the list, with a dot after each
+	path string   // of inObject and inPages: the keys that lead to the list, with a dot after each
 	keys []string // of the first rows
 }
 
@@ -31,6 +31,7 @@ const (
 	inValues                 // indented objects, one after the other
 	inList                   // the text is a list
 	inObject                 // a list inside an object, as APIs respond; there may be one such object for each page
+	inPages                  // the text is a list of such objects
 )
 
 // jsonObjects yields the text of each row, which is valid until the next one. It ends after an error.
@@ -53,11 +54,14 @@ func (shape *jsonShape) objects(in *bufio.Reader) jsonObjects {
 
 func (shape *jsonShape) visitRows(in *bufio.Reader, visit func(object []byte) error) error {
 	s := &jsonStream{in: in}
-	if shape.kind == inLines {
+	switch shape.kind {
+	case inLines:
 		return visitLines(in, visit)
-	}
-	if shape.kind == inList {
+	case inList:
 		return s.elements(visit)
+	case inPages:
+		return s.each('[', ']', func() error { return shape.visitValue(s, visit) })
+	case inValues, inObject:
 	}
 	for {
 		if end, err := s.atEnd(); end || err != nil {
@@ -70,9 +74,9 @@ func (shape *jsonShape) visitRows(in *bufio.Reader, visit func(object []byte) er
 }
 
 // errNoList means that a later page of a response lacks the list that the first page has.
-var errNoList = errors.New("a top-level JSON value lacks the list that holds the rows of the first one")
+var errNoList = errors.New("a JSON object lacks the list that holds the rows of the first object")
 
-// visitValue visits the rows in the next top-level value.
+// visitValue visits the rows in the next value.
 func (shape *jsonShape) visitValue(s *jsonStream, visit func(object []byte) error) error {
 	if shape.kind == inValues {
 		object, err := s.value()
@@ -137,8 +141,8 @@ func (f *File) findShape(s *sender, text *bufio.Reader) (*jsonShape, error) {
 		}
 	}
 	outer.keys = keys.all
-	whole := keysOf(line) != nil // the first line is a complete object
-	if outer.kind == inList || f.BelowLevel18 || whole && f.scoreKeys(s, outer) == math.MaxInt {
+	whole := outer.kind == inList && len(outer.keys) > 0 || keysOf(line) != nil // the sample has the complete first object
+	if f.BelowLevel18 || whole && f.scoreKeys(s, outer) == math.MaxInt {
 		return outer, nil
 	}
 	var found listSurvey
@@ -170,7 +174,7 @@ func (f *File) readText(ctx context.Context, read func(*bufio.Reader) error) err
 	return read(bufio.NewReaderSize(text, dataplane.MaxLine))
 }
 
-// listSurvey describes the first top-level object of a text.
+// listSurvey describes the first object of a text.
 type listSurvey struct {
 	lists []*jsonShape // of objects
 	empty *jsonShape   // the first empty list; nil: there is none
@@ -184,14 +188,17 @@ type listSurvey struct {
 // there: the error comes again, with its row, when the rows are read.
 func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 	const maxLists = 1000
-	stream := &jsonStream{in: text}
+	stream, kind := &jsonStream{in: text}, inObject
+	if stream.expect('[') == nil {
+		kind, found.more = inPages, true
+	}
 	err := stream.lists("", func(path string) error {
 		keys, rows, sampling := f.newKeySample(s), 0, len(found.lists) < maxLists
 		err := stream.elements(func(element []byte) error {
 			rows, sampling = rows+1, sampling && jsonscan.IsObject(element) && keys.add(element)
 			return nil
 		})
-		list := &jsonShape{kind: inObject, path: path, keys: keys.all}
+		list := &jsonShape{kind: kind, path: path, keys: keys.all}
 		switch {
 		case len(keys.all) > 0 && (err == nil || rows > 1): // a truncated line of JSON Lines may seem to contain the next line
 			found.lists = append(found.lists, list)
@@ -200,7 +207,7 @@ func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 		}
 		return err
 	})
-	if err == nil {
+	if err == nil && kind == inObject {
 		var end bool
 		end, err = stream.atEnd()
 		found.more = !end

@@ -32,6 +32,8 @@ func TestJSON_FindsTheRows(t *testing.T) {
 		"a line for each":    "{\"data\": [\r\n" + annRow + ",\r\n" + boRow + "\r\n]}\r\n",
 		"after large values": `{"logo":` + large + `,"mean":NaN,"data":` + rowList + `,"notes":[` + large + `]}`,
 		"pages":              `{"data":[` + annRow + "]}\n" + `{"data":[` + boRow + "]}\n" + `{"data":[]}`,
+		"a list of pages":    `[{"page":1,"data":[` + annRow + `]}, {"page":2,"data":[` + boRow + "]}]",
+		"a list":             rowList,
 		"JSON Lines":         annRow + "\n" + boRow,
 		"indented objects":   indent(t, annRow) + "\n" + indent(t, boRow),
 	} {
