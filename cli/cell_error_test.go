@@ -12,11 +12,11 @@ func TestDataImport_ErasureRedactsTheValueInAnError(t *testing.T) {
 	f.start()
 	cohort(t, "", nil, "data", "import", write(t, "log.csv", "user,skill,correct,time\n1,sets,pupil-7,1\n"), "--addr", f.url)
 	job := strings.TrimSpace(f.run("job", "list", "-q").out)
-	if status := f.run("job", "status", "--format", "json", job).out; !strings.Contains(status, `\"pupil-7\"`) {
+	if status := f.run("job", "status", "-o", "json", job).out; !strings.Contains(status, `\"pupil-7\"`) {
 		t.Fatalf("the error lacks the value:\n%s", status)
 	}
-	f.run("student", "forget", "pupil-7", "--wait")
-	if after := f.run("job", "status", "--format", "json", job).out + f.run("job", "logs", job).out; strings.Contains(after, "pupil-7") {
+	f.run("student", "forget", "pupil-7", "--unseen", "--wait")
+	if after := f.run("job", "status", "-o", "json", job).out + f.run("job", "logs", job).out; strings.Contains(after, "pupil-7") {
 		t.Errorf("the job still names the student:\n%s", after)
 	}
 }

@@ -94,3 +94,13 @@ func TestSubmit_AcceptsEpochAfterTheUpgrade(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestSubmit_AcceptsMergeSpellingsAfterTheUpgrade(t *testing.T) {
+	file := "name: j\nkind: import\ndata: {events: 'sha256:" + strings.Repeat("a", 64) + "', columns: {merge_spellings: [skill]}}\n"
+	if _, err := placement.Submit(file, placement.Run{Level: stagekind.PlatformExports - 1}); err == nil {
+		t.Error("merge_spellings was accepted before the upgrade was finished")
+	}
+	if _, err := placement.Submit(file, placement.Run{Level: stagekind.PlatformExports}); err != nil {
+		t.Error(err)
+	}
+}
