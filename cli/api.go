@@ -131,6 +131,11 @@ func (s stoppable) Read(b []byte) (int, error) {
 // resolve uploads the files that spec names and puts their hashes in their
 // place. A path is looked for beside the job file, then in the working folder.
 func (p *program) resolve(ctx context.Context, to store, spec *jobfile.Spec, dir string) error {
+	return resolveFiles(ctx, spec, dir, func(path string, pack bool) (string, error) { return p.upload(ctx, to, path, pack) })
+}
+
+// resolveFiles is resolve with a function that returns the hash of each file, see upload.
+func resolveFiles(ctx context.Context, spec *jobfile.Spec, dir string, hashOf func(path string, pack bool) (string, error)) error {
 	if err := spec.DeclaredSize().Check(); err != nil {
 		return err
 	}
@@ -143,7 +148,7 @@ func (p *program) resolve(ctx context.Context, to store, spec *jobfile.Spec, dir
 		if pack {
 			name = neutralName
 		}
-		hash, err := p.upload(ctx, to, path, pack || f.key == "data.events" && isDirectory(path))
+		hash, err := hashOf(path, pack || f.key == "data.events" && isDirectory(path))
 		if err != nil {
 			return err
 		}

@@ -16,10 +16,11 @@ func (p *program) dataImportCommand() *cli.Command {
 	flags := append(columnFlags(),
 		&cli.StringFlag{Name: "name", Usage: "`NAME` of the dataset (default: the file name)"},
 		setFlag(),
+		&cli.BoolFlag{Name: "preview", Usage: "show the column mapping, the first ten answers, the counts and the warnings; needs no cluster and stores nothing"},
 		&cli.StringFlag{Name: "mask-key", Usage: "secret `KEY` for masking student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD; the reference is resolved on the worker"},
 	)
 	c := p.command("import", "FILE", "import an event log as a dataset", clientFlags(flags...), p.dataImport)
-	c.Description = `FILE is a CSV (separated by commas, semicolons or tabs), JSON Lines, Parquet or Excel file,
+	c.Description = `FILE is a CSV (separated by commas, semicolons or tabs), JSON, Parquet or Excel file,
 optionally compressed, or a directory of such files. The format is detected automatically, and
 columns are recognized by their names. The command waits for the import job. It then prints a
 summary, and a "data" section that you can paste into a job file.`
@@ -43,6 +44,9 @@ func (p *program) dataImport(c *cli.Context) error {
 		return err
 	}
 	p.talkWarnings(spec.Warnings(time.Now()))
+	if c.Bool("preview") {
+		return p.previewImport(c.Context, spec)
+	}
 	api, err := p.client(c)
 	if err != nil {
 		return err

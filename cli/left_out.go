@@ -34,20 +34,24 @@ func (p *program) printDataset(j wire.JobView) error {
 		return fmt.Errorf("cannot decode the \"dataset\" field in the result of job %s: %w", j.ID, err)
 	}
 	if j.Kind == "import" {
-		p.printf("\ndata %s of %s on %s\n", plural(d.Events, "event"), plural(d.Students, "student"), plural(d.Skills, "skill"))
-		p.printf("     %s, %.0f %% right", plural(d.Answers, "answer"), 100*d.Right)
-		if d.From != "" {
-			p.printf(", from %s to %s", d.From, d.To)
-		}
-		p.printf("\n")
-		if len(d.ReadAs) > 0 {
-			p.printf("read as %s\n", strings.Join(d.ReadAs, "; "))
-		}
+		p.printImported(d)
 	} else if len(d.LeftOut)+len(d.Warnings) > 0 {
 		p.printf("\n")
 	}
 	p.printLeftOut(d.LeftOut, d.Warnings)
 	return nil
+}
+
+func (p *program) printImported(d datasetResult) {
+	p.printf("\ndata %s of %s on %s\n", plural(d.Events, "event"), plural(d.Students, "student"), plural(d.Skills, "skill"))
+	p.printf("     %s, %.0f %% right", plural(d.Answers, "answer"), 100*d.Right)
+	if d.From != "" {
+		p.printf(", from %s to %s", d.From, d.To)
+	}
+	p.printf("\n")
+	if len(d.ReadAs) > 0 {
+		p.printf("read as %s\n", strings.Join(d.ReadAs, "; "))
+	}
 }
 
 func (p *program) printLeftOut(leftOut []wire.LeftOut, warnings []string) {

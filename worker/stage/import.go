@@ -60,14 +60,27 @@ type importer struct {
 var _ = register(stagekind.Import, runImport)
 
 // runImport reads the file of a client, and stores it as a dataset.
-func runImport(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResult, err error) {
+func runImport(ctx context.Context, env Env, a wire.Assignment) (wire.TaskResult, error) {
+	i, err := newImporter(env, a)
+	if err != nil {
+		return wire.TaskResult{}, err
+	}
+	return i.run(ctx, a)
+}
+
+func newImporter(env Env, a wire.Assignment) (*importer, error) {
 	s, err := settingsOf[wire.ImportSettings](a.Stage)
 	if err != nil {
-		return r, err
+		return nil, err
 	}
 	i := &importer{env: env, s: s, in: a.Stage.Inputs, unplaced: a.Stage.CodeVersion() < orderedRules, plain: a.Stage.CodeVersion() < formRules}
 	i.belowLevel10 = a.Stage.CodeVersion() < timeRules
 	i.belowLevel18 = a.Stage.CodeVersion() < stagekind.VersionAt(stagekind.Import, stagekind.PlatformExports)
+	return i, nil
+}
+
+func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResult, err error) {
+	env, s := i.env, i.s
 	if err := i.prepareMask(ctx, a.Level); err != nil {
 		return r, err
 	}

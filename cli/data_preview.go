@@ -1,0 +1,147 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"io"
+	"log/slog"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/worker/stage"
+)
+
+// previewAnswers is the number of answers that "data import --preview" shows.
+const previewAnswers = 10
+
+// importPreview is the JSON output of "data import --preview".
+type importPreview struct {
+	Layout  string                `json:"layout,omitempty"`
+	Columns jobfile.Columns       `json:"columns"`
+	First   []stage.PreviewAnswer `json:"first_answers"`
+	Dataset datasetResult         `json:"dataset"`
+}
+
+// previewImport runs the import stage in this process, so that it reports exactly what a worker would report.
+func (p *program) previewImport(ctx context.Context, spec jobfile.Spec) error {
+	if jobfile.Stored(spec.Data.Events) {
+		return usagef("--preview needs a local file or directory, but %s is stored in the cluster", spec.Data.Events)
+	}
+	data, files := spec.Data, localFiles{}
+	defer files.close()
+	spec.Mask.Key = "" // only workers have the key, and it affects nothing that is shown
+	if err := resolveFiles(ctx, &spec, "", func(path string, pack bool) (string, error) { return files.add(ctx, path, pack) }); err != nil {
+		return err
+	}
+	run := placement.Run{At: time.Now().UnixMilli(), Level: wire.FeatureLevel}
+	stages, err := placement.Expand(spec, run)
+	if err != nil {
+		return err
+	}
+	stages[0].Code = stagekind.VersionAt(stagekind.Import, run.Level)
+	env := stage.Env{Blobs: files, Progress: func(wire.Progress) {}, Logger: slog.New(slog.DiscardHandler)}
+	result, first, err := stage.PreviewImport(ctx, env, wire.Assignment{Stage: stages[0], At: run.At, Level: run.Level}, previewAnswers)
+	if err != nil {
+		return err
+	}
+	preview := importPreview{Layout: data.Layout, Columns: data.Columns, First: first}
+	if err := json.Unmarshal(result.Result, &preview); err != nil {
+		return err
+	}
+	if p.format == "json" {
+		return p.printJSON(preview)
+	}
+	if err := p.printAnswers(first); err != nil {
+		return err
+	}
+	p.printImported(preview.Dataset)
+	p.printLeftOut(preview.Dataset.LeftOut, preview.Dataset.Warnings)
+	if err := p.printDataSection(data); err != nil {
+		return err
+	}
+	p.talk("Nothing was stored. To import the data, repeat the command without --preview.")
+	return nil
+}
+
+func (p *program) printAnswers(answers []stage.PreviewAnswer) error {
+	header, rows := "STUDENT | ITEM | SKILLS | CORRECT | TIME", make([][]string, len(answers))
+	hasElapsed := false
+	for _, a := range answers {
+		hasElapsed = hasElapsed || a.ElapsedMS > 0
+	}
+	if hasElapsed {
+		header += " | ELAPSED"
+	}
+	for k, a := range answers {
+		rows[k] = []string{
+			printable(a.Student), printable(cmp.Or(a.Item, "-")), printable(strings.Join(a.Skills, "; ")), strconv.FormatBool(a.Correct),
+			cmp.Or(a.Time, strconv.FormatInt(a.Order, 10)),
+		}
+		if hasElapsed {
+			rows[k] = append(rows[k], (time.Duration(a.ElapsedMS) * time.Millisecond).String())
+		}
+	}
+	return p.printTable(header, rows)
+}
+
+// printable quotes a text that has control characters, which a terminal would interpret.
+func printable(text string) string {
+	if strings.ContainsFunc(text, unicode.IsControl) {
+		return strconv.Quote(text)
+	}
+	return text
+}
+
+// localFiles is a lake.Blobs that reads the client's open files, and discards the blobs that are written.
+type localFiles map[string]*os.File
+
+// add opens a file. It returns a name in the form of a hash, which saves reading the file for its real hash.
+func (l localFiles) add(ctx context.Context, path string, pack bool) (name string, err error) {
+	f, err := openClientFile(ctx, path, pack)
+	if err != nil {
+		return "", err
+	}
+	sum := sha256.Sum256([]byte(strconv.Itoa(len(l))))
+	name = hex.EncodeToString(sum[:])
+	l[name] = f
+	return name, nil
+}
+
+func (l localFiles) close() {
+	for _, f := range l {
+		_ = f.Close() // read only
+	}
+}
+
+// Put implements lake.Blobs.
+func (localFiles) Put(_ context.Context, r io.Reader) (hash string, size int64, err error) {
+	sum := sha256.New()
+	size, err = io.Copy(sum, r)
+	return hex.EncodeToString(sum.Sum(nil)), size, err
+}
+
+// Get implements lake.Blobs.
+func (l localFiles) Get(_ context.Context, name string) (io.ReadCloser, error) {
+	if l[name] == nil {
+		return nil, lake.ErrNotFound
+	}
+	info, err := l[name].Stat()
+	if err != nil {
+		return nil, err
+	}
+	return io.NopCloser(io.NewSectionReader(l[name], 0, info.Size())), nil
+}
+
+// Has implements lake.Blobs.
+func (l localFiles) Has(_ context.Context, name string) (bool, error) { return l[name] != nil, nil }

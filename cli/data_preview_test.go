@@ -1,0 +1,55 @@
+package cli_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/worker/stage"
+)
+
+// unreachable is an address that the CLI rejects, so a command that asks for a cluster fails.
+var unreachable = []string{"COHORT_ADDR=ftp://"}
+
+func TestDataImportPreview_ReportsWhatTheImportReports(t *testing.T) {
+	t.Parallel()
+	folder := schoolFolder(t)
+	preview := cohort(t, "", unreachable, "data", "import", "--preview", "--mask-key", "env:ONLY_ON_WORKERS", folder)
+	preview.expect(t, 0, "")
+	expectLines(t, preview.out, `STUDENT +ITEM +SKILLS +CORRECT +TIME`, `pupil-0 +c +add +false +2024-01-06T10:00:00Z`)
+	table, summary, _ := strings.Cut(preview.out, "\n\n")
+	if got := strings.Count(table, "\n"); got != 10 {
+		t.Errorf("got %d answers, want 10", got)
+	}
+	imported := cohort(t, "", nil, "data", "import", folder, "--addr", startCluster(t, 1).URL())
+	if !strings.Contains(summary, "left out: 30 rows") || !strings.HasSuffix(imported.out, summary) {
+		t.Errorf("the preview ends with\n%s\nand the import prints\n%s", summary, imported.out)
+	}
+}
+
+func TestDataImportPreview_PrintsJSON(t *testing.T) {
+	t.Parallel()
+	log := write(t, "log.csv", "student,skill,correct,step\nann,a;b,yes,7\n")
+	o := cohort(t, "", unreachable, "data", "import", "--preview", "-o", "json", "--time", "step", "--set", "data.columns.skill_separator=;", log)
+	o.expect(t, 0, "")
+	var got struct {
+		First   []stage.PreviewAnswer `json:"first_answers"`
+		Dataset struct{ Events, Answers int }
+	}
+	if err := json.Unmarshal([]byte(o.out), &got); err != nil {
+		t.Fatal(err)
+	}
+	want := []stage.PreviewAnswer{{Student: "ann", Skills: []string{"a", "b"}, Correct: true, Order: 7}}
+	if d := cmp.Diff(want, got.First); d != "" || got.Dataset.Events != 2 || got.Dataset.Answers != 1 {
+		t.Errorf("got the counts %+v, want 2 events of 1 answer; answers (-want +got):\n%s", got.Dataset, d)
+	}
+}
+
+func TestDataImportPreview_RejectsBadInput(t *testing.T) {
+	t.Parallel()
+	log := write(t, "log.csv", "student,skill,correct,time\nann,a,1,1\nann,a,perhaps,2\n")
+	cohort(t, "", unreachable, "data", "import", "--preview", log).expect(t, 1, "log.csv, row 3")
+	cohort(t, "", unreachable, "data", "import", "--preview", "dataset:"+strings.Repeat("0", 64)).expect(t, 2, "local file")
+}

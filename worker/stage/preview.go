@@ -1,0 +1,57 @@
+package stage
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/table"
+)
+
+// PreviewAnswer is an answer as an import understands it. The student is not masked.
+type PreviewAnswer struct {
+	Student   string   `json:"student"`
+	Item      string   `json:"item,omitempty"`
+	Skills    []string `json:"skills"`
+	Correct   bool     `json:"correct"`
+	Time      string   `json:"time,omitempty"`       // RFC 3339; empty if the time column only orders the answers
+	Order     int64    `json:"order,omitempty"`      // the value of such a time column
+	ElapsedMS int64    `json:"elapsed_ms,omitempty"` // response time
+}
+
+// PreviewImport runs a stage of kind import, and also returns its first answers in the order of the file. The answers
+// contain student IDs, so only the machine that has the file may call it. The stage never reads the blobs that it writes.
+func PreviewImport(ctx context.Context, env Env, a wire.Assignment, limit int) (r wire.TaskResult, first []PreviewAnswer, err error) {
+	i, err := newImporter(env, a)
+	if err != nil {
+		return r, nil, err
+	}
+	if r, err = i.run(ctx, a); err != nil {
+		return r, nil, err
+	}
+	read := &table.Reader{}
+	read.Emit = func(dataplane.Event) error {
+		if len(first) == limit {
+			return errFound
+		}
+		return nil
+	}
+	read.Answer = func(student string, e dataplane.Event) {
+		if i.times.Wrong(e.Time) != "" {
+			return
+		}
+		answer := PreviewAnswer{
+			Student: student, Item: e.Item, Skills: slices.Clone(read.Skills()), Correct: e.Correct, Time: clockText(e.Time), ElapsedMS: e.Elapsed,
+		}
+		if answer.Time == "" {
+			answer.Order = e.Time
+		}
+		first = append(first, answer)
+	}
+	if err := i.scanFile(ctx, read); err != nil && !errors.Is(err, errFound) {
+		return r, nil, err
+	}
+	return r, first, nil
+}
