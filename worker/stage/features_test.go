@@ -206,7 +206,8 @@ func TestTheFutureMovesNothing(t *testing.T) {
 				case 2:
 					e.Time, e.Item = cut+int64(k), "new"
 				case 3:
-					e.Student = studentID(rapid.IntRange(0, 25).Draw(r, "whose"))
+					// With the ID of one of that student's earlier answers, the event would be a correction of that answer.
+					e.Student, e.ID = studentID(rapid.IntRange(0, 25).Draw(r, "whose")), fmt.Sprint("moved", k)
 				}
 			}
 			other = append(other, e)
