@@ -86,7 +86,7 @@ func (p *program) printAnswers(answers []stage.PreviewAnswer) error {
 	for k, a := range answers {
 		rows[k] = []string{
 			printable(a.Student), printable(cmp.Or(a.Item, "-")), printable(strings.Join(a.Skills, "; ")), strconv.FormatBool(a.Correct),
-			cmp.Or(a.Time, strconv.FormatInt(a.Order, 10)),
+			cmp.Or(a.Time, printable(a.Order)),
 		}
 		if hasElapsed {
 			rows[k] = append(rows[k], (time.Duration(a.ElapsedMS) * time.Millisecond).String())

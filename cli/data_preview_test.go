@@ -31,7 +31,7 @@ func TestDataImportPreview_ReportsWhatTheImportReports(t *testing.T) {
 
 func TestDataImportPreview_PrintsJSON(t *testing.T) {
 	t.Parallel()
-	log := write(t, "log.csv", "student,skill,correct,step\nann,a;b,yes,7\n")
+	log := write(t, "log.csv", "student,item,skill,correct,step\nann,q,a;b,yes,7\n")
 	o := cohort(t, "", unreachable, "data", "import", "--preview", "-o", "json", "--time", "step", "--set", "data.columns.skill_separator=;", log)
 	o.expect(t, 0, "")
 	var got struct {
@@ -41,7 +41,7 @@ func TestDataImportPreview_PrintsJSON(t *testing.T) {
 	if err := json.Unmarshal([]byte(o.out), &got); err != nil {
 		t.Fatal(err)
 	}
-	want := []stage.PreviewAnswer{{Student: "ann", Skills: []string{"a", "b"}, Correct: true, Order: 7}}
+	want := []stage.PreviewAnswer{{Student: "ann", Item: "q", Skills: []string{"a", "b"}, Correct: true, Order: "7"}}
 	if d := cmp.Diff(want, got.First); d != "" || got.Dataset.Events != 2 || got.Dataset.Answers != 1 {
 		t.Errorf("got the counts %+v, want 2 events of 1 answer; answers (-want +got):\n%s", got.Dataset, d)
 	}
@@ -51,5 +51,5 @@ func TestDataImportPreview_RejectsBadInput(t *testing.T) {
 	t.Parallel()
 	log := write(t, "log.csv", "student,skill,correct,time\nann,a,1,1\nann,a,perhaps,2\n")
 	cohort(t, "", unreachable, "data", "import", "--preview", log).expect(t, 1, "log.csv, row 3")
-	cohort(t, "", unreachable, "data", "import", "--preview", "dataset:"+strings.Repeat("0", 64)).expect(t, 2, "local file")
+	cohort(t, "", unreachable, "data", "import", "--preview", "sha256:"+strings.Repeat("0", 64)).expect(t, 2, "local file")
 }

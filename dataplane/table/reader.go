@@ -19,8 +19,8 @@ type Reader struct {
 	BeginFile func()
 	// Placed is called with each event and its place in the source, instead of Emit; may be nil.
 	Placed func(e dataplane.Event, at func() string) error
-	// Answer is called once for each row that is kept, before its events, with the unmasked student; may be nil.
-	Answer func(student string, e dataplane.Event)
+	// Answer is called once for each row that is kept, before its events, with the row's unmasked values; may be nil.
+	Answer func(v *Values, e dataplane.Event)
 	// Again means that the plan has been read before, and is read again to find out what has
 	// changed. Files that have changed since are then read as they are now, instead of causing an
 	// error.
@@ -48,7 +48,7 @@ func (r *Reader) Row(at func() string, v *Values) error {
 	r.Stats.Kept++
 	r.surveyRow(v)
 	if r.Answer != nil {
-		r.Answer(v[FieldStudent], e)
+		r.Answer(v, e)
 	}
 	for _, e.Skill = range r.Skills() {
 		if err := r.emit(e, at); err != nil {

@@ -17,7 +17,7 @@ type PreviewAnswer struct {
 	Skills    []string `json:"skills"`
 	Correct   bool     `json:"correct"`
 	Time      string   `json:"time,omitempty"`       // RFC 3339; empty if the time column only orders the answers
-	Order     int64    `json:"order,omitempty"`      // the value of such a time column
+	Order     string   `json:"order,omitempty"`      // the value of such a time column
 	ElapsedMS int64    `json:"elapsed_ms,omitempty"` // response time
 }
 
@@ -38,15 +38,16 @@ func PreviewImport(ctx context.Context, env Env, a wire.Assignment, limit int) (
 		}
 		return nil
 	}
-	read.Answer = func(student string, e dataplane.Event) {
+	read.Answer = func(v *table.Values, e dataplane.Event) {
 		if i.times.Wrong(e.Time) != "" {
 			return
 		}
 		answer := PreviewAnswer{
-			Student: student, Item: e.Item, Skills: slices.Clone(read.Skills()), Correct: e.Correct, Time: clockText(e.Time), ElapsedMS: e.Elapsed,
+			Student: v[table.FieldStudent], Item: e.Item, Skills: slices.Clone(read.Skills()), Correct: e.Correct,
+			Time: clockText(e.Time), ElapsedMS: e.Elapsed,
 		}
 		if answer.Time == "" {
-			answer.Order = e.Time
+			answer.Order = v[table.FieldTime]
 		}
 		first = append(first, answer)
 	}
