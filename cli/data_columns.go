@@ -57,6 +57,10 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 		s.Columns.Student = table.GuessStudent(c.Context, table.LocalFile(path), header, s.Columns)
 	}
 	setColumns(c, &s.Columns)
+	setsCorrect := slices.ContainsFunc(c.StringSlice("set"), func(set string) bool { return strings.HasPrefix(set, "data.columns.correct") })
+	if s.Layout == "" && !setsCorrect {
+		s.Columns.Correct.Column = table.WithMaximum(s.Columns.Correct.Column, header)
+	}
 	for _, f := range columnFields(&s.Columns) {
 		if *f.column == "" && f.flag != "item" {
 			return s, fmt.Errorf("%s: cannot detect the %s column from the column names: pass --%s COLUMN. If each row holds all of a student's answers, pass --set data.layout=wide instead. The file has these columns: %s",

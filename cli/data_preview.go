@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -115,6 +116,9 @@ func (l localFiles) add(ctx context.Context, path string, pack bool) (name strin
 	sum := sha256.Sum256([]byte(strconv.Itoa(len(l))))
 	name = hex.EncodeToString(sum[:])
 	l[name] = f
+	if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() {
+		return "", fmt.Errorf("%s is not a file", path)
+	}
 	return name, nil
 }
 

@@ -158,7 +158,10 @@ func (m *member) decode(s *sender) error {
 	if part.lentHeader, err = m.borrowHeader(); err != nil {
 		return err
 	}
-	return part.decode(s)
+	if err := part.decode(s); err != nil {
+		return err
+	}
+	return s.sendForm("files without a header row have the columns of the neighbouring file")
 }
 
 // decodeChecked decodes the member with the checks of checkHeader and checkJSON.

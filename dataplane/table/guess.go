@@ -3,6 +3,7 @@ package table
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"cohort/dataplane/settings"
 )
@@ -56,6 +57,19 @@ func GuessColumns(header []string) settings.Columns {
 		Student: found[FieldStudent], Item: found[FieldItem], Skill: found[FieldSkill],
 		Correct: settings.Correct{Column: found[FieldCorrect]}, Time: found[FieldTime],
 	}
+}
+
+// WithMaximum returns the expression "score + maximum" if a column holds points and the header also has their maximum. Such a
+// score is read as a fraction, and is skipped if the question is worth 0 points. Any other column is returned as it is.
+func WithMaximum(column string, header []string) string {
+	maximum := firstColumn(header, []string{
+		"max_score", "maximum score", "score_max", "max_points", "maximum points", "points possible", "possible points", "max_mark", "max_grade", "out of",
+	})
+	holdsPoints := slices.ContainsFunc([]string{"score", "points", "mark", "grade"}, func(word string) bool { return strings.Contains(looseName(column), word) })
+	if maximum == "" || !holdsPoints || matchColumn(column, header) < 0 {
+		return column
+	}
+	return column + joinOperator + maximum
 }
 
 // joinClock returns the time with the column that belongs to it, if date and time of day stand in two.

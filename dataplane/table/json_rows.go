@@ -116,7 +116,7 @@ func visitLines(in *bufio.Reader, visit func(line []byte) error) error {
 				return err
 			}
 		}
-		if err != nil {
+		if errors.Is(err, io.EOF) {
 			return nil
 		}
 	}

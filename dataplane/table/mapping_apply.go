@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"cohort/dataplane/table/value"
 )
@@ -86,13 +85,8 @@ func (e *expression) join(values []string) string {
 	for k := range values {
 		values[k] = strings.TrimSpace(values[k])
 	}
-	if e.field == FieldTime && len(values) == 2 {
-		switch {
-		case isTimeOfDay(values[1]):
-			values[0] = withoutMidnight(values[0])
-		case hasOwnDate(values[1]):
-			return values[1] // beside a partition such as date=2026-03-16, the column "time" often holds timestamps
-		}
+	if e.field == FieldTime {
+		return joinTime(values)
 	}
 	return strings.Join(values, e.separator)
 }
@@ -114,30 +108,4 @@ func (e *expression) joinLists(values []string, separator string, n int) string 
 		elements[at] = e.join(values)
 	}
 	return strings.Join(elements, separator)
-}
-
-// isTimeOfDay reports whether a text begins like 9:05 or 09:05.
-func isTimeOfDay(text string) bool {
-	digits := strings.IndexFunc(text, isNoDigit)
-	return (digits == 1 || digits == 2) && text[digits] == ':'
-}
-
-// withoutMidnight returns the date of a timestamp such as 2026-03-16T00:00:00. pandas has no other type for dates.
-func withoutMidnight(text string) string {
-	const n = len(time.DateOnly)
-	if len(text) > n && (text[n] == 'T' || text[n] == ' ') && text[4] == '-' && strings.Trim(text[n+1:], "0:.Z") == "" {
-		return text[:n]
-	}
-	return text
-}
-
-// hasOwnDate reports whether a text is a complete time: a date, or a Unix time.
-func hasOwnDate(text string) bool {
-	const unixDigits = 10 // of seconds since 2001
-	if whole, _, _ := strings.Cut(text, "."); isNumber(text) {
-		return len(whole) >= unixDigits
-	}
-	_, day := readMoment(text, dayFirst, time.UTC, false)
-	_, month := readMoment(text, monthFirst, time.UTC, false)
-	return day == noFault || month == noFault
 }

@@ -174,6 +174,41 @@ func TestMapping_JoinsTypedValuesAndLists(t *testing.T) {
 	}
 }
 
+func TestMapping_JoinsPartsOfATime(t *testing.T) {
+	t.Parallel()
+	const log = "u,k,ok,y,m,d,compact,date,clock,unix,duration\nann,a,1,2026,3,16,20260316,2026-03-16,09:00,1773651600000,3600000000\n"
+	for _, expression := range []string{"y + m + d + clock", "compact + clock", "date + unix"} {
+		got, err := scanAnswers(t, tabletest.TextFile("log", log), columnsOf("u", "", "k", "ok", expression))
+		if d := cmp.Diff([]string{"ann||a|true|2026-03-16 09:00"}, got); err != nil || d != "" {
+			t.Errorf("%s: error %v, difference (-want +got):\n%s", expression, err, d)
+		}
+	}
+	if got, err := scanAnswers(t, tabletest.TextFile("log", log), columnsOf("u", "", "k", "ok", "date + duration")); err == nil {
+		t.Errorf("a duration of unknown unit: got %q, want an error", got)
+	}
+}
+
+func TestWithMaximum_SkipsQuestionsWithoutPoints(t *testing.T) {
+	t.Parallel()
+	header := []string{"u", "k", "t", "ok", "Auto Score", "Possible Points"}
+	if got := table.WithMaximum("ok", header); got != "ok" {
+		t.Errorf("got %q for a column without points, want ok", got)
+	}
+	log := strings.Join(header, ",") + "\nann,a,2026-03-16 09:00,0,0,0\nann,b,2026-03-16 09:01,1,5,5\n"
+	got, err := scanAnswers(t, tabletest.TextFile("log", log), columnsOf("u", "", "k", table.WithMaximum("Auto Score", header), "t"))
+	if d := cmp.Diff([]string{"ann||b|true|2026-03-16 09:01"}, got); err != nil || d != "" {
+		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
+	}
+}
+
+func TestPartitions_DoNotReplaceGuessedColumns(t *testing.T) {
+	t.Parallel()
+	header, err := table.Header(t.Context(), tabletest.TextFile("skill=math/user_id=all/item=q1/log.csv", "learner,topic,correct,time\n"))
+	if d := cmp.Diff([]string{"learner", "topic", "correct", "time", "item"}, header); err != nil || d != "" {
+		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
+	}
+}
+
 func TestMapping_AppliesToEachElementOfASequence(t *testing.T) {
 	t.Parallel()
 	f := tabletest.TextFile("k=sets/quiz.csv", "u,q,ok\nann,\"1,2\",\"1,0\"\n")

@@ -53,22 +53,26 @@ func unescape(text string) string {
 	return text
 }
 
-// withPartitions returns a header followed by the file's partitions. It omits a partition that would be guessed instead
-// of the file's own time column, since date=2026-03-16 is less precise than the timestamps in the file.
+// withPartitions returns a header followed by the file's partitions. It omits a partition that would be guessed instead of one of
+// the file's own columns: date=2026-03-16 is less precise than the timestamps in the file, and skill=math than its topics.
 func (f *File) withPartitions(header []string) []string {
-	all := slices.Clone(header)
+	all, own := slices.Clone(header), guessNames(header)
 	for _, name := range f.partitionsOutside(header).names {
-		if more := append(all, name); guessTime(header) == "" || guessTime(more) != name { //nolint:gocritic // kept only if wanted
-			all = more
+		more := guessNames(append(slices.Clip(all), name))
+		if field := slices.Index(more[:], name); field < 0 || own[field] == "" {
+			all = append(all, name)
 		}
 	}
 	return all
 }
 
-// guessTime returns the time column that is guessed for a header; empty: there is none.
-func guessTime(header []string) string {
-	if c, _ := GuessWide(header); len(findQuestions(header)) > 0 && c.Time != columnRow {
-		return c.Time
+// guessNames returns the columns that are guessed for a header, by Field; empty: there is none.
+func guessNames(header []string) [NumFields]string {
+	c := GuessColumns(header)
+	if wide, _ := GuessWide(header); len(findQuestions(header)) > 0 {
+		if c.Student = wide.Student; wide.Time != columnRow {
+			c.Time = wide.Time
+		}
 	}
-	return GuessColumns(header).Time
+	return [NumFields]string{FieldStudent: c.Student, FieldItem: c.Item, FieldSkill: c.Skill, FieldCorrect: c.Correct.Column, FieldTime: c.Time}
 }

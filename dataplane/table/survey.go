@@ -115,8 +115,11 @@ func (f *fileSurvey) addQuestion(name string, skills []string, wide bool) {
 	f.hasFirst = f.hasFirst || n <= 1
 }
 
-// questionNumber returns the number in a name such as "3", "Q3", "Q. 3" or "Question 3".
+// questionNumber returns the number in a name such as "3", "Q3", "Question 3" or "grades / Q. 3".
 func questionNumber(name string) (int64, bool) {
+	if _, last, joined := strings.Cut(name, nameSeparator); joined {
+		name = last
+	}
 	n, ok := wholeNumber(strings.TrimLeft(strings.TrimLeftFunc(name, unicode.IsLetter), " ._-#"))
 	return n, ok && n <= maxQuizLength
 }

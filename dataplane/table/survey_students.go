@@ -22,6 +22,7 @@ func placeholderOf(id string) string {
 	}
 	switch name = value.Spelling(strings.Trim(name, "()[]<>")); name {
 	case "anonymous", "anonymous user", "anonymoususer", "anonymous student", "anon", "anonym", "anonyme", "anónimo", "anônimo", "anonimo", "anoniem",
+		"anonim", "anonyymi", "anonymní", "névtelen", "ανώνυμος", "ẩn danh", "مجهول", "אנונימי",
 		"anonimowy", "анонимный", "аноним", "匿名", "익명",
 		"guest", "guest user", "gast", "invité", "invitado", "convidado", "ospite", "гость", "ゲスト", "访客", "游客", "visitor",
 		"unknown", "unknown user", "unbekannt", "inconnu", "desconocido", "undefined", "not set", "not logged in", "unauthenticated", "nobody",

@@ -29,6 +29,8 @@ func TestTime_ZoneNames(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, zone, want string }{
 		{"2026/01/19 1:05:10 PM EST", "", "2026-01-19T18:05:10Z"},
+		{"2026-01-19 13:05:10 Eastern Standard Time", "", "2026-01-19T18:05:10Z"},
+		{"2026-01-19 13:05:10 Australian Eastern Daylight Time", "", "2026-01-19T02:05:10Z"},
 		{"2026-01-19 13:05:10 PST", "Europe/Berlin", "2026-01-19T21:05:10Z"},
 		{"2026-01-19 13:05:10 PST", "Asia/Manila", "2026-01-19T05:05:10Z"},
 		{"19. Juli 2026 um 13:05 MESZ", "", "2026-07-19T11:05:00Z"},

@@ -34,7 +34,8 @@ func TestUngraded_SkippedAndCounted(t *testing.T) {
 		"Canvas": {canvasWithSurveyQuestion, wideColumns(), "a:1/1+", map[string]int64{noPoints: 1}},
 		"Moodle": {
 			"user;F 1 /1,00;F 2 /0,00;F 3 /2,00\nu;0,00;0,00;Bewertung notwendig\nv;Requires grading;0,00;2,00\n", wideColumns(),
-			"a:F 1/F 1- b:F 3/F 3+", map[string]int64{noPoints: 2, ungraded: 2},
+			"a:F 1/F 1- b:F 3/F 3+",
+			map[string]int64{noPoints: 2, ungraded: 2},
 		},
 		"Google Forms": {
 			"user,A [Score],B [Score],C [Score],D [Score]\nu,-- / 0,0.00 / 0,-- / 1,1.00 / 1\n", wideColumns(),

@@ -47,6 +47,20 @@ var zoneAbbreviations = sync.OnceValue(func() map[string]zoneAbbreviation { //no
 	return all
 })
 
+// longZoneNames replaces the full English names of common zones by their abbreviations.
+var longZoneNames = sync.OnceValue(func() *strings.Replacer { //nolint:gochecknoglobals // a constant table
+	pairs := []string{
+		"Coordinated Universal Time", "UTC", "Greenwich Mean Time", "GMT", "British Summer Time", "Europe/London",
+		"Central European Time", "CET", "Central European Standard Time", "CET", "Central European Summer Time", "CEST",
+		"India Standard Time", "Asia/Kolkata", "China Standard Time", "Asia/Shanghai", "Japan Standard Time", "JST",
+		"Australian Eastern Standard Time", "AEST", "Australian Eastern Daylight Time", "AEDT",
+	}
+	for _, region := range []string{"Eastern", "Central", "Mountain", "Pacific"} {
+		pairs = append(pairs, region+" Standard Time", region[:1]+"ST", region+" Daylight Time", region[:1]+"DT", region+" Time", region[:1]+"T")
+	}
+	return strings.NewReplacer(pairs...)
+})
+
 // ianaName matches names of the IANA database. It excludes "Local" and other files that only some machines have.
 var ianaName = regexp.MustCompile(`^(?:Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Brazil|Canada|Chile|Etc|Europe|Indian|Mexico|Pacific|US)(?:/[A-Z][\w+-]*){1,2}$`)
 
@@ -84,6 +98,9 @@ func namedLocation(name string) *time.Location {
 func cutZoneName(text string) (rest, name string) {
 	if open := strings.IndexAny(text, "(["); open > 0 && strings.ContainsAny(text[len(text)-1:], ")]") {
 		return strings.TrimSpace(text[:open]), strings.TrimSpace(text[open+1 : len(text)-1])
+	}
+	if strings.HasSuffix(text, " Time") {
+		text = longZoneNames().Replace(text)
 	}
 	year := ""
 	if n := len(text) - len(" 2006"); n > 0 && text[n] == ' ' && areDigits(text[n+1:]) {

@@ -72,6 +72,10 @@ func (i *importer) warnOfQuestionNumbers(f table.Findings) string {
 		return ""
 	}
 	c := i.s.Columns
+	if strings.Contains(c.Item, "$file") {
+		return fmt.Sprintf("%d files have the same name and the same question numbers, so $file does not distinguish their questions. If they are "+
+			"different quizzes, rename them, or name their directories like quiz=algebra and use the column quiz instead of $file", f.SharingFiles)
+	}
 	var merged, flags, keys []string
 	add := func(field, column string) {
 		merged, keys = append(merged, "one "+field), append(keys, "data.columns."+field)

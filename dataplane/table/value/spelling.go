@@ -1,6 +1,7 @@
 package value
 
 import (
+	"regexp"
 	"strings"
 	"unicode"
 
@@ -32,8 +33,13 @@ func Spelling(name string) string {
 		}
 		out, k = append(out, []rune(plainPunctuation(plain[:k], string(plain[k:end]), plain[end:]))...), end
 	}
-	return string(out)
+	if name = string(out); !strings.ContainsAny(name, "/(") {
+		return name
+	}
+	return spaceAroundSymbol.ReplaceAllString(name, "$1")
 }
+
+var spaceAroundSymbol = regexp.MustCompile(` ?([/(]) ?`)
 
 // punctuation lists the characters that people write between and after words without changing the meaning.
 const punctuation = " _-.,:;!?'"

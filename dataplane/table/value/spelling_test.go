@@ -15,6 +15,7 @@ func TestSpelling_MergesOnlyWhatMeansTheSame(t *testing.T) {
 		"unit 1":           {"Unit-1", "unit_1", "Unit １"},
 		"分数":               {"分数。"},
 		"ガス":               {"ｶﾞｽ"},
+		"ratio/rate(2d)":   {"Ratio / Rate (2D)", "Ratio/Rate(2D)"},
 		"c++":              {"C++"},
 		"c#":               {"C#"},
 		"c":                {"C", "C."},
