@@ -181,7 +181,7 @@ func TestStudentID_IsHiddenFromViewersAndErased(t *testing.T) {
 		}
 	}
 	broken := c.school("")
-	if err := os.WriteFile(filepath.Join(broken, file), []byte("name,"+c.student+"\n1,2\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(broken, file), []byte("user_id,correct,"+c.student+"\n1,1,2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 

@@ -244,10 +244,10 @@ func (w *wrongs) sources(t *testing.T) []wrongInput {
 	}
 	return []wrongInput{
 		{"no_folder", with("source: {kind: lake, lake: {url: /no/such/folder}}\n"), 8, "/no/such/folder: no such file or directory"},
-		{"empty_folder", with(w.lake(t, "l1", "README", nil)), 8, "contains no file that matches"},
+		{"empty_folder", with(w.lake(t, "l1", "README", nil)), 8, "contains no files to read"},
 		{"cut_parquet", with(w.lake(t, "l2", "a.parquet", whole[:len(whole)*2/3])), 8, "a.parquet"},
 		{"zero_rows", with(w.lake(t, "l3", "a.parquet", w.parquetOf(t, 0))), 8, "no events"},
-		{"text_as_parquet", with(w.lake(t, "l4", "a.parquet", []byte(w.text(keep)))), 8, "a.parquet"},
+		{"noise_as_parquet", with(w.lake(t, "l4", "a.parquet", whole[4:])), 8, "a.parquet"},
 		{"no_column_in_parquet", strings.Replace(with(w.lake(t, "l5", "a.parquet", whole)), "split:", "data: {columns: {student: user_id, item: problem_id, skill: skil_id, correct: correct, time: order_id}}\nsplit:", 1), 8, `did you mean "skill_id"?`},
 		{"no_url_variable", postgres("env:COHORT_NOT_SET"), 8, "source.postgres.url: env:COHORT_NOT_SET: the environment of this worker has no COHORT_NOT_SET"},
 		{"odd_url", postgres("file:" + odd), 8, "it is not a PostgreSQL URL"},
