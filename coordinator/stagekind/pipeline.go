@@ -82,6 +82,15 @@ const Courses = 16
 // scores and .NET ticks correctly. It raised the versions of the stages that read sources.
 const PlatformExports = 18
 
+// TimeSplits is the first feature level at which a job can hold out the latest answers instead of students.
+const TimeSplits = 19
+
+// StudentGroups is the first feature level at which datasets store the groups of students, and evaluations report on them.
+const StudentGroups = 19
+
+// BatchScores is the first feature level at which a job can score all students.
+const BatchScores = 19
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports},
