@@ -14,6 +14,7 @@ import (
 
 func (p *program) dataImportCommand() *cli.Command {
 	flags := append(columnFlags(),
+		&cli.StringFlag{Name: "groups", Usage: "comma-separated `COLUMNS` that assign students to groups, such as school,grade; reports show metrics for each group"},
 		&cli.StringFlag{Name: "name", Usage: "`NAME` of the dataset (default: the file name)"},
 		setFlag(),
 		&cli.BoolFlag{Name: "preview", Usage: "show the column mapping, the first ten answers, the counts and the warnings; needs no cluster and stores nothing"},
@@ -33,6 +34,11 @@ func (p *program) dataImport(c *cli.Context) error {
 	var err error
 	if spec.Data, err = dataOf(c, c.Args().First()); err != nil {
 		return err
+	}
+	if c.IsSet("groups") {
+		for name := range strings.SplitSeq(c.String("groups"), ",") {
+			spec.Data.Columns.Groups = append(spec.Data.Columns.Groups, strings.TrimSpace(name))
+		}
 	}
 	if spec.Name == "" {
 		if spec.Name = nameOf(c.Args().First()); isNamedAfterStudent(c.Context, spec.Data.Events, spec.Data) {

@@ -23,7 +23,8 @@ func (p *program) jobReportCommand() *cli.Command {
 	c.Description = `If the job has a "validate" stage, the report lists every data quality gate with its measured
 value and its threshold. Otherwise, it lists the rows that were left out, with the reasons. If
 the job tested a model, the report lists the skills with the lowest AUC. If the job has an
-"evaluate" stage, the report also shows metrics for groups of test answers.`
+"evaluate" stage, the report also shows metrics for groups of test answers. If the dataset has
+group columns (data.columns.groups), it shows metrics for each group of students.`
 	return c
 }
 
@@ -36,25 +37,41 @@ func (p *program) jobReport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	skills := p.readTestedSkills(c.Context, api, j.ID)
+	found := testDetails{BySkill: p.readTestedSkills(c.Context, api, j.ID)}
+	if found.StudentGroups, err = studentGroupsOf(j); err != nil {
+		return err
+	}
 	for _, s := range j.Stages {
 		if s.Kind == stagekind.Validate && s.Outputs["report"] != "" {
-			return p.printReport(c, api, s.Outputs["report"], j.Stages, skills)
+			return p.printReport(c, api, s.Outputs["report"], j.Stages, found)
 		}
 	}
-	if j.Result["dataset"] != nil || skills != nil {
-		return p.printUnvalidated(j, skills)
+	if j.Result["dataset"] != nil || found.BySkill != nil || found.StudentGroups != nil {
+		return p.printUnvalidated(j, found)
 	}
 	return &exitError{code: exitNotFound, text: fmt.Sprintf("job %s has no report yet because it has not validated any data", j.ID)}
 }
 
+// testDetails breaks down the test results of a job.
+type testDetails struct {
+	BySkill       []wire.TestedSkill  `json:"by_skill,omitempty"`
+	StudentGroups []wire.StudentGroup `json:"student_groups,omitempty"`
+}
+
+func (p *program) printTestDetails(details testDetails) error {
+	if err := p.printTestedSkills(details.BySkill); err != nil {
+		return err
+	}
+	return p.printStudentGroups(details.StudentGroups)
+}
+
 // printUnvalidated shows the report of a job without a validate stage.
-func (p *program) printUnvalidated(j wire.JobView, skills []wire.TestedSkill) error {
+func (p *program) printUnvalidated(j wire.JobView, details testDetails) error {
 	if p.format != "json" {
 		if err := p.printDataset(j); err != nil {
 			return err
 		}
-		return p.printTestedSkills(skills)
+		return p.printTestDetails(details)
 	}
 	shown := map[string]any{}
 	if found := j.Result["dataset"]; found != nil {
@@ -66,8 +83,11 @@ func (p *program) printUnvalidated(j wire.JobView, skills []wire.TestedSkill) er
 			shown[key] = value
 		}
 	}
-	if skills != nil {
-		shown["by_skill"] = skills
+	if details.BySkill != nil {
+		shown["by_skill"] = details.BySkill
+	}
+	if details.StudentGroups != nil {
+		shown["student_groups"] = details.StudentGroups
 	}
 	return p.printJSON(shown)
 }
@@ -75,12 +95,12 @@ func (p *program) printUnvalidated(j wire.JobView, skills []wire.TestedSkill) er
 // reportShown is what job report tells as JSON.
 type reportShown struct {
 	*quality.Report
-	Groups  *wire.AnswerGroups `json:"groups,omitempty"` // nil: the job has evaluated no model
-	BySkill []wire.TestedSkill `json:"by_skill,omitempty"`
+	Groups *wire.AnswerGroups `json:"groups,omitempty"` // nil: the job has evaluated no model
+	testDetails
 }
 
 // printReport shows the report with a hash, and what the job's evaluation found, if stages have one.
-func (p *program) printReport(c *cli.Context, api *client.Client, hash string, stages []wire.StageView, skills []wire.TestedSkill) error {
+func (p *program) printReport(c *cli.Context, api *client.Client, hash string, stages []wire.StageView, details testDetails) error {
 	rc, err := api.Blobs().Get(c.Context, hash)
 	if err != nil {
 		return err
@@ -90,7 +110,7 @@ func (p *program) printReport(c *cli.Context, api *client.Client, hash string, s
 	if err != nil {
 		return fmt.Errorf("read report: %w", err)
 	}
-	r := reportShown{BySkill: skills}
+	r := reportShown{testDetails: details}
 	if r.Report, err = quality.DecodeReport(data); err != nil {
 		return err
 	}
@@ -103,7 +123,7 @@ func (p *program) printReport(c *cli.Context, api *client.Client, hash string, s
 	if err := r.WriteText(p.out); err != nil {
 		return err
 	}
-	if err := p.printTestedSkills(skills); err != nil {
+	if err := p.printTestDetails(details); err != nil {
 		return err
 	}
 	return p.printGroups(r.Groups)

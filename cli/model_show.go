@@ -108,6 +108,9 @@ func (p *program) printModel(s modelShown) error {
 	if err := p.printEvaluation(*s.Found); err != nil || s.Curves == nil {
 		return err
 	}
+	if err := p.printStudentGroups(s.Curves.StudentGroups); err != nil {
+		return err
+	}
 	if err := p.printGroups(s.Curves.Groups); err != nil {
 		return err
 	}

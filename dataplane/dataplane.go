@@ -20,6 +20,9 @@ type Event struct {
 	// Together identifies the submission that the answer was a part of, among those of the student; empty: nothing
 	// names it. See Moment.
 	Together string
+	// Groups has the values of the group columns, such as the student's school; see JoinGroups. It is only for reports, and
+	// never an input of a model.
+	Groups string
 }
 
 // MaxElapsed is the longest response time, in milliseconds (24 days).

@@ -76,6 +76,7 @@ func (d *decoder) checkForms(s *DataSpec) {
 	if s.Layout != "" {
 		d.oneOf("data.layout", s.Layout, Sequences, Wide)
 	}
+	d.checkGroups(c)
 	d.checkLookup(s)
 }
 

@@ -33,6 +33,7 @@ func (d *decoder) checkModelStages(s *Spec) {
 		return
 	}
 	d.checkGates(s.Gates)
+	d.checkGroupGate(s)
 	if d.has("deploy") {
 		if !s.Register.Promote && !d.bad["register.promote"] {
 			d.at("deploy", "needs register.promote: true (or remove the deploy section and run \"cohort deploy start\" later)")
@@ -71,6 +72,7 @@ func (d *decoder) checkGates(g GatesSpec) {
 		{"gates.accuracy", g.Accuracy},
 		{"gates.improvement", g.Improvement},
 		{"gates.fold_spread", g.FoldSpread},
+		{"gates.group_calibration", g.GroupCalibration},
 	} {
 		if !(f.value >= 0 && f.value < 1) { // and not NaN
 			d.at(f.path, "is %v; it must be at least 0 and less than 1 (0 disables the gate)", f.value)

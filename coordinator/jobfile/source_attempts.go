@@ -24,6 +24,9 @@ func (d *decoder) setAttemptColumns(s *Spec) {
 			d.at(c.path, "is %q, but the attempt log always uses %s: remove data.columns", c.value, c.want)
 		}
 	}
+	if len(s.Data.Columns.Groups) > 0 {
+		d.at(groupsKey, "is not possible with source.kind attempts, because the attempt log has no group columns: remove the key, or read the answers from a source that has these columns")
+	}
 	fixed.MergeSpellings = s.Data.Columns.MergeSpellings
 	s.Data.Columns = fixed
 }

@@ -17,6 +17,10 @@ type GatesSpec struct {
 	// Logistic requires a higher AUC than a logistic regression baseline, whose features are items, skills and earlier
 	// answers.
 	Logistic bool `yaml:"logistic,omitempty" json:"logistic,omitempty"`
+	// GroupCalibration is the maximum calibration error of any student group. It requires `data.columns.groups`. The gate
+	// fails only if the lower bound of a group's 95 % confidence interval exceeds it, because chance inflates the error of a
+	// small group.
+	GroupCalibration float64 `yaml:"group_calibration,omitempty" json:"group_calibration,omitempty"`
 }
 
 // anyImprovement is a gain that is beyond chance only in logs of millions of students: what counts is that the

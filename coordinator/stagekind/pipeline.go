@@ -86,6 +86,8 @@ const PlatformExports = 18
 const TimeSplits = 19
 
 // StudentGroups is the first feature level at which datasets store the groups of students, and evaluations report on them.
+// It raised the versions of the stages that write or read datasets or check gates: an earlier worker would drop the groups, or
+// reject their column.
 const StudentGroups = 19
 
 // BatchScores is the first feature level at which a job can score all students.
@@ -93,12 +95,12 @@ const BatchScores = 19
 
 var (
 	_ = define(Import, Definition{
-		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports},
+		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports, StudentGroups},
 		Inputs:  contents{"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral},
 		Outputs: contents{"dataset": ContentDataset, "folds": ContentFolds},
 	})
 	_ = define(Extract, Definition{
-		Levels: []int{1, 5, DataForms, LocalTimes, Courses, PlatformExports}, Reusable: true,
+		Levels: []int{1, 5, DataForms, LocalTimes, Courses, PlatformExports, StudentGroups}, Reusable: true,
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral, "base": ContentExtraction, "recorded": ContentExtraction,
 		},
@@ -108,7 +110,7 @@ var (
 		},
 	})
 	_ = define(Validate, Definition{
-		Levels: []int{1, 5}, Reusable: true,
+		Levels: []int{1, 5, StudentGroups}, Reusable: true,
 		Inputs: contents{"extraction": ContentExtraction, "reference": ContentProfile},
 		Outputs: contents{
 			"dataset": ContentDataset, "report": ContentGeneral, "profile": ContentProfile,
@@ -117,13 +119,13 @@ var (
 		Memory: Memory{First: 70, Event: 10, Skill: 1000},
 	})
 	_ = define(Features, Definition{
-		Levels: []int{1, 5}, Reusable: true,
+		Levels: []int{1, 5, StudentGroups}, Reusable: true,
 		Inputs:  contents{"dataset": ContentDataset, "folds": ContentFolds, "base": ContentFeatures},
 		Outputs: contents{"features": ContentFeatures},
 		Memory:  Memory{First: 250, Event: 10, Skill: 2500},
 	})
 	_ = define(Shard, Definition{
-		Levels: []int{1, 5, ModelKinds, SimultaneousAnswers, Clocks}, Reusable: true,
+		Levels: []int{1, 5, ModelKinds, SimultaneousAnswers, Clocks, StudentGroups}, Reusable: true,
 		Inputs:  contents{"dataset": ContentDataset, "folds": ContentFolds},
 		Outputs: contents{"shards": ContentShards},
 		Memory:  Memory{First: 160, Event: 40, Skill: 1200},
@@ -135,7 +137,7 @@ var (
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = define(Test, Definition{
-		Levels: []int{1, ModelKinds, Clocks, ReliablePredictions}, Reusable: true, AllCores: true,
+		Levels: []int{1, ModelKinds, Clocks, ReliablePredictions, StudentGroups}, Reusable: true, AllCores: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned},
 		Outputs: contents{"test": ContentGeneral, "predictions": ContentDerived},
 		Memory:  Memory{First: 150, Event: 120, Model: 16, Unit: 1500},
@@ -151,7 +153,7 @@ var (
 	_ = define(Cross, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"cross": ContentGeneral}})
 
 	_ = define(Evaluate, Definition{
-		Levels: []int{1, ModelKinds, EvaluationCurves, FirstAnswers, Clocks, GuardedPromotions, ReliablePredictions}, AllCores: true,
+		Levels: []int{1, ModelKinds, EvaluationCurves, FirstAnswers, Clocks, GuardedPromotions, ReliablePredictions, StudentGroups}, AllCores: true,
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "production": ContentLearned,
 			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral,
@@ -169,11 +171,11 @@ var (
 		Memory:  Memory{Model: 10},
 	})
 	_ = define(Promote, Definition{
-		Levels: []int{1, GuardedPromotions},
+		Levels: []int{1, GuardedPromotions, StudentGroups},
 		Inputs: contents{"manifest": ContentGeneral, "evaluation": ContentGeneral},
 	})
 	_ = define(Compare, Definition{
-		Levels: []int{1, ModelKinds, ReliablePredictions},
+		Levels: []int{1, ModelKinds, ReliablePredictions, StudentGroups},
 		Inputs: contents{"manifest": ContentGeneral, "dataset": ContentDataset, "difference": ContentDerived, "weights": ContentLearned},
 	})
 	_ = define(Serve, Definition{

@@ -17,6 +17,8 @@ type EvaluationCurves struct {
 	SkillsLeftOut int `json:"skills_left_out,omitempty"`
 	// Groups is absent from reports of evaluations from before feature level 11.
 	Groups *AnswerGroups `json:"groups,omitempty"`
+	// StudentGroups has the candidate's metrics on all test students, for each column of data.columns.groups and each value.
+	StudentGroups []StudentGroup `json:"student_groups,omitempty"`
 }
 
 // AnswerGroups splits the answers of held-out students in several ways. In each split, every answer belongs to exactly

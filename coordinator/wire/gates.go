@@ -32,6 +32,9 @@ func CheckGates(g jobfile.GatesSpec, e Evaluation) []GateResult {
 	if g.FoldSpread != 0 {
 		results = append(results, foldSpread(g.FoldSpread, e))
 	}
+	if g.GroupCalibration != 0 {
+		results = append(results, groupCalibrationGate(g.GroupCalibration, e.WorstGroup))
+	}
 	if g.Quality {
 		results = append(results, qualityGate(e))
 	}

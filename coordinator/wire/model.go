@@ -200,6 +200,9 @@ type Evaluation struct {
 	Report   string    `json:"report"`           // hash of the blob with the EvaluationReport as JSON
 	// Overlap is set if the baseline may have been trained on test students; from LevelSafeguards on.
 	Overlap *Overlap `json:"overlap,omitempty"`
+	// WorstGroup is the student group whose calibration error has the highest lower bound. It is absent if the dataset has
+	// no group columns. The report lists all groups.
+	WorstGroup *StudentGroup `json:"worst_group,omitempty"`
 
 	// Gates has the result of each gate. The cluster sets this and the following fields.
 	Gates   []GateResult `json:"gates"`
@@ -210,7 +213,7 @@ type Evaluation struct {
 
 // GateResult is the result of one promotion gate.
 type GateResult struct {
-	Name  string  `json:"name"` // auc | first_answers | accuracy | improvement | logistic | fold_spread | quality | margin | comparison
+	Name  string  `json:"name"` // auc | first_answers | accuracy | improvement | logistic | fold_spread | group_calibration | quality | margin | comparison
 	Value float64 `json:"value"`
 	Bound float64 `json:"bound"`
 	Pass  bool    `json:"pass"`

@@ -38,6 +38,7 @@ const (
 	hasElapsed
 	hasID
 	hasOthers // order, rank, time of the update, submission
+	hasGroups
 )
 
 // appendEvent appends an event without its student. item, skill and file are numbers of Events.
@@ -61,6 +62,10 @@ func appendEvent(to []byte, v *dataplane.Event, item, skill uint32, file int) []
 		to[flags] |= hasOthers
 		to = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(to, v.Order), v.Rank), v.Updated)
 		to = appendText(to, v.Together)
+	}
+	if v.Groups != "" {
+		to[flags] |= hasGroups
+		to = appendText(to, v.Groups)
 	}
 	return to
 }
@@ -157,6 +162,9 @@ func (s *bucketSorter) readEvent(e *arrivedEvent, r *recordReader) {
 	if flags&hasOthers != 0 {
 		e.Order, e.Rank, e.Updated = r.varint(), r.varint(), r.varint()
 		e.Together = s.textAt(r.span())
+	}
+	if flags&hasGroups != 0 {
+		e.Groups = s.textAt(r.span())
 	}
 }
 

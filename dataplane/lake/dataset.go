@@ -17,6 +17,8 @@ type Manifest struct {
 	Students int64    `json:"students"`
 	Skills   []string `json:"skills"` // in shortlex order
 	Parts    []Part   `json:"parts"`
+	// Groups has the names of the group columns. Their values are only in the parts, so that an erasure removes them.
+	Groups []string `json:"groups,omitempty"`
 }
 
 // Part is a part of a dataset: one Parquet blob.
@@ -36,7 +38,7 @@ func WriteDataset(ctx context.Context, b Blobs, ev *Events, mask string) (m *Man
 	slices.SortFunc(sorted, dataplane.Shortlex)
 	m = &Manifest{
 		Version: manifestVersion, Mask: mask, Students: int64(ev.students.Len()), Skills: slices.Compact(sorted),
-		Parts: make([]Part, dataplane.Parts),
+		Parts: make([]Part, dataplane.Parts), Groups: ev.Groups,
 	}
 	found := make([]Found, len(m.Parts))
 	err = inParallel(ctx, len(m.Parts), int64(ev.Len()), func() func(context.Context, int) error {
@@ -73,6 +75,9 @@ func (w *partWriter) write(ctx context.Context, b Blobs, k int) (p Part, found F
 	ev := w.events
 	merger, counted := recordMerger{Found: &found, once: ev.Once, unchanged: ev.Uncorrected}, Timeline{}
 	err = w.eachStudent(k, func(rows []arrivedEvent) {
+		if len(ev.Groups) > 0 {
+			unifyGroups(rows, len(ev.Groups))
+		}
 		rows = merger.merge(rows)
 		for n := range rows {
 			e := &rows[n]

@@ -27,6 +27,8 @@ func (d *Difference) String() string {
 		return fmt.Sprintf("event %s is new", describeEvent(d.Is))
 	case d.Was == nil:
 		return fmt.Sprintf("event %s is new, there were %d", describeEvent(d.Is), d.Events)
+	case d.Was.Groups != d.Is.Groups:
+		return fmt.Sprintf("event %s has different group values", describeEvent(d.Was))
 	}
 	return fmt.Sprintf("event %s was skill %q, item %q, correct %v, %d ms; it is skill %q, item %q, correct %v, %d ms",
 		describeEvent(d.Was), d.Was.Skill, d.Was.Item, d.Was.Correct, d.Was.Elapsed, d.Is.Skill, d.Is.Item, d.Is.Correct, d.Is.Elapsed)

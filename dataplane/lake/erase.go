@@ -216,6 +216,7 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 // rewriteAll stores all parts of a data set again, without forgotten students.
 func (e *Eraser) rewriteAll(ctx context.Context, m *Manifest, join bool) (id string, err error) {
 	events := NewEvents()
+	events.Groups = m.Groups
 	for k := range m.Parts {
 		if err := e.eachRemaining(ctx, m, k, func(v dataplane.Event, _ bool) error { return events.Add(v) }); err != nil {
 			return "", err

@@ -25,7 +25,7 @@ type eventFile struct {
 
 // eventGroup is a row group of an eventFile.
 type eventGroup struct {
-	student, time, id, item, skill, elapsed, order, rank, together dictionaryColumn
+	student, time, id, item, skill, elapsed, order, rank, together, groups dictionaryColumn
 
 	correct []bool
 }
@@ -36,19 +36,19 @@ func newEventFile() *eventFile {
 
 func newEventGroup() *eventGroup {
 	text := dictionaryColumn{isText: true}
-	return &eventGroup{student: text, id: text, item: text, skill: text, together: text}
+	return &eventGroup{student: text, id: text, item: text, skill: text, together: text, groups: text}
 }
 
 // byName returns all columns but correct.
 func (g *eventGroup) byName() map[string]*dictionaryColumn {
 	return map[string]*dictionaryColumn{
 		"student": &g.student, "time": &g.time, "id": &g.id, "item": &g.item, "skill": &g.skill,
-		"elapsed": &g.elapsed, "order": &g.order, "rank": &g.rank, "together": &g.together,
+		"elapsed": &g.elapsed, "order": &g.order, "rank": &g.rank, "together": &g.together, "groups": &g.groups,
 	}
 }
 
 func (g *eventGroup) check(last bool) {
-	for _, c := range []*dictionaryColumn{&g.student, &g.time, &g.id, &g.item, &g.skill, &g.elapsed, &g.order, &g.rank, &g.together} {
+	for _, c := range []*dictionaryColumn{&g.student, &g.time, &g.id, &g.item, &g.skill, &g.elapsed, &g.order, &g.rank, &g.together, &g.groups} {
 		c.check(last)
 	}
 }
@@ -69,6 +69,7 @@ func (f *eventFile) add(e *arrivedEvent) {
 	g.order.addInt(e.Order)
 	g.rank.addInt(e.Rank)
 	g.together.addText(e.Together)
+	g.groups.addText(e.Groups)
 	if g.correct = append(g.correct, e.Correct); len(g.correct)%checkRows == 0 {
 		g.check(false)
 	}
@@ -96,7 +97,7 @@ func (f *eventFile) finish(out *fileBuffer, elapsed bool) error {
 			has[name] = has[name] || !c.isEmpty()
 		}
 	}
-	root, err := parquetSchema(eventColumns{elapsed, has["order"], has["rank"], has["together"]}.columns())
+	root, err := parquetSchema(eventColumns{elapsed, has["order"], has["rank"], has["together"], has["groups"]}.columns())
 	if err != nil {
 		return err
 	}

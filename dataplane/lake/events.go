@@ -21,6 +21,8 @@ type Events struct {
 	// Unplaced makes WriteDataset leave out the order and rank of events, which releases below
 	// feature level 5 cannot read.
 	Unplaced bool
+	// Groups has the names of the group columns, whose values are in Event.Groups.
+	Groups []string
 
 	found                   Found
 	spill                   *spill

@@ -159,6 +159,7 @@ func (m *recordMerger) add(e arrivedEvent) {
 		if m.Repeated++; m.Repeated == 1 {
 			m.Repeat = e.Event
 			m.Repeat.ID, m.Repeat.Together = strings.Clone(e.ID), strings.Clone(e.Together) // they are parts of a whole bucket
+			m.Repeat.Groups = strings.Clone(e.Groups)
 		}
 	} else {
 		m.repeats = append(m.repeats, [2]int{at, len(m.kept)})

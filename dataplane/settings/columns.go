@@ -51,7 +51,14 @@ type Columns struct {
 	// words: `Linear_Equations.` becomes `linear equations`. Requests to the model must use the stored form. Symbols and
 	// punctuation in numbers and formulas are kept, as in `c++`, `1.1` and `x-1`.
 	MergeSpellings []string `json:"merge_spellings,omitempty" yaml:"merge_spellings,omitempty"`
+	// Groups lists up to four columns that assign students to groups, such as `[school, grade]`. Reports show the AUC and
+	// the calibration error of each group. A student belongs to the group of their latest answer that has a value. Group values
+	// are never model inputs. They are stored unmasked, and are erased with the student.
+	Groups []string `json:"groups,omitempty" yaml:"groups,omitempty"`
 }
+
+// MaxGroups is the maximum length of Columns.Groups.
+const MaxGroups = 4
 
 // The fields that Columns.MergeSpellings can list.
 const (

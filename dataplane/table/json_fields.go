@@ -19,6 +19,7 @@ import (
 type JSONFields struct {
 	names   [NumFields]string
 	top     paths
+	used    int            // number of fields up to the last mapped field; paths are meaningless beyond it
 	payload *payloadFields // of objects in an envelope, see NewConnectFields; nil: there are none
 	// hasKey reports whether other objects have a required column that one lacks, so that its value is only
 	// missing there; nil: each object must have it.
@@ -35,6 +36,8 @@ func NewJSONFields(names [NumFields]string) *JSONFields {
 	for f, name := range names {
 		if name == "" {
 			x.top[f] = -1
+		} else {
+			x.used = f + 1
 		}
 	}
 	return x
@@ -42,7 +45,7 @@ func NewJSONFields(names [NumFields]string) *JSONFields {
 
 // IsOptional reports whether a field may be missing.
 func IsOptional(f Field) bool {
-	return f == FieldItem || f == FieldID || f == FieldElapsed || f == FieldOrder || f == FieldUpdated || f == FieldTogether
+	return f == FieldItem || f == FieldID || f == FieldElapsed || f == FieldOrder || f == FieldUpdated || f == FieldTogether || f >= FieldGroup
 }
 
 // Values extracts the values of a JSON object. They share the memory of value.
@@ -81,7 +84,7 @@ func (x *JSONFields) extract(value string, v *Values) (quoted [NumFields]bool, f
 
 // checkFields returns a fault if a required field is missing, or a value is an object or a list.
 func (p *parser) checkFields() *Fault {
-	for f, name := range p.x.names {
+	for f, name := range p.x.names[:p.x.used] {
 		switch {
 		case name == "":
 		case p.composite[f]:
@@ -136,7 +139,7 @@ func objectKeys(object map[string]any) []string {
 // follow follows a key. found says which columns the key completes, into how far the others have
 // come inside the key's value, and deeper whether any column continues there.
 func (x *JSONFields) follow(at *paths, key string) (into paths, deeper bool, found [NumFields]bool) {
-	for f, used := range at {
+	for f, used := range at[:x.used] {
 		into[f] = -1
 		if used < 0 {
 			continue

@@ -107,7 +107,7 @@ func (p *parser) member(depth int, look *paths, key string) bool {
 	if !ok {
 		return false
 	}
-	for f := range found {
+	for f := range found[:p.x.used] {
 		if !found[f] || p.depth[f] != 0 && depth > p.depth[f] {
 			continue
 		}

@@ -34,7 +34,9 @@ const (
 	FieldKey      // the right answer, with which the one in FieldCorrect is compared; optional
 	FieldUpdated  // when the record was changed; optional
 	FieldTogether // the submission that the answer was a part of; optional
-	NumFields
+	FieldGroup    // the first of settings.MaxGroups group columns; optional
+
+	NumFields = FieldGroup + settings.MaxGroups
 )
 
 // Values has the values of a row as text, by Field. Sources with typed values write whole numbers
@@ -80,7 +82,8 @@ type Mapper struct {
 	skills    []string             // of the last row
 	kinds     [NumFields]byteKinds // of the values of the last row, as they came
 	markers   Values               // texts of the last row that stand for missing values
-	unskilled []string             // the same texts of skills, of all rows
+	groups    groupCells
+	unskilled []string // the same texts of skills, of all rows
 
 	forms    []string // how the files are written
 	timeUnit string   // of the last time that was a number and a date
@@ -114,6 +117,7 @@ func NewMapper(c settings.Columns, mask *mask.Masker, bounds Bounds) *Mapper {
 		},
 		c: c, mask: mask, bounds: bounds, zone: time.UTC,
 	}
+	m.c.Groups = c.Groups[:copy(m.names[FieldGroup:], c.Groups)]
 	if c.Updated == settings.FirstRecord {
 		m.names[FieldUpdated] = ""
 	}
@@ -183,6 +187,7 @@ func FieldKeys() [NumFields]string {
 	return [NumFields]string{
 		"columns.student", "columns.item", "columns.skill", "columns.correct", "columns.time", "columns.id", "columns.elapsed", "columns.order",
 		"columns.correct.equals", "columns.updated", "columns.together",
+		"columns.groups[0]", "columns.groups[1]", "columns.groups[2]", "columns.groups[3]",
 	}
 }
 
@@ -253,15 +258,18 @@ func (m *Mapper) Event(v *Values) (e dataplane.Event, left string, fault *Fault)
 	if !(m.kinds[FieldID] | m.kinds[FieldItem] | m.kinds[FieldTogether]).within(wordBytes) {
 		e.ID, e.Item, e.Together = value.ID(e.ID), value.Name(e.Item), value.ID(e.Together)
 	}
+	if len(m.c.Groups) > 0 {
+		e.Groups = m.groupsOf(v)
+	}
 	return e, "", nil
 }
 
 // Skills returns the skills of the row that Event converted last. They are valid until its next call.
 func (m *Mapper) Skills() []string { return m.skills }
 
-// normalise removes the space around the values, and makes missing ones empty.
+// normalise removes the space around the values, and makes missing ones empty. It leaves the group columns to groupsOf.
 func (m *Mapper) normalise(v *Values) *Fault {
-	for f := range v {
+	for f := range v[:FieldGroup] {
 		if m.markers[f] != "" {
 			m.markers[f] = ""
 		}

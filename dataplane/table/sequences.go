@@ -19,7 +19,7 @@ func isListed(f Field) bool {
 	switch f {
 	case FieldItem, FieldSkill, FieldCorrect, FieldTime, FieldElapsed, FieldKey, FieldTogether:
 		return true
-	case FieldStudent, FieldID, FieldOrder, FieldUpdated, NumFields:
+	case FieldStudent, FieldID, FieldOrder, FieldUpdated, FieldGroup, NumFields:
 	}
 	return false
 }

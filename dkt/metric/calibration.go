@@ -61,8 +61,11 @@ func logistic(x float64) (p, e float64) {
 // number of answers.
 type calibrationBins struct{ predicted, observed, count [bins]float64 }
 
+// binOf returns the calibration bin of a probability.
+func binOf(p float64) int { return min(int(float64(p*bins)), bins-1) }
+
 func (t *calibrationBins) add(p, y float64) {
-	bin := min(int(float64(p*bins)), bins-1)
+	bin := binOf(p)
 	t.predicted[bin] += p
 	t.observed[bin] += y
 	t.count[bin]++

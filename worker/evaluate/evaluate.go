@@ -80,6 +80,9 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 		return r, err
 	}
 	out.BySkill = c.bySkill
+	if err := out.addStudentGroups(ctx, c); err != nil {
+		return r, err
+	}
 	r.Outputs = map[string]string{}
 	answers, err := c.measureAnswers(ctx, e, r.Outputs)
 	if err != nil {
@@ -94,7 +97,7 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	if err := out.addBaselines(ctx, env, a, s, data); err != nil {
 		return r, err
 	}
-	if err := c.storeReport(ctx, e); err != nil {
+	if err := c.storeReport(ctx, e, out.StudentGroups); err != nil {
 		return r, err
 	}
 	r.Outputs["report"], r.Evaluation = e.Report, e

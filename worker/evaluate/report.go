@@ -11,8 +11,9 @@ import (
 )
 
 // storeReport stores the evaluation together with both models' curves.
-func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation) error {
+func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation, studentGroups []wire.StudentGroup) error {
 	p, out := c.paired, wire.EvaluationReport{Evaluation: e}
+	out.StudentGroups = studentGroups
 	out.Calibration.Candidate = calibrationTable(p.Candidate, p.Right)
 	out.Calibration.Baseline = calibrationTable(p.Baseline, p.Right)
 	if c.a.Stage.CodeVersion() >= curves {

@@ -25,6 +25,8 @@ type tested struct {
 	// for a model that does not read items. That is what replicas say of each skill.
 	BySkill   *metric.Binary           `json:"test_by_skill,omitempty"`
 	Baselines map[string]metric.Binary `json:"baselines,omitempty"`
+	// StudentGroups is nil for a fold of a cross-validation, and if the dataset has no group columns.
+	StudentGroups []wire.StudentGroup `json:"student_groups,omitempty"`
 }
 
 var _ = train.Handle(stagekind.Test, Test)
@@ -66,6 +68,11 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 		"log_loss", out.Test.LogLoss, "answers", out.Test.Answers)
 	if out.BySkill, err = measureBySkill(ctx, e, p, data.Parts[sequence.Test]); err != nil {
 		return r, err
+	}
+	if s.Split.Folds == 0 {
+		if out.StudentGroups, err = measureStudentGroups(ctx, env.Blobs, data.Set.Dataset, set, z, s.Train.Seed); err != nil {
+			return r, err
+		}
 	}
 	if s.Baselines {
 		env.Progress(wire.Progress{Message: "fitting the baselines"})

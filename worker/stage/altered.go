@@ -95,17 +95,23 @@ var errLocated = errors.New("found")
 func (x *extractor) locateFirst(
 	ctx context.Context, candidates []dataplane.Event,
 ) (place string, event *dataplane.Event, err error) {
-	wanted := make(map[dataplane.Event]bool, len(candidates))
+	// The source does not know the rank, and a row may have other group values than its stored event.
+	wanted := make(map[dataplane.Event]string, len(candidates))
 	for _, e := range candidates {
-		e.Rank = 0 // the source does not know the rank
-		wanted[e] = true
+		groups := e.Groups
+		e.Rank, e.Groups = 0, ""
+		wanted[e] = groups
 	}
 	x.read = &table.Reader{
 		Mapper: x.read.Mapper, Again: true, Reject: func(lake.Reject) error { return nil },
 		Placed: func(e dataplane.Event, at func() string) error {
-			if e = x.events.Joined(e); !wanted[e] {
+			e = x.events.Joined(e)
+			e.Groups = ""
+			groups, ok := wanted[e]
+			if !ok {
 				return nil
 			}
+			e.Groups = groups
 			place, event = at(), &e
 			return errLocated
 		},

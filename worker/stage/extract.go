@@ -63,7 +63,7 @@ func runExtract(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRes
 	}
 	x.events.SpillTo(env.TempDir)
 	defer x.events.Close()
-	x.events.Unplaced = x.unplaced
+	x.events.Unplaced, x.events.Groups = x.unplaced, s.Columns.Groups
 	if err := x.prepareMask(ctx, a.Level); err != nil {
 		return r, err
 	}

@@ -61,6 +61,7 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e dataplane.Even
 		}
 	}()
 	events.Once, events.Unplaced, events.Uncorrected = true, i.unplaced, i.isUncorrected()
+	events.Groups = i.s.Columns.Groups
 	i.from, i.to = math.MaxInt64, math.MinInt64
 	missing := map[string]bool{}
 	read := &table.Reader{BeginFile: events.BeginFile, Placed: func(e dataplane.Event, at func() string) error {

@@ -27,8 +27,19 @@ func (i *importer) checkPlausibility(read *table.Reader, events *lake.Events, m 
 			i.warnOfStudentColumn(found, m.Students, events.Found().Answers), i.warnOfStudentCase(found), i.warnOfQuestionNumbers(found),
 			unskilled, read.EpochWarning(time.Now()), i.warnOfSkillLists(m.Skills),
 		},
-		i.warnOfSpellings(m.Skills, events.Items()),
+		i.warnOfSpellings(m.Skills, events.Items()), warnOfEmptyGroups(read),
 	), func(w string) bool { return w == "" })
+}
+
+// warnOfEmptyGroups returns a warning for each group column that had no value in the rows that were read.
+func warnOfEmptyGroups(read *table.Reader) (warnings []string) {
+	if read.Stats.Kept == 0 {
+		return nil
+	}
+	for _, column := range read.EmptyGroups() {
+		warnings = append(warnings, fmt.Sprintf("the group column %q has no value in any row that was read: check data.columns.groups", column))
+	}
+	return warnings
 }
 
 // Minimum numbers of answers from which a dataset's number of students is suspicious.

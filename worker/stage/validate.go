@@ -222,6 +222,7 @@ func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (
 	if err != nil {
 		return nil, err
 	}
+	clean.Groups = old.Groups
 	m, id, err := lake.WriteDataset(ctx, v.env.Blobs, clean, old.Mask)
 	if err != nil {
 		return nil, fmt.Errorf("write dataset: %w", err)

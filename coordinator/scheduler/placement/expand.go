@@ -57,6 +57,9 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if len(spec.Data.Columns.MergeSpellings) > 0 && run.Level < stagekind.PlatformExports {
 		return nil, errors.New("data.columns.merge_spellings requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}
+	if (len(spec.Data.Columns.Groups) > 0 || spec.Gates.GroupCalibration != 0) && run.Level < stagekind.StudentGroups {
+		return nil, errors.New("data.columns.groups and gates.group_calibration require a finished cluster upgrade; run cohort operator upgrade finish")
+	}
 	if spec.Mastered.Right > 0 && run.Level < stagekind.Clocks {
 		return nil, errors.New("the key \"mastered\" requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}

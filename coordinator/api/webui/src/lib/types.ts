@@ -68,6 +68,7 @@ export interface JobResult {
   kind?: string
   test?: Measures
   test_by_skill?: Measures
+  student_groups?: StudentGroup[]
   baselines?: { logistic?: Measures; skill_mean?: Measures }
   dataset?: {
     events: number
@@ -270,6 +271,21 @@ export interface AnswerGroups {
   question?: GroupMeasures[] // absent: the log has no items
 }
 
+// A null metric means that the group has too few students or answers.
+export interface StudentGroup {
+  column: string
+  value: string // empty for the pooled group, and for students without a value
+  pooled: boolean
+  students: number
+  answers: number
+  auc: number | null
+  auc_low: number | null
+  auc_high: number | null
+  calibration: number | null
+  calibration_low: number | null
+  calibration_high: number | null
+}
+
 export interface LiveMeasures {
   answers: number
   right: number
@@ -292,6 +308,7 @@ export interface EvaluationReport {
   skills?: SkillMeasures[]
   skills_left_out?: number
   groups?: AnswerGroups // absent: the evaluation is from before feature level 11
+  student_groups?: StudentGroup[] // absent: the dataset has no group columns
 }
 
 export interface Dataset {

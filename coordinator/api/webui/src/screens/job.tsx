@@ -17,6 +17,7 @@ import { Groups, Result, TestedSkills } from './job-result'
 import { Members, Stages } from './job-stages'
 import { EditMarks, Star } from './marks'
 import { StageGraph } from './stage-graph'
+import { StudentGroupTables } from './student-groups'
 
 const views: [name: string, title: string][] = [
   ['', 'Overview'],
@@ -123,6 +124,7 @@ function Overview({ job }: { job: Job }) {
       </div>
       {report.error && report.error.code !== 'not_found' && <p class="fault">{report.error.message}</p>}
       {report.value && <TestedSkills report={report.value} />}
+      <StudentGroupTables groups={job.result.student_groups} />
       <Groups result={job.result} />
       <Stages job={job} />
       {job.training && job.ended_ms > 0 && <Members training={job.training} />}

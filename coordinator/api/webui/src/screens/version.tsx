@@ -14,6 +14,7 @@ import { Verdict } from './promote'
 import { RetrainAdvice } from './retrain-advice'
 import { ROC } from './roc'
 import { SkillTable } from './skill-table'
+import { StudentGroupTables } from './student-groups'
 
 export function VersionScreen({ model, version }: { model: string; version: string }) {
   const live = useLive<VersionView>(path('models', model, 'versions', version))
@@ -100,12 +101,13 @@ function Curves({ version: v, names }: { version: VersionView; names: [string, s
   const report = useOnce<EvaluationReport>(path('models', v.model, 'versions', v.version, 'evaluation'))
   return (
     <Loaded live={report}>
-      {({ evaluation, calibration: c, roc, skills, skills_left_out: leftOut, groups }) => (
+      {({ evaluation, calibration: c, roc, skills, skills_left_out: leftOut, groups, student_groups }) => (
         <>
           <div class="halves">
             {roc && <ROC {...roc} names={names} evaluation={evaluation} />}
             <Calibration {...c} names={names} />
           </div>
+          <StudentGroupTables groups={student_groups} />
           {groups && <AnswerGroupTables groups={groups} title="Performance by group" of="Test answers" />}
           {skills && <SkillTable skills={skills} leftOut={leftOut ?? 0} names={names} />}
         </>

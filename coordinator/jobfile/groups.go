@@ -1,0 +1,58 @@
+package jobfile
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+
+	"cohort/dataplane/settings"
+)
+
+const groupsKey = "data.columns.groups"
+
+// checkGroups checks the key data.columns.groups.
+func (d *decoder) checkGroups(c Columns) {
+	if len(c.Groups) > settings.MaxGroups {
+		d.at(groupsKey, "lists %d columns; the maximum is %d", len(c.Groups), settings.MaxGroups)
+	}
+	for k, name := range c.Groups {
+		if strings.TrimSpace(name) == "" {
+			d.at(groupsKey, "has an empty column name")
+		} else if slices.Contains(c.Groups[:k], name) {
+			d.at(groupsKey, "lists %q twice", name)
+		}
+	}
+	if revealsStudent(c) {
+		d.at(groupsKey, "must not include the student column %q, because group values are stored unmasked", c.Student)
+	}
+}
+
+// revealsStudent reports whether the group columns include every column of the student ID. A part of a composite ID, such
+// as the school in "school + number", is a valid group.
+func revealsStudent(c Columns) bool {
+	grouped := comparableNames(strings.Join(c.Groups, " + "))
+	return len(c.Groups) > 0 && c.Student != "" &&
+		!slices.ContainsFunc(comparableNames(c.Student), func(name string) bool { return !slices.Contains(grouped, name) })
+}
+
+// comparableNames returns the names in a column expression without case, spaces and punctuation, which a header may spell
+// differently.
+func comparableNames(expression string) []string {
+	names := strings.Split(expression, " + ")
+	for k, name := range names {
+		names[k] = strings.Map(func(r rune) rune {
+			if unicode.IsLetter(r) || unicode.IsDigit(r) {
+				return unicode.ToLower(r)
+			}
+			return -1
+		}, name)
+	}
+	return names
+}
+
+// checkGroupGate checks that the gate group_calibration has groups to check.
+func (d *decoder) checkGroupGate(s *Spec) {
+	if s.Gates.GroupCalibration > 0 && len(s.Data.Columns.Groups) == 0 && !s.readsDataset() {
+		d.at("gates.group_calibration", "needs %s: name the columns that assign students to groups", groupsKey)
+	}
+}

@@ -1,0 +1,86 @@
+package wire
+
+import "fmt"
+
+// Limits of the metrics by student group.
+const (
+	// MinGroupStudents is the minimum number of test students for which a group has a name and metrics.
+	MinGroupStudents = 20
+	// MaxGroupValues is the maximum number of groups that a report lists for a column, not counting the pooled group.
+	MaxGroupValues = 50
+)
+
+// StudentGroup has the test metrics of the students who share a value in one of the columns of data.columns.groups.
+// The bounds are 95 % confidence intervals from a bootstrap over students. All metrics are null for a pooled group of
+// fewer than 20 students.
+type StudentGroup struct {
+	Column string `json:"column"`
+	// Value is empty for the pooled group, and for the group of students who have no value.
+	Value string `json:"value"`
+	// Pooled marks the group that combines all values with fewer than 20 test students, and the smallest groups of a
+	// column with more than 50 groups. Their values are not stored, because a rare value can identify a student.
+	Pooled   bool  `json:"pooled"`
+	Students int   `json:"students"` // number of test students
+	Answers  int64 `json:"answers"`  // number of predicted answers
+	// AUC and its bounds are null with fewer than 10 correct or fewer than 10 incorrect answers.
+	AUC     *float64 `json:"auc"`
+	AUCLow  *float64 `json:"auc_low"`
+	AUCHigh *float64 `json:"auc_high"`
+	// Calibration is the calibration error. Chance alone makes it large in a small group, so judge a group by the lower bound.
+	Calibration     *float64 `json:"calibration"`
+	CalibrationLow  *float64 `json:"calibration_low"`
+	CalibrationHigh *float64 `json:"calibration_high"`
+}
+
+// Label returns the group's value, or a description if the group has no value.
+func (g *StudentGroup) Label() string {
+	switch {
+	case g.Pooled:
+		return "(pooled)"
+	case g.Value == "":
+		return "(no value)"
+	}
+	return g.Value
+}
+
+// hasCalibration reports whether the group has a calibration error with both bounds. g may be nil.
+func (g *StudentGroup) hasCalibration() bool {
+	return g != nil && g.Calibration != nil && g.CalibrationLow != nil && g.CalibrationHigh != nil
+}
+
+// WorstCalibrated returns the index of the group whose calibration error has the highest lower bound. The higher error
+// breaks ties. It returns -1 if no group has metrics.
+func WorstCalibrated(groups []StudentGroup) int {
+	worst := -1
+	for k := range groups {
+		if g := &groups[k]; g.hasCalibration() && (worst < 0 || g.isWorseThan(&groups[worst])) {
+			worst = k
+		}
+	}
+	return worst
+}
+
+func (g *StudentGroup) isWorseThan(other *StudentGroup) bool {
+	if *g.CalibrationLow != *other.CalibrationLow {
+		return *g.CalibrationLow > *other.CalibrationLow
+	}
+	return *g.Calibration > *other.Calibration
+}
+
+// groupCalibrationGate fails if the calibration error of the worst group is significantly above the limit. Testing the
+// error itself would reject a perfectly calibrated model because of its smallest group.
+func groupCalibrationGate(limit float64, worst *StudentGroup) GateResult {
+	r := GateResult{Name: "group_calibration", Bound: limit}
+	if !worst.hasCalibration() {
+		r.Text = fmt.Sprintf("no group was measured: the gate needs a dataset with data.columns.groups and at least %d test students", MinGroupStudents)
+		return r
+	}
+	r.Value, r.Pass = *worst.CalibrationLow, *worst.CalibrationLow <= limit
+	verdict := "significantly above"
+	if r.Pass {
+		verdict = "not significantly above"
+	}
+	r.Text = fmt.Sprintf("the worst group is %s %s: its calibration error %.4f (95 %%: %.4f to %.4f) is %s %.4g",
+		worst.Column, worst.Label(), *worst.Calibration, *worst.CalibrationLow, *worst.CalibrationHigh, verdict, limit)
+	return r
+}

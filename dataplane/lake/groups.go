@@ -1,0 +1,71 @@
+package lake
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"cohort/dataplane"
+)
+
+// unifyGroups gives all events of a student that have the same time the same group values: in each column, the value
+// that sorts last. The stored values then depend neither on the order of the rows nor on which of several records of an
+// answer is kept. The sort order ignores group values, so that they cannot affect a model.
+func unifyGroups(rows []arrivedEvent, columns int) {
+	values := make([]string, columns)
+	eachRun(rows, func(a, b *arrivedEvent) bool { return a.Time == b.Time }, func(moment []arrivedEvent) {
+		groups := moment[0].Groups
+		for k := range moment {
+			if other := moment[k].Groups; other != groups {
+				for column := range values {
+					values[column] = max(dataplane.GroupValue(groups, column), dataplane.GroupValue(other, column))
+				}
+				groups = dataplane.JoinGroups(values)
+			}
+		}
+		for k := range moment {
+			moment[k].Groups = groups
+		}
+	})
+}
+
+// StudentGroups assigns the students of a dataset to groups.
+type StudentGroups struct {
+	Columns []string            // names of the group columns; empty if the dataset has none
+	Values  map[string][]string // by masked student ID, then by column; an empty value is missing
+}
+
+// ReadStudentGroups returns the groups of the students for whom wanted returns true. In each column, a student has the
+// value of the latest answer that has a value. If the dataset has no group columns, only its manifest is read.
+func ReadStudentGroups(ctx context.Context, b Blobs, dataset string, wanted func(student string) bool) (*StudentGroups, error) {
+	m, err := ReadManifest(ctx, b, dataset)
+	if err != nil {
+		return nil, err
+	}
+	g := &StudentGroups{Columns: m.Groups, Values: map[string][]string{}}
+	if len(m.Groups) == 0 {
+		return g, nil
+	}
+	var student string
+	var values []string // of student; nil if the student is not wanted
+	visit := func(e *dataplane.Event) error {
+		if e.Student != student {
+			if student, values = strings.Clone(e.Student), nil; wanted(student) {
+				values = make([]string, len(m.Groups))
+				g.Values[student] = values
+			}
+		}
+		for column := range values {
+			if value := dataplane.GroupValue(e.Groups, column); value != "" && value != values[column] {
+				values[column] = strings.Clone(value)
+			}
+		}
+		return nil
+	}
+	for k := range m.Parts {
+		if err := m.readPart(ctx, b, k, visit); err != nil {
+			return nil, fmt.Errorf("dataset %s, %w", dataset, err)
+		}
+	}
+	return g, nil
+}

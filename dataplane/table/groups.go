@@ -1,0 +1,59 @@
+package table
+
+import (
+	"strings"
+
+	"cohort/dataplane"
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table/value"
+)
+
+// maxGroupValue is the maximum length of a group value in bytes. Longer values are truncated.
+const maxGroupValue = 200
+
+// groupCells remembers the group columns of the previous row, because consecutive rows mostly have the same values.
+type groupCells struct {
+	cells, values [settings.MaxGroups]string // as the source wrote them, and normalized
+	hadValue      [settings.MaxGroups]bool   // in any row so far
+	joined        string
+}
+
+// groupsOf returns the Event.Groups of a row. It accepts any text, so that group columns do not change which rows are kept.
+func (m *Mapper) groupsOf(v *Values) string {
+	g, changed := &m.groups, false
+	for k := range m.c.Groups {
+		if cell := v[FieldGroup+Field(k)]; cell != g.cells[k] {
+			g.cells[k], changed = strings.Clone(cell), true
+			g.values[k] = m.groupValue(g.cells[k])
+			g.hadValue[k] = g.hadValue[k] || g.values[k] != ""
+		}
+	}
+	if changed {
+		g.joined = dataplane.JoinGroups(g.values[:])
+	}
+	return g.joined
+}
+
+// groupValue normalizes a cell of a group column. 7.0 becomes 7, because pandas writes an integer column with missing
+// values as floats.
+func (m *Mapper) groupValue(cell string) string {
+	text := value.Name(strings.ReplaceAll(strings.ToValidUTF8(cell, "\ufffd"), dataplane.GroupSeparator, " "))
+	if m.IsMissing(text) {
+		return ""
+	}
+	if len(text) > maxGroupValue {
+		text = strings.ToValidUTF8(text[:maxGroupValue], "")
+	}
+	return value.WithoutDecimals(text)
+}
+
+// EmptyGroups returns the group columns that had no value in any row that was kept. In JSON and Avro, a misspelled name
+// has this effect.
+func (m *Mapper) EmptyGroups() (columns []string) {
+	for k, name := range m.c.Groups {
+		if !m.groups.hadValue[k] {
+			columns = append(columns, name)
+		}
+	}
+	return columns
+}

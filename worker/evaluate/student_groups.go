@@ -1,0 +1,158 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+	"cohort/dkt/metric"
+	"cohort/dkt/sequence"
+	"cohort/kernels"
+)
+
+// groupResamples is the number of bootstrap samples for the intervals of each student group.
+const groupResamples = 500
+
+// studentAnswers has the predicted answers of one student.
+type studentAnswers struct {
+	logits []float32
+	right  []uint8
+}
+
+// measureStudentGroups measures a model on each group of the test students. logits are those of the set's predicted
+// answers. It returns nil if the dataset has no group columns.
+func measureStudentGroups(
+	ctx context.Context, b lake.Blobs, dataset string, test *sequence.Set, logits []float32, seed uint32,
+) ([]wire.StudentGroup, error) {
+	if dataset == "" {
+		return nil, nil
+	}
+	m := groupMeter{answers: answersByStudent(test, logits), seed: seed}
+	groups, err := lake.ReadStudentGroups(ctx, b, dataset, func(student string) bool { return m.answers[student] != nil })
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the students' groups: %w", err)
+	}
+	return m.measureColumns(groups)
+}
+
+// answersByStudent returns the predicted answers by masked student ID. It omits students without a predicted answer.
+// The slices share the memory of logits, because a student's sequences are adjacent in a set.
+func answersByStudent(test *sequence.Set, logits []float32) map[string]*studentAnswers {
+	all, right := map[string]*studentAnswers{}, test.Right()
+	start, end := 0, 0
+	for k, q := range test.Seqs {
+		for _, label := range q.Right {
+			if label != kernels.Unasked {
+				end++
+			}
+		}
+		if isLast := k+1 == len(test.Seqs) || test.Student(k+1) != test.Student(k); isLast && end > start {
+			all[test.Student(k)], start = &studentAnswers{logits[start:end], right[start:end]}, end
+		}
+	}
+	return all
+}
+
+// groupMeter measures one model on groups of students.
+type groupMeter struct {
+	answers map[string]*studentAnswers
+	seed    uint32
+}
+
+func (m groupMeter) measureColumns(groups *lake.StudentGroups) (all []wire.StudentGroup, err error) {
+	for k, column := range groups.Columns {
+		members := map[string][]string{}
+		for student, values := range groups.Values {
+			members[values[k]] = append(members[values[k]], student)
+		}
+		measured, err := m.measureColumn(column, members)
+		if err != nil {
+			return nil, fmt.Errorf("metrics by %s: %w", column, err)
+		}
+		all = append(all, measured...)
+	}
+	return all, nil
+}
+
+// measureColumn measures the groups of a column. members has the students of each value. The groups are sorted by value,
+// and the pooled group is last.
+func (m groupMeter) measureColumn(column string, members map[string][]string) (groups []wire.StudentGroup, err error) {
+	for _, value := range slices.SortedFunc(maps.Keys(members), dataplane.Shortlex) {
+		if len(members[value]) < wire.MinGroupStudents {
+			continue
+		}
+		g := wire.StudentGroup{Column: column, Value: value}
+		if err := m.measure(&g, members[value]); err != nil {
+			return nil, err
+		}
+		groups = append(groups, g)
+	}
+	groups = limitGroups(groups)
+	var pooled []string
+	for value, students := range members {
+		if !slices.ContainsFunc(groups, func(g wire.StudentGroup) bool { return g.Value == value }) {
+			pooled = append(pooled, students...)
+		}
+	}
+	if len(pooled) == 0 {
+		return groups, nil
+	}
+	pool := wire.StudentGroup{Column: column, Pooled: true}
+	err = m.measure(&pool, pooled)
+	return append(groups, pool), err
+}
+
+// limitGroups returns at most wire.MaxGroupValues groups, sorted by value: the worst calibrated group, which the gate must
+// see, and the largest of the others.
+func limitGroups(groups []wire.StudentGroup) []wire.StudentGroup {
+	if len(groups) <= wire.MaxGroupValues {
+		return groups
+	}
+	byValue := func(a, b wire.StudentGroup) int { return dataplane.Shortlex(a.Value, b.Value) }
+	worst := wire.WorstCalibrated(groups)
+	groups[0], groups[worst] = groups[worst], groups[0]
+	slices.SortFunc(groups[1:], func(a, b wire.StudentGroup) int { return cmp.Or(b.Students-a.Students, byValue(a, b)) })
+	groups = groups[:wire.MaxGroupValues]
+	slices.SortFunc(groups, byValue)
+	return groups
+}
+
+// measure sets the counts and metrics of a group. A group of too few students gets no metrics, because they would
+// describe individuals.
+func (m groupMeter) measure(g *wire.StudentGroup, students []string) error {
+	var s metric.Sample
+	for number, student := range slices.Sorted(slices.Values(students)) {
+		a := m.answers[student]
+		s.Logits, s.Right = append(s.Logits, a.logits...), append(s.Right, a.right...)
+		for range a.right {
+			s.Student = append(s.Student, int32(number))
+		}
+	}
+	g.Students, g.Answers = len(students), int64(len(s.Right))
+	if g.Students < wire.MinGroupStudents {
+		return nil
+	}
+	auc, calibration, err := s.Intervals(m.seed, groupResamples)
+	if err != nil {
+		return err
+	}
+	g.Calibration, g.CalibrationLow, g.CalibrationHigh = &calibration.Value, &calibration.Low, &calibration.High
+	if enoughForAUC(s.Right) {
+		g.AUC, g.AUCLow, g.AUCHigh = &auc.Value, &auc.Low, &auc.High
+	}
+	return nil
+}
+
+// addStudentGroups measures the candidate on the groups of all test students, and records the group that the gate checks.
+func (out *evaluated) addStudentGroups(ctx context.Context, c *comparison) (err error) {
+	out.StudentGroups, err = measureStudentGroups(ctx, c.env.Blobs, c.data.Set.Dataset, c.test, c.paired.Candidate, c.s.Train.Seed)
+	if worst := wire.WorstCalibrated(out.StudentGroups); worst >= 0 {
+		out.Evaluation.WorstGroup = &out.StudentGroups[worst]
+	}
+	return err
+}
