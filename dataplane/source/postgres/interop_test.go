@@ -149,6 +149,7 @@ func TestPostgres(t *testing.T) {
 		"KeysOfAllTypes":               keysOfAllTypes,
 		"ValuesOfAllTypes":             valuesOfAllTypes,
 		"QueriesAndViews":              queriesAndViews,
+		"GroupColumns":                 groupColumns,
 		"WrongInput":                   wrongInput,
 		"WrongLogins":                  wrongLogins,
 		"LocksAndTimeouts":             locksAndTimeouts,
