@@ -20,8 +20,10 @@ func (p *program) jobPredictionsCommand() *cli.Command {
 	c.Description = jobHelp + `
 
 Writes one row per answer in the test set. The columns are student (masked), item, skill, time,
-p (the predicted probability of a correct answer), right (1 or 0), and fold (for
-cross-validation). Values that the dataset does not have are left empty.`
+p (the predicted probability of a correct answer), right (1 or 0), fold (for cross-validation),
+and id (the answer's value in data.columns.id). Values that the dataset does not have are left
+empty. To join the rows to your own tables, use id, or mask your student IDs with
+"cohort student mask".`
 	return c
 }
 

@@ -22,7 +22,7 @@ import (
 func aucByFold(t *testing.T, text string) (auc map[string]float64, answers map[string]int) {
 	t.Helper()
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
-	if err != nil || len(rows) < 2 || strings.Join(rows[0], " ") != "student item skill time p right fold" {
+	if err != nil || len(rows) < 2 || strings.Join(rows[0], " ") != "student item skill time p right fold id" {
 		t.Fatalf("%d rows, %v: %.200s", len(rows), err, text)
 	}
 	logits, right := map[string][]float32{}, map[string][]uint8{}

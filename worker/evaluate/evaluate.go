@@ -119,7 +119,7 @@ func (c *comparison) measureAnswers(ctx context.Context, e *wire.Evaluation, out
 	}
 	c.measureFirstAnswers(answers, e)
 	if c.a.Stage.CodeVersion() >= predicted {
-		made := prediction{data: c.data, test: c.test, logits: c.paired.Candidate, answers: answers}
+		made := prediction{data: c.data, test: c.test, logits: c.paired.Candidate, answers: answers, withIDs: storesIDs(c.a.Stage)}
 		outputs[outputPredictions], err = made.store(ctx, c.env.Blobs)
 	}
 	return answers, err

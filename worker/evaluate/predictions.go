@@ -27,6 +27,7 @@ type prediction struct {
 	logits  []float32     // of the predicted answers of test, in order
 	answers *lake.Answers // of the data set, see readAnswers; not needed if the shards have items
 	fold    int           // of a cross-validation; 0: none
+	withIDs bool          // see storesIDs
 }
 
 // readAnswers reads what shards may lack of the answers: items and times. It returns nil for shards without a data set.
@@ -47,8 +48,16 @@ func (p *prediction) store(ctx context.Context, b lake.Blobs) (hash string, err 
 	if err != nil {
 		return "", err
 	}
+	ids, err := p.readIDs(ctx, b)
+	if err != nil {
+		return "", err
+	}
+	write := predictions.Write
+	if len(ids) > 0 {
+		write = predictions.WriteWithIDs
+	}
 	var file bytes.Buffer
-	if err := predictions.Write(&file, p.each(known, items)); err != nil {
+	if err := write(&file, p.each(known, items, ids)); err != nil {
 		return "", err
 	}
 	if hash, err = lake.Write(ctx, b, file.Bytes()); err != nil {
@@ -82,12 +91,12 @@ func (p *prediction) knownAnswers() (known map[string]*dataplane.History, items 
 }
 
 // each returns the predicted answers in the order of the test's sequences.
-func (p *prediction) each(known map[string]*dataplane.History, items []string) iter.Seq[predictions.Answer] {
+func (p *prediction) each(known map[string]*dataplane.History, items []string, ids map[string][]string) iter.Seq[predictions.Answer] {
 	return func(yield func(predictions.Answer) bool) {
 		next := 0
 		for k, q := range p.test.Seqs {
 			student, first := p.test.Student(k), p.test.First(k, p.data.Window)
-			h := known[student]
+			h, id := known[student], ids[student]
 			for t, right := range q.Right {
 				if right == kernels.Unasked {
 					continue
@@ -101,6 +110,9 @@ func (p *prediction) each(known map[string]*dataplane.History, items []string) i
 				}
 				if h != nil && h.Answered != nil {
 					a.Time = h.Answered[first+t+1]
+				}
+				if id != nil {
+					a.ID = id[first+t+1]
 				}
 				if next++; !yield(a) {
 					return

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -82,7 +83,7 @@ func wantedPredictions(events []dataplane.Event, students map[string]bool, clock
 		if !students[e.Student] || k%window == 0 {
 			continue
 		}
-		a := predictions.Answer{Student: e.Student, Item: e.Item, Skill: e.Skill, Right: e.Correct, Fold: fold}
+		a := predictions.Answer{Student: e.Student, Item: e.Item, Skill: e.Skill, Right: e.Correct, Fold: fold, ID: e.ID}
 		if clock {
 			a.Time = e.Time / 1000
 		}
@@ -109,7 +110,13 @@ func TestThePredictionsAreThoseThatWereMeasured(t *testing.T) {
 				s.Split.Folds, s.Split.Fold = 3, c.fold
 			}
 			events := eventsOf(traintest.NewStudents(80), c.clock, c.items)
-			env, data := r.env(0), r.store(events)
+			identified := slices.Clone(events)
+			for k := range identified {
+				if c.items { // the other logs have no IDs
+					identified[k].ID = fmt.Sprint("a", k)
+				}
+			}
+			env, data := r.env(0), r.store(identified)
 			env.Shards = data
 			trained, err := train.Train(t.Context(), env, r.assignment(0, s))
 			if err != nil {
@@ -138,6 +145,15 @@ func TestThePredictionsAreThoseThatWereMeasured(t *testing.T) {
 
 			if again, err := run(t.Context(), env, a); err != nil || again.Outputs["predictions"] != result.Outputs["predictions"] {
 				t.Errorf("run again: %v, then %v, %v", result.Outputs, again.Outputs, err)
+			}
+			a.Stage.Code = stagekind.VersionAt(c.kind, idsLevel)
+			withIDs, err := run(t.Context(), env, a)
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkPredictions(t, r.blobs, withIDs, wantedPredictions(identified, students, c.clock, s.Window, int32(c.fold)))
+			if same := withIDs.Outputs["predictions"] == result.Outputs["predictions"]; same == c.items {
+				t.Errorf("the log has IDs: %t, but the file is that of the earlier version: %t", c.items, same)
 			}
 			a.Stage.Code = stagekind.VersionAt(c.kind, stagekind.Predictions-1)
 			if before, err := run(t.Context(), env, a); err != nil || before.Outputs["predictions"] != "" {

@@ -82,7 +82,7 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 	}
 	r.Outputs = map[string]string{}
 	if a.Stage.CodeVersion() >= testPredictions {
-		made := prediction{data: data, test: set, logits: z, fold: s.Split.Fold}
+		made := prediction{data: data, test: set, logits: z, fold: s.Split.Fold, withIDs: storesIDs(a.Stage)}
 		if data.ItemNames == nil {
 			if made.answers, err = readAnswers(ctx, env, data); err != nil {
 				return r, err

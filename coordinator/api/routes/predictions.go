@@ -41,16 +41,29 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 		all = append(all, b)
 	}
 	w.Header().Set("Content-Type", mediaType)
-	if format == "" {
-		_, err = io.Copy(w, io.MultiReader(all...))
-	} else {
-		_, err = predictions.Convert(w, io.MultiReader(all...), format)
-	}
-	if err != nil {
+	if err := writePredictions(w, all, format, r.URL.Query().Get("ids") == "true"); err != nil {
 		a.Logger.Warn("sending predictions was interrupted", "job", j.ID, "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
 	}
 	return nil
+}
+
+// writePredictions writes stored files in a format. The stored format includes answer IDs only on request, because clients
+// of earlier releases reject that column.
+func writePredictions(w io.Writer, files []io.Reader, format string, wantsIDs bool) (err error) {
+	switch {
+	case format != "":
+		_, err = predictions.Convert(w, io.MultiReader(files...), format)
+	case wantsIDs:
+		_, err = io.Copy(w, io.MultiReader(files...))
+	default:
+		for _, file := range files {
+			if err := predictions.CopyWithoutIDs(w, file); err != nil {
+				return err
+			}
+		}
+	}
+	return err
 }
 
 // predictionFormats has the media type of each format in which predictions are answered; empty: as they are stored.

@@ -90,7 +90,7 @@ func TestPredictionsComeInFormatsThatOtherProgramsRead(t *testing.T) {
 	b.end("folds/test0", b.put(stored.Bytes()))
 	b.end("folds/evaluate1", b.put(stored.Bytes()))
 	for format, want := range map[string]string{
-		"csv":  "student,item,skill,time,p,right,fold\ns,i,k,,0.5,1,\ns,i,k,,0.5,1,\n",
+		"csv":  "student,item,skill,time,p,right,fold,id\ns,i,k,,0.5,1,,\ns,i,k,,0.5,1,,\n",
 		"json": strings.Repeat(`{"student":"s","item":"i","skill":"k","p":0.5,"right":1}`+"\n", 2),
 		"xls":  `{"code":"invalid","error":"format \"xls\" is unknown; known: csv, json, parquet"}` + "\n",
 	} {

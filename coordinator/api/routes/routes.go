@@ -164,7 +164,10 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	}, nil, wire.LogsReply{}},
 	"GET /v1/jobs/{job}/predictions": {
 		operators, readsStudents, "Download a job's per-answer test predictions: one Arrow stream per test, concatenated. The logit column is the logit of P(correct)",
-		[]parameter{{"format", "", "Return a single csv, json or parquet file with one row per answer instead of Arrow streams."}},
+		[]parameter{
+			{"format", "", "Return a single csv, json or parquet file with one row per answer instead of Arrow streams."},
+			{"ids", false, "Include the id column in Arrow streams if the answers have IDs. The other formats always include it."},
+		},
 		nil, octets,
 	},
 	"GET /v1/jobs/{job}/report":   {readers, 0, "Get a job's data quality checks and its test metrics by skill", nil, nil, wire.JobReport{}},

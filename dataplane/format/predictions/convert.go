@@ -11,7 +11,7 @@ import (
 	"cohort/dataplane/format/spreadsheet"
 )
 
-// The formats of Convert. All have the columns student, item, skill, time, p, right and fold. What is unknown is empty.
+// The formats of Convert. All have the columns student, item, skill, time, p, right, fold and id. What is unknown is empty.
 const (
 	CSV     = "csv"
 	Parquet = "parquet"
@@ -62,7 +62,7 @@ type csvEncoder struct {
 }
 
 func newCSVEncoder(w io.Writer) *csvEncoder {
-	e := &csvEncoder{spreadsheet.NewWriter(w), []string{"student", "item", "skill", "time", "p", "right", "fold"}}
+	e := &csvEncoder{spreadsheet.NewWriter(w), []string{"student", "item", "skill", "time", "p", "right", "fold", "id"}}
 	_ = e.Write(e.row) // close returns the error
 	return e
 }
@@ -80,7 +80,7 @@ func (e *csvEncoder) write(answers []Answer) error {
 		if a.Fold != 0 {
 			fold = strconv.Itoa(int(a.Fold))
 		}
-		e.row = append(e.row[:0], a.Student, a.Item, a.Skill, at, strconv.FormatFloat(a.P(), 'g', -1, 64), right, fold)
+		e.row = append(e.row[:0], a.Student, a.Item, a.Skill, at, strconv.FormatFloat(a.P(), 'g', -1, 64), right, fold, a.ID)
 		if err := e.Write(e.row); err != nil {
 			return fmt.Errorf("write predictions: %w", err)
 		}
@@ -114,12 +114,13 @@ type jsonAnswer struct {
 	P       float64 `json:"p"`
 	Right   int     `json:"right"`
 	Fold    int32   `json:"fold,omitempty"`
+	ID      string  `json:"id,omitempty"`
 }
 
 func (e *jsonEncoder) write(answers []Answer) error {
 	for k := range answers {
 		a := &answers[k]
-		line := jsonAnswer{Student: a.Student, Item: a.Item, Skill: a.Skill, P: a.P(), Fold: a.Fold}
+		line := jsonAnswer{Student: a.Student, Item: a.Item, Skill: a.Skill, P: a.P(), Fold: a.Fold, ID: a.ID}
 		if a.Time != 0 {
 			line.Time = string(appendTime(nil, a.Time))
 		}

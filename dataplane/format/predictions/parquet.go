@@ -14,10 +14,10 @@ import (
 type parquetEncoder struct {
 	out *file.Writer
 
-	students, items, skills column[parquet.ByteArray, *file.ByteArrayColumnChunkWriter]
-	times                   column[int64, *file.Int64ColumnChunkWriter]
-	p                       column[float64, *file.Float64ColumnChunkWriter]
-	rights, folds           column[int32, *file.Int32ColumnChunkWriter]
+	students, items, skills, ids column[parquet.ByteArray, *file.ByteArrayColumnChunkWriter]
+	times                        column[int64, *file.Int64ColumnChunkWriter]
+	p                            column[float64, *file.Float64ColumnChunkWriter]
+	rights, folds                column[int32, *file.Int32ColumnChunkWriter]
 }
 
 func newParquetEncoder(w io.Writer) (*parquetEncoder, error) {
@@ -28,7 +28,7 @@ func newParquetEncoder(w io.Writer) (*parquetEncoder, error) {
 	const level = 3 // package lake has one encoder for all pages of this level
 	props := parquet.NewWriterProperties(
 		parquet.WithCompression(compress.Codecs.Zstd), parquet.WithCompressionLevel(level), parquet.WithCreatedBy("cohort"),
-		parquet.WithDictionaryFor("time", false), parquet.WithDictionaryFor("p", false),
+		parquet.WithDictionaryFor("time", false), parquet.WithDictionaryFor("p", false), parquet.WithDictionaryFor("id", false),
 	)
 	// The library would close w if it could.
 	return &parquetEncoder{out: file.NewParquetWriter(struct{ io.Writer }{w}, root, file.WithWriterProps(props))}, nil
@@ -49,6 +49,7 @@ func parquetSchema() (*schema.GroupNode, error) {
 		{"p", parquet.Repetitions.Required, schema.NoLogicalType{}, parquet.Types.Double},
 		{"right", parquet.Repetitions.Required, schema.NoLogicalType{}, parquet.Types.Int32},
 		{"fold", parquet.Repetitions.Optional, schema.NoLogicalType{}, parquet.Types.Int32},
+		{"id", parquet.Repetitions.Optional, schema.StringLogicalType{}, parquet.Types.ByteArray},
 	} {
 		f, err := schema.NewPrimitiveNodeLogical(c.name, c.repeated, c.logical, c.physical, -1, -1)
 		if err != nil {
@@ -103,10 +104,11 @@ func (e *parquetEncoder) write(answers []Answer) error {
 		}
 		e.rights.add(right, true)
 		e.folds.add(a.Fold, a.Fold != 0)
+		e.ids.add(parquet.ByteArray(a.ID), a.ID != "")
 	}
 	group := e.out.AppendRowGroup()
 	for _, write := range []func(file.SerialRowGroupWriter) error{
-		e.students.write, e.items.write, e.skills.write, e.times.write, e.p.write, e.rights.write, e.folds.write,
+		e.students.write, e.items.write, e.skills.write, e.times.write, e.p.write, e.rights.write, e.folds.write, e.ids.write,
 	} {
 		if err := write(group); err != nil {
 			return fmt.Errorf("write predictions: %w", err)

@@ -20,6 +20,8 @@ type Answer struct {
 	Logit   float32 // of the probability that the answer is right
 	Right   bool
 	Fold    int32 // of the cross-validation that the model was tested in, from 1 on; 0: none
+
+	ID string // of the answer in the event log; empty: the log has no IDs
 }
 
 // P returns the probability that the answer is right.
@@ -45,10 +47,11 @@ const (
 	columnLogit
 	columnRight
 	columnFold
+	columnID // only in streams of WriteWithIDs
 )
 
-func storedSchema() *arrow.Schema {
-	return arrow.NewSchema([]arrow.Field{
+func storedSchema(hasIDs bool) *arrow.Schema {
+	fields := []arrow.Field{
 		columnStudent: {Name: "student", Type: nameType()},
 		columnItem:    {Name: "item", Type: nameType()},
 		columnSkill:   {Name: "skill", Type: nameType()},
@@ -56,5 +59,9 @@ func storedSchema() *arrow.Schema {
 		columnLogit:   {Name: "logit", Type: arrow.PrimitiveTypes.Float32},
 		columnRight:   {Name: "right", Type: arrow.FixedWidthTypes.Boolean},
 		columnFold:    {Name: "fold", Type: arrow.PrimitiveTypes.Int32, Nullable: true},
-	}, nil)
+	}
+	if hasIDs {
+		fields = append(fields, arrow.Field{Name: "id", Type: arrow.BinaryTypes.String})
+	}
+	return arrow.NewSchema(fields, nil)
 }

@@ -94,14 +94,14 @@ func TestAFileThatIsCutOffIsRefused(t *testing.T) {
 
 func TestUnknownValuesAreEmptyInEveryFormat(t *testing.T) {
 	t.Parallel()
-	stored := write(t, slices.Values([]predictions.Answer{
-		{Student: "ada", Item: `7, "b"`, Skill: "x+y", Time: 1_767_348_000_000, Right: true, Fold: 3},
+	stored := writeWithIDs(t, slices.Values([]predictions.Answer{
+		{Student: "ada", Item: `7, "b"`, Skill: "x+y", Time: 1_767_348_000_000, Right: true, Fold: 3, ID: "007"},
 		{Student: "ben", Skill: "x", Logit: 1},
 	}))
 	want := [][]string{
-		{"student", "item", "skill", "time", "p", "right", "fold"},
-		{"ada", `7, "b"`, "x+y", "2026-01-02T10:00:00.000Z", "0.5", "1", "3"},
-		{"ben", "", "x", "", "0.7310585786300049", "0", ""},
+		{"student", "item", "skill", "time", "p", "right", "fold", "id"},
+		{"ada", `7, "b"`, "x+y", "2026-01-02T10:00:00.000Z", "0.5", "1", "3", "007"},
+		{"ben", "", "x", "", "0.7310585786300049", "0", "", ""},
 	}
 	convert := func(format string) string {
 		t.Helper()
@@ -115,7 +115,7 @@ func TestUnknownValuesAreEmptyInEveryFormat(t *testing.T) {
 	if d := cmp.Diff(want, rows); d != "" || err != nil {
 		t.Error(d, err)
 	}
-	lines := `{"student":"ada","item":"7, \"b\"","skill":"x+y","time":"2026-01-02T10:00:00.000Z","p":0.5,"right":1,"fold":3}
+	lines := `{"student":"ada","item":"7, \"b\"","skill":"x+y","time":"2026-01-02T10:00:00.000Z","p":0.5,"right":1,"fold":3,"id":"007"}
 {"student":"ben","skill":"x","p":0.7310585786300049,"right":0}
 `
 	if d := cmp.Diff(lines, convert(predictions.JSON)); d != "" {
@@ -137,7 +137,7 @@ func parquetRows(t *testing.T, text string) [][]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows, numbers := [][]string{f.Columns()}, []int{0, 1, 2, 3, 4, 5, 6}
+	rows, numbers := [][]string{f.Columns()}, []int{0, 1, 2, 3, 4, 5, 6, 7}
 	for k := range f.RowGroups() {
 		g, err := f.RowGroup(k, numbers)
 		if err != nil {
@@ -199,8 +199,50 @@ func TestConvert_EscapesFormulasInCSV(t *testing.T) {
 	t.Parallel()
 	stored := write(t, slices.Values([]predictions.Answer{{Student: "ada", Item: "-5", Skill: "=1+1"}}))
 	var out strings.Builder
-	const want = "\nada,-5,'=1+1,,0.5,0,\n"
+	const want = "\nada,-5,'=1+1,,0.5,0,,\n"
 	if _, err := predictions.Convert(&out, bytes.NewReader(stored), predictions.CSV); err != nil || !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got %q, %v; want the row %q", out.String(), err, want)
+	}
+}
+
+func writeWithIDs(t testing.TB, answers iter.Seq[predictions.Answer]) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	if err := predictions.WriteWithIDs(&out, answers); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
+// identified returns simulated answers with IDs.
+func identified(count int) []predictions.Answer {
+	all := slices.Collect(simulated(count))
+	for k := range all {
+		all[k].ID = fmt.Sprint("a-", k)
+	}
+	return all
+}
+
+func TestRead_AcceptsStreamsWithAndWithoutIDs(t *testing.T) {
+	t.Parallel()
+	with, without := identified(batchRows+10), slices.Collect(simulated(10))
+	stored := slices.Concat(write(t, slices.Values(without)), writeWithIDs(t, slices.Values(with)), write(t, slices.Values(without)))
+	if got, want := read(t, bytes.NewReader(stored)), slices.Concat(without, with, without); !slices.Equal(got, want) {
+		t.Error(cmp.Diff(want, got))
+	}
+}
+
+func TestCopyWithoutIDs_GivesTheEarlierFormat(t *testing.T) {
+	t.Parallel()
+	answers := slices.Values(identified(batchRows + 10))
+	with, want := writeWithIDs(t, answers), write(t, answers)
+	for name, stored := range map[string][]byte{"with IDs": with, "without IDs": want} {
+		var got bytes.Buffer
+		if err := predictions.CopyWithoutIDs(&got, bytes.NewReader(stored)); err != nil || !bytes.Equal(got.Bytes(), want) {
+			t.Errorf("%s: got %d bytes, %v; want the %d bytes of Write", name, got.Len(), err, len(want))
+		}
+	}
+	if err := predictions.CopyWithoutIDs(io.Discard, bytes.NewReader(with[:len(with)-20])); err == nil {
+		t.Error("a truncated file was copied without an error")
 	}
 }

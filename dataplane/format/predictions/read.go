@@ -25,7 +25,7 @@ func Read(r io.Reader, visit func([]Answer) error) error {
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrFormat, err)
 		}
-		if !stream.Schema().Equal(storedSchema()) {
+		if !stream.Schema().Equal(storedSchema(false)) && !stream.Schema().Equal(storedSchema(true)) {
 			return fmt.Errorf("%w: it has the columns %v", ErrFormat, stream.Schema())
 		}
 		for stream.Next() {
@@ -61,6 +61,10 @@ func appendAnswers(to []Answer, r arrow.Record) ([]Answer, error) {
 	}
 	times, logits := r.Column(columnTime).(*array.Timestamp), r.Column(columnLogit).(*array.Float32)
 	rights, folds := r.Column(columnRight).(*array.Boolean), r.Column(columnFold).(*array.Int32)
+	var ids *array.String
+	if r.NumCols() > columnID {
+		ids = r.Column(columnID).(*array.String)
+	}
 	for row := range int(r.NumRows()) {
 		student, ok1 := texts[columnStudent](row)
 		item, ok2 := texts[columnItem](row)
@@ -74,6 +78,9 @@ func appendAnswers(to []Answer, r arrow.Record) ([]Answer, error) {
 		}
 		if folds.IsValid(row) {
 			a.Fold = folds.Value(row)
+		}
+		if ids != nil {
+			a.ID = ids.Value(row)
 		}
 		to = append(to, a)
 	}

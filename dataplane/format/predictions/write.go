@@ -12,11 +12,16 @@ import (
 )
 
 // Write writes answers as a stream. Those of a student should follow each other, which takes less room. Equal answers give
-// equal bytes.
-func Write(w io.Writer, answers iter.Seq[Answer]) error {
+// equal bytes. The stream has no IDs, so releases below feature level 19 can read it.
+func Write(w io.Writer, answers iter.Seq[Answer]) error { return write(w, answers, false) }
+
+// WriteWithIDs is like Write, but also stores each answer's ID.
+func WriteWithIDs(w io.Writer, answers iter.Seq[Answer]) error { return write(w, answers, true) }
+
+func write(w io.Writer, answers iter.Seq[Answer], hasIDs bool) error {
+	b := newBatch(hasIDs)
 	// With deltas, a batch has only the names that those before it do not have.
-	out := ipc.NewWriter(w, ipc.WithSchema(storedSchema()), ipc.WithZstd(), ipc.WithCompressConcurrency(1), ipc.WithDictionaryDeltas(true))
-	b := newBatch()
+	out := ipc.NewWriter(w, ipc.WithSchema(b.schema), ipc.WithZstd(), ipc.WithCompressConcurrency(1), ipc.WithDictionaryDeltas(true))
 	for a := range answers {
 		b.add(&a)
 		if b.logits.Len() == batchRows {
@@ -38,21 +43,29 @@ func Write(w io.Writer, answers iter.Seq[Answer]) error {
 
 // batch collects the answers of a record batch.
 type batch struct {
+	schema *arrow.Schema
+
 	students, items, skills *names
 
 	times  *array.TimestampBuilder
 	logits *array.Float32Builder
 	rights *array.BooleanBuilder
 	folds  *array.Int32Builder
+	ids    *array.StringBuilder // nil: the stream has no IDs
 }
 
-func newBatch() *batch {
-	mem, timeType := memory.DefaultAllocator, storedSchema().Field(columnTime).Type.(*arrow.TimestampType)
-	return &batch{
-		students: newNames(), items: newNames(), skills: newNames(),
+func newBatch(hasIDs bool) *batch {
+	schema := storedSchema(hasIDs)
+	mem, timeType := memory.DefaultAllocator, schema.Field(columnTime).Type.(*arrow.TimestampType)
+	b := &batch{
+		schema: schema, students: newNames(), items: newNames(), skills: newNames(),
 		times: array.NewTimestampBuilder(mem, timeType), logits: array.NewFloat32Builder(mem),
 		rights: array.NewBooleanBuilder(mem), folds: array.NewInt32Builder(mem),
 	}
+	if hasIDs {
+		b.ids = array.NewStringBuilder(mem)
+	}
+	return b
 }
 
 func (b *batch) add(a *Answer) {
@@ -71,15 +84,22 @@ func (b *batch) add(a *Answer) {
 	} else {
 		b.folds.Append(a.Fold)
 	}
+	if b.ids != nil {
+		b.ids.Append(a.ID)
+	}
 }
 
 // writeTo writes the answers and forgets them. The names of items and skills are kept, since they come again.
 func (b *batch) writeTo(out *ipc.Writer) error {
 	rows := int64(b.logits.Len())
-	record := array.NewRecord(storedSchema(), []arrow.Array{
+	columns := []arrow.Array{
 		columnStudent: b.students.column(), columnItem: b.items.column(), columnSkill: b.skills.column(),
 		columnTime: b.times.NewArray(), columnLogit: b.logits.NewArray(), columnRight: b.rights.NewArray(), columnFold: b.folds.NewArray(),
-	}, rows)
+	}
+	if b.ids != nil {
+		columns = append(columns, b.ids.NewArray())
+	}
+	record := array.NewRecord(b.schema, columns, rows)
 	b.students = newNames()
 	if err := out.Write(record); err != nil {
 		return fmt.Errorf("write predictions: %w", err)

@@ -1,0 +1,49 @@
+package predictions
+
+import (
+	"bytes"
+	"errors"
+	"io"
+
+	"github.com/apache/arrow/go/v17/arrow/ipc"
+)
+
+// errStopped ends a Read whose consumer has failed.
+var errStopped = errors.New("stopped")
+
+// CopyWithoutIDs copies one stored file in the form that Write gives it, for clients that reject the ID column. A file
+// without that column is copied unchanged.
+func CopyWithoutIDs(w io.Writer, r io.Reader) error {
+	var head bytes.Buffer
+	stream, err := ipc.NewReader(io.TeeReader(r, &head))
+	r = io.MultiReader(&head, r)
+	if err != nil || !stream.Schema().Equal(storedSchema(true)) {
+		_, err := io.Copy(w, r) // the client reports a corrupt file
+		return err
+	}
+	// A read error must not be followed by the end-of-stream marker, which would make the copy look complete.
+	out := &failingWriter{w: w}
+	return Write(out, func(yield func(Answer) bool) {
+		out.err = Read(r, func(answers []Answer) error {
+			for _, a := range answers {
+				if !yield(a) {
+					return errStopped
+				}
+			}
+			return nil
+		})
+	})
+}
+
+// failingWriter writes to w until err is set.
+type failingWriter struct {
+	w   io.Writer
+	err error
+}
+
+func (f *failingWriter) Write(p []byte) (int, error) {
+	if f.err != nil {
+		return 0, f.err
+	}
+	return f.w.Write(p)
+}

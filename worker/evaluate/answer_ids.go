@@ -1,0 +1,69 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+)
+
+// idsLevel is the first feature level whose tests and evaluations store the IDs of answers.
+const idsLevel = 19
+
+// storesIDs reports whether the version of a test or an evaluation stores the IDs of the predicted answers.
+func storesIDs(s wire.Stage) bool {
+	return s.CodeVersion() >= stagekind.VersionAt(s.Kind, idsLevel)
+}
+
+// readIDs returns the answer ID of each step in the histories of the test students, by masked student ID. Students whose
+// answers have no IDs are omitted. Shards do not have IDs, so it reads the dataset.
+func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string][]string, error) {
+	ids := map[string][]string{}
+	if !p.withIDs || p.data.Set.Dataset == "" {
+		return ids, nil
+	}
+	steps := make(map[string]int, len(p.data.Tested))
+	for _, h := range p.data.Tested {
+		steps[h.Student] = len(h.Skill)
+	}
+	var events []dataplane.Event // of the current student
+	endStudent := func() {
+		if slices.ContainsFunc(events, func(e dataplane.Event) bool { return e.ID != "" }) {
+			ids[strings.Clone(events[0].Student)] = idsOf(lake.Steps(events, p.data.Set.MultiSkill))
+		}
+		events = events[:0]
+	}
+	err := lake.ReadEvents(ctx, b, p.data.Set.Dataset, func(e dataplane.Event) error {
+		if len(events) > 0 && e.Student != events[0].Student {
+			endStudent()
+		}
+		if steps[e.Student] > 0 {
+			events = append(events, e)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read the IDs of the answers: %w", err)
+	}
+	endStudent()
+	for _, h := range p.data.Tested {
+		if found := ids[h.Student]; found != nil && len(found) < len(h.Skill) {
+			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", h.Student)
+		}
+	}
+	return ids, nil
+}
+
+// idsOf returns copies of the events' IDs, which would otherwise keep the memory of many events alive.
+func idsOf(events []dataplane.Event) []string {
+	ids := make([]string, len(events))
+	for k := range events {
+		ids[k] = strings.Clone(events[k].ID)
+	}
+	return ids
+}
