@@ -1,0 +1,45 @@
+package table
+
+import (
+	"context"
+	"errors"
+	"unicode/utf8"
+
+	"cohort/dataplane"
+	"cohort/dataplane/mask"
+	"cohort/dataplane/support/reword"
+	"cohort/dataplane/table/value"
+)
+
+// MaskStudent returns the masked ID that an import gives to a student ID, or "" for an empty ID. It returns an error for
+// an ID that an import rejects because a program has changed it, such as 1.23E+15.
+//
+// Two rules of an import depend on the job or on the whole column, and are not applied: markers of missing values, such as
+// NA, and numbers in base64 are masked like other IDs. If an import rejected them, their masked IDs match nothing.
+func MaskStudent(masker *mask.Masker, id string) (string, error) {
+	if !utf8.ValidString(id) {
+		return "", errors.New("the text is not UTF-8")
+	}
+	if id = value.Name(id); id == "" {
+		return "", nil
+	}
+	if !kindsOf(id).isWord() {
+		if text := new(Mapper).idFault(FieldStudent, id); text != "" && text != decimalFault {
+			return "", errors.New(reword.Stored(text))
+		}
+	}
+	return masker.Mask(withoutExponent(id)), nil
+}
+
+// ScanStudents calls visit with the value of a column in each row of a file, which is read as an import reads it. The text
+// is valid until visit returns. An error of visit is returned as an *InputError with the row.
+func ScanStudents(ctx context.Context, f File, column string, visit func(id string) error) error {
+	var names [NumFields]string
+	names[FieldStudent], f.keys[FieldStudent] = column, "--column"
+	return f.scan(ctx, names, func(row int64, v *Values) error {
+		if err := visit(v[FieldStudent]); err != nil {
+			return &dataplane.InputError{File: f.Name, Row: row, Column: column, Text: err.Error()}
+		}
+		return nil
+	})
+}
