@@ -18,6 +18,10 @@ class FramesTest(unittest.TestCase):
         self.assertEqual(list(frame["skill"]), ["=1+1", "'-5", "-5", "'tis"])
         self.assertTrue(frame["item"].isna().all())
 
+    def test_answer_ids_remain_text(self) -> None:
+        frame = read_predictions(b"student,item,skill,time,p,right,fold,id\ns,,k,,0.5,1,,007\ns,,k,,0.5,1,,'-x\n")
+        self.assertEqual(list(frame["id"]), ["007", "-x"])
+
     def test_answers_are_sent_in_the_order_of_their_times(self) -> None:
         frame = pd.DataFrame(
             {

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 from cohort.errors import JobFailed, Unavailable
-from cohort.frames import pack_frame
+from cohort.frames import check_frame, pack_frame
 from cohort.jobs import Jobs
 from cohort.model import Model
 from cohort.models import Models
@@ -18,6 +18,8 @@ from cohort.transport import Transport, escape, pause
 
 if TYPE_CHECKING:
     from pandas import DataFrame
+
+    from cohort.tables import Table
 
 _STARTS_WITHIN = 120.0  # seconds for a trained model to answer
 
@@ -48,7 +50,7 @@ class Client(Jobs, Students, Models):
 
     def train(
         self,
-        data: DataFrame,
+        data: Table,
         name: str = "notebook",
         *,
         student: str | None = None,
@@ -56,12 +58,14 @@ class Client(Jobs, Students, Models):
         correct: str | None = None,
         item: str | None = None,
         time: str | None = None,
+        id: str | None = None,
         settings: Mapping[str, object] | None = None,
         progress: bool = True,
     ) -> Model:
-        """Train and deploy a model on a DataFrame with one row per answer. Return the model once it is serving.
+        """Train and deploy a model on a table with one row per answer. Return the model once it is serving.
 
-        student, skill, correct, item and time are column names. Columns that you do not specify are detected by name.
+        data is a pandas, polars or Arrow table. student, skill, correct, item and time are column names. Columns that
+        you do not specify are detected by name. id is an optional column of answer IDs, which predictions() returns.
         settings overrides job file keys, such as ``{"train": {"epochs": 3}}``.
 
         The new model replaces any model that is serving under the same name, even if the new model is worse. To train a
@@ -73,13 +77,16 @@ class Client(Jobs, Students, Models):
                 "starting with a letter or digit"
             )
         named = {"student": student, "skill": skill, "correct": correct, "item": item, "time": time}
-        form = self._recognize_columns(data, {field: column for field, column in named.items() if column})
-        columns = {"item": "", **form["columns"]}  # an omitted item means the default column
+        data = check_frame(data)
+        overrides = _section(settings, "data")
+        form = self._describe_data(data, {field: column for field, column in named.items() if column}, overrides)
+        if id is not None:
+            form["columns"]["id"] = id
         events = self._upload(pack_frame(data))
         job = {
             "name": name,
             "kind": "pipeline",
-            "data": {"events": f"sha256:{events}", "events_name": f"{name}.csv.gz", **form, "columns": columns},
+            "data": {"events": f"sha256:{events}", "events_name": f"{name}.csv.gz", **form},
             "model": {"kind": "rekt"},
             "gates": {"auc": 0, "accuracy": 0, "improvement": 0},
             "register": {"model": name, "promote": True},
@@ -90,9 +97,20 @@ class Client(Jobs, Students, Models):
         if not done["result"].get("promoted", True):
             raise JobFailed(f"{name}@{version} was trained but not deployed: {done['result'].get('why')}")
         self._await_version(name, version)
-        overrides = cast("Mapping[str, Any]", settings or {}).get("data", {}).get("columns", {})
-        columns = {key: value for key, value in overrides.items() if isinstance(value, str)}
-        return Model(self, name, version, done["id"], form["columns"] | columns)
+        form = _overlay(form, overrides)
+        return Model(self, name, version, done["id"], form.pop("columns"), form)
+
+    def _describe_data(self, data: DataFrame, named: Mapping[str, str], overrides: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the keys of a job's data section. A column that overrides names does not have to be detected."""
+        columns = _section(overrides, "columns")
+        rules = _section(columns, "correct")
+        given = {**columns, "correct": rules.get("column")} if rules else columns
+        needed = [field for field in ("student", "skill", "correct", "time") if not given.get(field)]
+        form = self._recognize_columns(data, named, needed)
+        form["columns"].setdefault("item", "")  # an omitted item means the default column
+        if rules:
+            form["columns"]["correct"] = {"column": form["columns"]["correct"]}
+        return form
 
     def _await_version(self, model: str, version: int) -> None:
         """Wait until a version serves all requests for its model."""
@@ -104,3 +122,16 @@ class Client(Jobs, Students, Models):
             if time.monotonic() > deadline:
                 raise Unavailable(f"{model}@{version} was trained but is not serving yet: {now.get('reason')}")
             pause(0.05)
+
+
+def _section(keys: Mapping[str, object] | None, name: str) -> Mapping[str, Any]:
+    """Return a section of job file keys, or an empty mapping. The cluster reports a section of the wrong type."""
+    section = keys.get(name) if isinstance(keys, Mapping) else None
+    return section if isinstance(section, Mapping) else {}
+
+
+def _overlay(base: Mapping[str, Any], top: Mapping[str, Any]) -> dict[str, Any]:
+    """Merge job file keys recursively. Values in top take precedence."""
+    return dict(base) | {
+        key: _overlay(_section(base, key), value) if isinstance(value, Mapping) else value for key, value in top.items()
+    }

@@ -7,6 +7,8 @@ import io
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
+from cohort.tables import Table, import_pandas, to_pandas
+
 if TYPE_CHECKING:
     from pandas import DataFrame
 
@@ -22,16 +24,15 @@ _ESCAPED_FORMULA = r"^'([' ]*[=+@\t\r\n-])"
 
 def new_frame(rows: Iterable[Mapping[str, object]], columns: list[str] | None = None) -> DataFrame:
     """Return a DataFrame with one row per mapping."""
-    return _pandas().DataFrame(list(rows), columns=columns)  # type: ignore[no-any-return]
+    return import_pandas().DataFrame(list(rows), columns=columns)  # type: ignore[no-any-return]
 
 
-def check_frame(data: DataFrame) -> list[str]:
-    """Check that data is a non-empty DataFrame, and return its column names."""
-    if not isinstance(data, _pandas().DataFrame):
-        raise TypeError(f"data is a {type(data).__name__}: pass a pandas.DataFrame with one row per answer")
-    if data.empty:
+def check_frame(data: Table) -> DataFrame:
+    """Check that data is a table with rows, and return it as a pandas DataFrame."""
+    frame = to_pandas(data)
+    if frame.empty:
         raise ValueError("data has no rows")
-    return [str(name) for name in data.columns]
+    return frame
 
 
 def pack_frame(data: DataFrame) -> io.BytesIO:
@@ -41,11 +42,11 @@ def pack_frame(data: DataFrame) -> io.BytesIO:
 
 def read_predictions(text: bytes) -> DataFrame:
     """Parse the CSV of held-out predictions. IDs remain strings even if they look like numbers."""
-    names = {"student": str, "item": str, "skill": str}
-    frame: DataFrame = _pandas().read_csv(
+    names = {"student": str, "item": str, "skill": str, "id": str}
+    frame: DataFrame = import_pandas().read_csv(
         io.BytesIO(text), dtype={**names, "fold": "Int64"}, keep_default_na=False, na_values=[""], parse_dates=["time"]
     )
-    for name in names:
+    for name in names.keys() & set(frame.columns):  # a cluster of an earlier release sends no id
         frame[name] = frame[name].replace(_ESCAPED_FORMULA, r"\1", regex=True)
     return frame
 
@@ -54,14 +55,14 @@ def split_by_student(data: DataFrame, columns: Mapping[str, str]) -> Iterator[tu
     """Yield the students and their answers in request format, in batches of a few thousand students."""
     data = data.reset_index(drop=True)
     sent = {field: _column(data, columns[field]) for field in (*FIELDS, *TIME_FIELDS) if columns.get(field)}
-    data = _pandas().DataFrame(sent).dropna(subset=["student", "skill", "correct"])
+    data = import_pandas().DataFrame(sent).dropna(subset=["student", "skill", "correct"])
     if "time" in data:
         data = _sort_by_time(data)
     for field in ("time", *TIME_FIELDS):
-        if field in data and not _pandas().api.types.is_numeric_dtype(data[field]):
+        if field in data and not import_pandas().api.types.is_numeric_dtype(data[field]):
             data[field] = data[field].astype(str).where(data[field].notna())  # as in the CSV that training reads
-    number, students = _pandas().factorize(data["student"])
-    count = _pandas().Series(number).value_counts().sort_index()
+    number, students = import_pandas().factorize(data["student"])
+    count = import_pandas().Series(number).value_counts().sort_index()
     part = count.cumsum() // 150_000 + count.index // 5_000  # both only grow, and so does their sum
     for k in part.unique():
         members = part.index[part == k]
@@ -72,7 +73,7 @@ def split_by_student(data: DataFrame, columns: Mapping[str, str]) -> Iterator[tu
 
 def seconds_as_milliseconds(data: DataFrame, column: str) -> DataFrame:
     """Return a DataFrame with a numeric column multiplied by 1000. A timedelta column is unchanged."""
-    if not _pandas().api.types.is_numeric_dtype(data[column]):
+    if not import_pandas().api.types.is_numeric_dtype(data[column]):
         return data
     return data.assign(**{column: (data[column].astype(float) * 1000).round(3)})
 
@@ -87,14 +88,6 @@ def _column(data: DataFrame, name: str) -> Any:
 def _sort_by_time(data: DataFrame) -> DataFrame:
     """Sort rows by time if pandas can read all times. Servers of earlier releases read rows in the given order."""
     times = data["time"]
-    if not _pandas().api.types.is_numeric_dtype(times):
-        times = _pandas().to_datetime(times, format="ISO8601", utc=True, errors="coerce")
+    if not import_pandas().api.types.is_numeric_dtype(times):
+        times = import_pandas().to_datetime(times, format="ISO8601", utc=True, errors="coerce")
     return data if times.isna().any() else data.loc[times.sort_values(kind="stable").index]
-
-
-def _pandas() -> Any:
-    try:
-        import pandas
-    except ImportError as e:
-        raise ImportError("this method requires pandas: run 'pip install pandas'") from e
-    return pandas

@@ -115,7 +115,10 @@ class Jobs:
         return new_frame({"model": name, **measures} for name, measures in rows.items() if measures).set_index("model")
 
     def predictions(self, job: str) -> DataFrame:
-        """Return the model's prediction for each held-out answer."""
+        """Return the model's prediction for each held-out answer.
+
+        To join the rows to your own tables, use the column id, or mask your student IDs with ``cohort.mask_ids``.
+        """
         path = f"/v1/jobs/{escape(job)}/predictions"
         return read_predictions(self._transport.request("GET", path, query={"format": "csv"}).body)
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from cohort.frames import TIME_FIELDS, seconds_as_milliseconds
+from cohort.answers import read_answers
+from cohort.frames import FIELDS, TIME_FIELDS, check_frame
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -13,14 +14,24 @@ if TYPE_CHECKING:
     from pandas import DataFrame
 
     from cohort.client import Client
+    from cohort.tables import Table
 
 
 class Model:
     """A deployed model and the job that trained it."""
 
-    def __init__(self, client: Client, name: str, version: int, job: str, columns: Mapping[str, str]) -> None:
+    def __init__(
+        self,
+        client: Client,
+        name: str,
+        version: int,
+        job: str,
+        columns: Mapping[str, Any],
+        data: Mapping[str, Any] | None = None,
+    ) -> None:
+        """Take the training job's data.columns as columns, and the other keys of its data section as data."""
         self.client, self.name, self.version, self.job = client, name, version, job
-        self._columns = columns
+        self._columns, self._data = columns, data or {}
 
     def __repr__(self) -> str:
         """Return the name and the version."""
@@ -28,7 +39,7 @@ class Model:
 
     def predict(
         self,
-        data: DataFrame,
+        data: Table,
         skills: Sequence[str] | None = None,
         *,
         at: date | str | None = None,
@@ -36,19 +47,22 @@ class Model:
     ) -> DataFrame:
         """Return the probability that each student answers the next question on each skill correctly.
 
-        data has one row per past answer, with the same columns as the training data. at is the date of the next
-        question; the default is immediately after each student's last answer. zone is the time zone of at and of times
-        without an offset; the default is the time_zone of the training data, or else UTC.
+        data is a pandas, polars or Arrow table of past answers with the columns of the training data. It is read like
+        the training data: rows of one answer are merged, and rows without a skill or a grade are skipped. The result is
+        a pandas DataFrame with one row per student.
+
+        at is the date of the next question; the default is immediately after each student's last answer. zone is the
+        time zone of at and of times without an offset; the default is the time_zone of the training data, or else UTC.
         """
-        needed = {field: self._columns[field] for field in ("student", "skill", "correct")}
-        # Names such as $question are those of no column.
-        named = {field: column for field, column in needed.items() if not column.startswith("$")}
-        optional = ("item", "time", *TIME_FIELDS)
-        named |= {field: self._columns[field] for field in optional if self._columns.get(field) in data.columns}
-        if self._columns.get("elapsed_unit") == "s" and "elapsed" in named:
-            data = seconds_as_milliseconds(data, named["elapsed"])
-        zone = zone or self._columns.get("time_zone")
-        return self.client.predict(data, skills, at=at, zone=zone, columns=named, model=self.name)
+        frame, zone = check_frame(data), zone or self._columns.get("time_zone")
+        if self._data.get("layout"):  # the training data had a row per student, so frame has other columns
+            return self.client.predict(
+                frame, skills, at=at, zone=zone, columns=self._plain_columns(frame), model=self.name
+            )
+        answers, students = read_answers(frame, self._columns, self._data.get("multi_skill", "combine"))
+        columns = {name: name for name in answers.columns}
+        p = self.client.predict(answers, skills, at=at, zone=zone, columns=columns, model=self.name)
+        return p.rename(index=students)
 
     def metrics(self) -> DataFrame:
         """Return the metrics of each epoch."""
@@ -61,3 +75,8 @@ class Model:
     def predictions(self) -> DataFrame:
         """Return the model's prediction for each held-out answer."""
         return self.client.predictions(self.job)
+
+    def _plain_columns(self, frame: DataFrame) -> dict[str, str]:
+        """Return the columns of the training data that frame has."""
+        named = {field: self._columns.get(field) for field in (*FIELDS, *TIME_FIELDS)}
+        return {field: name for field, name in named.items() if isinstance(name, str) and name in frame.columns}

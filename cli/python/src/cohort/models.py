@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 
     from pandas import DataFrame
 
+    from cohort.tables import Table
+
 # Columns that /invocations reads by their names, with the field of each.
 _USUAL_NAMES = {"time_us": "time", "elapsed_ms": "elapsed", "elapsed": "elapsed", "order": "order"}
 
@@ -43,7 +45,7 @@ class Models:
 
     def predict(
         self,
-        data: DataFrame,
+        data: Table,
         skills: Sequence[str] | None = None,
         *,
         at: date | str | None = None,
@@ -53,12 +55,14 @@ class Models:
     ) -> DataFrame:
         """Return the probability that each student answers the next question on each skill correctly.
 
-        data has one row per past answer. columns maps the fields student, skill, correct, item, time, elapsed and order
-        to column names. Omitted fields are detected by name. The result has one row per student.
+        data is a pandas, polars or Arrow table with one row per past answer. columns maps the fields student, skill,
+        correct, item, time, elapsed and order to column names. Omitted fields are detected by name. The result is a
+        pandas DataFrame with one row per student.
 
         at is the date of the next question; the default is immediately after each student's last answer. zone is the
         time zone of at and of times without an offset; the default is UTC. Invalid times are ignored with a warning.
         """
+        data = check_frame(data)
         found = self._recognize_columns(data, columns or {}, needed=("student", "skill", "correct"))
         if found.get("layout"):
             raise ValueError("data has one row per student: use DataFrame.melt to convert it to one row per answer")
@@ -81,7 +85,7 @@ class Models:
         self, data: DataFrame, named: Mapping[str, str], needed: Sequence[str] = ("student", "skill", "correct", "time")
     ) -> dict[str, Any]:
         """Return the job file keys ``columns`` and ``layout`` for a DataFrame. Explicit names take precedence."""
-        header = check_frame(data)
+        header = [str(name) for name in data.columns]
         for field, name in named.items():
             if field not in (*FIELDS, *TIME_FIELDS):
                 raise ValueError(f"columns has the unknown key {field!r}: use {', '.join((*FIELDS, *TIME_FIELDS))}")
