@@ -58,7 +58,8 @@ validate:                              # data quality gates; a failed gate stops
   min_class: 0.01                      # minimum fraction of the rarer outcome (correct or incorrect)
   drift: true                          # check for drift from the last accepted dataset
 features: {recent: 10, gap: 30m}
-split: {test: 0.2, valid: 0.2, seed: 1}
+split: {by: time, test: 7d, valid: 0.05}   # test on the last 7 days (or a fraction of the answers); best for scheduled runs
+# split: {test: 0.2, valid: 0.2, seed: 1}  # or hold out students, to measure the accuracy for new students only
 model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
 train: {workers: 2, seed: 42}
 # tune:                                # hyperparameter search; the final training uses the best trial's values
@@ -73,7 +74,7 @@ train: {workers: 2, seed: 42}
 #     model.dropout: {values: [0.1, 0.3, 0.5]}
 # cross_validate: {folds: 5}           # cross-validation by student, in addition to the training
 register: {model: dkt, promote: true}  # register a model version, and promote it if it passes the gates
-gates:                                 # default thresholds on the held-out students; 0 disables a gate
+gates:                                 # default thresholds on the test answers; 0 disables a gate
   auc: 0.75
   accuracy: 0.70
   improvement: 0.0001                  # minimum AUC gain over production; the default accepts any significant gain

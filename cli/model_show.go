@@ -161,6 +161,9 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 	} else if v.Course != "" {
 		rows = append(rows, []string{"course", v.Course})
 	}
+	if m.Cut != nil {
+		rows = append(rows, []string{"split", fmt.Sprintf("by time, tested on the %s answers after %s", groupDigits(m.Cut.After), m.Cut)})
+	}
 	if m.Mastered != nil {
 		rows = append(rows, []string{"mastered", describePromise(m.Mastered)})
 	}

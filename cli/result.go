@@ -25,6 +25,8 @@ type result struct {
 	Epochs    int
 	Best      int
 	Mastered  *wire.MasteryResult
+	Cut       *wire.TimeCut // of a split by time
+	NewSkills int64         // number of answers after the cut whose skill does not occur before it
 	modelOutcome
 }
 
@@ -51,6 +53,7 @@ func resultOf(j wire.JobView) (result, error) {
 		"kind": &r.Kind, "valid": &r.Valid, "test": &r.Test, "test_by_skill": &r.BySkill, "baselines": &r.Baselines, "weights_sha256": &r.Weights,
 		"answers_per_second": &r.Rate, "epochs": &r.Epochs, "best_epoch": &r.Best, "mastered": &r.Mastered,
 		"model": &r.Model, "version": &r.Version, "promoted": &r.Promoted, "why": &r.Why, "evaluation": &r.Found,
+		"cut": &r.Cut, "new_skill_answers": &r.NewSkills,
 	} {
 		if raw := j.Result[key]; raw != nil {
 			if err := json.Unmarshal(raw, into); err != nil {
@@ -75,7 +78,7 @@ func (p *program) printResult(j wire.JobView) error {
 		return err
 	}
 	if r.Test != nil {
-		p.printf("\nheld-out students, %s answers predicted\n", groupDigits(r.Test.Answers))
+		p.printTestAnswers(r)
 		rows := [][]string{measuredRow(cmp.Or(modelNames()[r.Kind], r.Kind), *r.Test)}
 		if r.BySkill != nil {
 			rows = append(rows, measuredRow("  by skill alone", *r.BySkill))
@@ -110,6 +113,18 @@ func (p *program) printResult(j wire.JobView) error {
 	}
 	p.printLife(r.modelOutcome)
 	return nil
+}
+
+// printTestAnswers says which answers the metrics cover.
+func (p *program) printTestAnswers(r result) {
+	if r.Cut == nil {
+		p.printf("\nheld-out students, %s answers predicted\n", groupDigits(r.Test.Answers))
+		return
+	}
+	p.printf("\nheld-out answers after %s, %s of %s predicted\n", r.Cut, groupDigits(r.Test.Answers), groupDigits(r.Cut.After))
+	if r.NewSkills > 0 {
+		p.printf("%s held-out answers are on skills that do not occur before the cut\n", groupDigits(r.NewSkills))
+	}
 }
 
 // printOverlap shows the comparison with production if it does not cover all test students.

@@ -15,6 +15,7 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -84,7 +85,17 @@ type quarterSimulation struct {
 
 func newQuarter(t *testing.T, seed uint32) *quarterSimulation {
 	t.Helper()
-	w := startSimCluster(&simCluster{t: t, ids: []string{"c1"}, cut: consensus.Snapshots{Every: 5 * time.Second, After: 200, Keep: 50}}, uint64(seed))
+	return startQuarter(t, seed, nil, retrainingJob, (*quarterSimulation).writeWeek)
+}
+
+// startQuarter writes the first weeks with write, and schedules the job that reads them. configure may be nil.
+func startQuarter(
+	t *testing.T, seed uint32, configure func(*coordinator.Config), job func(folder string) string, write func(q *quarterSimulation, n int),
+) *quarterSimulation {
+	t.Helper()
+	w := startSimCluster(&simCluster{
+		t: t, ids: []string{"c1"}, cut: consensus.Snapshots{Every: 5 * time.Second, After: 200, Keep: 50}, configure: configure,
+	}, uint64(seed))
 	q := &quarterSimulation{yearSimulation: &yearSimulation{simCluster: w}, monday: time.Date(2000, 1, 3, 0, 0, 0, 0, time.UTC)}
 	q.folder = filepath.Join(w.dir, "events")
 	q.config, q.drift = students(seed)
@@ -93,12 +104,12 @@ func newQuarter(t *testing.T, seed uint32) *quarterSimulation {
 	}
 	q.api = w.client("laptop")
 	for n := range historyWeeks {
-		q.writeWeek(n)
+		write(q, n)
 	}
 	q.stopAll()
 	q.sleepUntil(q.weekStart(historyWeeks))
 	q.startAll(false)
-	if _, err := q.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: retrainingJob(q.folder)}); err != nil {
+	if _, err := q.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: job(q.folder)}); err != nil {
 		t.Fatal(err)
 	}
 	q.stopAll()
@@ -239,21 +250,7 @@ func (q *quarterSimulation) scoreWeek(n int) {
 // counts for it.
 func (q *quarterSimulation) teachWeek(version, n int) float64 {
 	q.t.Helper()
-	if version != q.served {
-		q.served = version
-		_, err := q.api.StartDeployment(q.t.Context(), "tutor", wire.DeployRequest{Version: version, Spec: jobfile.DeploySpec{Replicas: 1, Strategy: "blue-green"}, Auto: true})
-		if err != nil {
-			q.t.Fatal(err)
-		}
-	}
-	counting := func() (had *wire.QuestionSums, ok bool) {
-		return q.coordinators["c1"].State().Read().Questions("tutor", version)
-	}
-	q.await("the version in production", time.Hour, func() bool {
-		d, _, err := q.api.Deployment(q.t.Context(), "tutor", 0, 0)
-		_, begun := counting()
-		return err == nil && d.Share(version) == 100 && begun
-	})
+	q.serve(version)
 	students, begin := map[int][]wire.Attempt{}, time.Now().Add(-time.Hour)
 	_, err := simulate.Week(q.config, q.drift, n, func(a simulate.Answer) error {
 		k := len(students[a.Student])
@@ -270,6 +267,32 @@ func (q *quarterSimulation) teachWeek(version, n int) float64 {
 			q.t.Fatal(err)
 		}
 	}
+	return q.liveAUC(version, 2)
+}
+
+// serve deploys a version, and waits until it has all traffic and its answers are counted.
+func (q *quarterSimulation) serve(version int) {
+	q.t.Helper()
+	if version != q.served {
+		q.served = version
+		_, err := q.api.StartDeployment(q.t.Context(), "tutor", wire.DeployRequest{Version: version, Spec: jobfile.DeploySpec{Replicas: 1, Strategy: "blue-green"}, Auto: true})
+		if err != nil {
+			q.t.Fatal(err)
+		}
+	}
+	counting := func() (had *wire.QuestionSums, ok bool) {
+		return q.coordinators["c1"].State().Read().Questions("tutor", version)
+	}
+	q.await("the version in production", time.Hour, func() bool {
+		d, _, err := q.api.Deployment(q.t.Context(), "tutor", 0, 0)
+		_, begun := counting()
+		return err == nil && d.Share(version) == 100 && begun
+	})
+}
+
+// liveAUC seals the attempts, and returns the AUC that the cluster counts for a version over so many days.
+func (q *quarterSimulation) liveAUC(version, days int) float64 {
+	q.t.Helper()
 	if _, err := q.api.SealAttempts(q.t.Context(), 0); err != nil {
 		q.t.Fatal(err)
 	}
@@ -278,7 +301,7 @@ func (q *quarterSimulation) teachWeek(version, n int) float64 {
 		had, _ := v.Questions("tutor", version)
 		return had.Counted == v.AttemptLog().Last
 	})
-	r, err := q.api.Live(q.t.Context(), "tutor", version, 2)
+	r, err := q.api.Live(q.t.Context(), "tutor", version, days)
 	if err != nil || r.AUC == nil {
 		q.t.Fatalf("%+v, %v", r, err)
 	}

@@ -160,6 +160,10 @@ func (d *decoder) checkMask(m MaskSpec) {
 }
 
 func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
+	if d.checkSplitBy(s); s.By != "" || s.TestDuration != "" {
+		d.checkTimeSplit(s)
+		return
+	}
 	if s.File == "" {
 		d.checkShares(s)
 		return

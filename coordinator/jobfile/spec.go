@@ -98,8 +98,12 @@ type MaskSpec struct {
 }
 
 // SplitSpec divides the students into training, validation and test sets. If `split.file` is set, the folds in that file
-// determine the split. Otherwise, a seeded hash of each student determines it.
+// determine the split. Otherwise, a seeded hash of each student determines it. With `split.by: time`, the test set
+// consists of the latest answers instead.
 type SplitSpec struct {
+	// By selects what the test set holds out: `student` (whole students) or `time` (the latest answers of all students, which
+	// suits a model that is retrained on a schedule). Default: `student`.
+	By string `yaml:"by,omitempty" json:"by,omitempty"`
 	// File is the path of a file that assigns each student to a fold.
 	File string `yaml:"file" json:"file,omitempty"`
 	// For error messages: the client's file name if File is sha256:HASH.
@@ -109,13 +113,17 @@ type SplitSpec struct {
 	// Column is the column of the fold file that contains the fold.
 	Column string `yaml:"column" json:"column,omitempty"`
 	// Test is the fraction of students in the test set. With `split.file`, this key instead names the test fold (a number or
-	// a string).
+	// a string). With `split.by: time`, it is a duration before the newest answer, such as `7d` or `36h`, or a fraction of
+	// the answers.
 	Test float64 `yaml:"test" json:"test"`
 	// Valid is the fraction of students in the validation set. With `split.file`, this key instead names the validation fold
-	// (a number or a string).
+	// (a number or a string). With `split.by: time`, the default is 0.05.
 	Valid float64 `yaml:"valid" json:"valid"`
 	// Seed is the random seed of the split.
 	Seed uint32 `yaml:"seed" json:"seed"`
+
+	// TestDuration is the value of split.test if that is a duration. Test is then 0.
+	TestDuration string `yaml:"-" json:"test_duration,omitempty"`
 }
 
 // ModelSpec selects the model and its architecture. Some keys apply to only one kind of model.

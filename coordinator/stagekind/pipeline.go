@@ -131,7 +131,7 @@ var (
 		Memory:  Memory{First: 160, Event: 40, Skill: 1200},
 	})
 	_ = define(Train, Definition{
-		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions}, Reusable: true,
+		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
 		Outputs: contents{"weights": ContentLearned, "length": ContentGeneral},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
@@ -145,7 +145,7 @@ var (
 
 	_ = define(Tune, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
 	_ = define(Trial, Definition{
-		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions}, Reusable: true,
+		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "state": ContentLearned},
 		Outputs: contents{"state": ContentLearned, "trial": ContentGeneral},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
@@ -162,7 +162,7 @@ var (
 		Memory:  Memory{First: 150, Event: 120, Model: 16, Unit: 1500},
 	})
 	_ = define(Register, Definition{
-		Levels: []int{1, ModelKinds, ReliablePredictions},
+		Levels: []int{1, ModelKinds, ReliablePredictions, TimeSplits},
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned,
 			"extraction": ContentExtraction, "dataset": ContentDataset, "features": ContentFeatures,

@@ -81,6 +81,7 @@ type ModelManifest struct {
 	Spec          jobfile.ModelSpec `json:"spec"`  // with tuned settings in place
 	Train         jobfile.TrainSpec `json:"train"` // likewise
 	Split         Split             `json:"split"`
+	Cut           *TimeCut          `json:"cut,omitempty"`        // of a split by time; Dataset also has the later answers
 	Extraction    string            `json:"extraction,omitempty"` // manifest: plan (positions), dataset, counts
 	Dataset       string            `json:"dataset"`              // that it learned from, after validation
 	Shards        string            `json:"shards"`
@@ -203,6 +204,8 @@ type Evaluation struct {
 	// WorstGroup is the student group whose calibration error has the highest lower bound. It is absent if the dataset has
 	// no group columns. The report lists all groups.
 	WorstGroup *StudentGroup `json:"worst_group,omitempty"`
+	// Cut is set if the split is by time. The test answers are those after it.
+	Cut *TimeCut `json:"cut,omitempty"`
 
 	// Gates has the result of each gate. The cluster sets this and the following fields.
 	Gates   []GateResult `json:"gates"`

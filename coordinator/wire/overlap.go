@@ -17,12 +17,14 @@ const (
 	OverlapSplit   OverlapCause = "split"    // the split has changed
 	OverlapMaskKey OverlapCause = "mask_key" // the mask key has changed, and the split depends on masked ids
 	OverlapUnknown OverlapCause = "unknown"  // the training data of the model in production is missing
+	OverlapTime    OverlapCause = "time"     // the split is by time, and the data of the model in production ends after the cut
 )
 
 // Overlap is part of an evaluation whose test students the model in production may have been trained on.
 //
 // Evaluation.Of always covers all test students. If Compared is above 0, Against, Gain, Segments and the report cover only
 // the compared students. If Compared is 0, they cover all test students, and the per-skill mean is the baseline.
+// With OverlapTime, only the compared students' answers that are later than both models' data are compared.
 type Overlap struct {
 	Cause    OverlapCause `json:"cause"`
 	Students int          `json:"students"` // number of students in the test set
@@ -39,6 +41,12 @@ func (o *Overlap) String() string {
 	switch o.Cause {
 	case OverlapUnknown:
 		return "the training data of the model in production is missing, so it is unknown which students it was trained on"
+	case OverlapTime:
+		if o.Compared == 0 {
+			return "too few test answers are later than the training data of the model in production"
+		}
+		return fmt.Sprintf("the model in production was trained on answers after the cut, so the comparison uses only "+
+			"the answers that are later than its data, from %d of %d test students", o.Compared, o.Students)
 	case OverlapMaskKey:
 		cause = "the mask key has changed"
 	case OverlapSplit:
@@ -74,8 +82,12 @@ func explainOverlap(r GateResult, e Evaluation) GateResult {
 		return r
 	}
 	r.Text += "; "
-	if e.Overlap.Cause != OverlapUnknown {
+	switch e.Overlap.Cause {
+	case OverlapTime:
+		r.Text += "run the job again when there are newer answers, or "
+	case OverlapSplit, OverlapMaskKey:
 		r.Text += fmt.Sprintf("train with the mask key and split of version %d, or ", e.Baseline)
+	case OverlapUnknown:
 	}
 	r.Text += `have an admin run "cohort deploy start" or "cohort model promote" with --force --reason once, ` +
 		"after which new versions are compared as usual"

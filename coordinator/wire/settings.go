@@ -23,6 +23,8 @@ type Split struct {
 	// fold's are tested on, and those of the test part are left out.
 	Folds int `json:"folds,omitempty"`
 	Fold  int `json:"fold,omitempty"`
+	// Time is set if the latest answers are held out instead of students. Test is then 0.
+	Time TimeSplit `json:"time,omitzero"`
 }
 
 // ImportSettings are of the stage events file → masked Parquet in the lake.
@@ -50,7 +52,7 @@ type ShardSettings struct {
 	MultiSkill string   `json:"multi_skill"` // combine | repeat | first
 	Shards     int      `json:"shards"`
 	Inputs     []string `json:"inputs,omitempty"` // of the model, beside skill and answer
-	Split      *Split   `json:"split,omitempty"`  // where Inputs are used: they are fitted on its training students
+	Split      *Split   `json:"split,omitempty"`  // set if it is by time, or if Inputs are fitted on its training students
 	Items      bool     `json:"items,omitempty"`  // the model reads the items of answers
 }
 

@@ -16,6 +16,7 @@ import (
 type Answers struct {
 	Dataset, Mask string // ID of the dataset and fingerprint of its mask key
 	MultiSkill    string // how the events of an answer were merged
+	Cut           *Cut   // the later events were not read; nil: all were read
 
 	Skills   []string             // in shortlex order; the histories' Skill is an index in it
 	Items    []string             // in order of first occurrence; the histories' Item is an index in it
@@ -26,6 +27,11 @@ type Answers struct {
 // (Combine, Repeat or First). If an answer and skill are recorded several times, the first record
 // counts.
 func ReadAnswers(ctx context.Context, b Blobs, dataset, multiSkill string) (*Answers, error) {
+	return ReadAnswersBefore(ctx, b, dataset, multiSkill, nil)
+}
+
+// ReadAnswersBefore is ReadAnswers for the events before a cut, as if the dataset had no others. A nil cut reads all events.
+func ReadAnswersBefore(ctx context.Context, b Blobs, dataset, multiSkill string, cut *Cut) (*Answers, error) {
 	m, err := readManifestFor(ctx, b, dataset, multiSkill)
 	if err != nil {
 		return nil, err
@@ -33,7 +39,7 @@ func ReadAnswers(ctx context.Context, b Blobs, dataset, multiSkill string) (*Ans
 	parts, students := make([]partNames, len(m.Parts)), make([][]dataplane.Answered, len(m.Parts))
 	err = inParallel(ctx, len(parts), m.Events, func() func(context.Context, int) error {
 		return func(ctx context.Context, k int) (err error) {
-			parts[k], err = m.readHistories(ctx, b, k, dataset, multiSkill, func(h *dataplane.Answered) error {
+			parts[k], err = m.readHistories(ctx, b, k, dataset, multiSkill, cut, func(h *dataplane.Answered) error {
 				students[k] = append(students[k], cloneHistory(h))
 				return nil
 			})
@@ -43,7 +49,7 @@ func ReadAnswers(ctx context.Context, b Blobs, dataset, multiSkill string) (*Ans
 	if err != nil {
 		return nil, err
 	}
-	all := &Answers{Dataset: dataset, Mask: m.Mask, MultiSkill: multiSkill, Students: slices.Concat(students...)}
+	all := &Answers{Dataset: dataset, Mask: m.Mask, MultiSkill: multiSkill, Cut: cut, Students: slices.Concat(students...)}
 	var numbers []partNumbers
 	all.Skills, all.Items, numbers = joinNames(parts)
 	for k := range students {
@@ -84,12 +90,15 @@ type historyBuilder struct {
 }
 
 // readHistories calls visit with the history of each student of part k, which is valid until visit returns. Its Skill and Item are
-// numbers of the part's own names.
+// numbers of the part's own names. Events after the cut are skipped.
 func (m *Manifest) readHistories(
-	ctx context.Context, b Blobs, k int, dataset, multiSkill string, visit func(*dataplane.Answered) error,
+	ctx context.Context, b Blobs, k int, dataset, multiSkill string, cut *Cut, visit func(*dataplane.Answered) error,
 ) (partNames, error) {
 	a := historyBuilder{multiSkill: multiSkill}
 	err := m.readPart(ctx, b, k, func(e *dataplane.Event) (err error) {
+		if cut.Excludes(e.Time) {
+			return nil
+		}
 		if len(a.events) > 0 && e.Student != a.events[0].Student {
 			err = visit(a.endStudent())
 		}

@@ -286,7 +286,8 @@ func (e *Eraser) Folds(ctx context.Context, hash string) (successor string, err 
 	return WriteFolds(ctx, e.blobs, f)
 }
 
-// HasShards reports whether a shard set holds a forgotten student.
+// HasShards reports whether a shard set holds a forgotten student. A set with a cut also stands for the later answers of its
+// dataset, because tests read them through it.
 func (e *Eraser) HasShards(ctx context.Context, id string) (holds bool, err error) {
 	s, err := ReadShardSet(ctx, e.blobs, id)
 	if err != nil {
@@ -299,7 +300,17 @@ func (e *Eraser) HasShards(ctx context.Context, id string) (holds bool, err erro
 		}
 		holds, e.lost[id] = holds || found, e.lost[id] || e.lost[shard.Hash]
 	}
-	return holds, nil
+	if holds || s.Cut == nil {
+		return holds, nil
+	}
+	successor, err := e.Dataset(ctx, s.Dataset)
+	if errors.Is(err, ErrNotFound) { // an erasure has replaced it
+		return true, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("shard set %s: %w", id, err)
+	}
+	return successor != s.Dataset, nil
 }
 
 func (e *Eraser) visitShard(ctx context.Context, shard ShardInfo, visit func(student string)) error {

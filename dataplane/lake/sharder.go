@@ -14,6 +14,7 @@ type ShardOptions struct {
 	TempDir    string // where histories wait that do not fit in memory; empty: the system's folder
 	// Trim may set optional columns of each history to nil; nil: all stay. It is called from many goroutines.
 	Trim func(*dataplane.History)
+	Cut  *Cut // see ReadAnswersBefore
 }
 
 // Sharder makes the same shards as ReadAnswers and WriteAnswers without further inputs, but does not hold the answers in memory.
@@ -47,14 +48,14 @@ func newSharder(ctx context.Context, b Blobs, dataset string, o ShardOptions, he
 		return nil, err
 	}
 	s := &Sharder{
-		set:    ShardSet{Dataset: dataset, Mask: m.Mask, MultiSkill: o.MultiSkill, Shards: make([]ShardInfo, o.Shards)},
+		set:    ShardSet{Dataset: dataset, Mask: m.Mask, MultiSkill: o.MultiSkill, Cut: o.Cut, Shards: make([]ShardInfo, o.Shards)},
 		events: m.Events, spill: &spill{dir: o.TempDir, room: held}, logs: make([][]recordLog, len(m.Parts)),
 	}
 	parts, columns := make([]partNames, len(m.Parts)), make([]shardColumns, len(m.Parts))
 	err = inParallel(ctx, len(parts), m.Events, func() func(context.Context, int) error {
 		return func(ctx context.Context, k int) (err error) {
 			s.logs[k] = make([]recordLog, o.Shards)
-			parts[k], err = m.readHistories(ctx, b, k, dataset, o.MultiSkill, func(h *dataplane.Answered) error {
+			parts[k], err = m.readHistories(ctx, b, k, dataset, o.MultiSkill, o.Cut, func(h *dataplane.Answered) error {
 				if o.Trim != nil {
 					o.Trim(&h.History)
 				}

@@ -24,6 +24,8 @@ type ShardSet struct {
 
 	Inputs *dataplane.Inputs `json:"inputs,omitempty"` // nil: histories have no further inputs
 	Items  string            `json:"items,omitempty"`  // hash of a blob, a JSON list of names: a history's Item is an index in it; empty: histories have no items
+	// Cut is set if the set was made only from the events of Dataset that are before it.
+	Cut *Cut `json:"cut,omitempty"`
 }
 
 // ShardInfo describes a shard. Its blob consists of its messages, one after another.
@@ -74,7 +76,7 @@ func WriteAnswers(
 	if err := checkShards(shards); err != nil {
 		return nil, "", err
 	}
-	s = &ShardSet{Dataset: a.Dataset, Mask: a.Mask, MultiSkill: a.MultiSkill, Skills: a.Skills, Inputs: in, Shards: make([]ShardInfo, shards)}
+	s = &ShardSet{Dataset: a.Dataset, Mask: a.Mask, MultiSkill: a.MultiSkill, Skills: a.Skills, Inputs: in, Cut: a.Cut, Shards: make([]ShardInfo, shards)}
 	columns, members, steps := shardColumns{item: items}, make([][]*dataplane.Answered, shards), int64(0)
 	for k := range a.Students {
 		h := &a.Students[k]

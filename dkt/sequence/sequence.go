@@ -37,6 +37,8 @@ type Options struct {
 	Simultaneous bool
 	// Clocks has sequences keep the times of answers. Where those of the questions are not known, they are the same.
 	Clocks bool
+	// Only selects the rows of a history that may be predicted; nil: all. The other rows remain inputs.
+	Only func(h *dataplane.History, row int) bool
 }
 
 // rows returns the most rows of a sequence.
@@ -64,8 +66,8 @@ func BuildOf(histories []dataplane.History, window int, v kernels.Vocabulary) (*
 	return Cut(histories, Options{Window: window, Vocabulary: v})
 }
 
-// Cut cuts each history into sequences as o says. Which answers are predicted depends on o.Window
-// alone. Sequences without a predicted answer are left out.
+// Cut cuts each history into sequences as o says. Which answers are predicted does not depend on
+// o.Windows. Sequences without a predicted answer are left out.
 func Cut(histories []dataplane.History, o Options) (*Set, error) {
 	if o.Window < 2 {
 		return nil, fmt.Errorf("window is %d answers; it must be at least 2", o.Window)
@@ -134,7 +136,7 @@ func (o Options) Asked(h dataplane.History) []uint8 {
 			window = k
 		}
 		further := h.Again != nil && h.Again[k] == 1
-		if int(moment) <= window || further || int(moment) < k && !o.Simultaneous {
+		if int(moment) <= window || further || int(moment) < k && !o.Simultaneous || o.Only != nil && !o.Only(&h, k) {
 			all[k] = kernels.Unasked
 		}
 	}

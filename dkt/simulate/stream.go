@@ -8,6 +8,7 @@ const (
 	streamLearner uint32 = 0x53_00_00_02
 	streamDrift   uint32 = 0x53_00_00_03
 	streamClock   uint32 = 0x53_00_00_04
+	streamReturn  uint32 = 0x53_00_00_05
 )
 
 // stream draws random numbers from Philox with the counters (block, id, 0, 0).

@@ -43,40 +43,63 @@ func (c *comparison) loadProduction(ctx context.Context) error {
 // production. For answers that it cannot predict, or for all if there is no such model, they come
 // from the mean of each skill.
 func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
-	skills := len(c.data.Skills)
-	z, err := baseline.SkillMeanLogits(c.data.Parts[sequence.Train].Plain(skills), c.test.Plain(skills), skills)
+	z, err := c.skillMeanLogits()
 	if err != nil {
-		return nil, fmt.Errorf("skill mean: %w", err)
+		return nil, err
 	}
 	c.skillMean = slices.Clone(z)
 	if c.production == nil {
 		return z, nil
 	}
 	p, m := c.production.weights, c.production.Model
-	t, err := c.translateTest(ctx, m)
-	if err != nil {
-		return nil, err
-	}
-	if want := t.vocabulary.Shape(p.Shape); p.Shape != want || len(m.Items) != p.Shape.Items {
+	if want := input.Vocabulary(len(m.Skills), m.Inputs).Shape(p.Shape); p.Shape != want || len(m.Items) != p.Shape.Items {
 		return nil, inputf("the production weights %s have shape %+v, but their vocabulary implies %+v", c.a.Stage.Inputs["production"], p.Shape, want)
 	}
-	e, err := train.NewEngine(c.env, c.a, p.Shape, engineSpec(m), c.s.Train)
+	if c.data.ByTime() {
+		z, _, err = c.predictLater(ctx, p, m, engineSpec(m))
+	} else {
+		err = c.overwriteLogits(ctx, z, p, m, engineSpec(m))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot test the model in production: %w", err)
+	}
+	return z, nil
+}
+
+// skillMeanLogits returns the logits of the per-skill mean for the test answers.
+func (c *comparison) skillMeanLogits() ([]float32, error) {
+	skills := len(c.data.Skills)
+	z, err := baseline.SkillMeanLogits(c.data.Parts[sequence.Train].Plain(skills), c.test.Plain(skills), skills)
+	if err != nil {
+		return nil, fmt.Errorf("skill mean: %w", err)
+	}
+	return z, nil
+}
+
+// overwriteLogits replaces the logits in z of the test answers that a model can predict. The model's vocabulary may differ from
+// that of the data. spec selects the engine.
+func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernels.Params, m checkpoint.Model, spec jobfile.ModelSpec) error {
+	t, err := c.translateTest(ctx, m)
+	if err != nil {
+		return err
+	}
+	e, err := train.NewEngine(c.env, c.a, p.Shape, spec, c.s.Train)
+	if err != nil {
+		return err
 	}
 	defer e.Close() //nolint:errcheck // nothing to lose
 	logits, err := correctedLogits(e, p, t.set, train.CorrectionsOf(m, t.names, t.items))
 	if err != nil {
-		return nil, fmt.Errorf("cannot test the model in production: %w", err)
+		return err
 	}
 	for k, position := range t.positions {
 		z[position] = logits[k]
 	}
 	if left := len(z) - len(t.positions); left > 0 {
-		c.env.Logger.Info("the production model does not know all skills: using the per-skill mean for the unknown skills",
+		c.env.Logger.Info("a model does not know all skills: using the per-skill mean for the unknown skills",
 			"answers", left, "of", len(z))
 	}
-	return z, nil
+	return nil
 }
 
 // engineSpec returns which engine can read a model's weights: only the graph engine supports cells
@@ -154,9 +177,8 @@ func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model) (*tr
 
 // testWindows cuts the histories of the test part into windows of so many rows.
 func (c *comparison) testWindows(rows int) (all []window) {
-	o := sequence.Options{Window: c.s.Window, Simultaneous: c.simultaneous}
 	for _, h := range c.data.Tested {
-		predicted, moments := o.Asked(h), sequence.MomentsOf(h)
+		predicted, moments := c.data.Asked(h, c.s.Window, c.simultaneous), sequence.MomentsOf(h)
 		part := func(values []uint8, from, end int) []uint8 {
 			if values == nil {
 				return make([]uint8, end-from)
@@ -240,7 +262,7 @@ func (t *translation) appendWindow(w window, known []int32, at int) int {
 func (c *comparison) addFromEvents(
 	ctx context.Context, in *dataplane.Inputs, known []int32, windows []window,
 ) (names []string, err error) {
-	answers, err := lake.ReadAnswers(ctx, c.env.Blobs, c.data.Set.Dataset, c.data.Set.MultiSkill)
+	answers, err := c.data.ReadAnswers(ctx, c.env.Blobs)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the answers needed to test the model in production: %w", err)
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"cohort/dataplane"
-	"cohort/dataplane/lake"
 	"cohort/dkt/baseline"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
@@ -42,7 +41,7 @@ func measureBaselines(ctx context.Context, env train.Env, c *train.Corpus, seed 
 // addItems gives sequences the items that the model does not read, from the events of the dataset. It
 // returns how many are known from the training part.
 func addItems(ctx context.Context, env train.Env, c *train.Corpus, learnt, test *sequence.Set) (known int, err error) {
-	answers, err := lake.ReadAnswers(ctx, env.Blobs, c.Set.Dataset, c.Set.MultiSkill)
+	answers, err := c.ReadAnswers(ctx, env.Blobs)
 	if err != nil {
 		return 0, fmt.Errorf("cannot read the items for the baseline: %w", err)
 	}

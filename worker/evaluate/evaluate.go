@@ -1,5 +1,5 @@
 // Package evaluate runs the tasks that follow a training run: evaluating the model on the test set,
-// comparing it with the production model, and registering it.
+// comparing it with the production model, and registering it. DESIGN.md explains the split by time.
 package evaluate
 
 import (
@@ -53,13 +53,14 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	if s.TestSettings, err = tunedSettings(ctx, env, in, s.TestSettings); err != nil {
 		return r, err
 	}
-	data, err := train.LoadCorpus(ctx, env, in, s.Split, s.Window, s.Model)
+	data, err := loadTestData(ctx, env, in, s.TestSettings)
 	if err != nil {
 		return r, err
 	}
 	e := &wire.Evaluation{
 		ID: a.Stage.Job + "/" + a.Stage.Name, Job: a.Stage.Job, Model: s.Name, Candidate: in["weights"],
 		BaselineWeights: in["production"], Dataset: data.Set.Dataset, Shards: in["shards"], Split: s.Split, Quality: s.Quality, Gates: []wire.GateResult{},
+		Cut: cutOf(data),
 	}
 	if err := addEarlierFindings(ctx, env, in, e); err != nil {
 		return r, err
@@ -75,7 +76,7 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	if err := c.predict(ctx); err != nil {
 		return r, err
 	}
-	out := evaluated{Evaluation: e}
+	out := evaluated{tested: newTested(data), Evaluation: e}
 	if out.Test, err = c.measure(e); err != nil {
 		return r, err
 	}
@@ -179,6 +180,8 @@ type comparison struct {
 	s    wire.EvaluateSettings
 	data *train.Corpus
 	test *sequence.Set // the part of data that is predicted
+	// later has the test answers that are later than the data of the model in production, see findTimeOverlap.
+	later *train.Corpus
 
 	paired metric.Paired    // both models' logits, with the correct answers
 	places []sequence.Place // student and position of each predicted answer
@@ -212,15 +215,7 @@ func (c *comparison) predict(ctx context.Context) error {
 		c.paired.Student = append(c.paired.Student, at.Student)
 	}
 	c.env.Progress(wire.Progress{Message: "testing"})
-	e, err := train.NewEngine(c.env, c.a, p.Shape, c.s.Model, c.s.Train)
-	if err != nil {
-		return err
-	}
-	defer e.Close() //nolint:errcheck // nothing to lose
-	if c.paired.Candidate, err = correctedLogits(e, p, c.test, c.data.Corrections(m)); err != nil {
-		return fmt.Errorf("test: %w", err)
-	}
-	if c.bySkill, err = measureBySkill(ctx, e, p, c.test); err != nil {
+	if c.paired.Candidate, c.bySkill, err = c.predictCandidate(ctx, p, m); err != nil {
 		return err
 	}
 	c.env.Progress(wire.Progress{Message: "testing the models to compare with"})

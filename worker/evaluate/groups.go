@@ -55,9 +55,8 @@ func measurePart(z []float32, right []uint8) (m wire.PartMeasures) {
 
 // eachPredicted calls visit for each predicted answer, in order, with the student's history and the answer's row in it.
 func (c *comparison) eachPredicted(visit func(h *dataplane.History, row int)) {
-	o := sequence.Options{Window: c.s.Window, Simultaneous: c.simultaneous}
 	for k := range c.data.Tested {
-		for row, right := range o.Asked(c.data.Tested[k]) {
+		for row, right := range c.data.Asked(c.data.Tested[k], c.s.Window, c.simultaneous) {
 			if right != kernels.Unasked {
 				visit(&c.data.Tested[k], row)
 			}
@@ -139,7 +138,7 @@ func (c *comparison) countByItem(answers *lake.Answers) []int {
 	for k := range answers.Students {
 		h := &answers.Students[k]
 		for row, item := range h.Item {
-			if trains[h.Student] && (h.Again == nil || h.Again[row] == 0) {
+			if trains[h.Student] && !c.data.IsAfterCut(h.Student, row) && (h.Again == nil || h.Again[row] == 0) {
 				counts[item]++
 			}
 		}

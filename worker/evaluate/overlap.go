@@ -31,21 +31,30 @@ func (d *trainingData) learned(student string) bool {
 	return ok && part != sequence.Test
 }
 
-// loadTrainingData reads the lineage of the model in production. The error wraps lake.ErrNotFound if a file is missing.
-func loadTrainingData(ctx context.Context, b lake.Blobs, l *wire.Lineage) (*trainingData, error) {
+// readLineage returns the manifest of the model in production, with the data that remains after erasures. The error wraps
+// lake.ErrNotFound if the manifest is missing.
+func readLineage(ctx context.Context, b lake.Blobs, l *wire.Lineage) (m wire.ModelManifest, err error) {
 	if l == nil {
-		return nil, lake.ErrNotFound
+		return m, lake.ErrNotFound
 	}
 	text, err := lake.Read(ctx, b, l.Manifest)
 	if err != nil {
-		return nil, err
+		return m, err
 	}
-	var m wire.ModelManifest
 	if err := json.Unmarshal(text, &m); err != nil {
-		return nil, fmt.Errorf("manifest %s: %w", l.Manifest, err)
+		return m, fmt.Errorf("manifest %s: %w", l.Manifest, err)
 	}
 	if r := l.Remaining; r != nil {
 		m.Dataset, m.Folds = r.Dataset, r.Folds
+	}
+	return m, nil
+}
+
+// loadTrainingData reads the lineage of the model in production. The error wraps lake.ErrNotFound if a file is missing.
+func loadTrainingData(ctx context.Context, b lake.Blobs, l *wire.Lineage) (*trainingData, error) {
+	m, err := readLineage(ctx, b, l)
+	if err != nil {
+		return nil, err
 	}
 	if m.Dataset == wire.ErasedFile {
 		return &trainingData{}, nil
@@ -63,6 +72,10 @@ func loadTrainingData(ctx context.Context, b lake.Blobs, l *wire.Lineage) (*trai
 func (c *comparison) findOverlap(ctx context.Context) (o *wire.Overlap, unseen map[string]bool, err error) {
 	if c.productionWeights == "" || c.a.Stage.CodeVersion() < overlaps {
 		return nil, nil, nil
+	}
+	if c.data.ByTime() {
+		o, err = c.findTimeOverlap(ctx)
+		return o, nil, err
 	}
 	o = &wire.Overlap{Students: len(c.data.Tested)}
 	d, err := loadTrainingData(ctx, c.env.Blobs, c.a.Production)
@@ -106,12 +119,20 @@ func (c *comparison) unseenByID(ctx context.Context, d *trainingData) (map[strin
 	return unseen, err
 }
 
+// comparedData returns the corpus whose test part has the answers that neither model was trained on.
+func (c *comparison) comparedData(unseen map[string]bool) (*train.Corpus, error) {
+	if c.later != nil {
+		return c.later, nil
+	}
+	return c.data.WithTested(unseen)
+}
+
 // compareUnseen compares the candidate with the model in production on the unseen students, and puts the result in place of
 // e's comparison with the per-skill mean. It returns the comparison that the report describes: c if too few students are unseen.
 func (c *comparison) compareUnseen(
 	ctx context.Context, unseen map[string]bool, answers *lake.Answers, e *wire.Evaluation,
 ) (*comparison, error) {
-	data, err := c.data.WithTested(unseen)
+	data, err := c.comparedData(unseen)
 	if err != nil || len(data.Tested) < minCompared || !enoughForAUC(data.Parts[sequence.Test].WithoutSimultaneous().Right()) {
 		return c, err
 	}

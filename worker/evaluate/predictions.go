@@ -35,7 +35,7 @@ func readAnswers(ctx context.Context, env train.Env, data *train.Corpus) (*lake.
 	if data.Set.Dataset == "" {
 		return nil, nil
 	}
-	answers, err := lake.ReadAnswers(ctx, env.Blobs, data.Set.Dataset, data.Set.MultiSkill)
+	answers, err := data.ReadAnswers(ctx, env.Blobs)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the answers' items and times: %w", err)
 	}

@@ -41,6 +41,9 @@ func Register(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 		Extraction: in["extraction"], Dataset: in["dataset"], Shards: in["shards"], Features: in["features"],
 		Folds: in["folds"], JobSpec: s.JobSpec, Binary: env.Version, Mastered: m.Mastered, CourseSettings: s.CourseSettings,
 	}
+	if made.Cut, err = readCut(ctx, env.Blobs, in["shards"], s.Split); err != nil {
+		return r, err
+	}
 	text, err := json.Marshal(made)
 	if err != nil {
 		return r, fmt.Errorf("encode model manifest: %w", err)

@@ -27,11 +27,19 @@ type tested struct {
 	Baselines map[string]metric.Binary `json:"baselines,omitempty"`
 	// StudentGroups is nil for a fold of a cross-validation, and if the dataset has no group columns.
 	StudentGroups []wire.StudentGroup `json:"student_groups,omitempty"`
+	Cut           *wire.TimeCut       `json:"cut,omitempty"` // of a split by time
+	// NewSkillAnswers counts the answers after the cut whose skill does not occur before it. A dkt model is not tested on them.
+	NewSkillAnswers int64 `json:"new_skill_answers,omitempty"`
+}
+
+// newTested returns a result that describes the test answers and has no metrics yet.
+func newTested(data *train.Corpus) tested {
+	return tested{Cut: cutOf(data), NewSkillAnswers: countNewSkillAnswers(data)}
 }
 
 var _ = train.Handle(stagekind.Test, Test)
 
-// Test measures a model on the students of the test part. If the job wants that, it measures
+// Test measures a model on the answers of the test part. If the job wants that, it measures
 // baselines on the same answers.
 func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := train.SettingsOf[wire.TestSettings](a.Stage)
@@ -41,7 +49,7 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 	if s, err = tunedSettings(ctx, env, a.Stage.Inputs, s); err != nil {
 		return r, err
 	}
-	data, err := train.LoadCorpus(ctx, env, a.Stage.Inputs, s.Split, s.Window, s.Model)
+	data, err := loadTestData(ctx, env, a.Stage.Inputs, s)
 	if err != nil {
 		return r, err
 	}
@@ -49,26 +57,18 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 	if err != nil {
 		return r, err
 	}
-	e, err := train.NewEngine(env, a, p.Shape, s.Model, s.Train)
-	if err != nil {
-		return r, err
-	}
-	defer e.Close() //nolint:errcheck // nothing to lose
 	env.Progress(wire.Progress{Message: "testing"})
-	var out tested
-	set := data.Parts[sequence.Test]
-	z, err := correctedLogits(e, p, set, data.Corrections(m))
-	if err != nil {
-		return r, fmt.Errorf("test: %w", err)
+	out, set := newTested(data), data.Parts[sequence.Test]
+	c := &comparison{env: env, a: a, s: wire.EvaluateSettings{TestSettings: s}, data: data, test: set, simultaneous: train.PredictsSimultaneous(p.Shape)}
+	var z []float32
+	if z, out.BySkill, err = c.predictCandidate(ctx, p, m); err != nil {
+		return r, err
 	}
 	if out.Test, err = metric.Compute(z, set.Right()); err != nil {
 		return r, fmt.Errorf("test: %w", err)
 	}
 	env.Logger.Info("tested", "auc", out.Test.AUC, "accuracy", out.Test.Accuracy, "f1", out.Test.F1,
 		"log_loss", out.Test.LogLoss, "answers", out.Test.Answers)
-	if out.BySkill, err = measureBySkill(ctx, e, p, data.Parts[sequence.Test]); err != nil {
-		return r, err
-	}
 	if s.Split.Folds == 0 {
 		if out.StudentGroups, err = measureStudentGroups(ctx, env.Blobs, data.Set.Dataset, set, z, s.Train.Seed); err != nil {
 			return r, err
@@ -98,6 +98,23 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 	return r, err
 }
 
+// predictCandidate returns the candidate's logits for the test answers, and the metrics of measureBySkill.
+func (c *comparison) predictCandidate(ctx context.Context, p *kernels.Params, m checkpoint.Model) (z []float32, bySkill *metric.Binary, err error) {
+	if c.data.ByTime() {
+		return c.predictLater(ctx, p, m, c.s.Model)
+	}
+	e, err := train.NewEngine(c.env, c.a, p.Shape, c.s.Model, c.s.Train)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer e.Close() //nolint:errcheck // nothing to lose
+	if z, err = correctedLogits(e, p, c.test, c.data.Corrections(m)); err != nil {
+		return nil, nil, fmt.Errorf("test: %w", err)
+	}
+	bySkill, err = measureBySkill(ctx, e, p, c.test)
+	return z, bySkill, err
+}
+
 // correctedLogits returns the logits of a set's predicted answers, with the model's corrections of questions.
 func correctedLogits(e dkt.Predictor, p *kernels.Params, set *sequence.Set, c train.Corrections) ([]float32, error) {
 	z, err := dkt.Predict(e, p, set)
@@ -113,10 +130,10 @@ func loadWeights(ctx context.Context, env train.Env, hash string, c *train.Corpu
 	if err != nil {
 		return nil, m, err
 	}
-	if p.Shape.Skills != len(c.Skills) {
-		return nil, m, inputf("weights %s were trained on %d skills, but the data has %d", hash, p.Shape.Skills, len(c.Skills))
+	if p.Shape.Skills != len(c.Set.Skills) {
+		return nil, m, inputf("weights %s were trained on %d skills, but the data has %d", hash, p.Shape.Skills, len(c.Set.Skills))
 	}
-	if want := input.Vocabulary(len(c.Skills), c.Inputs).Shape(p.Shape); p.Shape != want {
+	if want := input.Vocabulary(len(c.Set.Skills), c.Set.Inputs).Shape(p.Shape); p.Shape != want {
 		return nil, m, inputf("weights %s expect different inputs than the data has: their shape is %+v, but the data requires %+v", hash, p.Shape, want)
 	}
 	if !slices.Equal(m.Items, c.Items) {

@@ -55,6 +55,13 @@ func runFeatures(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskRe
 	if err != nil {
 		return r, err
 	}
+	cut, err := findCut(ctx, env, a.Stage.Inputs["dataset"], &s.Split)
+	if err != nil {
+		return r, err
+	}
+	if cut != nil && (s.Cut == feature.All || cut.At < s.Cut) {
+		s.Cut = cut.At + 1 // s.Cut is exclusive
+	}
 	f := &featureBuilder{env: env, s: s, items: feature.NewCollector(), skills: map[string]bool{}}
 	if f.settings, err = settingsFrom(s.Spec); err != nil {
 		return r, err

@@ -25,18 +25,22 @@ type sharded struct {
 var _ = register(stagekind.Shard, runShard)
 
 // runShard writes a dataset as shards, the form in which training tasks read it, and publishes them
-// on the stream.
+// on the stream. With a split by time, the shards are made only from the answers before the cut.
 func runShard(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := settingsOf[wire.ShardSettings](a.Stage)
 	if err != nil {
 		return r, err
 	}
 	env.Progress(wire.Progress{Message: "writing shards", Total: int64(s.Shards)})
+	cut, err := findCut(ctx, env, a.Stage.Inputs["dataset"], s.Split)
+	if err != nil {
+		return r, err
+	}
 	write := writeShards
 	if len(s.Inputs) > 0 {
 		write = writeShardsWithInputs
 	}
-	set, id, err := write(ctx, env, a.Stage, s)
+	set, id, err := write(ctx, env, a.Stage, s, cut)
 	if err != nil {
 		return r, err
 	}
@@ -51,10 +55,10 @@ func runShard(ctx context.Context, env Env, a wire.Assignment) (r wire.TaskResul
 }
 
 // writeShards writes shards without holding the answers in memory.
-func writeShards(ctx context.Context, env Env, stage wire.Stage, s wire.ShardSettings) (*lake.ShardSet, string, error) {
+func writeShards(ctx context.Context, env Env, stage wire.Stage, s wire.ShardSettings, cut *lake.Cut) (*lake.ShardSet, string, error) {
 	code := stage.CodeVersion()
 	sharder, err := lake.NewSharder(ctx, env.Blobs, stage.Inputs["dataset"], lake.ShardOptions{
-		MultiSkill: s.MultiSkill, Shards: s.Shards, TempDir: env.TempDir, Trim: func(h *dataplane.History) { trimHistory(h, code) },
+		MultiSkill: s.MultiSkill, Shards: s.Shards, TempDir: env.TempDir, Cut: cut, Trim: func(h *dataplane.History) { trimHistory(h, code) },
 	})
 	if err != nil {
 		return nil, "", fmt.Errorf("read answers: %w", err)
@@ -68,8 +72,8 @@ func writeShards(ctx context.Context, env Env, stage wire.Stage, s wire.ShardSet
 }
 
 // writeShardsWithInputs writes shards with further inputs of the model. These are fitted on all answers, which are in memory.
-func writeShardsWithInputs(ctx context.Context, env Env, stage wire.Stage, s wire.ShardSettings) (*lake.ShardSet, string, error) {
-	answers, err := lake.ReadAnswers(ctx, env.Blobs, stage.Inputs["dataset"], s.MultiSkill)
+func writeShardsWithInputs(ctx context.Context, env Env, stage wire.Stage, s wire.ShardSettings, cut *lake.Cut) (*lake.ShardSet, string, error) {
+	answers, err := lake.ReadAnswersBefore(ctx, env.Blobs, stage.Inputs["dataset"], s.MultiSkill, cut)
 	if err != nil {
 		return nil, "", fmt.Errorf("read answers: %w", err)
 	}

@@ -27,6 +27,10 @@ type Corpus struct {
 	validated []dataplane.History // likewise of the validation part
 	testCut   sequence.Options    // how the test part was cut
 
+	// These fields are set only for a split by time, see Corpus.After.
+	timed *timeSplit
+	until map[string]int // by student, the number of rows before the test answers; nil: Tested has whole students
+
 	// ItemNames has the names of all items of the data, and numbers those in the sequences; both are
 	// nil unless the model reads items.
 	ItemNames []string
@@ -37,7 +41,7 @@ type Corpus struct {
 
 // LoadCorpus loads the histories of the shard set in["shards"], splits the students into parts and
 // cuts the answers of each student into windows of at most window answers, for a model m. It returns
-// an *InputError if a part is empty.
+// an *InputError if a part is empty. With a split by time, the test part is empty: see Corpus.After.
 func LoadCorpus(
 	ctx context.Context, env Env, in map[string]string, split wire.Split, window int, m jobfile.ModelSpec,
 ) (*Corpus, error) {
@@ -61,6 +65,9 @@ func LoadCorpus(
 	if err != nil {
 		return nil, err
 	}
+	if split.ByTime() != (set.Cut != nil) {
+		return nil, inputf("split: the shards %s were made for another kind of split", in["shards"])
+	}
 	c := &Corpus{Set: set, Window: window, Skills: set.Skills, Inputs: set.Inputs, Tested: parts[sequence.Test], validated: parts[sequence.Valid]}
 	if m.ReadsItems() {
 		if c.ItemNames, err = set.ReadItems(ctx, env.Blobs); err != nil {
@@ -68,6 +75,9 @@ func LoadCorpus(
 		}
 		c.Items = sequence.KnownItems(parts[sequence.Train], c.ItemNames)
 		c.numbers = sequence.NumberItems(c.ItemNames, c.Items)
+	}
+	if split.ByTime() && split.Folds == 0 {
+		c.timed = &timeSplit{past: c, trained: parts[sequence.Train], newSkills: kind.newSkills}
 	}
 	c.Clocks = clocksOf(histories)
 	for part := range c.Parts {
@@ -81,16 +91,26 @@ func LoadCorpus(
 		if c.Parts[part], err = sequence.Cut(parts[part], cut); err != nil {
 			return nil, fmt.Errorf("cut windows: %w", err)
 		}
-		if len(c.Parts[part].Seqs) == 0 && slices.ContainsFunc(parts[part], func(h dataplane.History) bool { return slices.Contains(h.Together, 1) }) {
-			return nil, inputf("split: the %s part has no answer to predict. Each student's answers are treated as simultaneous, "+
-				"because they have the same timestamp or arrived in one request without timestamps. Add timestamps, or set data.columns.together", sequence.Part(part))
-		}
-		if len(c.Parts[part].Seqs) == 0 {
-			return nil, inputf("split: the %s part (%s) has no student with two or more answers: it contains %d of %d students",
-				sequence.Part(part), describePart(sequence.Part(part), in["folds"] != "", split), len(parts[part]), len(histories))
+		if len(c.Parts[part].Seqs) == 0 && (c.timed == nil || part != int(sequence.Test)) {
+			return nil, emptyPartError(sequence.Part(part), parts[part], len(histories), describePart(sequence.Part(part), in["folds"] != "", split))
 		}
 	}
 	return c, nil
+}
+
+// emptyPartError explains why the histories of a part have no answer to predict. students is the number of students in all parts.
+func emptyPartError(part sequence.Part, histories []dataplane.History, students int, description string) error {
+	if slices.ContainsFunc(histories, func(h dataplane.History) bool { return slices.Contains(h.Together, 1) }) {
+		return inputf("split: the %s part has no answer to predict. Each student's answers are treated as simultaneous, "+
+			"because they have the same timestamp or arrived in one request without timestamps. Add timestamps, or set data.columns.together", part)
+	}
+	return inputf("split: the %s part (%s) has no student with two or more answers: it contains %d of %d students",
+		part, description, len(histories), students)
+}
+
+// Asked returns what sequence.Options.Asked does for a history of Tested, with the options Window and Simultaneous.
+func (c *Corpus) Asked(h dataplane.History, window int, simultaneous bool) []uint8 {
+	return sequence.Options{Window: window, Simultaneous: simultaneous, Only: c.testCut.Only}.Asked(h)
 }
 
 // WithTested returns a copy of the corpus whose test part has only the given students.
@@ -123,6 +143,8 @@ func describePart(p sequence.Part, byFold bool, s wire.Split) string {
 	}
 	name, value := "test", s.Test
 	switch {
+	case p == sequence.Train && s.ByTime():
+		return fmt.Sprintf("the answers before the cut, without valid %v", s.Valid)
 	case p == sequence.Train && byFold:
 		return fmt.Sprintf("all folds but test %v and valid %v of column %s", s.Test, s.Valid, s.Column)
 	case p == sequence.Train:

@@ -29,6 +29,8 @@ type modelKind struct {
 	simultaneous bool
 	// clocks says that the model reads the pauses between answers.
 	clocks bool
+	// newSkills says that replicas of the model predict answers on skills that it was not trained on.
+	newSkills bool
 }
 
 var modelKinds = map[string]modelKind{} //nolint:gochecknoglobals // filled while the package is initialised, then only read

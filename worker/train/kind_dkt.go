@@ -48,7 +48,7 @@ func openDKT(
 	if e, err := openGPUEngine(env, a, onGPU); e != nil || err != nil {
 		return e, err
 	}
-	e, err := cpu.New(shape, cpu.Options{Threads: threads, Path: pathOf(env, t), BF16: t.BF16OnCPU()})
+	e, err := cpu.New(shape, cpu.Options{Threads: threads, Path: KernelPath(env, t), BF16: t.BF16OnCPU()})
 	if err != nil {
 		return nil, fmt.Errorf("kernels: %w", err)
 	}

@@ -12,7 +12,7 @@ import (
 	"cohort/kernels/rekt"
 )
 
-var _ = registerKind(rekt.Name, modelKind{shape: rektShape, open: openReKT, windows: rekt.Windows, simultaneous: true, clocks: true})
+var _ = registerKind(rekt.Name, modelKind{shape: rektShape, open: openReKT, windows: rekt.Windows, simultaneous: true, clocks: true, newSkills: true})
 
 func rektShape(m jobfile.ModelSpec, c *Corpus) kernels.Shape {
 	s := rekt.NewShape(len(c.Skills), len(c.Items), m.Hidden)
@@ -36,7 +36,7 @@ func openReKT(env Env, a wire.Assignment, s kernels.Shape, _ jobfile.ModelSpec, 
 	if e, err := openGPUEngine(env, a, onGPU); e != nil || err != nil {
 		return e, err
 	}
-	e, err := rekt.New(s, rekt.Options{Threads: a.Task.Granted.Cores, Path: pathOf(env, t)})
+	e, err := rekt.New(s, rekt.Options{Threads: a.Task.Granted.Cores, Path: KernelPath(env, t)})
 	if err != nil {
 		return nil, fmt.Errorf("kernels: %w", err)
 	}

@@ -148,16 +148,16 @@ func keepPromise(rows []clusters, thresholds []float64, right *big.Rat) bool {
 	return true
 }
 
-// promiseMastery fits the promise of a rekt model on the validation students, and measures it on the test students.
-func promiseMastery(p *kernels.Params, path vector.Path, threads int, c *Corpus, right float64) (*wire.MasteryResult, error) {
+// promiseMastery fits the promise on the validation students of c, and measures it on the test part of tested.
+func promiseMastery(p *kernels.Params, path vector.Path, threads int, c, tested *Corpus, right float64) (*wire.MasteryResult, error) {
 	tracks, err := predictTracks(p, path, threads, c, c.validated)
 	if err != nil {
 		return nil, err
 	}
 	promise := fitPromise(tracks, right)
-	if tracks, err = predictTracks(p, path, threads, c, c.Tested); err != nil {
+	if tracks, err = predictTracks(p, path, threads, tested, tested.Tested); err != nil {
 		return nil, err
 	}
-	_, tested := sumMastered(tracks, promise)
-	return &wire.MasteryResult{MasteryPromise: *promise, Students: tested.students, Answers: nextAnswers * tested.moments, Correct: tested.right}, nil
+	_, found := sumMastered(tracks, promise)
+	return &wire.MasteryResult{MasteryPromise: *promise, Students: found.students, Answers: nextAnswers * found.moments, Correct: found.right}, nil
 }

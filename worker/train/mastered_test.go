@@ -75,7 +75,7 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	slices.Reverse(c.validated)
-	again, err := promiseMastery(p, "", 3, c, 0.85)
+	again, err := promiseMastery(p, "", 3, c, c, 0.85)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,6 +20,7 @@ type track struct {
 	p      []float32 // [row][pause], see verdict.Predict
 	// next has, for each row, how many of the nextAnswers answers on its skill from that row on are correct; −1 if fewer remain.
 	next []int8
+	from int // first row whose verdict counts
 }
 
 // predictTracks reads histories as a replica does.
@@ -38,7 +39,7 @@ func predictTracks(p *kernels.Params, path vector.Path, threads int, c *Corpus, 
 		running.Go(func() {
 			lane := rekt.NewLane(predictor)
 			for k := first; k < len(tracks); k += threads {
-				tracks[k] = track{History: histories[k], pauses: pauses, next: countNextCorrect(histories[k])}
+				tracks[k] = track{History: histories[k], pauses: pauses, next: countNextCorrect(histories[k]), from: c.until[histories[k].Student]}
 				tracks[k].predict(lane, c)
 			}
 		})
@@ -58,12 +59,20 @@ func (t *track) predict(lane *rekt.Lane, c *Corpus) {
 			memory = &rekt.Memory{}
 		}
 		lane.Add(memory, rekt.Answer{
-			Skill: int64(skill), Item: c.itemNumber(t.Item[k]), Right: t.Correct[k] == 1, Asked: asked[k], Answered: answered[k],
+			Skill: c.skillNumber(skill), Item: c.itemNumber(t.Item[k]), Right: t.Correct[k] == 1, Asked: asked[k], Answered: answered[k],
 		})
 		for pause := range t.pauses {
 			t.p = append(t.p, verdict.Predict(lane, memory, pause))
 		}
 	}
+}
+
+// skillNumber returns the number that a skill of the data has in a rekt.Answer.
+func (c *Corpus) skillNumber(skill int32) int64 {
+	if c.until != nil && int(skill) >= len(c.Set.Skills) {
+		return -int64(skill)
+	}
+	return int64(skill)
 }
 
 // itemNumber returns the number that an item of the data has in a rekt.Answer.
@@ -112,7 +121,7 @@ func (t *track) masteredMoments(promise *wire.MasteryPromise, yield func(row, an
 		if !together {
 			before = clock
 		}
-		if s.moment != moments[k] && t.next[k] >= 0 && s.Mastered(before, asked[k]) {
+		if k >= t.from && s.moment != moments[k] && t.next[k] >= 0 && s.Mastered(before, asked[k]) {
 			yield(k, s.Answers())
 		}
 		s.moment = moments[k]

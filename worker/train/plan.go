@@ -125,8 +125,8 @@ func NewEngine(
 	return kind.open(env, a, shape, m, t)
 }
 
-// pathOf returns the kernels that a task uses on the processor.
-func pathOf(env Env, t jobfile.TrainSpec) cpu.Path {
+// KernelPath returns the kernels that a task uses on the CPU.
+func KernelPath(env Env, t jobfile.TrainSpec) cpu.Path {
 	if t.Kernels == "" || t.Kernels == "auto" {
 		return cpu.Path(env.Kernels)
 	}

@@ -14,6 +14,7 @@ import (
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
+	"cohort/kernels"
 	"cohort/kernels/cuda"
 	"cohort/worker/collective"
 )
@@ -153,6 +154,17 @@ type trained struct {
 	Mastered *wire.MasteryResult `json:"mastered,omitempty"`
 }
 
+// promiseMastery fits the model's mastery thresholds, and measures them on the test answers.
+func (j *Job) promiseMastery(ctx context.Context, p *kernels.Params) (_ *wire.MasteryResult, err error) {
+	tested := j.data
+	if j.data.ByTime() {
+		if tested, err = j.data.After(ctx, j.env.Blobs, j.data.Set.Cut.At); err != nil {
+			return nil, err
+		}
+	}
+	return promiseMastery(p, j.engine.Path(), j.threads, j.data, tested, j.mastered.Right)
+}
+
 // Finish stores the best weights and returns the task's result. The outputs of all members are the
 // same, because blobs are named by their content.
 func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err error) {
@@ -176,7 +188,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	}
 	var mastered *wire.MasteryResult
 	if j.mastered.Right > 0 {
-		if mastered, err = promiseMastery(st.Best, j.engine.Path(), j.threads, j.data, j.mastered.Right); err != nil {
+		if mastered, err = j.promiseMastery(ctx, st.Best); err != nil {
 			return r, err
 		}
 		m.Mastered = &mastered.MasteryPromise

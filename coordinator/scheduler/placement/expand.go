@@ -72,6 +72,9 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if rules := spec.NamedRules(); len(rules) > 0 && run.Level < stagekind.ReliablePredictions {
 		return nil, fmt.Errorf("%s requires a finished cluster upgrade; run cohort operator upgrade finish", rules[0])
 	}
+	if spec.Split.By != "" && run.Level < stagekind.TimeSplits {
+		return nil, errors.New("split.by: time requires a finished cluster upgrade; run cohort operator upgrade finish")
+	}
 	if spec.Deploy.CacheMB != 0 && run.Level < wire.LevelScale {
 		return nil, errors.New("deploy.cache_mb requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}
@@ -173,13 +176,15 @@ func withoutLayout(t jobfile.TrainSpec) jobfile.TrainSpec {
 }
 
 // shardStage returns the stage that cuts a dataset into shards. If the model has inputs that are
-// fitted on training students, the stage also depends on the split. Otherwise one set of shards
-// serves every split.
+// fitted on training students, the stage also depends on the split. With a split by time, the shards
+// have only the answers before the cut. Otherwise one set of shards serves every split.
 func shardStage(b *builder, spec jobfile.Spec, split wire.Split, data map[string]string) wire.Stage {
 	s := wire.ShardSettings{MultiSkill: spec.Data.MultiSkill, Shards: spec.Data.Shards, Inputs: spec.Model.Inputs, Items: spec.Model.ReadsItems()}
 	inputs := map[string]string{dataset: data[dataset]}
 	if len(s.Inputs) > 0 {
 		s.Split, inputs = &split, data
+	} else if split.ByTime() {
+		s.Split = &wire.Split{Time: split.Time}
 	}
 	return wire.Stage{Name: "shard", Kind: stagekind.Shard, Inputs: inputs, Settings: b.settings(s)}
 }

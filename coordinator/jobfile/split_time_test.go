@@ -1,0 +1,46 @@
+package jobfile_test
+
+import (
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+)
+
+const timeSplitJob = "name: j\ndata: {events: events.csv}\nsplit: "
+
+func TestTimeSplit_ParsesAndSurvivesText(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]jobfile.SplitSpec{
+		"{by: time, test: 7d}":              {By: "time", TestDuration: "7d", Valid: 0.05, Seed: 1},
+		"{by: time, test: 36h, valid: 0.1}": {By: "time", TestDuration: "36h", Valid: 0.1, Seed: 1},
+		"{by: time, test: 0.9, valid: 0.2}": {By: "time", Test: 0.9, Valid: 0.2, Seed: 1},
+		"{by: time}":                        {By: "time", Test: 0.2, Valid: 0.05, Seed: 1},
+		"{by: student}":                     {Test: 0.2, Valid: 0.2, Seed: 1},
+	} {
+		spec := parse(t, timeSplitJob+text)
+		written, err := spec.Text()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if again := parse(t, written); spec.Split != want || again.Split != want {
+			t.Errorf("%s: got %+v, and %+v after Text; want %+v", text, spec.Split, again.Split, want)
+		}
+	}
+	if got := parse(t, timeSplitJob+"{test: 0.1}", "split.by=time", "split.test=2d").Split; got.TestSpan().Hours() != 48 {
+		t.Errorf("overrides: got %+v, want a span of 48 hours", got)
+	}
+}
+
+func TestTimeSplit_RejectsInvalidKeys(t *testing.T) {
+	t.Parallel()
+	for text, key := range map[string]string{
+		"{by: date}": "split.by", "{test: 7d}": "split.test", "{by: time, test: 7}": "split.test", "{by: time, test: 0d}": "split.test",
+		"{by: time, test: -3h}": "split.test", "{by: time, test: week}": "split.test", `{by: time, test: ""}`: "split.test",
+		"{by: time, valid: 0}": "split.valid", "{by: time, file: folds.csv}": "split.file",
+	} {
+		if _, err := jobfile.ParseSpec("job", []byte(timeSplitJob+text)); err == nil || !strings.Contains(err.Error(), key) {
+			t.Errorf("%s: got %v, want an error about %s", text, err, key)
+		}
+	}
+}

@@ -1,0 +1,33 @@
+package wire
+
+import (
+	"fmt"
+	"time"
+
+	"cohort/dataplane/table/value"
+)
+
+// TimeSplit says which of the latest answers are held out. One of its fields is set.
+type TimeSplit struct {
+	Span     int64   `json:"span_ms,omitempty"`  // the period that ends with the newest answer
+	Fraction float64 `json:"fraction,omitempty"` // the fraction of all answers
+}
+
+// ByTime reports whether the split holds out the latest answers instead of students.
+func (s Split) ByTime() bool { return s.Time != TimeSplit{} }
+
+// TimeCut is where a split by time divides a dataset. A model learns from the answers up to and including At, and is
+// tested on the later answers.
+type TimeCut struct {
+	At     int64 `json:"at_us"`          // Unix microseconds, or a position if the log's times only give an order
+	Before int64 `json:"answers_before"` // number of answers up to and including At
+	After  int64 `json:"answers_after"`
+}
+
+// String returns the time of the cut in UTC, or its position.
+func (c TimeCut) String() string {
+	if !value.Clock(c.At) {
+		return fmt.Sprintf("the first %d answers", c.Before)
+	}
+	return time.UnixMicro(c.At).UTC().Format(time.RFC3339Nano)
+}

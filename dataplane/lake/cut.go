@@ -1,0 +1,114 @@
+package lake
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"cohort/dataplane"
+	"cohort/dataplane/table/value"
+)
+
+// Cut divides a dataset by time. Answers with the same time are on the same side.
+type Cut struct {
+	At     int64 `json:"at_us"`          // the latest time that counts as before the cut
+	Before int64 `json:"answers_before"` // number of answers up to and including At
+	After  int64 `json:"answers_after"`
+}
+
+// Excludes reports whether a time is after the cut. A nil Cut excludes nothing.
+func (c *Cut) Excludes(at int64) bool { return c != nil && at > c.At }
+
+// Errors of FindCut.
+var (
+	ErrNoClock       = errors.New("the times of the answers only give an order")
+	ErrNothingBefore = errors.New("no answer is before the cut")
+)
+
+// FindCut returns the cut that holds out the period of length span that ends with the dataset's newest answer. If span is 0, the
+// cut holds out the given fraction of the answers, as nearly as equal times allow. It depends only on the answers' times.
+func FindCut(ctx context.Context, b Blobs, dataset string, span time.Duration, fraction float64) (*Cut, error) {
+	times, err := answerTimes(ctx, b, dataset)
+	if err != nil {
+		return nil, err
+	}
+	if len(times) == 0 {
+		return nil, ErrNothingBefore
+	}
+	slices.Sort(times)
+	newest := times[len(times)-1]
+	at := newest - span.Microseconds()
+	if span == 0 {
+		held := int(math.Round(fraction * float64(len(times))))
+		older, _ := slices.BinarySearch(times, newest) // the newest answers are always held out
+		if older == 0 {
+			return nil, ErrNothingBefore
+		}
+		at = times[min(max(len(times)-held, 1), older)-1]
+	} else if !value.Clock(newest) {
+		return nil, ErrNoClock
+	}
+	before, _ := slices.BinarySearch(times, at+1)
+	if before == 0 {
+		return nil, ErrNothingBefore
+	}
+	return &Cut{At: at, Before: int64(before), After: int64(len(times) - before)}, nil
+}
+
+// answerTimes returns the time of each answer of a dataset. An answer under several skills counts once.
+func answerTimes(ctx context.Context, b Blobs, dataset string) (times []int64, err error) {
+	var counted Timeline
+	err = ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
+		if counted.Add(&e); counted.Answers > int64(len(times)) {
+			times = append(times, e.Time)
+		}
+		return nil
+	})
+	return times, err
+}
+
+// NewestTime returns the time of a dataset's newest event, or math.MinInt64 if it has none.
+func NewestTime(ctx context.Context, b Blobs, dataset string) (int64, error) {
+	newest := int64(math.MinInt64)
+	err := ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
+		newest = max(newest, e.Time)
+		return nil
+	})
+	return newest, err
+}
+
+// CountRowsUntil returns, for each student, how many rows of the history that ReadAnswers makes are not later than at. These rows
+// come first. Students without such rows are missing.
+func CountRowsUntil(ctx context.Context, b Blobs, dataset, multiSkill string, at int64) (map[string]int, error) {
+	rows := map[string]int{}
+	var (
+		events []dataplane.Event // of one student
+		m      merger
+	)
+	endStudent := func() {
+		n := 0
+		for _, a := range m.merge(events) {
+			if a.first.Time <= at {
+				n += len(a.steps(multiSkill))
+			}
+		}
+		if n > 0 {
+			rows[strings.Clone(events[0].Student)] = n
+		}
+		events = events[:0]
+	}
+	err := ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
+		if len(events) > 0 && e.Student != events[0].Student {
+			endStudent()
+		}
+		events = append(events, e)
+		return nil
+	})
+	if len(events) > 0 {
+		endStudent()
+	}
+	return rows, err
+}

@@ -1,0 +1,56 @@
+package simulate
+
+import (
+	"errors"
+	"fmt"
+)
+
+// returns is the probability that a learner of ReturningWeek practices in the next week too.
+const returns = 0.75
+
+// ReturningWeek is Week with learners who come back. Each week has c.Students new learners. After each week a learner returns
+// with probability 0.75, for at most stay weeks in all, and continues with the knowledge gained so far.
+func ReturningWeek(c Config, d Drift, week, stay int, yield func(Answer) error) error {
+	if err := errors.Join(c.Validate(), d.check(c, week)); err != nil {
+		return fmt.Errorf("simulate: %w", err)
+	}
+	var worlds []*world // of the weeks from that of the earliest learners on
+	first := max(week-stay+1, 0)
+	for n := first; n <= week; n++ {
+		w := newWorld(c)
+		w.drift(d, n)
+		worlds = append(worlds, w)
+	}
+	order := int64(0)
+	for student := first * c.Students; student < (week+1)*c.Students; student++ {
+		for _, a := range lastWeekOf(student, worlds[student/c.Students-first:]) {
+			order++
+			a.Order = order
+			if err := yield(a); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// lastWeekOf simulates a learner through one week in each of the worlds, and returns the answers of the last week. It returns nil
+// if the learner has left before that week.
+func lastWeekOf(student int, worlds []*world) (answers []Answer) {
+	c := worlds[0].c
+	l, r := newLearner(worlds[0], student), newStream(c.Seed, streamReturn, uint32(student))
+	for n, w := range worlds {
+		if n > 0 && r.uniform() >= returns {
+			return nil
+		}
+		l.w, answers = w, answers[:0]
+		clock := int64(r.below(weekLength - sitting))
+		for range l.length(c.Answers) {
+			a := l.answer()
+			a.At = clock
+			answers = append(answers, a)
+			clock += int64(shortest + r.below(longest-shortest))
+		}
+	}
+	return answers
+}

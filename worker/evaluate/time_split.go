@@ -1,0 +1,129 @@
+package evaluate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/table/value"
+	"cohort/dkt/checkpoint"
+	"cohort/dkt/metric"
+	"cohort/dkt/sequence"
+	"cohort/kernels"
+	"cohort/worker/train"
+)
+
+// loadTestData loads the corpus of a test. With a split by time, its test part has the answers after the cut.
+func loadTestData(ctx context.Context, env train.Env, in map[string]string, s wire.TestSettings) (*train.Corpus, error) {
+	data, err := train.LoadCorpus(ctx, env, in, s.Split, s.Window, s.Model)
+	if err != nil || !data.ByTime() {
+		return data, err
+	}
+	if data, err = data.After(ctx, env.Blobs, data.Set.Cut.At); err != nil {
+		return nil, err
+	}
+	if right := data.Parts[sequence.Test].Right(); !slices.Contains(right, 0) || !slices.Contains(right, 1) {
+		return nil, inputf("split: the test needs correct and wrong answers, but the model can predict only %d of the %d answers after the cut (%s): "+
+			"increase split.test", len(right), data.Set.Cut.After, cutOf(data))
+	}
+	return data, nil
+}
+
+// cutOf returns the cut that the test answers follow, or nil if the test is on students.
+func cutOf(data *train.Corpus) *wire.TimeCut {
+	if !data.ByTime() {
+		return nil
+	}
+	return new(wire.TimeCut(*data.Set.Cut))
+}
+
+// countNewSkillAnswers returns the number of answers after the cut whose skill does not occur before the cut.
+func countNewSkillAnswers(data *train.Corpus) (n int64) {
+	for _, h := range data.Tested {
+		for row, skill := range h.Skill {
+			if data.IsAfterCut(h.Student, row) && int(skill) >= len(data.Set.Skills) && (h.Again == nil || h.Again[row] == 0) {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// predictLater returns a model's logits for the answers after the cut, as a replica computes them, and the metrics of
+// measureBySkill. The per-skill mean stands in where a replica makes no prediction.
+func (c *comparison) predictLater(
+	ctx context.Context, p *kernels.Params, m checkpoint.Model, spec jobfile.ModelSpec,
+) (z []float32, bySkill *metric.Binary, err error) {
+	if !m.ReadsItems() {
+		if z, err = c.skillMeanLogits(); err == nil {
+			err = c.overwriteLogits(ctx, z, p, m, spec)
+		}
+		return z, nil, err
+	}
+	found, err := c.data.PredictAsReplica(p, m, train.KernelPath(c.env, c.s.Train), c.a.Task.Granted.Cores, c.simultaneous)
+	if err != nil || m.SkillsOnly {
+		return found.ByItem, nil, err
+	}
+	measured, err := metric.Compute(found.BySkill, c.test.Right())
+	if err != nil {
+		return nil, nil, fmt.Errorf("test by skill: %w", err)
+	}
+	return found.ByItem, &measured, nil
+}
+
+// findTimeOverlap checks whether the data of the model in production ends after the candidate's cut. It returns nil if no test
+// answer is affected. Otherwise it sets c.later.
+func (c *comparison) findTimeOverlap(ctx context.Context) (*wire.Overlap, error) {
+	o := &wire.Overlap{Cause: wire.OverlapTime, Students: len(c.data.Tested)}
+	end, err := endOfTrainingData(ctx, c.env.Blobs, c.a.Production)
+	switch cut := c.data.Set.Cut.At; {
+	case errors.Is(err, lake.ErrNotFound):
+		o.Cause = wire.OverlapUnknown
+		return o, nil
+	case err != nil:
+		return nil, fmt.Errorf("cannot read the training data of the model in production: %w", err)
+	case end != math.MinInt64 && value.Clock(end) != value.Clock(cut): // dates cannot be compared with positions
+		return o, nil
+	case end <= cut:
+		return nil, nil
+	}
+	if c.later, err = c.data.After(ctx, c.env.Blobs, end); err != nil {
+		return nil, err
+	}
+	if c.later.Parts[sequence.Test].Answers() == c.test.Answers() {
+		return nil, nil
+	}
+	return o, nil
+}
+
+// endOfTrainingData returns the latest time that a model may have learned from: its cut, or else the time of its dataset's newest
+// answer. It returns math.MinInt64 if all students of that dataset were erased.
+func endOfTrainingData(ctx context.Context, b lake.Blobs, l *wire.Lineage) (int64, error) {
+	m, err := readLineage(ctx, b, l)
+	switch {
+	case err != nil:
+		return 0, err
+	case m.Cut != nil:
+		return m.Cut.At, nil
+	case m.Dataset == wire.ErasedFile:
+		return math.MinInt64, nil
+	}
+	return lake.NewestTime(ctx, b, m.Dataset)
+}
+
+// readCut returns the cut of a shard set if the split is by time, and otherwise nil.
+func readCut(ctx context.Context, b lake.Blobs, shards string, split wire.Split) (*wire.TimeCut, error) {
+	if !split.ByTime() {
+		return nil, nil
+	}
+	set, err := lake.ReadShardSet(ctx, b, shards)
+	if err != nil {
+		return nil, fmt.Errorf("read the cut of the split: %w", err)
+	}
+	return (*wire.TimeCut)(set.Cut), nil
+}

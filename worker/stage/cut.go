@@ -1,0 +1,34 @@
+package stage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+)
+
+// findCut returns where a split by time divides a dataset. It returns nil for any other split.
+func findCut(ctx context.Context, env Env, dataset string, split *wire.Split) (*lake.Cut, error) {
+	if split == nil || !split.ByTime() {
+		return nil, nil
+	}
+	span := time.Duration(split.Time.Span) * time.Millisecond
+	cut, err := lake.FindCut(ctx, env.Blobs, dataset, span, split.Time.Fraction)
+	switch {
+	case errors.Is(err, lake.ErrNoClock):
+		return nil, inputf("split.test is a duration, but the times of the answers only give an order: " +
+			"set split.test to a fraction such as 0.2, or map data.columns.time to a column of dates")
+	case errors.Is(err, lake.ErrNothingBefore) && span > 0:
+		return nil, inputf("split.test leaves no answers for training, because all answers are within %g days of the newest answer: "+
+			"set a shorter duration, or a fraction such as 0.2", span.Hours()/24)
+	case errors.Is(err, lake.ErrNothingBefore):
+		return nil, inputf("split.by is time, but all answers have the same time: check data.columns.time, or split by student")
+	case err != nil:
+		return nil, fmt.Errorf("find the cut of the split: %w", err)
+	}
+	env.Logger.Info("split by time", "cut", wire.TimeCut(*cut).String(), "answers_before", cut.Before, "answers_after", cut.After)
+	return cut, nil
+}
