@@ -26,15 +26,21 @@ export function StudentGroupTables({ groups }: { groups: StudentGroup[] | undefi
     <section>
       <h2>Performance by student group</h2>
       {[...new Set(groups.map((g) => g.column))].map((column) => (
-        <Scroll key={column} label={`Students by ${column}`} tall>
+        <Scroll key={column} label={`Students by ${column}`}>
           <Table
             caption={`Test students by ${column}`}
             id={(g) => `${g.pooled} ${g.value}`}
             rows={groups.filter((g) => g.column === column)}
             columns={[
-              { head: column, main: true, cell: label },
+              { head: column, main: true, cell: label, sort: label },
               { head: 'Students', num: true, cell: (g) => count(g.students), sort: (g) => g.students },
-              { head: 'Predicted answers', num: true, wide: true, cell: (g) => count(g.answers) },
+              {
+                head: 'Predicted answers',
+                num: true,
+                wide: true,
+                cell: (g) => count(g.answers),
+                sort: (g) => g.answers,
+              },
               interval('AUC (95 % CI)', 'auc'),
               interval('Calibration error (95 % CI)', 'calibration'),
             ]}
