@@ -19,7 +19,7 @@ func (p *program) modelCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			p.modelListCommand(), p.modelShowCommand(), p.modelHistoryCommand(), p.modelItemsCommand(), p.modelLiveCommand(), p.modelDiffCommand(),
 			p.modelPromoteCommand(), p.modelRollbackCommand(), p.modelVerifyCommand(), p.modelReproduceCommand(), p.modelExportCommand(),
-			p.modelNoteCommand(), p.modelAliasCommand(), p.modelDeleteCommand(),
+			p.modelScoreCommand(), p.modelNoteCommand(), p.modelAliasCommand(), p.modelDeleteCommand(),
 		},
 	}
 }

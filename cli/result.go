@@ -108,6 +108,7 @@ func (p *program) printResult(j wire.JobView) error {
 		p.printf("training %s answers/s, %d epochs, the best was %d\n", groupDigits(int64(r.Rate)), r.Epochs, r.Best)
 	}
 	p.printMastered(r.Mastered)
+	p.printScores(j)
 	if err := p.printSearch(j); err != nil {
 		return err
 	}

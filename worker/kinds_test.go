@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/stagekind"
+	"cohort/worker/score"
 	"cohort/worker/stage"
 	"cohort/worker/train"
 )
@@ -11,7 +12,7 @@ import (
 func TestEachKindOfStageIsCarriedOut(t *testing.T) {
 	t.Parallel()
 	for kind := range stagekind.Versions() {
-		if !train.Runs(kind) && !stage.Runs(kind) && kind != stagekind.Serve {
+		if !train.Runs(kind) && !stage.Runs(kind) && !score.Runs(kind) && kind != stagekind.Serve {
 			t.Errorf("no file of worker/stage registers what tasks of kind %s do", kind)
 		}
 	}

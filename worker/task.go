@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	_ "cohort/worker/evaluate" // registers its kinds of stages with train.Run
+	"cohort/worker/score"
 	"cohort/worker/stage"
 	"cohort/worker/train"
 )
@@ -122,7 +123,11 @@ func (n *Node) executeTask(ctx context.Context, t *task, log *slog.Logger) (r wi
 	if a.Stage.Kind == stagekind.Serve {
 		return n.serveReplica(ctx, t, log, report)
 	}
-	return stage.Run(ctx, stage.Env{
+	run := stage.Run
+	if score.Runs(a.Stage.Kind) {
+		run = score.Run
+	}
+	return run(ctx, stage.Env{
 		Blobs: n.cfg.Blobs, Stream: n.streamConn, Progress: report, Logger: log, Dir: n.execDir, Exec: n.cfg.Exec,
 		Commit:   func(ctx context.Context, plan string) (string, bool, error) { return n.commitPlan(ctx, t, plan) },
 		Registry: &registry{n, t}, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents, TempDir: n.cfg.DataDir,

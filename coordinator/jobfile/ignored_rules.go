@@ -16,10 +16,11 @@ func (f *ignoredFinder) checkJob() {
 	needsKind := func(kinds string) string {
 		return fmt.Sprintf("unless kind is %s: this job is of kind %s", kinds, kind)
 	}
-	f.warnIf(kind != "pipeline", needsKind("pipeline"), "fresh", "validate", "features")
+	f.warnIf(kind != "pipeline" && (kind != "score" || f.spec.Source.Kind == ""), needsKind("pipeline"), "fresh")
+	f.warnIf(kind != "pipeline", needsKind("pipeline"), "validate", "features")
 	f.warnIf(kind == "graph", needsKind("train, pipeline or import"), "data", "mask")
-	f.warnIf(kind == "graph" || kind == "import", needsKind("train or pipeline"), "split", "model", "train", "mastered")
-	f.warnIf(kind == "import", needsKind("train or pipeline"), "data.multi_skill", "data.window", "data.shards")
+	f.warnIf(kind == "graph" || kind == "import" || kind == "score", needsKind("train or pipeline"), "split", "model", "train", "mastered")
+	f.warnIf(kind == "import" || kind == "score", needsKind("train or pipeline"), "data.multi_skill", "data.window", "data.shards")
 	f.warnIf(kind == "import", needsKind("graph or pipeline"), "stages")
 	if kind != "graph" {
 		f.checkData()

@@ -22,7 +22,7 @@ var (
 // checkSpec checks a decoded job file and fills in defaults that depend on other fields.
 func (d *decoder) checkSpec(s *Spec) {
 	d.checkName("name", s.Name)
-	d.oneOf("kind", s.Kind, "train", "import", "graph", "pipeline")
+	d.oneOf("kind", s.Kind, "train", "import", "graph", "pipeline", "score")
 	d.between("priority", float64(s.Priority), -100, 100)
 	if s.Kind != "pipeline" {
 		d.refusePipelineSections(s)
@@ -54,6 +54,8 @@ func (d *decoder) checkSpec(s *Spec) {
 		if strings.HasPrefix(s.Data.Events, "dataset:") {
 			d.at("data.events", "is a dataset that is already imported: an import job needs a file")
 		}
+	case "score":
+		d.checkScoreJob(s)
 	case "graph":
 		d.checkGraph(s.Stages)
 	}

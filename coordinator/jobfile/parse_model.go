@@ -111,7 +111,7 @@ func (d *decoder) checkCourse(s *Spec) {
 	case !s.KeepHistory || d.bad["course"]:
 	case s.Course == "":
 		d.at("keep_history", "requires the key \"course\": without a course, the model's history is always kept")
-	case s.Register.Model == "":
+	case s.Register.Model == "" && s.Kind != "score":
 		d.at("keep_history", "requires register.model: name the model whose history is kept")
 	}
 }

@@ -25,12 +25,22 @@ func (d *decoder) checkPipeline(s *Spec) {
 	d.checkCrossValidate(s)
 	d.checkModelStages(s)
 	d.checkCourse(s)
+	if d.has("score") {
+		d.checkScore(s)
+	}
 	d.checkStages(s)
 }
 
 // refusePipelineSections refuses sections that only a job of kind pipeline may have.
 func (d *decoder) refusePipelineSections(s *Spec) {
-	for _, path := range []string{"source", "tune", "cross_validate", "gates", "register", "deploy", "course", "keep_history"} {
+	sections := []string{"tune", "cross_validate", "gates", "register", "deploy"}
+	if s.Kind != "score" {
+		sections = append(sections, "source", "course", "keep_history")
+		if d.has("score") {
+			d.at("score", "applies only to kinds score and pipeline, but this job is of kind %s", s.Kind)
+		}
+	}
+	for _, path := range sections {
 		if d.has(path) {
 			d.at(path, "applies only to kind pipeline, but this job is of kind %s", s.Kind)
 		}

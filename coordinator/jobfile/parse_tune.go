@@ -360,7 +360,10 @@ func (s *Spec) builtinStages() []string {
 	if s.CrossValidate.Folds > 0 {
 		names = append(names, CrossStage)
 	}
-	return append(names, modelStages(s)...)
+	if names = append(names, modelStages(s)...); s.Scores() {
+		names = append(names, ScoreStage, ExportStage)
+	}
+	return names
 }
 
 // checkReserved refuses names of stages that the job's trials and folds may get.

@@ -17,8 +17,8 @@ import (
 type Spec struct {
 	// Name is the name of the job: letters, digits and dashes. Runs with the same name are compared with each other.
 	Name string `yaml:"name" json:"name"`
-	// Kind is the kind of job: `train`, `import`, `pipeline` (all steps from extraction to deployment) or `graph` (custom
-	// stages).
+	// Kind is the kind of job: `train`, `import`, `pipeline` (all steps from extraction to deployment), `score` (batch
+	// scoring) or `graph` (custom stages).
 	Kind string `yaml:"kind" json:"kind"`
 	// Priority is the scheduling priority. A higher-priority job preempts workers from lower-priority jobs.
 	Priority int `yaml:"priority" json:"priority,omitempty"`
@@ -45,6 +45,7 @@ type Spec struct {
 	Gates         GatesSpec         `yaml:"gates,omitempty" json:"gates"`
 	Register      RegisterSpec      `yaml:"register,omitempty" json:"register"`
 	Deploy        DeploySpec        `yaml:"deploy,omitempty" json:"deploy"`
+	Score         ScoreSpec         `yaml:"score,omitempty" json:"score,omitzero"`
 	// Stages are all stages of a job of kind `graph`, or additional `exec` stages of a pipeline.
 	Stages []GraphNode `yaml:"stages" json:"stages,omitempty"`
 

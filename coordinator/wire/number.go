@@ -92,6 +92,8 @@ const (
 	CmdReinstateBlob Number = 166
 
 	CmdDropErasureLookups Number = 180
+
+	CmdRecordDownload Number = 190
 )
 
 // command is what all know of a command beside its body.
@@ -179,6 +181,8 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 	CmdReinstateBlob: {15, "reinstate_blob", "$hash"},
 
 	CmdDropErasureLookups: {LevelScale, "drop_erasure_lookups", ""},
+
+	CmdRecordDownload: {19, "record_download", "$job"},
 }
 
 // Level is the feature level that a command came with.

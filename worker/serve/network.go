@@ -44,6 +44,8 @@ type questions struct {
 	recall  uint64   // likewise
 	// allSkills says that P(correct) of every skill is needed, for the reply or to choose the next skill.
 	allSkills bool
+	// stateOnly says that P(correct) before each answer is not needed, and that no later step continues the state.
+	stateOnly bool
 	// masteries returns those of a student's masteries that are wanted; nil: all are.
 	masteries func([]mastery) []mastery
 

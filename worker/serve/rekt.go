@@ -165,6 +165,8 @@ type rektRun struct {
 	wanted   func([]mastery) []mastery // see questions.masteries
 	mastery  []mastery                 // as in outcome
 	mastered []string                  // likewise
+
+	stateOnly bool // see questions.stateOnly
 }
 
 // rektLane computes one run after another.
@@ -179,10 +181,15 @@ func (l rektLane) serve(next func() *rektRun, ended func(*rektRun, error)) error
 	}
 	for r := next(); r != nil; r = next() {
 		r.state.memory.KeepItems()
-		if r.steps {
+		switch {
+		case r.stateOnly:
+			for k := range r.answers {
+				l.add(r, k, unpredicted)
+			}
+		case r.steps:
 			l.addMoments(r)
 			encodeMasteries(r.state.mastery)
-		} else {
+		default:
 			for _, a := range r.answers {
 				r.state.makeRoom(r.most)
 				l.Add(r.state.memory, a)
@@ -324,6 +331,7 @@ func (n *rektNetwork) step(ctx context.Context, had state, from uint64, answers 
 	}
 	r := &rektRun{
 		most: n.most, steps: true, correct: correct, ask: n.readAll(q.all), at: rekt.Answer{Asked: q.at, Planned: q.planned}, wanted: q.masteries,
+		stateOnly: q.stateOnly,
 	}
 	if q.allSkills {
 		r.p = make([]float32, n.p.Skills())

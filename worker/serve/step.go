@@ -140,15 +140,20 @@ func (m *model) readAttempts(q wire.StepRequest) ([]answer, error) {
 	}
 	answers := make([]answer, len(q.Attempts))
 	for k, a := range q.Attempts {
-		answers[k] = m.answerOn(a.Skill, a.Item)
-		answers[k].elapsed, answers[k].right = int32(min(a.Elapsed, math.MaxInt32)), a.Correct
-		answers[k].simultaneous = a.Simultaneous
-		if value.Clock(a.Answered) {
-			answers[k].answered = a.Answered / 1000
-			answers[k].asked = answers[k].answered - a.Elapsed
-		}
+		answers[k] = m.readAttempt(a)
 	}
 	return answers, nil
+}
+
+// readAttempt returns an attempt as the networks read it.
+func (m *model) readAttempt(a wire.StepAttempt) answer {
+	read := m.answerOn(a.Skill, a.Item)
+	read.elapsed, read.right, read.simultaneous = int32(min(a.Elapsed, math.MaxInt32)), a.Correct, a.Simultaneous
+	if value.Clock(a.Answered) {
+		read.answered = a.Answered / 1000
+		read.asked = read.answered - a.Elapsed
+	}
+	return read
 }
 
 // readQuestions returns questions as answers whose outcome is not known.

@@ -65,6 +65,9 @@ func (a *api) expandJobFile(ctx context.Context, text string, run placement.Run)
 	if err := a.checkInputs(ctx, s.Spec); err != nil {
 		return s, err
 	}
+	if err := checkScoredModel(a.State.Read(), s.Spec); err != nil {
+		return s, err
+	}
 	if run.Level >= memory.Level {
 		a.estimateImports(s.Stages, run.Level)
 	}

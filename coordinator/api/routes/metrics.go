@@ -11,6 +11,7 @@ import (
 func (a *api) serveMetrics() {
 	a.handleOnLeader("GET /v1/jobs/{job}/metrics", a.getJobMetrics)
 	a.handleOnLeader("GET /v1/jobs/{job}/predictions", a.getPredictions)
+	a.handleOnLeader("GET /v1/jobs/{job}/scores", a.getScores)
 	a.handleOnLeader("GET /v1/compare", a.compareJobs)
 	a.handleOnLeader("POST /v1/tasks/epochs", a.putEpochs)
 }

@@ -170,6 +170,11 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		},
 		nil, octets,
 	},
+	"GET /v1/jobs/{job}/scores": {
+		operators, readsStudents, "Download a job's scores, with one row per student and practised skill. Erasure certificates list the download",
+		[]parameter{{"format", "", "File format: parquet or csv. The default is the job's `score.format`."}},
+		nil, octets,
+	},
 	"GET /v1/jobs/{job}/report":   {readers, 0, "Get a job's data quality checks and its test metrics by skill", nil, nil, wire.JobReport{}},
 	"GET /v1/compare/differences": {readers, 0, "Compare the test AUC of runs with that of the first run, with 95 % confidence intervals", []parameter{{"job", "", "Job id, id prefix, name or nickname. Repeat the parameter for each run."}}, nil, []wire.TestDifference{}},
 

@@ -14,6 +14,7 @@ var namelessTables = []string{ //nolint:gochecknoglobals // only read
 	tableMeta, tableNodes, tableTasks, tableRequests, tableKeys, tableHistory, tableLog, tableKnown, tableAttempts, tableAlerts,
 	tableSilences, tableBackups, tableBlobHealth, tableTokens, tableAuthorities, tableAuditKey, tableAudit, tableEpochs,
 	tableForgotten, tableErased, tableCleaned, tableErasures, tableWrittenOff, tableDeferredRuns, tableLookups, tableIrregular,
+	tableExports,
 }
 
 // WriteNaming writes the records that may name blobs, as text in which each hash stands as it is. It leaves out

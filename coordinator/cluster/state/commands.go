@@ -86,6 +86,8 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdReinstateBlob: applyBody((*tx).reinstateBlob),
 
 	wire.CmdDropErasureLookups: applyBody((*tx).dropErasureLookups),
+
+	wire.CmdRecordDownload: applyBody((*tx).recordDownload),
 }
 
 // Commands returns the numbers of all commands, ascending.

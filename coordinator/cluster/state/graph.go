@@ -88,6 +88,7 @@ func (t *tx) makeReady(job, name string) {
 	s := *t.stage(job, name)
 	s.Waits = 0
 	keyed := t.resolveInputs(&s)
+	t.prepareScoring(&s)
 	if s.Version > 0 && !readsSource(&s) {
 		s.Key = resultKey(&s, keyed)
 	}

@@ -58,6 +58,8 @@ const (
 	tableLookups   = "erasure_lookups"
 	tableIrregular = "irregular_segments"
 
+	tableExports = "exports"
+
 	tableWaits  = "waits"       // derived from the stages, so not in snapshots
 	tablePacked = "packed_jobs" // snapshots have its records in their own tables
 )
@@ -149,6 +151,7 @@ func tables() []table {
 		newTable[deferredRuns](tableDeferredRuns, newIndex("id", true, func(d *deferredRuns) []byte { return textKey(d.Dataset) })),
 		newTable[wire.ErasureLookup](tableLookups, newIndex("id", true, func(l *wire.ErasureLookup) []byte { return textKey(l.ID) })),
 		newTable[irregularSegment](tableIrregular, newIndex("id", true, func(s *irregularSegment) []byte { return numberKey(s.First) })),
+		newTable[exportRecord](tableExports, newIndex("id", true, exportKey)),
 	}
 }
 

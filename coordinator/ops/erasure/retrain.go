@@ -95,7 +95,7 @@ func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenS
 ) (signed wire.SignedErasure, err error) {
 	c := wire.ErasureCertificate{
 		FormatVersion: wire.ErasureFormat, Salt: f.Salt, ID: f.ID, Masked: f.Masked, Requested: f.Requested, Erased: f.Erased, Models: []wire.CleanedModel{},
-		Unsearched: unsearched, Lost: lostFiles(v), MLflowUnsearched: v.AwaitedSegment() != "",
+		Unsearched: unsearched, Lost: lostFiles(v), MLflowUnsearched: v.AwaitedSegment() != "", Exports: v.ExportsWith(f),
 	}
 	models, _ := placement.LearnedModels(v, f)
 	for _, m := range models {

@@ -85,7 +85,12 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 		!strings.HasPrefix(spec.Data.Events, "dataset:") && run.Level < stagekind.ReliablePredictions {
 		return nil, errors.New("model.kind rekt without data.columns.item requires a finished cluster upgrade; run cohort operator upgrade finish")
 	}
+	if spec.Scores() && run.Level < stagekind.BatchScores {
+		return nil, errors.New("the key \"score\" requires a finished cluster upgrade; run cohort operator upgrade finish")
+	}
 	switch spec.Kind {
+	case "score":
+		return expandScore(spec, run)
 	case "train":
 		return expandTrain(spec)
 	case "pipeline":
@@ -97,7 +102,7 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	case "graph":
 		return expandGraph(graphNodes(spec), run)
 	}
-	return nil, fmt.Errorf("kind %q is unknown: use train, import, graph or pipeline", spec.Kind)
+	return nil, fmt.Errorf("kind %q is unknown: use train, import, graph, pipeline or score", spec.Kind)
 }
 
 // Names of inputs and outputs of stages.

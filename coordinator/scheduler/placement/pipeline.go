@@ -29,6 +29,7 @@ func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	after := b.addStudy(spec, split, inputs)
 	b.addAfter(trainStage(&b, spec, split, inputs), after)
 	b.addModelStages(spec, run, split, inputs)
+	b.addPipelineScoring(spec, run)
 	b.addFolds(spec, split, data, inputs, after)
 	for _, n := range graphNodes(spec) {
 		s, err := graphStage(n, run)

@@ -116,6 +116,7 @@ func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManif
 	spec.Model, spec.Train = m.Spec, m.Train
 	spec.Train.Workers, spec.Train.GPU = layout.Workers, layout.GPU
 	spec.Tune, spec.CrossValidate = jobfile.TuneSpec{}, jobfile.CrossValidateSpec{}
+	spec.Score = jobfile.ScoreSpec{}
 	spec.FixWindow(run.At)
 	spec.Schedule, spec.Stages, spec.Fresh = jobfile.ScheduleSpec{}, nil, false
 	spec.Gates.Improvement, spec.Gates.FoldSpread = 0, 0

@@ -54,6 +54,13 @@ func (s *S3) Put(name string, data []byte) {
 	s.objects[name] = object{data, time.Now()}
 }
 
+// Object returns the content of an object, or nil if it does not exist.
+func (s *S3) Object(name string) []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.objects[name].data
+}
+
 // Remove removes an object.
 func (s *S3) Remove(name string) {
 	s.mu.Lock()

@@ -1,0 +1,159 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/client"
+	"cohort/coordinator/jobfile"
+	protocol "cohort/coordinator/serving/scoring"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/settings"
+	"cohort/dataplane/storage/durable"
+)
+
+func (p *program) modelScoreCommand() *cli.Command {
+	flags := append([]cli.Flag{
+		&cli.StringFlag{Name: "events", Usage: "`SOURCE` of the answers: a file, dataset:ID, or \"attempts\" for the cluster's attempt log"},
+		&cli.StringFlag{Name: "at", Usage: "`DATE` or time of the scores; later answers are ignored, and today's date means now (default: now)"},
+		&cli.StringFlag{Name: "zone", Usage: "time `ZONE` of --at, such as Europe/Berlin (default: UTC)"},
+		&cli.StringFlag{Name: "to", Usage: "output `FILE`, or an s3://, gs:// or azblob:// URL to which a worker writes"},
+		&cli.StringFlag{Name: "format", Usage: "file `FORMAT`: parquet or csv (default: the extension of --to, otherwise parquet)"},
+		&cli.StringFlag{Name: "mask-key", Usage: "secret `KEY` for masking student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD; the reference is resolved on the worker"},
+		setFlag(),
+	}, columnFlags()...)
+	c := p.command("score", "MODEL", "write every student's knowledge state to a Parquet or CSV file", clientFlags(flags...), p.modelScore)
+	c.Description = refHelp + `
+
+Runs a job on the workers, and writes one row for each student and practised skill. The columns are
+student (masked), skill, p, mastery, mastered, answers, last_id, last_time, at, model and version.
+The values equal those of the students' API for the same answers. A dkt model provides only p.
+With --events attempts, answers that are only in the model's training data are not included.
+
+Erased students are never scored. The cluster cannot erase a student from an exported file, so
+erasure certificates list the export.`
+	return c
+}
+
+func (p *program) modelScore(c *cli.Context) error {
+	spec, err := scoreSpecOf(c)
+	if err != nil {
+		return err
+	}
+	api, version, err := p.version(c, currentVersions()...)
+	if err != nil {
+		return err
+	}
+	spec.Name, spec.Score.Model = nameOf("score-"+strings.ReplaceAll(version.Model, ".", "-")), fmt.Sprintf("%s@%d", version.Model, version.Version)
+	if spec.Source.Kind == settings.Attempts {
+		spec.Course, spec.KeepHistory = version.Course, version.KeepHistory
+	}
+	if spec, err = checkSpec(spec, c.StringSlice("set")...); err != nil {
+		return err
+	}
+	p.talkWarnings(spec.Warnings(time.Now()))
+	id, err := p.submit(c.Context, api, spec, "")
+	if err != nil {
+		return err
+	}
+	if err := p.followToEnd(c.Context, api, id); err != nil || spec.Score.To != "" {
+		return err
+	}
+	return p.downloadScores(c.Context, api, id, spec.Score.Format, c.String("to"))
+}
+
+// scoreSpecOf returns the job that the flags describe, without its name and model.
+func scoreSpecOf(c *cli.Context) (spec jobfile.Spec, err error) {
+	spec = jobfile.DefaultSpec()
+	spec.Kind, spec.Mask.Key = "score", c.String("mask-key")
+	if spec.Score, err = scoreOutputOf(c.String("to"), c.String("format")); err != nil {
+		return spec, err
+	}
+	if _, err := time.LoadLocation(c.String("zone")); err != nil {
+		return spec, usagef("--zone %q is not a time zone such as Europe/Berlin", c.String("zone"))
+	}
+	now := time.Now()
+	at, _, err := protocol.ParseDate(c.String("at"), c.String("zone"), now)
+	if err != nil {
+		return spec, usagef("--at %q is not a date such as 2027-06-14 or a time such as 2027-06-14T08:00:00+02:00", c.String("at"))
+	}
+	if spec.Score.At = at.Format(time.RFC3339Nano); at.Equal(now.Truncate(time.Second)) {
+		spec.Score.At = jobfile.Run // by the cluster's clock, which also dates the attempts
+	}
+	switch events := c.String("events"); events {
+	case "":
+		err = usagef("--events is missing: name a file, dataset:ID or attempts")
+	case settings.Attempts:
+		spec.Source.Kind, spec.Data.Columns = events, settings.AttemptColumns()
+	default:
+		spec.Data, err = dataOf(c, events)
+	}
+	return spec, err
+}
+
+// scoreOutputOf checks the flags --to and --format.
+func scoreOutputOf(to, format string) (s jobfile.ScoreSpec, err error) {
+	file := to
+	switch {
+	case to == "":
+		return s, usagef("--to is missing: name a file or a bucket URL")
+	case jobfile.IsBucketURL(to):
+		s.To = to
+		file, _, _ = strings.Cut(to, "?")
+	case strings.Contains(to, "://"):
+		return s, usagef("--to must be a file, or an s3://, gs:// or azblob:// URL without credentials")
+	case isDirectory(to):
+		return s, usagef("--to %s is a directory: name a file", to)
+	default:
+		if _, err := os.Stat(filepath.Dir(to)); err != nil {
+			return s, fmt.Errorf("--to: %w", err)
+		}
+	}
+	byName := jobfile.ScoreFormatOf(file)
+	if s.Format = cmp.Or(format, byName, "parquet"); s.Format != "parquet" && s.Format != "csv" {
+		return s, usagef("--format %q is unknown; known: parquet, csv", format)
+	}
+	if byName != "" && byName != s.Format {
+		return s, usagef("--format is %s, but --to ends in .%s", format, byName)
+	}
+	return s, nil
+}
+
+// downloadScores writes a job's scores to a file, which appears only when it is complete.
+func (p *program) downloadScores(ctx context.Context, api *client.Client, job, format, path string) error {
+	in, err := api.Scores(ctx, job, format)
+	if err != nil {
+		return err
+	}
+	defer in.Close() //nolint:errcheck // read only
+	if err := durable.ReplaceShared(filepath.Dir(path), path, 0o644, func(w io.Writer) error {
+		_, err := io.Copy(w, in)
+		return err
+	}); err != nil {
+		return fmt.Errorf("download the scores of job %s: %w", job, err)
+	}
+	p.talk("wrote the scores to %s", path)
+	return nil
+}
+
+// printScores prints the summary of a job that has scored students.
+func (p *program) printScores(j wire.JobView) {
+	var s wire.ScoreSummary
+	if json.Unmarshal(j.Result["scores"], &s) != nil {
+		return
+	}
+	p.printf("\nscored %s with %s@%d at %s: %s\n", plural(int(s.Students), "student"), s.Model, s.Version,
+		time.UnixMilli(s.At).UTC().Format(time.RFC3339), plural(int(s.Rows), "row"))
+	if s.Location != "" {
+		p.printf("written to %s\n", s.Location)
+	}
+}

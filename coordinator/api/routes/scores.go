@@ -1,0 +1,88 @@
+package routes
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/format/scores"
+)
+
+// checkScoredModel refuses a job of kind score whose version does not exist or has no weights.
+func checkScoredModel(v *state.View, spec jobfile.Spec) error {
+	if spec.Kind != "score" {
+		return nil
+	}
+	version, ok := v.ScoredVersion(placement.ScoreSettings(spec))
+	switch {
+	case !ok:
+		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("score.model: %s does not exist: list the models with \"cohort model list\"", spec.Score.Model)}
+	case !version.HasWeights():
+		return service.Conflict("score.model: %s@%d has no weights, because it is external or was trained on an erased student: use another version",
+			version.Model, version.Version)
+	}
+	return nil
+}
+
+// getScores responds with a job's scores as one file.
+func (a *api) getScores(w http.ResponseWriter, r *http.Request) error {
+	format := r.URL.Query().Get("format")
+	if format != "" && format != scores.CSV && format != scores.Parquet {
+		return invalidRequest("format %q is unknown; known: csv, parquet", format)
+	}
+	v := a.State.Read()
+	j, err := service.FindJob(v, nil, r.PathValue("job"))
+	if err != nil {
+		return err
+	}
+	stage, hashes, err := scoresOf(v, j)
+	if err != nil {
+		return err
+	}
+	var set wire.ExportSettings
+	if err := json.Unmarshal(stage.Settings, &set); err != nil {
+		return fmt.Errorf("settings of stage %s: %w", stage.Name, err)
+	}
+	// The erased students are read after the download is recorded. So a student is either left out or finds it in the certificate.
+	if _, err := a.propose(r, wire.CmdRecordDownload, wire.RecordDownload{Job: j.ID, Dataset: stage.Resolved["dataset"]}); err != nil {
+		return err
+	}
+	parts := scores.Parts{Blobs: a.Blobs, Hashes: hashes, Erased: wire.NewForgottenSet(a.State.Read().ForgottenStudents(nil))}
+	format = cmp.Or(format, set.Format)
+	w.Header().Set("Content-Type", predictionFormats[format])
+	if _, err := parts.Export(r.Context(), w, format); err != nil {
+		a.Logger.Warn("sending scores was interrupted", "job", j.ID, "error", err)
+		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete
+	}
+	return nil
+}
+
+// scoresOf returns a job's export stage and the blobs of its scores, or an error that says why there are none.
+func scoresOf(v *state.View, j *wire.Job) (export *wire.Stage, hashes []string, err error) {
+	export, ok := v.Stage(nil, j.ID, jobfile.ExportStage)
+	if !ok || export.Kind != stagekind.Export {
+		return nil, nil, service.Conflict("job %s does not score students: only jobs of kind score and pipelines with a score section do", j.ID)
+	}
+	for k := range dataplane.Parts {
+		if hash := export.Resolved[stagekind.ScorePart(k)]; hash == wire.ErasedFile {
+			return nil, nil, service.Conflict("job %s no longer has scores because students in its data or its model were erased: run the job again", j.ID)
+		} else if hash != "" {
+			hashes = append(hashes, hash)
+		}
+	}
+	switch {
+	case len(hashes) > 0:
+		return export, hashes, nil
+	case j.Status.Final():
+		return nil, nil, service.Conflict("job %s ended without scores: find the cause with \"cohort job status %s\"", j.ID, j.ID)
+	}
+	return nil, nil, service.Conflict("job %s has not scored the students yet: wait for the job with \"cohort job wait %s\"", j.ID, j.ID)
+}

@@ -1,0 +1,19 @@
+package client
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/url"
+)
+
+// Scores opens a job's scores as a file of the format "parquet" or "csv". The cluster records the download, and lists it in
+// erasure certificates. The caller closes the file.
+func (c *Client) Scores(ctx context.Context, job, format string) (io.ReadCloser, error) {
+	path := "/v1/jobs/" + escapePath(job) + "/scores?format=" + url.QueryEscape(format)
+	r, err := c.send(ctx, call{method: http.MethodGet, path: path}) //nolint:bodyclose // the caller closes what is returned
+	if err != nil {
+		return nil, err
+	}
+	return r.Body, nil
+}

@@ -1,0 +1,88 @@
+package state
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// exportRecord is an export of scores. It is never deleted, because the exported file outlives its job.
+type exportRecord struct {
+	wire.Export
+	Dataset string `json:"dataset"` // the dataset that was scored; an erasure does not replace this hash
+	Index   uint64 `json:"index"`
+}
+
+func exportKey(e *exportRecord) []byte { return textKey(e.Job, e.Location, e.Actor, e.Dataset) }
+
+// prepareScoring completes a score or export stage whose inputs were just resolved. It ignores other stages.
+func (t *tx) prepareScoring(s *wire.Stage) {
+	if s.Kind == stagekind.Score {
+		t.selectScoredVersion(s)
+	}
+	var set wire.ExportSettings
+	if s.Kind == stagekind.Export && json.Unmarshal(s.Settings, &set) == nil && set.To != "" {
+		// The record precedes the upload, because a task may write the file and never report it.
+		t.putExport(wire.Export{Job: s.Job, Location: set.Location(s.Job)}, s.Resolved["dataset"])
+	}
+}
+
+// selectScoredVersion writes the selected version into the settings and resolved inputs of a score stage.
+func (t *tx) selectScoredVersion(s *wire.Stage) {
+	var set wire.ScoreSettings
+	if json.Unmarshal(s.Settings, &set) != nil {
+		return // the tasks report the error
+	}
+	set.Selected = nil
+	if v, ok := (&View{txn: t.Txn}).ScoredVersion(set); ok && v.HasWeights() {
+		set.Selected = &wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature}
+		if key := firstRecord[wire.SigningKey](t.Txn, tableKeys, "id", v.Key); key != nil {
+			set.Selected.Public = key.Public
+		}
+		s.Resolved["manifest"], s.Resolved["weights"] = v.Manifest, v.Weights
+	}
+	s.Settings = must(json.Marshal(set))
+}
+
+// ScoredVersion returns the version that a score stage would use if it became ready now.
+func (v *View) ScoredVersion(set wire.ScoreSettings) (*wire.ModelVersion, bool) {
+	for _, name := range set.Versions {
+		if found, ok := v.VersionNamed(nil, set.Model, name); ok {
+			return found, true
+		}
+	}
+	return nil, false
+}
+
+func (t *tx) recordDownload(c wire.RecordDownload) (string, *wire.Error) {
+	if t.job(c.Job) == nil {
+		return "", refuseWith(wire.CodeNotFound, "no job %s", c.Job)
+	}
+	t.putExport(wire.Export{Job: c.Job, Location: wire.Download, Actor: t.actor}, c.Dataset)
+	return c.Job, nil
+}
+
+// putExport records an export, unless it repeats an earlier one. A repetition cannot contain additional students.
+func (t *tx) putExport(e wire.Export, dataset string) {
+	e.Time = t.now
+	if !t.exists(tableExports, "id", e.Job, e.Location, e.Actor, dataset) {
+		t.put(tableExports, &exportRecord{Export: e, Dataset: dataset, Index: t.index})
+	}
+}
+
+// ExportsWith returns the exports that may contain a student whose erasure is finished, oldest first.
+//
+// An export that began after the request omits the student. A dataset that still exists never contained the student, because
+// the erasure would have replaced it. All other exports are listed.
+func (v *View) ExportsWith(f *wire.ForgottenStudent) (all []wire.Export) {
+	for e := range eachRecord[exportRecord](v, tableExports, "id") {
+		if _, clean := v.Dataset(nil, e.Dataset); !clean && (e.Index < f.CreateIndex || e.Time < f.Requested) {
+			all = append(all, e.Export)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b wire.Export) int { return cmp.Compare(a.Time, b.Time) })
+	return all
+}

@@ -1,0 +1,77 @@
+package placement
+
+import (
+	"errors"
+	"strings"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/settings"
+)
+
+// expandScore returns the stages of a job of kind score: import or extract, unless the events are a dataset, then score → export.
+func expandScore(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
+	b := builder{}
+	data, isDataset := strings.CutPrefix(spec.Data.Events, "dataset:")
+	switch {
+	case isDataset:
+		b.addScoring(spec, run, data)
+	case spec.Source.Kind == "":
+		b.add(importStage(spec))
+		b.addScoring(spec, run, "import/"+dataset, "import")
+	default:
+		spec.Register.Model = ScoreSettings(spec).Model // the model whose history keep_history keeps
+		s := extractStage(&b, spec, run)
+		if s.Version, s.Fresh = run.version(s.Kind), spec.Fresh; run.Backfill {
+			s.Line = ""
+		}
+		b.add(s)
+		b.addScoring(spec, run, "extract/"+dataset, "extract")
+	}
+	return b.stages, b.err
+}
+
+// addPipelineScoring adds a pipeline's scoring after its last built-in stage. A backfill does not score: its scores for a past
+// time would overwrite the current scores.
+func (b *builder) addPipelineScoring(spec jobfile.Spec, run Run) {
+	if spec.Scores() && !run.Backfill {
+		b.addScoring(spec, run, "validate/"+dataset, b.stages[len(b.stages)-1].Name)
+	}
+}
+
+// addScoring adds the stages that score the dataset data, which is a hash or the output of a stage.
+func (b *builder) addScoring(spec jobfile.Spec, run Run, data string, after ...string) {
+	set := ScoreSettings(spec)
+	if set.At = run.At; spec.Score.At != jobfile.Run {
+		at, err := jobfile.ParseBound(spec.Score.At)
+		set.At, b.err = at.UnixMilli(), errors.Join(b.err, err)
+	}
+	b.addAfter(wire.Stage{
+		Name: jobfile.ScoreStage, Kind: stagekind.Score, Tasks: dataplane.Parts, Inputs: map[string]string{dataset: data}, Settings: b.settings(set),
+	}, after...)
+	inputs := map[string]string{dataset: data}
+	for k := range dataplane.Parts {
+		inputs[stagekind.ScorePart(k)] = jobfile.ScoreStage + "/" + stagekind.ScorePart(k)
+	}
+	b.addAfter(wire.Stage{
+		Name: jobfile.ExportStage, Kind: stagekind.Export, Inputs: inputs, Retries: sourceRetries,
+		Settings: b.settings(wire.ExportSettings{To: spec.Score.To, Format: spec.Score.Format}),
+	}, jobfile.ScoreStage)
+}
+
+// ScoreSettings returns the settings of a job's score stage, without the time.
+func ScoreSettings(spec jobfile.Spec) wire.ScoreSettings {
+	name, version, _ := strings.Cut(spec.Score.Model, "@")
+	set := wire.ScoreSettings{Model: name, Versions: []string{version}}
+	if version == "" {
+		if set.Versions[0] = string(wire.Production); spec.Kind == "score" {
+			set.Versions = append(set.Versions, wire.Latest)
+		}
+	}
+	if spec.Kind == "score" && spec.Source.Kind == settings.Attempts {
+		set.Attempts = &wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory}
+	}
+	return set
+}

@@ -1,0 +1,35 @@
+package stagekind
+
+import (
+	"fmt"
+
+	"cohort/dataplane"
+)
+
+// The stages that score all students of a dataset.
+const (
+	// Score has one task for each part of the dataset. The outputs are ContentDerived, so an erasure deletes them.
+	Score Kind = "score"
+	// Export counts the scores, and writes them to a bucket if the job names one.
+	Export Kind = "export"
+)
+
+var (
+	_ = define(Score, Definition{
+		Levels:  []int{BatchScores},
+		Inputs:  contents{"dataset": ContentDataset, "manifest": ContentGeneral, "weights": ContentLearned},
+		Outputs: scoreParts(),
+	})
+	_ = define(Export, Definition{Levels: []int{BatchScores}, Inputs: contents{"dataset": ContentDataset}})
+)
+
+// ScorePart returns the name of the score stage's output for part k of the dataset. A part without scores has no output.
+func ScorePart(k int) string { return fmt.Sprintf("part-%02d", k) }
+
+func scoreParts() contents {
+	parts := contents{}
+	for k := range dataplane.Parts {
+		parts[ScorePart(k)] = ContentDerived
+	}
+	return parts
+}

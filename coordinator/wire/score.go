@@ -1,0 +1,76 @@
+package wire
+
+import (
+	"net/url"
+	"path"
+	"strings"
+
+	"cohort/coordinator/jobfile"
+)
+
+// ScoreSettings are the settings of a score stage.
+type ScoreSettings struct {
+	Model string `json:"model"`
+	// Versions are names of versions, such as "production" or "3". The first one that exists is used.
+	Versions []string `json:"versions"`
+	At       int64    `json:"at_ms"`
+	// Attempts is set if the dataset was read from the attempt log, and says which course was read.
+	Attempts *CourseSettings `json:"attempts,omitempty"`
+	// Selected is set when the stage becomes ready, so that all tasks use one version. It is nil if no version with weights exists.
+	Selected *ServeSettings `json:"selected,omitempty"`
+}
+
+// ExportSettings are the settings of an export stage.
+type ExportSettings struct {
+	To     string `json:"to,omitempty"` // a bucket URL; empty: the scores stay in the cluster
+	Format string `json:"format"`
+}
+
+// Destination returns the URL of the directory, with the parameters of To, and the name of the file that a job writes there.
+func (s ExportSettings) Destination(job string) (directory, name string) {
+	u, err := url.Parse(s.To)
+	if name = job + "." + s.Format; err != nil {
+		return s.To, name // opening the bucket reports the error
+	}
+	if jobfile.ScoreFormatOf(u.Path) != "" {
+		u.Path, name = path.Split(u.Path)
+	}
+	return u.String(), name
+}
+
+// Location returns the URL of the file that a job writes, without parameters; empty if the job writes no file.
+func (s ExportSettings) Location(job string) string {
+	if s.To == "" {
+		return ""
+	}
+	directory, name := s.Destination(job)
+	directory, _, _ = strings.Cut(directory, "?")
+	return strings.TrimRight(directory, "/") + "/" + name
+}
+
+// ScoreSummary is the field "scores" of the result of a job that scores students.
+type ScoreSummary struct {
+	Model    string `json:"model"`
+	Version  int    `json:"version"`
+	At       int64  `json:"at_ms"`
+	Students int64  `json:"students"`
+	Rows     int64  `json:"rows"`
+	Location string `json:"location,omitempty"` // of the file in a bucket
+}
+
+// Download is the Location of an export that a client downloaded.
+const Download = "download"
+
+// Export is a file of scores that has left the cluster, or may have. The cluster cannot erase a student from it.
+type Export struct {
+	Job      string `json:"job"`
+	Location string `json:"location"`        // a bucket URL, or "download"
+	Actor    string `json:"actor,omitempty"` // who downloaded the file
+	Time     int64  `json:"time_ms"`         // when the export began; of repeated exports, the first
+}
+
+// RecordDownload records that the sender of the command is about to download a job's scores.
+type RecordDownload struct {
+	Job     string `json:"job"`
+	Dataset string `json:"dataset"` // the dataset that was scored
+}

@@ -1,0 +1,133 @@
+package scores
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"cohort/dataplane"
+	"cohort/dataplane/format/spreadsheet"
+)
+
+// The formats of an export. Both have the columns student, skill, p, mastery, mastered, answers, last_id, last_time, at, model
+// and version.
+const (
+	CSV     = "csv"
+	Parquet = "parquet"
+)
+
+// Blobs opens stored parts.
+type Blobs interface {
+	Get(ctx context.Context, hash string) (io.ReadCloser, error)
+}
+
+// Parts are the stored scores of one job.
+type Parts struct {
+	Blobs  Blobs
+	Hashes []string // in the order of the dataset's parts
+	// Erased students are left out. A part contains them if they were erased after it was written.
+	Erased dataplane.Forgotten
+}
+
+// Totals describes the scores that were read.
+type Totals struct {
+	Header
+	Students, Rows int64
+}
+
+// encoder writes rows in a format.
+type encoder interface {
+	write(h *Header, student string, s *Skill) error
+	close() error
+}
+
+// Count reads the scores without exporting them.
+func (p Parts) Count(ctx context.Context) (Totals, error) {
+	return p.eachRow(ctx, func(*Header, string, *Skill) error { return nil })
+}
+
+// Export writes the scores as one file. Its bytes depend only on the parts and the erased students.
+func (p Parts) Export(ctx context.Context, w io.Writer, format string) (t Totals, err error) {
+	var e encoder
+	switch format {
+	case CSV:
+		e = newCSVEncoder(w)
+	case Parquet:
+		e, err = newParquetEncoder(w)
+	default:
+		err = fmt.Errorf("scores cannot be written as %q: use parquet or csv", format)
+	}
+	if err == nil {
+		t, err = p.eachRow(ctx, e.write)
+	}
+	if err != nil {
+		return t, err
+	}
+	return t, e.close()
+}
+
+func (p Parts) eachRow(ctx context.Context, visit func(*Header, string, *Skill) error) (t Totals, err error) {
+	addStudent := func(h Header, student string, skills []Skill) error {
+		if t.Header = h; p.Erased != nil && p.Erased.FindMasked(h.Mask, student) != "" {
+			return nil
+		}
+		t.Students, t.Rows = t.Students+1, t.Rows+int64(len(skills))
+		for k := range skills {
+			if err := visit(&t.Header, student, &skills[k]); err != nil {
+				return err
+			}
+		}
+		return ctx.Err()
+	}
+	for _, hash := range p.Hashes {
+		r, err := p.Blobs.Get(ctx, hash)
+		if err != nil {
+			return t, fmt.Errorf("open scores: %w", err)
+		}
+		err = Read(r, addStudent)
+		_ = r.Close() // read only
+		if err != nil {
+			return t, err
+		}
+	}
+	return t, nil
+}
+
+type csvEncoder struct {
+	out *spreadsheet.Writer
+	row []string
+}
+
+func newCSVEncoder(w io.Writer) *csvEncoder {
+	e := &csvEncoder{out: spreadsheet.NewWriter(w)}
+	for _, c := range columns() {
+		e.row = append(e.row, c.name)
+	}
+	_ = e.out.Write(e.row) // close returns the error
+	return e
+}
+
+func (e *csvEncoder) write(h *Header, student string, s *Skill) error {
+	e.row = append(e.row[:0], student, s.Name, formatP(s.P), formatP(s.Mastery), s.Mastered, strconv.FormatInt(s.Answers, 10),
+		s.LastID, formatTime(s.LastTime), formatTime(h.At), h.Model, strconv.Itoa(h.Version))
+	return e.out.Write(e.row)
+}
+
+func (e *csvEncoder) close() error { return e.out.Flush() }
+
+// formatP returns a probability with the digits that the students' API sends.
+func formatP(p float32) string {
+	if p == None {
+		return ""
+	}
+	return strconv.FormatFloat(float64(p), 'g', -1, 32)
+}
+
+func formatTime(ms int64) string {
+	if ms == 0 {
+		return ""
+	}
+	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z07:00")
+}

@@ -1,0 +1,161 @@
+// Package scores stores the results of batch scoring, and exports them as Parquet or CSV.
+//
+// Each task of a score stage writes one part: a Header as a line of JSON, followed by one length-prefixed record for each
+// student. Parts are written and read as streams, so only one student is in memory at a time.
+package scores
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+)
+
+// formatVersion is the version of the format of parts.
+const formatVersion = 1
+
+// Header describes how the scores of a part were computed.
+type Header struct {
+	Format  int    `json:"format"` // set by NewWriter
+	Model   string `json:"model"`
+	Version int    `json:"version"`
+	At      int64  `json:"at_ms"`
+	Mask    string `json:"mask"` // fingerprint of the key that masked the students
+}
+
+// None is the value of a probability that the model does not provide.
+const None = -1
+
+// Skill is a student's knowledge state on one practised skill.
+type Skill struct {
+	Name     string
+	P        float32 // P(correct) at the time of the scores, or None
+	Mastery  float32 // or None
+	Mastered string  // the verdict as the students' API words it; empty if the model makes no promise
+	Answers  int64
+	LastID   string // ID of the last answer on the skill; empty: unknown
+	LastTime int64  // time of that answer in Unix milliseconds; 0: unknown
+}
+
+// Writer writes a part.
+type Writer struct {
+	out    *bufio.Writer
+	record []byte
+}
+
+// NewWriter begins a part. The caller must call Flush.
+func NewWriter(w io.Writer, h Header) (*Writer, error) {
+	out := bufio.NewWriter(w)
+	h.Format = formatVersion
+	return &Writer{out: out}, json.NewEncoder(out).Encode(h)
+}
+
+// Write adds the scores of a student.
+func (w *Writer) Write(student string, skills []Skill) error {
+	b := appendText(w.record[:0], student)
+	for k := range skills {
+		s := &skills[k]
+		b = appendText(appendText(appendText(b, s.Name), s.Mastered), s.LastID)
+		for _, n := range [...]int64{int64(math.Float32bits(s.P)), int64(math.Float32bits(s.Mastery)), s.Answers, s.LastTime} {
+			b = binary.AppendVarint(b, n)
+		}
+	}
+	w.record = b
+	_, _ = w.out.Write(binary.AppendVarint(w.out.AvailableBuffer(), int64(len(b)))) // the next call returns the error
+	_, err := w.out.Write(b)
+	return err
+}
+
+// Flush writes the buffered scores.
+func (w *Writer) Flush() error { return w.out.Flush() }
+
+func appendText(b []byte, s string) []byte {
+	return append(binary.AppendVarint(b, int64(len(s))), s...)
+}
+
+var errCorrupt = errors.New("the stored scores are corrupt")
+
+// Read calls visit for each student of a part. skills is valid until visit returns.
+func Read(r io.Reader, visit func(h Header, student string, skills []Skill) error) error {
+	in := bufio.NewReader(r)
+	h, err := readHeader(in)
+	if err != nil {
+		return err
+	}
+	var record bytes.Buffer
+	var skills []Skill
+	for {
+		size, err := binary.ReadVarint(in)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if record.Reset(); err == nil {
+			_, err = io.CopyN(&record, in, size)
+		}
+		if err != nil {
+			return fmt.Errorf("read scores: %w", err)
+		}
+		d := decoder{rest: record.Bytes()}
+		student := d.text()
+		for skills = skills[:0]; len(d.rest) > 0; {
+			skills = append(skills, d.skill())
+		}
+		if d.corrupt {
+			return errCorrupt
+		}
+		if err := visit(h, student, skills); err != nil {
+			return err
+		}
+	}
+}
+
+func readHeader(in *bufio.Reader) (h Header, err error) {
+	line, err := in.ReadSlice('\n')
+	switch {
+	case err != nil:
+		return h, fmt.Errorf("read scores: %w", err)
+	case json.Unmarshal(line, &h) != nil:
+		return h, errCorrupt
+	case h.Format != formatVersion:
+		return h, fmt.Errorf("the scores have format %d, but this binary reads format %d: use a newer release", h.Format, formatVersion)
+	}
+	return h, nil
+}
+
+// decoder reads the values of a record. After an invalid value, corrupt is set and rest is empty.
+type decoder struct {
+	rest    []byte
+	corrupt bool
+}
+
+func (d *decoder) skill() Skill {
+	return Skill{
+		Name: d.text(), Mastered: d.text(), LastID: d.text(),
+		P: math.Float32frombits(uint32(d.number())), Mastery: math.Float32frombits(uint32(d.number())), Answers: d.number(), LastTime: d.number(),
+	}
+}
+
+func (d *decoder) number() int64 {
+	v, size := binary.Varint(d.rest)
+	if size <= 0 {
+		d.rest, d.corrupt = nil, true
+		return 0
+	}
+	d.rest = d.rest[size:]
+	return v
+}
+
+func (d *decoder) text() string {
+	size := d.number()
+	if size < 0 || size > int64(len(d.rest)) {
+		d.rest, d.corrupt = nil, true
+		return ""
+	}
+	s := string(d.rest[:size])
+	d.rest = d.rest[size:]
+	return s
+}

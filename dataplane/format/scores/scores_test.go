@@ -1,0 +1,98 @@
+package scores_test
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow/go/v17/parquet/file"
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane/format/scores"
+	"cohort/dataplane/lake"
+)
+
+// erasedStudent is a dataplane.Forgotten with one masked ID.
+type erasedStudent string
+
+func (erasedStudent) Has(string) bool { return false }
+
+func (e erasedStudent) FindMasked(mask, masked string) string {
+	if mask == "key" && masked == string(e) {
+		return "record"
+	}
+	return ""
+}
+
+// encodePart returns a part with two skills for each of the students s0, s1, and so on.
+func encodePart(t *testing.T, students int) []byte {
+	t.Helper()
+	var b bytes.Buffer
+	w, err := scores.NewWriter(&b, scores.Header{Model: "tutor", Version: 3, At: 86_400_000, Mask: "key"})
+	for k := 0; k < students && err == nil; k++ {
+		err = w.Write(fmt.Sprint("s", k), []scores.Skill{
+			{Name: "add", P: 0.1, Mastery: 0.75, Mastered: "yes", Answers: 4, LastID: "a9", LastTime: 1500},
+			{Name: "=new", P: scores.None, Mastery: scores.None, Answers: 1},
+		})
+	}
+	if err != nil || w.Flush() != nil {
+		t.Fatalf("write part: %v", err)
+	}
+	return b.Bytes()
+}
+
+func export(t *testing.T, part []byte, format string) ([]byte, scores.Totals, error) {
+	t.Helper()
+	blobs := lake.NewMemory()
+	hash, err := lake.Write(t.Context(), blobs, part)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b bytes.Buffer
+	totals, err := scores.Parts{Blobs: blobs, Hashes: []string{hash}, Erased: erasedStudent("s0")}.Export(t.Context(), &b, format)
+	return b.Bytes(), totals, err
+}
+
+func TestExport_CSVOmitsErasedStudents(t *testing.T) {
+	t.Parallel()
+	got, totals, err := export(t, encodePart(t, 2), scores.CSV)
+	want := strings.Join([]string{
+		"student,skill,p,mastery,mastered,answers,last_id,last_time,at,model,version",
+		"s1,add,0.1,0.75,yes,4,a9,1970-01-01T00:00:01.500Z,1970-01-02T00:00:00.000Z,tutor,3",
+		"s1,'=new,,,,1,,,1970-01-02T00:00:00.000Z,tutor,3\n",
+	}, "\n")
+	if diff := cmp.Diff(want, string(got)); diff != "" || err != nil || totals.Students != 1 || totals.Rows != 2 {
+		t.Errorf("got totals %+v and error %v, want 1 student and 2 rows (-want +got):\n%s", totals, err, diff)
+	}
+}
+
+func TestExport_ParquetHasRowGroupsAndNulls(t *testing.T) {
+	t.Parallel()
+	got, _, err := export(t, encodePart(t, 1<<15+2), scores.Parquet)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := file.NewParquetReader(bytes.NewReader(got))
+	if err != nil || r.NumRowGroups() != 2 || r.NumRows() != 1<<16+2 {
+		t.Fatalf("got error %v, want 2 row groups with 65,538 rows", err)
+	}
+	column, err := r.RowGroup(1).Column(2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, defined := make([]float64, 2), make([]int16, 2)
+	if _, _, err := column.(*file.Float64ColumnChunkReader).ReadBatch(2, p, defined, nil); err != nil || p[0] != 0.1 || defined[1] != 0 {
+		t.Errorf("got p %v, definition levels %v and error %v, want 0.1 and null", p, defined, err)
+	}
+}
+
+func TestExport_RejectsTruncatedPart(t *testing.T) {
+	t.Parallel()
+	part := encodePart(t, 2)
+	for _, size := range []int{0, 10, len(part) - 1} {
+		if _, _, err := export(t, part[:size], scores.CSV); err == nil {
+			t.Errorf("%d of %d bytes: got no error", size, len(part))
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package score
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"sync"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/format/scores"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/table/value"
+	"cohort/worker/serve"
+	"cohort/worker/stage"
+)
+
+// A batch of students is scored concurrently, so that a DKT lane can compute their sequences side by side. A batch ends when it
+// reaches either limit. The limits do not affect the scores.
+const (
+	batchStudents = 64
+	batchAnswers  = 1 << 15
+)
+
+// partScorer scores the students of one part of a dataset.
+type partScorer struct {
+	env    stage.Env
+	scorer *serve.Scorer
+	data   *lake.Manifest
+	part   int
+	erased dataplane.Forgotten
+	header scores.Header
+
+	out      *scores.Writer
+	events   []dataplane.Event   // of the current student
+	batch    [][]dataplane.Event // histories that wait to be scored
+	answers  int                 // in batch
+	read     int64               // events so far
+	students int                 // scored so far
+}
+
+// write writes the part's scores in the dataset's order of students.
+func (p *partScorer) write(ctx context.Context, w io.Writer) (err error) {
+	if p.out, err = scores.NewWriter(w, p.header); err != nil {
+		return err
+	}
+	if err := p.data.ReadPart(ctx, p.env.Blobs, p.part, func(e dataplane.Event) error { return p.addEvent(ctx, &e) }); err != nil {
+		return fmt.Errorf("score dataset: %w", err)
+	}
+	p.endStudent()
+	if err := p.scoreBatch(ctx); err != nil {
+		return err
+	}
+	return p.out.Flush()
+}
+
+func (p *partScorer) addEvent(ctx context.Context, e *dataplane.Event) error {
+	if len(p.events) > 0 && e.Student != p.events[0].Student {
+		p.endStudent()
+	}
+	// Times that only order the answers cannot be compared with a date.
+	if p.read++; !value.Clock(e.Time) || e.Time/1000 <= p.header.At {
+		p.events = append(p.events, *e)
+	}
+	if len(p.batch) < batchStudents && p.answers < batchAnswers {
+		return nil
+	}
+	p.env.Progress(wire.Progress{Message: "scoring students", Done: p.read, Total: p.data.Parts[p.part].Events})
+	return p.scoreBatch(ctx)
+}
+
+// endStudent adds the current student to the batch, unless the student is erased.
+func (p *partScorer) endStudent() {
+	if len(p.events) > 0 && (p.erased == nil || p.erased.FindMasked(p.data.Mask, p.events[0].Student) == "") {
+		steps := lake.Steps(p.events, p.scorer.Manifest.MultiSkill)
+		p.batch, p.answers = append(p.batch, steps), p.answers+len(steps)
+	}
+	p.events = p.events[:0]
+}
+
+// scoreBatch scores and writes the students of the batch, and empties it.
+func (p *partScorer) scoreBatch(ctx context.Context) error {
+	skills, errs := make([][]scores.Skill, len(p.batch)), make([]error, len(p.batch))
+	var running sync.WaitGroup
+	for k, steps := range p.batch {
+		running.Go(func() { skills[k], errs[k] = p.scorer.Score(ctx, steps, p.header.At) })
+	}
+	running.Wait()
+	for k, steps := range p.batch {
+		if errs[k] != nil {
+			return errs[k]
+		}
+		if err := p.out.Write(steps[0].Student, skills[k]); err != nil {
+			return err
+		}
+	}
+	p.students += len(p.batch)
+	p.batch, p.answers = nil, 0
+	return nil
+}
