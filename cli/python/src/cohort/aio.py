@@ -68,6 +68,7 @@ class AsyncClient:
     stop = _awaitable(Client.stop)
     metrics = _awaitable(Client.metrics)
     results = _awaitable(Client.results)
+    student_groups = _awaitable(Client.student_groups)
     predictions = _awaitable(Client.predictions)
     train = _awaitable(Client.train)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from cohort.errors import JobFailed, Unavailable
@@ -59,6 +59,8 @@ class Client(Jobs, Students, Models):
         item: str | None = None,
         time: str | None = None,
         id: str | None = None,
+        groups: Sequence[str] | None = None,
+        split: Mapping[str, object] | None = None,
         settings: Mapping[str, object] | None = None,
         progress: bool = True,
     ) -> Model:
@@ -66,6 +68,9 @@ class Client(Jobs, Students, Models):
 
         data is a pandas, polars or Arrow table. student, skill, correct, item and time are column names. Columns that
         you do not specify are detected by name. id is an optional column of answer IDs, which predictions() returns.
+        groups lists columns, such as ``["school", "grade"]``, for which student_groups() reports metrics. They are
+        never model inputs. split has the keys of a job file's split section: ``{"by": "time", "test": "7d"}`` tests
+        the model on the last seven days instead of on held-out students.
         settings overrides job file keys, such as ``{"train": {"epochs": 3}}``.
 
         The new model replaces any model that is serving under the same name, even if the new model is worse. To train a
@@ -82,8 +87,12 @@ class Client(Jobs, Students, Models):
         form = self._describe_data(data, {field: column for field, column in named.items() if column}, overrides)
         if id is not None:
             form["columns"]["id"] = id
+        if isinstance(groups, str):
+            raise TypeError("groups is a string: pass a list of column names")
+        if groups:
+            form["columns"]["groups"] = list(groups)
         events = self._upload(pack_frame(data))
-        job = {
+        job: dict[str, object] = {
             "name": name,
             "kind": "pipeline",
             "data": {"events": f"sha256:{events}", "events_name": f"{name}.csv.gz", **form},
@@ -92,6 +101,8 @@ class Client(Jobs, Students, Models):
             "register": {"model": name, "promote": True},
             "deploy": {"replicas": 1},
         }
+        if split is not None:
+            job["split"] = split
         done = self.run(job, settings, progress)
         version = int(done["result"]["version"])
         if not done["result"].get("promoted", True):

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 _PAGE_SIZE = 1000  # the maximum number of jobs in one response
 _ABSENT = 300.0  # seconds for which a job is followed though no coordinator answers: what trains goes on
+_GROUP_METRICS = ("auc", "auc_low", "auc_high", "calibration", "calibration_low", "calibration_high")
 
 
 class Jobs:
@@ -105,7 +106,7 @@ class Jobs:
         )
 
     def results(self, job: str) -> DataFrame:
-        """Return the test metrics of the job's model and its baselines on held-out students."""
+        """Return the test metrics of the job's model and its baselines."""
         state = self.job(job)
         result = state.get("result") or {}
         if "test" not in result:
@@ -113,6 +114,22 @@ class Jobs:
         rows = {result.get("kind") or "dkt": result["test"], "by skill alone": result.get("test_by_skill")}
         rows |= {name.replace("_", " "): measures for name, measures in result.get("baselines", {}).items()}
         return new_frame({"model": name, **measures} for name, measures in rows.items() if measures).set_index("model")
+
+    def student_groups(self, job: str) -> DataFrame:
+        """Return the test AUC and calibration error of each group of students, with 95 % confidence intervals.
+
+        There is one row for each column of data.columns.groups and each value. Values with fewer than 20 test students
+        are combined in a row whose pooled is True and whose value is empty. A metric is NaN if the group is too small.
+        """
+        state = self.job(job)
+        groups = (state.get("result") or {}).get("student_groups")
+        if not groups:
+            raise JobFailed(
+                f"job {state['id']} is {state['status']} and has no metrics by group: "
+                "they require a finished job with groups (data.columns.groups in a job file)"
+            )
+        frame = new_frame(groups, ["column", "value", "pooled", "students", "answers", *_GROUP_METRICS])
+        return frame.astype(dict.fromkeys(_GROUP_METRICS, float))
 
     def predictions(self, job: str) -> DataFrame:
         """Return the model's prediction for each held-out answer.

@@ -69,8 +69,12 @@ class Model:
         return self.client.metrics(self.job)
 
     def results(self) -> DataFrame:
-        """Return the test metrics of the model and its baselines on held-out students."""
+        """Return the test metrics of the model and its baselines."""
         return self.client.results(self.job)
+
+    def student_groups(self) -> DataFrame:
+        """Return the test AUC and calibration error, with confidence intervals, for each value of the group columns."""
+        return self.client.student_groups(self.job)
 
     def predictions(self) -> DataFrame:
         """Return the model's prediction for each held-out answer."""
