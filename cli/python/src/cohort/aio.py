@@ -82,3 +82,7 @@ class AsyncClient:
     live = _awaitable(Client.live)
     items = _awaitable(Client.items)
     predict = _awaitable(Client.predict)
+
+    score = _awaitable(Client.score)
+    export_scores = _awaitable(Client.export_scores)
+    scores = _awaitable(Client.scores)

@@ -9,22 +9,20 @@ from typing import TYPE_CHECKING, Any
 
 from cohort.errors import JobFailed, Unavailable
 from cohort.frames import check_frame, pack_frame
-from cohort.jobs import Jobs
+from cohort.jobfile import merge_keys, section_of
 from cohort.model import Model
-from cohort.models import Models
+from cohort.scores import Scores
 from cohort.settings import DEFAULT_ADDRESS, find_address, find_token
 from cohort.students import Students
 from cohort.transport import Transport, escape, pause
 
 if TYPE_CHECKING:
-    from pandas import DataFrame
-
     from cohort.tables import Table
 
 _STARTS_WITHIN = 120.0  # seconds for a trained model to answer
 
 
-class Client(Jobs, Students, Models):
+class Client(Scores, Students):
     """A client for the coordinators of a cluster. It is thread-safe."""
 
     def __init__(
@@ -83,7 +81,7 @@ class Client(Jobs, Students, Models):
             )
         named = {"student": student, "skill": skill, "correct": correct, "item": item, "time": time}
         data = check_frame(data)
-        overrides = _section(settings, "data")
+        overrides = section_of(settings, "data")
         form = self._describe_data(data, {field: column for field, column in named.items() if column}, overrides)
         if id is not None:
             form["columns"]["id"] = id
@@ -108,20 +106,8 @@ class Client(Jobs, Students, Models):
         if not done["result"].get("promoted", True):
             raise JobFailed(f"{name}@{version} was trained but not deployed: {done['result'].get('why')}")
         self._await_version(name, version)
-        form = _overlay(form, overrides)
-        return Model(self, name, version, done["id"], form.pop("columns"), form)
-
-    def _describe_data(self, data: DataFrame, named: Mapping[str, str], overrides: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the keys of a job's data section. A column that overrides names does not have to be detected."""
-        columns = _section(overrides, "columns")
-        rules = _section(columns, "correct")
-        given = {**columns, "correct": rules.get("column")} if rules else columns
-        needed = [field for field in ("student", "skill", "correct", "time") if not given.get(field)]
-        form = self._recognize_columns(data, named, needed)
-        form["columns"].setdefault("item", "")  # an omitted item means the default column
-        if rules:
-            form["columns"]["correct"] = {"column": form["columns"]["correct"]}
-        return form
+        form = merge_keys(form, overrides)
+        return Model(self, name, version, done["id"], form.pop("columns"), form, section_of(settings, "mask"))
 
     def _await_version(self, model: str, version: int) -> None:
         """Wait until a version serves all requests for its model."""
@@ -133,16 +119,3 @@ class Client(Jobs, Students, Models):
             if time.monotonic() > deadline:
                 raise Unavailable(f"{model}@{version} was trained but is not serving yet: {now.get('reason')}")
             pause(0.05)
-
-
-def _section(keys: Mapping[str, object] | None, name: str) -> Mapping[str, Any]:
-    """Return a section of job file keys, or an empty mapping. The cluster reports a section of the wrong type."""
-    section = keys.get(name) if isinstance(keys, Mapping) else None
-    return section if isinstance(section, Mapping) else {}
-
-
-def _overlay(base: Mapping[str, Any], top: Mapping[str, Any]) -> dict[str, Any]:
-    """Merge job file keys recursively. Values in top take precedence."""
-    return dict(base) | {
-        key: _overlay(_section(base, key), value) if isinstance(value, Mapping) else value for key, value in top.items()
-    }

@@ -42,11 +42,22 @@ def pack_frame(data: DataFrame) -> io.BytesIO:
 
 def read_predictions(text: bytes) -> DataFrame:
     """Parse the CSV of held-out predictions. IDs remain strings even if they look like numbers."""
-    names = {"student": str, "item": str, "skill": str, "id": str}
+    return _read_export(text, {"student", "item", "skill", "id"}, {"fold": "Int64"}, ["time"])
+
+
+def read_scores(text: bytes) -> DataFrame:
+    """Parse the CSV of a job's scores."""
+    names = {"student", "skill", "mastered", "last_id", "model"}
+    return _read_export(text, names, {"p": float, "mastery": float}, ["last_time", "at"])
+
+
+def _read_export(text: bytes, names: set[str], types: Mapping[str, object], times: list[str]) -> DataFrame:
+    """Parse a CSV file of the cluster, and restore the original text in the columns of names."""
+    dtype = {**dict.fromkeys(names, str), **types}
     frame: DataFrame = import_pandas().read_csv(
-        io.BytesIO(text), dtype={**names, "fold": "Int64"}, keep_default_na=False, na_values=[""], parse_dates=["time"]
+        io.BytesIO(text), dtype=dtype, keep_default_na=False, na_values=[""], parse_dates=times
     )
-    for name in names.keys() & set(frame.columns):  # a cluster of an earlier release sends no id
+    for name in names & set(frame.columns):  # a cluster of an earlier release sends fewer columns
         frame[name] = frame[name].replace(_ESCAPED_FORMULA, r"\1", regex=True)
     return frame
 

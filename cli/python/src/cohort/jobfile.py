@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from os import PathLike
 from pathlib import Path
 from tempfile import TemporaryFile
-from typing import BinaryIO, cast
+from typing import Any, BinaryIO, cast
 
 import yaml
 
@@ -55,6 +55,20 @@ def has_schedule(text: str) -> bool:
     """Report whether a job file has a schedule."""
     root = yaml.compose(text, Loader=yaml.BaseLoader)
     return isinstance(root, yaml.MappingNode) and _get(root, "schedule") is not None
+
+
+def section_of(keys: Mapping[str, object] | None, name: str) -> Mapping[str, Any]:
+    """Return a section of job file keys, or an empty mapping. The cluster reports a section of the wrong type."""
+    section = keys.get(name) if isinstance(keys, Mapping) else None
+    return section if isinstance(section, Mapping) else {}
+
+
+def merge_keys(base: Mapping[str, Any], top: Mapping[str, Any]) -> dict[str, Any]:
+    """Merge job file keys recursively. Values in top take precedence."""
+    return dict(base) | {
+        key: merge_keys(section_of(base, key), value) if isinstance(value, Mapping) else value
+        for key, value in top.items()
+    }
 
 
 def _named_files(root: yaml.MappingNode) -> Iterator[tuple[str, yaml.MappingNode, str]]:

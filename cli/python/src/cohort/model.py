@@ -10,6 +10,7 @@ from cohort.frames import FIELDS, TIME_FIELDS, check_frame
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
     from datetime import date
+    from os import PathLike
 
     from pandas import DataFrame
 
@@ -28,10 +29,11 @@ class Model:
         job: str,
         columns: Mapping[str, Any],
         data: Mapping[str, Any] | None = None,
+        mask: Mapping[str, Any] | None = None,
     ) -> None:
-        """Take the training job's data.columns as columns, and the other keys of its data section as data."""
+        """Take the training job's data.columns as columns, its other data keys as data, and its mask section."""
         self.client, self.name, self.version, self.job = client, name, version, job
-        self._columns, self._data = columns, data or {}
+        self._columns, self._data, self._mask = columns, data or {}, mask or {}
 
     def __repr__(self) -> str:
         """Return the name and the version."""
@@ -64,6 +66,37 @@ class Model:
         p = self.client.predict(answers, skills, at=at, zone=zone, columns=columns, model=self.name)
         return p.rename(index=students)
 
+    def score(
+        self, data: Table | str, *, at: date | str | None = None, zone: str | None = None, progress: bool = True
+    ) -> DataFrame:
+        """Run a job that scores all students, and return one row for each student and practised skill.
+
+        data is a table with the columns of the training data, ``"dataset:ID"``, or ``"attempts"``. Students are masked
+        with the training job's key. at defaults to now, and zone to the time_zone of the training data. See
+        ``Client.score`` for the columns of the result.
+        """
+        data = data if isinstance(data, str) else check_frame(data)
+        zone, settings = zone or self._columns.get("time_zone"), self._score_settings(data)
+        return self.client.score(
+            f"{self.name}@{self.version}", data, at=at, zone=zone, settings=settings, progress=progress
+        )
+
+    def export_scores(
+        self,
+        data: Table | str,
+        to: str | PathLike[str],
+        *,
+        at: date | str | None = None,
+        zone: str | None = None,
+        progress: bool = True,
+    ) -> str:
+        """Write the rows of score() to a .parquet or .csv file or to a bucket URL, and return the file's location."""
+        data = data if isinstance(data, str) else check_frame(data)
+        zone, settings = zone or self._columns.get("time_zone"), self._score_settings(data)
+        return self.client.export_scores(
+            f"{self.name}@{self.version}", data, to, at=at, zone=zone, settings=settings, progress=progress
+        )
+
     def metrics(self) -> DataFrame:
         """Return the metrics of each epoch."""
         return self.client.metrics(self.job)
@@ -79,6 +112,18 @@ class Model:
     def predictions(self) -> DataFrame:
         """Return the model's prediction for each held-out answer."""
         return self.client.predictions(self.job)
+
+    def _score_settings(self, data: DataFrame | str) -> dict[str, object]:
+        """Return the job file keys that read and mask data like the training data."""
+        settings: dict[str, object] = {}
+        if self._mask and not (isinstance(data, str) and data.startswith("dataset:")):  # a dataset is already masked
+            settings["mask"] = self._mask
+        if not isinstance(data, str):
+            columns = {key: value for key, value in self._columns.items() if key != "groups"}
+            settings["data"] = {"columns": columns} | {
+                k: self._data[k] for k in ("layout", "lookup") if k in self._data
+            }
+        return settings
 
     def _plain_columns(self, frame: DataFrame) -> dict[str, str]:
         """Return the columns of the training data that frame has."""

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from cohort.errors import NotFound
 from cohort.frames import FIELDS, TIME_FIELDS, check_frame, new_frame, split_by_student
+from cohort.jobfile import section_of
 from cohort.students import date_as_sent
 from cohort.transport import Transport, escape
 from cohort.types import LiveItem, LiveReport, RegisteredModel
@@ -80,6 +81,18 @@ class Models:
                 warnings.warn(warning, stacklevel=2)
             rows += [{"student": s, **p} for s, p in zip(students, answer["predictions"], strict=True)]
         return new_frame(rows).set_index("student")
+
+    def _describe_data(self, data: DataFrame, named: Mapping[str, str], overrides: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the keys of a job's data section. A column that overrides names does not have to be detected."""
+        columns = section_of(overrides, "columns")
+        rules = section_of(columns, "correct")
+        given = {**columns, "correct": rules.get("column")} if rules else columns
+        needed = [field for field in ("student", "skill", "correct", "time") if not given.get(field)]
+        form = self._recognize_columns(data, named, needed)
+        form["columns"].setdefault("item", "")  # an omitted item means the default column
+        if rules:
+            form["columns"]["correct"] = {"column": form["columns"]["correct"]}
+        return form
 
     def _recognize_columns(
         self, data: DataFrame, named: Mapping[str, str], needed: Sequence[str] = ("student", "skill", "correct", "time")

@@ -1,0 +1,79 @@
+"""Batch scoring, with a real cluster."""
+
+from __future__ import annotations
+
+import tempfile
+import unittest
+from datetime import date, datetime, timedelta, timezone
+from pathlib import Path
+
+import pandas as pd
+import polars as pl
+from test_tables import QUICK, tidy_answers
+
+import cohort
+
+AT = "2026-03-01T00:00:00Z"
+
+
+class ScoreTest(unittest.TestCase):
+    folder: Path
+    key: str
+    answers: pd.DataFrame
+    model: cohort.Model
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        (cls.folder / "key").write_text("a secret mask key")
+        cls.key = f"file:{cls.folder}/key"
+        # One row per skill, and some answers were corrected later.
+        rows = tidy_answers().explode("what").assign(school="north")
+        corrected = rows[(rows["task"] == "q3") & rows["who"].isin(["s3", "s4", "s8"])].assign(right=1)
+        cls.answers = pd.concat([rows.sample(frac=1, random_state=1), corrected])
+        cls.model = cohort.train(
+            cls.answers, "scored", student="who", skill="what", time="when", id="key", groups=["school"],
+            settings={**QUICK, "mask": {"key": cls.key}}, progress=False,
+        )  # fmt: skip
+
+    def test_scores_equal_predictions(self) -> None:
+        # The job reads the table with the importer, so this also checks the rules that predict applies in Python.
+        table = pl.DataFrame(self.answers.drop(columns="school").to_dict("list"))
+        scores, p = self.model.score(table, at=AT, progress=False), self.model.predict(table, at=AT)
+        p.index = pd.Index(cohort.mask_ids(p.index, self.key))
+        self.assertEqual(set(scores["student"]), set(p.index))
+        for student, skill, got in zip(scores["student"], scores["skill"], scores["p"], strict=True):
+            self.assertAlmostEqual(got, p[skill][student], 5)
+        self.assertTrue(scores["last_id"].isin(self.answers["key"]).all())
+
+    def test_exports_equal_the_frame_and_ignore_later_answers(self) -> None:
+        at, zone = date(2026, 1, 3), "Europe/Berlin"
+        scores = self.model.score(self.answers, at=at, zone=zone, progress=False)
+        self.assertEqual(set(scores["at"]), {datetime(2026, 1, 2, 23, tzinfo=timezone.utc)})
+        self.assertTrue((scores["last_time"] < scores["at"]).all())
+        dataset = "dataset:" + self.model.client.job(self.model.job)["result"]["dataset"]["id"]
+        for name, read in (("s.parquet", pd.read_parquet), ("s.csv", pd.read_csv)):
+            path = self.model.export_scores(dataset, self.folder / name, at=at, zone=zone, progress=False)
+            columns = ["student", "skill", "p", "answers"]
+            pd.testing.assert_frame_equal(read(path)[columns], scores[columns])
+
+    def test_recorded_attempts_are_scored(self) -> None:
+        self.model.client.answer("zoe", "a", True, time=datetime(2026, 2, 1, tzinfo=timezone.utc), model="scored")
+        at = date.today() + timedelta(days=30)
+        want = self.model.client.student("zoe", at=at, model="scored")["p"]["a"]
+        scores = self.model.score("attempts", at=at, progress=False).set_index("student")
+        self.assertAlmostEqual(scores["p"][str(cohort.mask_ids(["zoe"], self.key)[0])], want, 6)
+
+    def test_wrong_arguments_are_named(self) -> None:
+        with self.assertRaisesRegex(ValueError, "data='log.csv'"):
+            self.model.score("log.csv")
+        with self.assertRaisesRegex(ValueError, "at='soon'"):
+            self.model.score("attempts", at="soon")
+        with self.assertRaisesRegex(ValueError, "zone='Mars'"):
+            self.model.score("attempts", zone="Mars")
+        with self.assertRaisesRegex(ValueError, "must end in"):
+            self.model.export_scores("attempts", "scores.xlsx")
+        with self.assertRaisesRegex(cohort.InvalidRequest, "score.to"):
+            self.model.export_scores("attempts", "ftp://bucket/scores.csv")
+        with self.assertRaises(cohort.NotFound):
+            self.model.client.score("unknown", "attempts")
