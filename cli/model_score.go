@@ -57,6 +57,13 @@ func (p *program) modelScore(c *cli.Context) error {
 	if spec.Source.Kind == settings.Attempts {
 		spec.Course, spec.KeepHistory = version.Course, version.KeepHistory
 	}
+	if prefix, ok := strings.CutPrefix(spec.Data.Events, "dataset:"); ok {
+		d, err := api.Dataset(c.Context, prefix)
+		if err != nil {
+			return fmt.Errorf("--events: %w", err)
+		}
+		spec.Data.Events = "dataset:" + d.ID
+	}
 	if spec, err = checkSpec(spec, c.StringSlice("set")...); err != nil {
 		return err
 	}

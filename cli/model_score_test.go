@@ -57,6 +57,7 @@ type scoringCluster struct {
 	cluster  *node.Cluster
 	bucket   *objectstoretest.S3
 	at       string // a time in the future
+	jobFile  string
 	pipeline wire.JobView
 }
 
@@ -64,7 +65,7 @@ func startScoringCluster(t *testing.T, workers int, log, multiSkill, model strin
 	t.Helper()
 	s := &scoringCluster{t: t, bucket: objectstoretest.StartS3(t), at: time.Now().Add(72 * time.Hour).UTC().Format(time.DateOnly)}
 	s.cluster = startClusterOf(t, node.Config{Workers: workers, MaskKey: []byte(mask.DefaultKey), Retention: wire.Retention{Grace: time.Second}})
-	job := write(t, "job.yaml", fmt.Sprintf(`name: weekly
+	s.jobFile = write(t, "job.yaml", fmt.Sprintf(`name: weekly
 kind: pipeline
 data: {events: %q, columns: %s, window: 16, multi_skill: %s}
 validate: {duplicates: 1}
@@ -76,7 +77,7 @@ register: {model: tutor, promote: true}
 deploy: {replicas: 1}
 score: {at: %s, to: %q}
 `, write(t, "events.csv", log), scoringColumns, multiSkill, model, s.at, s.bucket.URL("scores/tutor.csv")))
-	s.pipeline = final(t, s.run("job", "run", job, "-o", "json"))
+	s.pipeline = final(t, s.run("job", "run", s.jobFile, "-o", "json"))
 	return s
 }
 
@@ -211,8 +212,18 @@ func TestModelScore_EqualsAPIForDKT(t *testing.T) {
 	long(t)
 	t.Parallel()
 	s := startScoringCluster(t, 1, scoringLog(), "repeat", "model: {embed: 8, hidden: 8, inputs: [difficulty, elapsed]}")
-	s.checkPipelineScores()
+	want := s.checkPipelineScores()
 	s.checkAttemptScores()
+
+	s.bucket.Remove("scores/tutor.csv")
+	s.run("job", "run", s.jobFile, "--set", "train.seed=2", "--set", "gates.improvement=0.9")
+	if got := string(s.bucket.Object("scores/tutor.csv")); got != want {
+		t.Errorf("a run that promoted nothing wrote %.300q, want the scores of the production version", got)
+	}
+	if got, _ := s.score(s.dataset()[:20], "prefix.csv"); got != want {
+		t.Errorf("the dataset's ID prefix: got %.300q, want the pipeline's scores", got)
+	}
+	s.try("model", "score", "tutor", "--events", "dataset:none", "--to", "none.csv").expect(t, 4, "--events")
 }
 
 func TestModelScore_EqualsAPIForReKTAndHonoursErasure(t *testing.T) {
