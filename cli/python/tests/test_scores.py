@@ -12,6 +12,7 @@ import polars as pl
 from test_tables import QUICK, tidy_answers
 
 import cohort
+from cohort.tables import Table
 
 AT = "2026-03-01T00:00:00Z"
 
@@ -29,22 +30,51 @@ class ScoreTest(unittest.TestCase):
         cls.key = f"file:{cls.folder}/key"
         # One row per skill, and some answers were corrected later.
         rows = tidy_answers().explode("what").assign(school="north")
-        corrected = rows[(rows["task"] == "q3") & rows["who"].isin(["s3", "s4", "s8"])].assign(right=1)
+        corrected = rows[(rows["task"] == "q3") & rows["who"].isin(["s3", "s4", "s8"])].assign(right=0)
         cls.answers = pd.concat([rows.sample(frac=1, random_state=1), corrected])
         cls.model = cohort.train(
             cls.answers, "scored", student="who", skill="what", time="when", id="key", groups=["school"],
             settings={**QUICK, "mask": {"key": cls.key}}, progress=False,
         )  # fmt: skip
 
-    def test_scores_equal_predictions(self) -> None:
-        # The job reads the table with the importer, so this also checks the rules that predict applies in Python.
-        table = pl.DataFrame(self.answers.drop(columns="school").to_dict("list"))
-        scores, p = self.model.score(table, at=AT, progress=False), self.model.predict(table, at=AT)
-        p.index = pd.Index(cohort.mask_ids(p.index, self.key))
+    def assert_scores_equal_predictions(self, model: cohort.Model, table: Table, key: str | None) -> pd.DataFrame:
+        """A job reads the table with the importer, so this checks the rules that predict applies in Python."""
+        scores, p = model.score(table, at=AT, progress=False), model.predict(table, at=AT)
+        p.index = pd.Index(cohort.mask_ids(p.index, key))
         self.assertEqual(set(scores["student"]), set(p.index))
         for student, skill, got in zip(scores["student"], scores["skill"], scores["p"], strict=True):
             self.assertAlmostEqual(got, p[skill][student], 5)
+        return scores
+
+    def test_scores_equal_predictions(self) -> None:
+        table = pl.DataFrame(self.answers.drop(columns="school").to_dict("list"))
+        scores = self.assert_scores_equal_predictions(self.model, table, self.key)
         self.assertTrue(scores["last_id"].isin(self.answers["key"]).all())
+
+    def test_predict_reads_an_untidy_table_like_the_importer(self) -> None:
+        names = [
+            "Linear_Equations.", "linear  equations", "Ohm\u2019s Law", "ohms law", "C++", "x-1", "n!", "Add -1",
+            "a / b", "\uff21rea", "left!=right", "\u5206\u6570\u3002", "NA", "None.", "Area;C++", "c++; area",
+        ]  # fmt: skip
+        tidy = tidy_answers()
+        table = tidy.assign(
+            who=[who[1:] + (".0", "")[k % 2] for k, who in enumerate(tidy["who"])],
+            what=[names[(k + k // 10) % len(names)] for k in tidy.index],
+            task=[task.upper() if k % 4 else task for k, task in enumerate(tidy["task"])],
+            right=[(0, 0.25, 0.5, 1)[(k * k + k // 7) % 4] for k in tidy.index],
+            when=[when.timestamp() - 978307200 for when in tidy["when"]],
+            spent=[1.5 * (k % 9) for k in tidy.index],
+        )
+        columns = {
+            "student": "who", "skill": "what", "correct": {"column": "right", "threshold": 0.5}, "time": "when",
+            "time_unit": "s since 2001-01-01", "elapsed": "spent", "elapsed_unit": "s", "skill_separator": ";",
+            "merge_spellings": ["skill", "item"],
+        }  # fmt: skip
+        for multi_skill in ("combine", "first", "repeat"):
+            data = {"columns": columns, "multi_skill": multi_skill}
+            settings = {**QUICK, "data": data, "validate": {"completeness": 0.5, "nulls": 0.5}}
+            model = cohort.train(table, f"untidy-{multi_skill}", settings=settings, progress=False)
+            self.assert_scores_equal_predictions(model, table, None)
 
     def test_exports_equal_the_frame_and_ignore_later_answers(self) -> None:
         at, zone = date(2026, 1, 3), "Europe/Berlin"

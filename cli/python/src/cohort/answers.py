@@ -41,8 +41,9 @@ def read_answers(data: DataFrame, columns: Mapping[str, Any], multi_skill: str) 
     sources = _find_columns(data, columns)
     texts = {name: _texts(data, parts, " " if name == "time" else " / ") for name, parts in sources.items()}
     cells = Cells(columns)
-    if "time" in texts:
-        texts["time"] = list(map(cache(cells.time), texts["time"]))
+    for name, read in (("item", cells.item), ("time", cells.time)):
+        if name in texts:
+            texts[name] = list(map(cache(read), texts[name]))
     answers = _merge_rows(texts, cells, _ages(texts.get("updated"), columns.get("updated"), len(data)))
     if not answers:
         raise ValueError("data has no row with a student, a skill and a graded answer")
@@ -53,12 +54,13 @@ def read_answers(data: DataFrame, columns: Mapping[str, Any], multi_skill: str) 
         "skill": [skill for _, skill in steps],
         "correct": [answer.correct for answer, _ in steps],
     }
-    if "item" in texts:
-        name = cache(cells.name)
-        out["item"] = [name(texts["item"][row]) or None for row in rows]
     if columns.get("elapsed_unit") == "s" and "elapsed" in sources:
         texts["elapsed"] = _texts(seconds_as_milliseconds(data, sources["elapsed"][0]), sources["elapsed"], " ")
-    out |= {name: [texts[name][row] or None for row in rows] for name in ("time", "order", "elapsed") if name in texts}
+    out |= {
+        name: [texts[name][row] or None for row in rows]
+        for name in ("item", "time", "order", "elapsed")
+        if name in texts
+    }
     given = data[sources["student"][0]].tolist() if len(sources["student"]) == 1 else texts["student"]
     return import_pandas().DataFrame(out, dtype=object), {a.student: given[a.row] for a in reversed(answers)}
 

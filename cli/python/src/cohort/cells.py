@@ -10,6 +10,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from cohort.names import normalize_id, normalize_name
+from cohort.spelling import merge_spelling
 
 _MISSING = re.compile(r"|NA|\\N|<NA>|#N/A|(?i:NaN|N/A|NULL|None)")
 _NO_SKILL = re.compile(r"-1(\.0+)?|#(REF!|VALUE!|NAME\?|DIV/0!|NULL!|NUM!)")
@@ -49,7 +50,12 @@ class Cells:
             parts = [part.strip(" '\"") for part in text.strip("[](){}").split(separator)]
         else:
             parts = _list_elements(text)
-        return tuple(name for part in parts if (name := self.name(part)) and not _NO_SKILL.fullmatch(name))
+        names = (name for part in parts if (name := self.name(part)) and not _NO_SKILL.fullmatch(name))
+        return tuple(filter(None, (self._spell("skill", name) for name in names)))
+
+    def item(self, text: str) -> str:
+        """Return the name of an item, or "" for a missing value."""
+        return self._spell("item", self.name(text))
 
     def correct(self, text: str, key: str) -> bool | str | None:
         """Return whether an answer is correct, None if training skips the row, or a word for the cluster to read."""
@@ -79,6 +85,9 @@ class Cells:
         except (InvalidOperation, OverflowError, ValueError):
             return text
         return moment.isoformat(timespec="microseconds") + ("" if scale == "ticks" else "Z")  # ticks are local time
+
+    def _spell(self, field: str, name: str) -> str:
+        return self.name(merge_spelling(name)) if field in (self._columns.get("merge_spellings") or ()) else name
 
     def _compare_words(self, text: str) -> bool | None:
         right, wrong = str(self._correct["right"]), str(self._correct.get("wrong", ""))
