@@ -18,7 +18,7 @@ func (p *program) jobCompareCommand() *cli.Command {
 
 Only settings that differ are shown. Jobs are sorted by validation AUC, best first; unfinished
 jobs come last. Validation metrics are from the best epoch, whose weights become the model. Test
-metrics are measured on held-out students. JSON output includes every epoch.
+metrics are measured on held-out answers. JSON output includes every epoch.
 
 test_auc_diff is the difference in test AUC from the first job. diff_low and diff_high are the
 limits of its 95 % confidence interval. If the interval contains 0, the difference may be due to

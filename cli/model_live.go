@@ -57,7 +57,7 @@ func (p *program) printLive(r wire.LiveReport) error {
 	}
 	p.printf("\n%s@%d: AUC %s in %s answers", r.Model.Name, r.Model.Version, decimalOrDash(r.AUC), groupDigits(r.Answers))
 	if r.ReportedAUC > 0 {
-		p.printf("; %.4f on held-out students when it was evaluated", r.ReportedAUC)
+		p.printf("; %.4f on the test set when it was evaluated", r.ReportedAUC)
 	}
 	p.printf("\n")
 	if m := r.Mastered; m != nil {

@@ -21,7 +21,7 @@ func TestAModelIsComparedWithLiveAnswers(t *testing.T) {
 2026-12-19  2        4,828    74.4 %  0.8190  0.0234
 2026-12-20  2        9        88.9 %  -       -
 
-rasch@2: AUC 0.8190 in 4,828 answers; 0.8056 on held-out students when it was evaluated
+rasch@2: AUC 0.8190 in 4,828 answers; 0.8056 on the test set when it was evaluated
 Students who had mastered a skill got 94.3 % of 2,900 answers on it right; 85 % are promised
 ` + groupTables
 	if o := cohort(t, "", nil, "model", "live", "rasch", "--addr", url); o.out != want || o.code != 0 {

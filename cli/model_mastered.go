@@ -35,6 +35,6 @@ func (p *program) printMastered(m *wire.MasteryResult) {
 	p.printf("mastered %s of the next answers were correct for %s; %.4g %% are promised\n",
 		shareOf(m.Correct, m.Answers), plural(int(m.Students), "held-out student"), 100*m.Right)
 	if float64(m.Correct) < m.Right*float64(m.Answers) {
-		p.printf("warning: the held-out students did not reach mastered.right; train on more students before you rely on the promise\n")
+		p.printf("warning: the test set did not reach mastered.right; train on more students before you rely on the promise\n")
 	}
 }

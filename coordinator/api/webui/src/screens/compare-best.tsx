@@ -21,7 +21,7 @@ export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
   const unknown = others.filter((r) => r.run.test && r.difference?.reason).length
   const sentences = [
     count('worse') > 0 &&
-      `On held-out students it is significantly better than ${plural(count('worse'), 'run')}.`,
+      `On held-out answers it is significantly better than ${plural(count('worse'), 'run')}.`,
     count('not significant') > 0 &&
       `It does not differ significantly from ${plural(count('not significant'), 'run')}.`,
     count('better') > 0 && `${plural(count('better'), 'run')} scored higher on the test set.`,

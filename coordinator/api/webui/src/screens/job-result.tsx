@@ -33,10 +33,10 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
   return (
     <section>
       <div class="title">
-        <h2>Test results on held-out students</h2>
+        <h2>Test results on held-out answers</h2>
         <span class="actions">{operator && <Act run={savePredictions}>Download predictions</Act>}</span>
       </div>
-      <MeasureTable caption="Metrics on held-out students" rows={rows.filter((row) => row.of)} />
+      <MeasureTable caption="Metrics on held-out answers" rows={rows.filter((row) => row.of)} />
       <p class="dim">A student’s first answer is not predicted, because there is no history before it.</p>
       {r.evaluation && <OverlapNote of={r.evaluation} />}
       <Facts of={r} />

@@ -23,7 +23,7 @@ export function LiveAnswers({ version: v }: { version: VersionView }) {
           </span>
           {report.reported_auc && (
             <span>
-              <strong>{decimal(report.reported_auc, 3)}</strong> test AUC on held-out students
+              <strong>{decimal(report.reported_auc, 3)}</strong> test AUC on held-out answers
             </span>
           )}
           {mastered && mastered.answers > 0 && (

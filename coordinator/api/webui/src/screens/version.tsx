@@ -74,7 +74,7 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
         </ul>
       </section>
       <section>
-        <h2>Test results on held-out students</h2>
+        <h2>Test results on held-out answers</h2>
         <OverlapNote of={e} />
         <MeasureTable
           caption="Models on the same students"
