@@ -259,8 +259,9 @@ func (s *scoringCluster) checkErasure(downloaded string) {
 	uploaded := final(s.t, s.run("model", "score", "tutor", "--events", "attempts", "--to", s.bucket.URL("live"), "-o", "json")).ID
 	s.run("job", "delete", downloaded)
 	s.run("student", "forget", "ada")
-	if _, body := s.get("/v1/jobs/" + uploaded + "/scores?format=csv"); strings.Contains(string(body), maskedID("ada")) {
-		s.t.Error("a download after the erasure request contains the student")
+	status, body := s.get("/v1/jobs/" + uploaded + "/scores?format=csv")
+	if status != http.StatusConflict && (status != http.StatusOK || strings.Contains(string(body), maskedID("ada"))) {
+		s.t.Errorf("download after the erasure request: got status %d and %q, want 409 or scores without the student", status, body)
 	}
 	s.run("student", "forget", "ada", "--wait")
 	if status, _ := s.get("/v1/jobs/" + uploaded + "/scores"); status != http.StatusConflict {

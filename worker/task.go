@@ -130,7 +130,7 @@ func (n *Node) executeTask(ctx context.Context, t *task, log *slog.Logger) (r wi
 	return run(ctx, stage.Env{
 		Blobs: n.cfg.Blobs, Stream: n.streamConn, Progress: report, Logger: log, Dir: n.execDir, Exec: n.cfg.Exec,
 		Commit:   func(ctx context.Context, plan string) (string, bool, error) { return n.commitPlan(ctx, t, plan) },
-		Registry: &registry{n, t}, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents, TempDir: n.cfg.DataDir,
+		Registry: &registry{n, t}, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents, TempDir: n.cfg.DataDir, Kernels: n.kernels,
 	}, a)
 }
 

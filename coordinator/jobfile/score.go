@@ -10,7 +10,7 @@ import (
 
 // ScoreSpec configures batch scoring: P(correct), mastery and the mastered verdict for each student and practised skill.
 // A job of kind `score` reads `data.events` or a `source`. A pipeline scores its validated dataset after the promotion,
-// except in a backfill.
+// except in a backfill. A pipeline that fails a gate other than `improvement` does not score.
 type ScoreSpec struct {
 	// Model is `NAME` or `NAME@VERSION`. `NAME` selects the version that is in production when scoring starts. If there is
 	// none, a job of kind `score` uses the latest version. Default in a pipeline: `register.model`.
@@ -87,6 +87,8 @@ func (d *decoder) checkScore(s *Spec) {
 	}
 	if c.To != "" && !IsBucketURL(c.To) { // the message omits the value, which may contain a secret
 		d.at("score.to", "must be an s3://, gs:// or azblob:// URL without credentials; for a local file, remove the key and download the scores")
+	} else if scheme, _, ok := strings.Cut(c.To, "://"); ok {
+		d.checkURLParameters("score.to", scheme, c.To)
 	}
 	object, _, _ := strings.Cut(c.To, "?")
 	byName := ScoreFormatOf(object)

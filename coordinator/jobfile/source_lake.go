@@ -44,13 +44,18 @@ func checkLake(d *decoder, s *Spec) {
 		return
 	}
 	d.oneOf(path, m[1], "file", "s3", "gs", settings.Azure)
-	_, query, _ := strings.Cut(l.URL, "?")
+	d.checkURLParameters(path, m[1], l.URL)
+}
+
+// checkURLParameters rejects the parameters of a bucket URL that are unknown, and so may be credentials.
+func (d *decoder) checkURLParameters(path, scheme, text string) {
+	_, query, _ := strings.Cut(text, "?")
 	values, err := url.ParseQuery(query)
 	if err != nil {
 		d.at(path, "is not a valid URL: its query parameters are malformed")
 		return
 	}
-	known := lakeParameters(m[1])
+	known := lakeParameters(scheme)
 	for name := range values {
 		if !slices.Contains(known, name) {
 			d.at(path, "has an unknown parameter; known: %s (credentials come from the worker's environment)", cmp.Or(strings.Join(known, ", "), "none"))

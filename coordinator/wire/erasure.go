@@ -33,7 +33,7 @@ type ErasureCertificate struct {
 	Lost []LostFile `json:"lost,omitempty"`
 	// MLflowUnsearched reports that the records and artifacts of MLflow's clients could not be searched.
 	MLflowUnsearched bool `json:"mlflow_unsearched,omitempty"`
-	// Exports are the files of scores that left the cluster and may contain the student.
+	// Exports are the files of scores and predictions that left the cluster and may contain the student.
 	Exports []Export `json:"exports,omitempty"`
 }
 

@@ -61,7 +61,7 @@ type ScoreSummary struct {
 // Download is the Location of an export that a client downloaded.
 const Download = "download"
 
-// Export is a file of scores that has left the cluster, or may have. The cluster cannot erase a student from it.
+// Export is a file of scores or predictions that has left the cluster, or may have. The cluster cannot erase a student from it.
 type Export struct {
 	Job      string `json:"job"`
 	Location string `json:"location"`        // a bucket URL, or "download"
@@ -69,7 +69,7 @@ type Export struct {
 	Time     int64  `json:"time_ms"`         // when the export began; of repeated exports, the first
 }
 
-// RecordDownload records that the sender of the command is about to download a job's scores.
+// RecordDownload records that the sender of the command is about to download a job's scores or predictions.
 type RecordDownload struct {
 	Job     string `json:"job"`
 	Dataset string `json:"dataset"` // the dataset that was scored

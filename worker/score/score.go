@@ -22,7 +22,7 @@ import (
 // Runs reports whether Run carries out tasks of a kind of stage.
 func Runs(k stagekind.Kind) bool { return k == stagekind.Score || k == stagekind.Export }
 
-// Run carries out a task of a score or export stage. It uses the fields Blobs, Progress and Forgotten of env. An error that no
+// Run carries out a task of a score or export stage. It uses the fields Blobs, Progress, Kernels and Forgotten of env. An error that no
 // retry can fix is a *dataplane.InputError.
 func Run(ctx context.Context, env stage.Env, a wire.Assignment) (wire.TaskResult, error) {
 	erased, err := env.Forgotten(ctx)
@@ -71,7 +71,7 @@ func openScorer(ctx context.Context, env stage.Env, s wire.Stage, set wire.Score
 		return nil, inputf("score.model: model %s has no version %q with weights: list its versions with \"cohort model list %s\"",
 			set.Model, strings.Join(set.Versions, `" or "`), set.Model)
 	}
-	scorer, err := serve.OpenScorer(ctx, serve.Config{Blobs: env.Blobs, Stage: s, Kernels: "auto"}, *set.Selected)
+	scorer, err := serve.OpenScorer(ctx, serve.Config{Blobs: env.Blobs, Stage: s, Kernels: env.Kernels}, *set.Selected)
 	if err != nil {
 		return nil, err
 	}

@@ -33,6 +33,7 @@ type Env struct {
 	Logger    *slog.Logger
 	Dir       string   // absolute path below which commands get their folders
 	TempDir   string   // where events wait that do not fit in memory; empty: the system's folder
+	Kernels   string   // the CPU kernels with which models run
 	Exec      []string // programs that may run, see CheckExec
 }
 

@@ -31,6 +31,9 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := a.recordPredictionsDownload(r, v, j); err != nil {
+		return err
+	}
 	var all []io.Reader
 	for _, hash := range files {
 		b, err := a.Blobs.Get(r.Context(), hash)
@@ -44,6 +47,17 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 	if err := writePredictions(w, all, format, r.URL.Query().Get("ids") == "true"); err != nil {
 		a.Logger.Warn("sending predictions was interrupted", "job", j.ID, "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
+	}
+	return nil
+}
+
+// recordPredictionsDownload records the download for erasure certificates, if the feature level has such records.
+func (a *api) recordPredictionsDownload(r *http.Request, v *state.View, j *wire.Job) error {
+	for _, s := range v.Stages(nil, j.ID) {
+		if s.Kind == stagekind.Shard && v.Level() >= stagekind.BatchScores {
+			_, err := a.propose(r, wire.CmdRecordDownload, wire.RecordDownload{Job: j.ID, Dataset: s.Resolved["dataset"]})
+			return err
+		}
 	}
 	return nil
 }

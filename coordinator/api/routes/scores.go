@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"cohort/coordinator/api/service"
 	"cohort/coordinator/cluster/state"
@@ -16,15 +17,17 @@ import (
 	"cohort/dataplane/format/scores"
 )
 
-// checkScoredModel refuses a job of kind score whose version does not exist or has no weights.
+// checkScoredModel refuses a job that would score with a version that does not exist or has no weights, unless the job itself may
+// provide that version.
 func checkScoredModel(v *state.View, spec jobfile.Spec) error {
-	if spec.Kind != "score" {
+	name, _, hasVersion := strings.Cut(spec.Score.Model, "@")
+	if !spec.Scores() || name == spec.Register.Model && (spec.Register.Promote || hasVersion) {
 		return nil
 	}
 	version, ok := v.ScoredVersion(placement.ScoreSettings(spec))
 	switch {
 	case !ok:
-		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("score.model: %s does not exist: list the models with \"cohort model list\"", spec.Score.Model)}
+		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("score.model: %s does not exist or has no version in production: list the models with \"cohort model list\"", spec.Score.Model)}
 	case !version.HasWeights():
 		return service.Conflict("score.model: %s@%d has no weights, because it is external or was trained on an erased student: use another version",
 			version.Model, version.Version)

@@ -13,6 +13,9 @@ import (
 
 // expandScore returns the stages of a job of kind score: import or extract, unless the events are a dataset, then score → export.
 func expandScore(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
+	if object, _, _ := strings.Cut(spec.Score.To, "?"); run.Backfill && jobfile.ScoreFormatOf(object) != "" {
+		return nil, errors.New("a backfill would overwrite the file in score.to with past scores: set score.to to a directory")
+	}
 	b := builder{}
 	data, isDataset := strings.CutPrefix(spec.Data.Events, "dataset:")
 	switch {

@@ -43,9 +43,10 @@ func TestSubmit_ScoreStages(t *testing.T) {
 func TestSubmit_ScoreErrorsNameTheKey(t *testing.T) {
 	t.Parallel()
 	for file, want := range map[string]string{
-		scoreJob:                                                         "score.model",
-		scoreJob + "score: {model: m@}":                                  "score.model",
-		scoreJob + "score: {model: m, at: soon}":                         "score.at",
+		scoreJob:                                 "score.model",
+		scoreJob + "score: {model: m@}":          "score.model",
+		scoreJob + "score: {model: m, at: soon}": "score.at",
+		scoreJob + "score: {model: m, to: 'azblob://c/x?sig=secret'}":    "score.to",
 		scoreJob + "score: {model: m, to: out.csv}":                      "score.to",
 		scoreJob + "score: {model: m, to: 's3://user:secret@b/x'}":       "score.to",
 		scoreJob + "score: {model: m, to: 's3://b/x.csv', format: json}": "score.format",
@@ -55,6 +56,16 @@ func TestSubmit_ScoreErrorsNameTheKey(t *testing.T) {
 		_, err := placement.Submit(file, placement.Run{At: 1, Level: stagekind.BatchScores - 1})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s\ngot error %v, want one with %q", file, err, want)
+		}
+	}
+}
+
+func TestSubmit_ScoreBackfillNeedsADirectory(t *testing.T) {
+	t.Parallel()
+	for to, fails := range map[string]bool{"s3://b/latest.parquet?region=eu": true, "s3://b/scores": false} {
+		_, err := placement.Submit(scoreJob+"score: {model: m, to: '"+to+"'}", placement.Run{At: 1, Level: stagekind.BatchScores, Backfill: true})
+		if (err != nil) != fails {
+			t.Errorf("%s: got error %v, want an error: %t", to, err, fails)
 		}
 	}
 }
