@@ -69,6 +69,9 @@ func TestPredictionsHaveTheAUCOfTheJob(t *testing.T) {
 	}
 	o := run("job", "predictions", "weekly")
 	o.expect(t, 0, "")
+	until(t, "the download in the audit trail", func() bool {
+		return strings.Contains(run("audit", "tail", "--since", "1h").out, "record_download")
+	})
 	auc, answers := aucByFold(t, o.out)
 	for fold, want := range map[string]float64{"": test.AUC, "1": cross.AUC[0], "2": cross.AUC[1]} {
 		if math.Abs(auc[fold]-want) > 1e-9 {
