@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"cohort/bench/chaos"
 	"cohort/cli/node"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/pki"
@@ -56,17 +56,15 @@ func (s *staticCluster) logger(id string) *slog.Logger {
 	return slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug})).With("at", id)
 }
 
-// newStaticCluster reserves ports on a loopback address from which no connection originates, so they stay free.
+// newStaticCluster configures the nodes on a loopback address.
 func newStaticCluster(t *testing.T, host string) *staticCluster {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
 	s := &staticCluster{t: t, ctx: ctx, workerDir: t.TempDir()}
-	var reserved []net.Listener
 	reserve := func() string {
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", host+":0")
+		free, err := chaos.FreePorts(1)
 		s.must(err)
-		reserved = append(reserved, l)
-		return l.Addr().String()
+		return strings.Replace(free[0], "127.0.0.1", host, 1)
 	}
 	for k := range s.configs {
 		id := fmt.Sprint("c", k)
@@ -75,9 +73,6 @@ func newStaticCluster(t *testing.T, host string) *staticCluster {
 			Founds: func() bool { return k == 0 },
 		}
 		s.addrs = append(s.addrs, s.configs[k].HTTP)
-	}
-	for _, l := range reserved {
-		s.must(l.Close())
 	}
 	s.configs[1].Join, s.configs[2].Join = []string{s.addrs[0], s.addrs[2]}, s.addrs[:2]
 	t.Cleanup(func() {
