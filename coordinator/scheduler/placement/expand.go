@@ -45,48 +45,8 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if run.Level < stagekind.Clocks {
 		spec.Train = spec.Train.WithoutFalling()
 	}
-	if (spec.Model.Kind != "" || spec.Gates.Logistic) && run.Level < stagekind.ModelKinds {
-		return nil, errors.New("model.kind and gates.logistic require a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if (spec.Data.HasForms() || spec.Source.HasForms()) && run.Level < stagekind.DataForms || spec.Data.HasNames() && run.Level < stagekind.LocalTimes {
-		return nil, errors.New("some keys under \"data\" or \"source\" require a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if spec.Data.HasEpoch() && run.Level < stagekind.PlatformExports {
-		return nil, errors.New("data.columns.time_unit with an epoch requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if len(spec.Data.Columns.MergeSpellings) > 0 && run.Level < stagekind.PlatformExports {
-		return nil, errors.New("data.columns.merge_spellings requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if (len(spec.Data.Columns.Groups) > 0 || spec.Gates.GroupCalibration != 0) && run.Level < stagekind.StudentGroups {
-		return nil, errors.New("data.columns.groups and gates.group_calibration require a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if spec.Mastered.Right > 0 && run.Level < stagekind.Clocks {
-		return nil, errors.New("the key \"mastered\" requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if percent, _ := spec.GPUNeed(); percent > 0 && spec.Model.Kind == jobfile.ReKT && run.Level < stagekind.ReKTOnGPUs {
-		return nil, errors.New("train.gpu for a model of kind rekt requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if spec.Train.BF16OnCPU() && run.Level < stagekind.BF16OnCPUs {
-		return nil, errors.New("train.precision bf16 with train.gpu none requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if rules := spec.NamedRules(); len(rules) > 0 && run.Level < stagekind.ReliablePredictions {
-		return nil, fmt.Errorf("%s requires a finished cluster upgrade; run cohort operator upgrade finish", rules[0])
-	}
-	if spec.Split.By != "" && run.Level < stagekind.TimeSplits {
-		return nil, errors.New("split.by: time requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if spec.Deploy.CacheMB != 0 && run.Level < wire.LevelScale {
-		return nil, errors.New("deploy.cache_mb requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if spec.Course != "" && run.Level < wire.LevelCourses {
-		return nil, errors.New("the key \"course\" requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if trains := spec.Kind == "train" || spec.Kind == "pipeline"; trains && spec.Model.ReadsItems() && spec.Data.Columns.Item == "" &&
-		!strings.HasPrefix(spec.Data.Events, "dataset:") && run.Level < stagekind.ReliablePredictions {
-		return nil, errors.New("model.kind rekt without data.columns.item requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
-	if spec.Scores() && run.Level < stagekind.BatchScores {
-		return nil, errors.New("the key \"score\" requires a finished cluster upgrade; run cohort operator upgrade finish")
+	if err := checkFeatureLevel(spec, run.Level); err != nil {
+		return nil, err
 	}
 	switch spec.Kind {
 	case "score":

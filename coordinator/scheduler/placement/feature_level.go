@@ -1,0 +1,44 @@
+package placement
+
+import (
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// checkFeatureLevel rejects a job that uses a key which the nodes of a feature level would ignore or misread.
+func checkFeatureLevel(spec jobfile.Spec, level int) error {
+	gpuPercent, _ := spec.GPUNeed()
+	columns, rules := spec.Data.Columns, spec.NamedRules()
+	lacksItems := (spec.Kind == "train" || spec.Kind == "pipeline") && spec.Model.ReadsItems() && columns.Item == "" &&
+		!strings.HasPrefix(spec.Data.Events, "dataset:")
+	for _, feature := range []struct {
+		used  bool
+		level int
+		what  string // the subject and the verb of the message
+	}{
+		{spec.Model.Kind != "" || spec.Gates.Logistic, stagekind.ModelKinds, "model.kind and gates.logistic require"},
+		{spec.Data.HasForms() || spec.Source.HasForms(), stagekind.DataForms, `some keys under "data" or "source" require`},
+		{spec.Data.HasNames(), stagekind.LocalTimes, `some keys under "data" or "source" require`},
+		{spec.Data.HasEpoch(), stagekind.PlatformExports, "data.columns.time_unit with an epoch requires"},
+		{len(columns.MergeSpellings) > 0, stagekind.PlatformExports, "data.columns.merge_spellings requires"},
+		{len(columns.Groups) > 0 || spec.Gates.GroupCalibration != 0, stagekind.StudentGroups, "data.columns.groups and gates.group_calibration require"},
+		{spec.Mastered.Right > 0, stagekind.Clocks, `the key "mastered" requires`},
+		{gpuPercent > 0 && spec.Model.Kind == jobfile.ReKT, stagekind.ReKTOnGPUs, "train.gpu for a model of kind rekt requires"},
+		{spec.Train.BF16OnCPU(), stagekind.BF16OnCPUs, "train.precision bf16 with train.gpu none requires"},
+		{len(rules) > 0, stagekind.ReliablePredictions, strings.Join(rules[:min(len(rules), 1)], "") + " requires"},
+		{spec.Split.By != "", stagekind.TimeSplits, "split.by: time requires"},
+		{spec.Deploy.CacheMB != 0, wire.LevelScale, "deploy.cache_mb requires"},
+		{spec.Course != "", wire.LevelCourses, `the key "course" requires`},
+		{lacksItems, stagekind.ReliablePredictions, "model.kind rekt without data.columns.item requires"},
+		{spec.Scores(), stagekind.BatchScores, `the key "score" requires`},
+	} {
+		if feature.used && level < feature.level {
+			return fmt.Errorf("%s a finished cluster upgrade; run cohort operator upgrade finish", feature.what)
+		}
+	}
+	return nil
+}
