@@ -30,15 +30,20 @@ func lacksItemColumn(ctx context.Context, data jobfile.DataSpec, dir string) boo
 	if err != nil || data.Events == "" {
 		return false
 	}
+	input, ok := errors.AsType[*dataplane.InputError](checkLocalLog(ctx, path, data))
+	return ok && table.IsMissingItem(input)
+}
+
+// checkLocalLog returns an error if the first rows of a file or directory cannot be read as a data section describes them.
+func checkLocalLog(ctx context.Context, path string, data jobfile.DataSpec) error {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() && !info.Mode().IsRegular() { // a pipe can be read only once
-		return false
+		return errors.Join(err, errors.New("not a file or directory"))
 	}
 	log, err := localLog(ctx, path)
 	if err != nil {
-		return false
+		return err
 	}
 	m := table.NewMapper(data.Columns, mask.New(nil), table.Bounds{})
 	m.Encoding, m.Sequences = data.Encoding, data.Layout == jobfile.Sequences
-	input, ok := errors.AsType[*dataplane.InputError](table.Check(ctx, log, m, 1))
-	return ok && table.IsMissingItem(input)
+	return table.Check(ctx, log, m, 1)
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
 	protocol "cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/settings"
@@ -28,7 +30,7 @@ func (p *program) modelScoreCommand() *cli.Command {
 		&cli.StringFlag{Name: "zone", Usage: "time `ZONE` of --at, such as Europe/Berlin (default: UTC)"},
 		&cli.StringFlag{Name: "to", Usage: "output `FILE`, or an s3://, gs:// or azblob:// URL to which a worker writes"},
 		&cli.StringFlag{Name: "format", Usage: "file `FORMAT`: parquet or csv (default: the extension of --to, otherwise parquet)"},
-		&cli.StringFlag{Name: "mask-key", Usage: "secret `KEY` for masking student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD; the reference is resolved on the worker"},
+		&cli.StringFlag{Name: "mask-key", Usage: "secret `KEY` for masking student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD; the reference is resolved on the worker (default: the key of the training job)"},
 		setFlag(),
 	}, columnFlags()...)
 	c := p.command("score", "MODEL", "write every student's knowledge state to a Parquet or CSV file", clientFlags(flags...), p.modelScore)
@@ -36,7 +38,9 @@ func (p *program) modelScoreCommand() *cli.Command {
 
 Runs a job on the workers, and writes one row for each student and practised skill. The columns are
 student (masked), skill, p, mastery, mastered, answers, last_id, last_time, at, model and version.
-The values equal those of the students' API for the same answers. A dkt model provides only p.
+The values equal those of the students' API for the same answers. A dkt model provides only p,
+and mastered is empty unless the training job set mastered.right. A file is read with the column
+mapping of the training job, unless that does not fit or you pass column flags.
 With --events attempts, answers that are only in the model's training data are not included.
 
 Erased students are never scored. The cluster cannot erase a student from an exported file, so
@@ -57,6 +61,9 @@ func (p *program) modelScore(c *cli.Context) error {
 	if spec.Source.Kind == settings.Attempts {
 		spec.Course, spec.KeepHistory = version.Course, version.KeepHistory
 	}
+	if err := readAsTrained(c, api, &version.ModelVersion, &spec); err != nil {
+		return err
+	}
 	if prefix, ok := strings.CutPrefix(spec.Data.Events, "dataset:"); ok {
 		d, err := api.Dataset(c.Context, prefix)
 		if err != nil {
@@ -72,7 +79,11 @@ func (p *program) modelScore(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := p.followToEnd(c.Context, api, id); err != nil || spec.Score.To != "" {
+	err = p.followToEnd(c.Context, api, id)
+	if c.Context.Err() != nil {
+		p.talk("job %s continues to run; to stop it, run: cohort job stop%s %[1]s", id, p.addrFlag(c))
+	}
+	if err != nil || spec.Score.To != "" {
 		return err
 	}
 	return p.downloadScores(c.Context, api, id, spec.Score.Format, c.String("to"))
@@ -102,8 +113,47 @@ func scoreSpecOf(c *cli.Context) (spec jobfile.Spec, err error) {
 	case settings.Attempts:
 		spec.Source.Kind, spec.Data.Columns = events, settings.AttemptColumns()
 	default:
-		spec.Data, err = dataOf(c, events)
+		spec.Data.Events = events
+		in, _ := os.Stat(events) // a missing file is reported when it is read
+		if out, _ := os.Stat(c.String("to")); os.SameFile(in, out) {
+			err = usagef("--to and --events name the same file")
+		}
 	}
+	return spec, err
+}
+
+// readAsTrained completes a scoring job with the mask key and the column mapping of the job that trained a version. Scores
+// under another key could not be joined to the user's tables, and another mapping could give other skill names.
+func readAsTrained(c *cli.Context, api *client.Client, v *wire.ModelVersion, spec *jobfile.Spec) error {
+	if strings.HasPrefix(spec.Data.Events, "dataset:") || !v.HasWeights() {
+		return nil // a dataset is already masked, and the cluster says why a version cannot score
+	}
+	trained, err := trainingSpecOf(c.Context, api, v)
+	if err != nil && !c.IsSet("mask-key") {
+		return fmt.Errorf("pass --mask-key, because the job file of %s cannot be read: %w", refOf(v), err)
+	}
+	if spec.Mask.Key = cmp.Or(spec.Mask.Key, trained.Mask.Key); spec.Source.Kind != "" {
+		return nil
+	}
+	events, asTrained := spec.Data.Events, trained.Data
+	namesColumns := slices.ContainsFunc(columnFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) })
+	asTrained.Columns.Groups = nil
+	if err == nil && !namesColumns && checkLocalLog(c.Context, events, asTrained) == nil {
+		spec.Data.Columns, spec.Data.Layout, spec.Data.Encoding = asTrained.Columns, asTrained.Layout, asTrained.Encoding
+		return nil
+	}
+	spec.Data, err = dataOf(c, events)
+	spec.Data.Columns.MergeSpellings = asTrained.Columns.MergeSpellings
+	return err
+}
+
+// trainingSpecOf returns the job file that trained a version.
+func trainingSpecOf(ctx context.Context, api *client.Client, v *wire.ModelVersion) (jobfile.Spec, error) {
+	j, _, err := api.Job(ctx, v.Job, 0, 0)
+	if err != nil {
+		return jobfile.Spec{}, err
+	}
+	spec, _, err := placement.ParseStored(&j.Job)
 	return spec, err
 }
 
@@ -128,6 +178,9 @@ func scoreOutputOf(to, format string) (s jobfile.ScoreSpec, err error) {
 	byName := jobfile.ScoreFormatOf(file)
 	if s.Format = cmp.Or(format, byName, "parquet"); s.Format != "parquet" && s.Format != "csv" {
 		return s, usagef("--format %q is unknown; known: parquet, csv", format)
+	}
+	if s.To == "" && format == "" && strings.EqualFold(filepath.Ext(file), ".json") {
+		return s, usagef("--to ends in .json, but scores are written as Parquet or CSV")
 	}
 	if byName != "" && byName != s.Format {
 		return s, usagef("--format is %s, but --to ends in .%s", format, byName)

@@ -81,7 +81,7 @@ func writeBenchmarkLog(b *testing.B, path string, answers int) int {
 	if err != nil {
 		b.Fatal(err)
 	}
-	defer file.Close()
+	defer file.Close() //nolint:errcheck // a temporary file
 	config := simulate.Config{Students: max(answers/100, 1), Skills: 100, Answers: 100, Seed: 1}
 	stats, err := simulate.WriteWeek(file, config, simulate.Drift{}, 0, time.Now().AddDate(0, 0, -14).UnixMilli())
 	if err != nil {

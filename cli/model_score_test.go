@@ -117,7 +117,7 @@ func (s *scoringCluster) get(path string) (status int, body []byte) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	defer response.Body.Close()
+	defer response.Body.Close() //nolint:errcheck // read only
 	if body, err = io.ReadAll(response.Body); err != nil {
 		s.t.Fatal(err)
 	}
@@ -283,6 +283,24 @@ func (s *scoringCluster) checkErasure(downloaded string) {
 	}
 	if text, _ := s.score("attempts", "after.csv"); strings.Contains(text, maskedID("ada")) || !strings.Contains(text, maskedID("bob")) {
 		s.t.Errorf("got scores %q after the erasure, want only those of the other student", text)
+	}
+}
+
+func TestModelScore_ReadsFileAsTheTrainingJobDid(t *testing.T) {
+	long(t)
+	t.Parallel()
+	const key = "a-key-that-only-this-test-knows"
+	url, out := startCluster(t, 1).URL(), filepath.Join(t.TempDir(), "scores.csv")
+	log := write(t, "log.csv", strings.Replace(scoringLog(), "student,", "pupil_no,", 1))
+	job := fmt.Sprintf(`{name: j, kind: pipeline, data: {events: %q, columns: %s}, mask: {key: "file:%s"}, validate: {duplicates: 1},
+		model: {kind: rekt}, train: {epochs: 1}, gates: {auc: 0, accuracy: 0, improvement: 0, quality: false}, register: {model: tutor}}`,
+		log, strings.Replace(scoringColumns, "student: student", "student: pupil_no", 1), write(t, "key", key))
+	cohort(t, job, nil, "job", "run", "-", "--addr", url).expect(t, 0, "")
+	cohort(t, "", nil, "model", "score", "tutor", "--events", log, "--to", log, "--addr", url).expect(t, 2, "the same file")
+	cohort(t, "", nil, "model", "score", "tutor", "--events", log, "--to", out, "--addr", url).expect(t, 0, "")
+	text, err := os.ReadFile(out)
+	if want := mask.New([]byte(key)).Mask("s1") + ","; err != nil || !strings.Contains(string(text), want) || !strings.Contains(string(text), ",a1-") {
+		t.Errorf("got %.300q and error %v, want the student %s and the IDs of answers", text, err, want)
 	}
 }
 

@@ -13,7 +13,7 @@ const maxFold = 1 << 33
 
 // numberFolds replaces the names of folds in split.test and split.valid by their numbers.
 func numberFolds(root *yaml.Node) {
-	if fieldAt(root, "split", "file") == nil {
+	if file := fieldAt(root, "split", "file"); file == nil || file.Value == "" {
 		return
 	}
 	for _, key := range []string{"test", "valid"} {

@@ -27,12 +27,12 @@ func (s SplitSpec) MarshalYAML() (any, error) {
 	if s.TestDuration == "" {
 		return plain(s), nil
 	}
-	return struct {
-		By    string  `yaml:"by"`
-		Test  string  `yaml:"test"`
-		Valid float64 `yaml:"valid"`
-		Seed  uint32  `yaml:"seed"`
-	}{s.By, s.TestDuration, s.Valid, s.Seed}, nil
+	var node yaml.Node
+	if err := node.Encode(plain(s)); err != nil {
+		return nil, err
+	}
+	fieldAt(&node, "test").SetString(s.TestDuration)
+	return &node, nil
 }
 
 // takeTestDuration moves a duration from split.test to s.TestDuration, so that the key decodes as the number 0. The returned

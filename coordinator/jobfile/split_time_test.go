@@ -3,6 +3,7 @@ package jobfile_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"cohort/coordinator/jobfile"
 )
@@ -41,6 +42,23 @@ func TestTimeSplit_RejectsInvalidKeys(t *testing.T) {
 	} {
 		if _, err := jobfile.ParseSpec("job", []byte(timeSplitJob+text)); err == nil || !strings.Contains(err.Error(), key) {
 			t.Errorf("%s: got %v, want an error about %s", text, err, key)
+		}
+	}
+}
+
+func TestSplitSpec_DurationAddsNoWarningsToAGeneratedFile(t *testing.T) {
+	t.Parallel()
+	text := "name: s\nkind: pipeline\ndata: {events: e.csv}\nsplit: {by: time, test: 7d}\n"
+	for range 2 {
+		spec, err := jobfile.ParseSpec("job.yaml", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := spec.Warnings(time.Time{}); len(got) > 0 {
+			t.Errorf("got the warnings %q for\n%s", got, text)
+		}
+		if text, err = spec.Text(); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

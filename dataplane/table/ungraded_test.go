@@ -39,11 +39,13 @@ func TestUngraded_SkippedAndCounted(t *testing.T) {
 		},
 		"Google Forms": {
 			"user,A [Score],B [Score],C [Score],D [Score]\nu,-- / 0,0.00 / 0,-- / 1,1.00 / 1\n", wideColumns(),
-			"a:D/D+", map[string]int64{noPoints: 2, ungraded: 1},
+			"a:D/D+",
+			map[string]int64{noPoints: 2, ungraded: 1},
 		},
 		"long": {
 			header + "1,u,i,k,0 / 0,1\n2,u,i,k,Not yet graded,2\n3,u,i,k,--/2,3\n4,u,i,k,2 / 2,4\n5,u,i,k,0/2,5\n", columns(),
-			"a:i/k+ a:i/k-", map[string]int64{noPoints: 1, ungraded: 2},
+			"a:i/k+ a:i/k-",
+			map[string]int64{noPoints: 1, ungraded: 2},
 		},
 		"own words": {header + "1,u,i,k,good,1\n2,u,i,k,needs_grading,2\n", words, "a:i/k+", map[string]int64{ungraded: 1}},
 	} {

@@ -61,6 +61,8 @@ func whyLearned(v *state.View, version *wire.ModelVersion) string {
 		return fmt.Sprintf("%s %s until job %s has trained the next version", ref, use, j.ID)
 	case tried && version.Stage == wire.Production:
 		return fmt.Sprintf("%s %s, and the version that job %s trained has not replaced it: find the cause with \"cohort job status %s\"", ref, use, j.ID, j.ID)
+	case version.Stage != wire.Production:
+		return fmt.Sprintf("%s %s: wait until the deployment stops them, or run \"cohort deploy stop %[1]s\"", ref, use)
 	}
 	return fmt.Sprintf("%s %s", ref, use)
 }
