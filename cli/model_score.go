@@ -80,7 +80,7 @@ func (p *program) modelScore(c *cli.Context) error {
 		return err
 	}
 	err = p.followToEnd(c.Context, api, id)
-	if c.Context.Err() != nil {
+	if c.Err() != nil {
 		p.talk("job %s continues to run; to stop it, run: cohort job stop%s %[1]s", id, p.addrFlag(c))
 	}
 	if err != nil || spec.Score.To != "" {
