@@ -86,8 +86,8 @@ func (p *program) printAnswers(answers []stage.PreviewAnswer) error {
 	}
 	for k, a := range answers {
 		rows[k] = []string{
-			printable(a.Student), printable(cmp.Or(a.Item, "-")), printable(strings.Join(a.Skills, "; ")), strconv.FormatBool(a.Correct),
-			cmp.Or(a.Time, printable(a.Order)),
+			quoteControls(a.Student), quoteControls(cmp.Or(a.Item, "-")), quoteControls(strings.Join(a.Skills, "; ")), strconv.FormatBool(a.Correct),
+			cmp.Or(a.Time, quoteControls(a.Order)),
 		}
 		if hasElapsed {
 			rows[k] = append(rows[k], (time.Duration(a.ElapsedMS) * time.Millisecond).String())
@@ -96,8 +96,8 @@ func (p *program) printAnswers(answers []stage.PreviewAnswer) error {
 	return p.printTable(header, rows)
 }
 
-// printable quotes a text that has control characters, which a terminal would interpret.
-func printable(text string) string {
+// quoteControls quotes a text that has control characters, which a terminal would interpret.
+func quoteControls(text string) string {
 	if strings.ContainsFunc(text, unicode.IsControl) {
 		return strconv.Quote(text)
 	}

@@ -25,7 +25,7 @@ func (f *File) partitionsOutside(header []string) (p partitions) {
 	segments := strings.Split(strings.ReplaceAll(f.Name, `\`, "/"), "/")
 	for _, dir := range segments[:len(segments)-1] {
 		name, text, ok := strings.Cut(dir, "=")
-		if name, text = unescape(name), unescape(text); !ok || name == "" || isContainer(dir) || matchColumn(name, header) >= 0 {
+		if name, text = decodePercent(name), decodePercent(text); !ok || name == "" || isContainer(dir) || matchColumn(name, header) >= 0 {
 			continue
 		}
 		if text == nullPartition {
@@ -45,8 +45,8 @@ func isContainer(segment string) bool {
 	return slices.Contains([]string{".zip", ".xlsx", ".xlsm"}, strings.ToLower(path.Ext(segment)))
 }
 
-// unescape decodes percent-escapes. A text with an invalid escape was not escaped by its writer, and stays as it is.
-func unescape(text string) string {
+// decodePercent decodes percent-escapes. A text with an invalid escape was not escaped by its writer, and stays as it is.
+func decodePercent(text string) string {
 	if decoded, err := url.PathUnescape(text); err == nil {
 		return decoded
 	}

@@ -37,7 +37,7 @@ func runExport(ctx context.Context, env stage.Env, a wire.Assignment, erased dat
 		t, err = parts.Count(ctx)
 	} else {
 		env.Progress(wire.Progress{Message: "writing " + set.Location(a.Stage.Job)})
-		t, err = upload(ctx, parts, set, a.Stage.Job)
+		t, err = uploadScores(ctx, parts, set, a.Stage.Job)
 	}
 	if err != nil {
 		return r, err
@@ -48,8 +48,8 @@ func runExport(ctx context.Context, env stage.Env, a wire.Assignment, erased dat
 	return r, err
 }
 
-// upload writes the scores as one object, which appears only when it is complete.
-func upload(ctx context.Context, parts scores.Parts, set wire.ExportSettings, job string) (t scores.Totals, err error) {
+// uploadScores writes the scores as one object, which appears only when it is complete.
+func uploadScores(ctx context.Context, parts scores.Parts, set wire.ExportSettings, job string) (t scores.Totals, err error) {
 	directory, name := set.Destination(job)
 	bucket, err := objectstore.OpenURL(ctx, directory)
 	if err != nil {

@@ -54,7 +54,7 @@ func (x *chunkLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
 	batches, pageSize := x.groupByStudent(attempts), int64(db.Info().PageSize)
 	var c chunkCursor
 	for done := false; !done; {
-		err := commit(db, func(tx *bolt.Tx) error {
+		err := updateWithSummaries(db, func(tx *bolt.Tx) error {
 			for _, name := range []string{bucketHeads, bucketChunks, bucketSummaries} {
 				tx.Bucket([]byte(name)).FillPercent = pageFill
 			}

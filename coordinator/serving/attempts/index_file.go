@@ -87,7 +87,7 @@ func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex
 	}
 	db.AllocSize = growthStep
 	f := &fileIndex{path: path, keys: keys, db: db}
-	err = commit(db, func(tx *bolt.Tx) (err error) {
+	err = updateWithSummaries(db, func(tx *bolt.Tx) (err error) {
 		f.layout, err = openLayout(tx, keys, format)
 		if chunks, ok := f.layout.(*chunkLayout); ok && err == nil {
 			return chunks.restoreSummaries(tx)

@@ -15,8 +15,8 @@ const bucketSummaries = "summaries"
 // keySummarized, in bucketMeta, is the ID of the last transaction that maintained bucketSummaries.
 const keySummarized = "summarized"
 
-// commit is db.Update for a transaction that maintains bucketSummaries, if the file has that bucket.
-func commit(db *bolt.DB, write func(*bolt.Tx) error) error {
+// updateWithSummaries is db.Update for a transaction that maintains bucketSummaries, if the file has that bucket.
+func updateWithSummaries(db *bolt.DB, write func(*bolt.Tx) error) error {
 	return db.Update(func(tx *bolt.Tx) error {
 		if err := write(tx); err != nil || tx.Bucket([]byte(bucketSummaries)) == nil {
 			return err

@@ -62,7 +62,7 @@ func (f *fileIndex) lostCount() (n uint64, err error) {
 func (f *fileIndex) setLostCount(n uint64) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	return commit(f.db, func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyLost), encodeNumber(n)) })
+	return updateWithSummaries(f.db, func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyLost), encodeNumber(n)) })
 }
 
 // An index in memory does not outlive its Log, which has the count.

@@ -120,7 +120,7 @@ func (l *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 		return nil, false, table.NoFilesError(l.store.String(), "contains no files to read", selected.Skipped)
 	case len(next.New) == 0 && last == nil:
 		return nil, false, table.NoFilesError(l.store.String(), "contains no file that matches "+l.pattern.String(), selected.Skipped)
-	case len(next.New) == 0 && slices.Equal(lasting(next.Skipped), lasting(before.Skipped)):
+	case len(next.New) == 0 && slices.Equal(withoutWritesInProgress(next.Skipped), withoutWritesInProgress(before.Skipped)):
 		return last, false, nil
 	}
 	// A change of the skipped files also makes a new plan, so that the user is told about them.
@@ -176,8 +176,8 @@ func (l *Source) leaveOutOthers(ctx context.Context, v *inventory, s *listing.Se
 	return nil
 }
 
-// lasting returns the counts without those of writes in progress, which are no reason for a new plan.
-func lasting(all []lake.SkippedFiles) []lake.SkippedFiles {
+// withoutWritesInProgress returns the counts without those of writes in progress, which are no reason for a new plan.
+func withoutWritesInProgress(all []lake.SkippedFiles) []lake.SkippedFiles {
 	return slices.DeleteFunc(slices.Clone(all), func(s lake.SkippedFiles) bool {
 		return s.Cause == string(listing.Unfinished) || s.Cause == string(listing.Uncommitted)
 	})
