@@ -13,7 +13,7 @@ import (
 
 // ReleaseBefore is the last commit of the feature level below wire.FeatureLevel: the
 // release that can return until an upgrade is finished.
-const ReleaseBefore = "77bc505957af6734ca1a3858a4789597c813c811"
+const ReleaseBefore = "8d0580ae853f52114cdbee5288c46fcc08015233"
 
 // ErrNoHistory says that a commit is not in this copy of the repository.
 var ErrNoHistory = errors.New("the repository's history is not here (a shallow clone?)")

@@ -1,12 +1,17 @@
 package jobfile
 
-import "cmp"
+import (
+	"cmp"
+
+	"cohort/coordinator/stagekind"
+)
 
 // A rule is a setting whose default has changed between releases. A file that omits it is parsed with the setting
 // empty, which means the earlier rule. Stored jobs and models therefore keep their results. A coordinator writes the
-// current rule into each new submission (see WithCurrentRules).
+// current rule into each new submission (see WithRulesOf).
 type rule struct {
 	path             string
+	level            int // the first feature level that knows the setting
 	earlier, current string
 	field            func(s *Spec) *string
 	applies          func(s *Spec) bool
@@ -29,13 +34,33 @@ const (
 	FirstAnswersExcluded = "exclude"
 )
 
+// The values of train.batch_scaling.
+const (
+	BatchScalingAuto  = "auto"  // the default batch size and learning rate grow with the number of training answers
+	BatchScalingFixed = "fixed" // the default batch has at most 32 sequences
+)
+
 func rules() []rule {
 	isReKT := func(s *Spec) bool { return s.Model.Kind == ReKT }
+	// A job that sets train.batch does not need train.batch_scaling.
+	hasBatchRule := func(s *Spec) bool { return isReKT(s) && (s.Train.Batch == 0 || s.Train.BatchScaling != "") }
+	const reliable, large = stagekind.ReliablePredictions, stagekind.LargeBatches
 	return []rule{
-		{"model.forgetting", ForgettingUnbounded, ForgettingBounded, func(s *Spec) *string { return &s.Model.Forgetting }, isReKT},
-		{"train.first_answers", FirstAnswersExcluded, FirstAnswersIncluded, func(s *Spec) *string { return &s.Train.FirstAnswers }, isReKT},
-		{"train.length", LengthFixed, LengthAuto, func(s *Spec) *string { return &s.Train.Length }, hasLengthRule},
+		{"model.forgetting", reliable, ForgettingUnbounded, ForgettingBounded, func(s *Spec) *string { return &s.Model.Forgetting }, isReKT},
+		{"train.first_answers", reliable, FirstAnswersExcluded, FirstAnswersIncluded, func(s *Spec) *string { return &s.Train.FirstAnswers }, isReKT},
+		{"train.length", reliable, LengthFixed, LengthAuto, func(s *Spec) *string { return &s.Train.Length }, hasLengthRule},
+		{"train.batch_scaling", large, BatchScalingFixed, BatchScalingAuto, func(s *Spec) *string { return &s.Train.BatchScaling }, hasBatchRule},
 	}
+}
+
+// WithRulesOf is like WithCurrentRules, but omits the settings that a cluster at the given feature level does not know.
+func (s Spec) WithRulesOf(level int) Spec {
+	return s.withRules(func(r rule) string {
+		if level < r.level {
+			return ""
+		}
+		return r.current
+	})
 }
 
 // WithCurrentRules returns the specification with this release's rule for each setting that the file leaves open.

@@ -163,8 +163,8 @@ type TrainSpec struct {
 	// Workers is the maximum number of workers for distributed training. With a range such as `{min: 2, max: 8}`, training
 	// also waits until `min` workers are available.
 	Workers Workers `yaml:"workers" json:"workers"`
-	// Batch is the batch size, in sequences. For `rekt`, the default is 16 if the dataset has fewer than 100,000 answers,
-	// and 32 otherwise.
+	// Batch is the batch size, in sequences. For `rekt`, the default is 16 with fewer than 100,000 training answers, and
+	// otherwise 32 to 320: see `train.batch_scaling`.
 	//
 	// With the schedule Falling, 0 selects that default.
 	Batch int `yaml:"batch" json:"batch"`
@@ -176,8 +176,8 @@ type TrainSpec struct {
 	Optimizer string `yaml:"optimizer" json:"optimizer"`
 	// Lazy enables sparse updates (`dkt` only): a step updates only the embedding rows that occur in it.
 	Lazy bool `yaml:"lazy" json:"lazy,omitempty"`
-	// LR is the learning rate. Lower it if training diverges. For `rekt`, the default initial rate is 0.02 if the dataset
-	// has fewer than 100,000 answers, and 0.01 otherwise.
+	// LR is the learning rate. Lower it if training diverges. For `rekt`, the default initial rate is 0.02 with fewer
+	// than 100,000 training answers, and otherwise 0.01, unless `train.batch_scaling` raises it.
 	//
 	// With the schedule Falling, 0 selects that default.
 	LR float64 `yaml:"lr" json:"lr"`
@@ -222,6 +222,12 @@ type TrainSpec struct {
 	//
 	// Empty means LengthFixed in a stored job or model.
 	Length string `yaml:"length,omitempty" json:"length,omitempty"`
+	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `auto` uses 64 sequences for each full
+	// million training answers, up to 320, and raises the default learning rate with the batch size. Larger batches keep
+	// more workers busy. `fixed` uses at most 32 sequences. Default: `auto`.
+	//
+	// Empty means BatchScalingFixed in a stored job or model.
+	BatchScaling string `yaml:"batch_scaling,omitempty" json:"batch_scaling,omitempty"`
 }
 
 // Falling is the schedule by which the learning rate falls to 0 over all epochs, step by step.

@@ -93,6 +93,11 @@ const StudentGroups = 19
 // BatchScores is the first feature level at which a job can score all students.
 const BatchScores = 19
 
+// LargeBatches is the first feature level at which the default batch size of rekt grows with the training data. It raised
+// the versions of the stages that train or register a model: an earlier worker would ignore train.batch_scaling, and cannot
+// read sparse gradients.
+const LargeBatches = 20
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports, StudentGroups},
@@ -131,9 +136,9 @@ var (
 		Memory:  Memory{First: 160, Event: 40, Skill: 1200},
 	})
 	_ = define(Train, Definition{
-		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits}, Reusable: true,
+		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits, LargeBatches}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
-		Outputs: contents{"weights": ContentLearned, "length": ContentGeneral},
+		Outputs: contents{"weights": ContentLearned, "length": ContentGeneral, "batch": ContentGeneral},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = define(Test, Definition{
@@ -145,7 +150,7 @@ var (
 
 	_ = define(Tune, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
 	_ = define(Trial, Definition{
-		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits}, Reusable: true,
+		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits, LargeBatches}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "state": ContentLearned},
 		Outputs: contents{"state": ContentLearned, "trial": ContentGeneral},
 		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
@@ -162,10 +167,10 @@ var (
 		Memory:  Memory{First: 150, Event: 120, Model: 16, Unit: 1500},
 	})
 	_ = define(Register, Definition{
-		Levels: []int{1, ModelKinds, ReliablePredictions, TimeSplits},
+		Levels: []int{1, ModelKinds, ReliablePredictions, TimeSplits, LargeBatches},
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned,
-			"extraction": ContentExtraction, "dataset": ContentDataset, "features": ContentFeatures,
+			"extraction": ContentExtraction, "dataset": ContentDataset, "features": ContentFeatures, "batch": ContentGeneral,
 		},
 		Outputs: contents{"manifest": ContentGeneral},
 		Memory:  Memory{Model: 10},

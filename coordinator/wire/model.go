@@ -240,7 +240,7 @@ type EvaluateSettings struct {
 }
 
 // RegisterSettings are of the stage weights → model version. Inputs: "weights",
-// "dataset", "shards", "extraction", "features", "folds", "best" (tuned settings),
+// "dataset", "shards", "extraction", "features", "folds", "best" (tuned settings), "batch",
 // all but the first three optional. Outputs: "manifest".
 // Result: {"model":…,"version":…}: the version is the leader's to give.
 type RegisterSettings struct {

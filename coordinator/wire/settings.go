@@ -58,7 +58,8 @@ type ShardSettings struct {
 
 // TrainSettings are of the stage shards → weights. Inputs: "shards", "folds" (optional).
 // Outputs: "weights" (best weights, safetensors), "checkpoint" (manifest). With train.length: auto, the final training
-// also has the output "length", which is an input of the folds.
+// also has the output "length", which is an input of the folds. With train.batch_scaling, it has the output "batch",
+// which tells the register stage the batch size and learning rate.
 // Result: {"valid":{…},"weights_sha256":…,"answers_per_second":…,"epochs":…,"best_epoch":…}.
 type TrainSettings struct {
 	Window int               `json:"window"`

@@ -30,6 +30,9 @@ func Register(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	if s.TrainSettings, err = train.TunedSettings(ctx, env, in, s.TrainSettings); err != nil {
 		return r, err
 	}
+	if s.Train, err = train.WithChosenBatch(ctx, env, in, s.Train); err != nil {
+		return r, err
+	}
 	_, m, err := checkpoint.LoadWeights(ctx, env.Blobs, in["weights"])
 	if err != nil {
 		return r, err

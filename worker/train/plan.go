@@ -1,7 +1,6 @@
 package train
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -36,7 +35,7 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 	}
 	if t.Schedule == jobfile.Falling {
 		c.Rate.Falls = t.Epochs
-		c.Batch, c.Rate.Base = fallingSteps(t, data.Parts[sequence.Train].Answers())
+		c.Batch, c.Rate.Base = BatchAndRate(t, data.Parts[sequence.Train].Answers(), s.Window)
 	}
 	if t.Length == jobfile.LengthAuto {
 		c.Epochs, c.Rate.Restarts, c.MinGain = t.MaxEpochs(), true, minCycleGain
@@ -58,17 +57,6 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		return c, inputf("train: %v", err)
 	}
 	return c, nil
-}
-
-// fallingSteps returns the batch and the first learning rate of a training whose rate falls. Where the job does not say,
-// they follow from the number of answers: few answers need more steps.
-func fallingSteps(t jobfile.TrainSpec, answers int64) (batch int, rate float64) {
-	const few = 100_000
-	batch, rate = 32, 0.01
-	if answers < few {
-		batch, rate = 16, 0.02
-	}
-	return cmp.Or(t.Batch, batch), cmp.Or(t.LR, rate)
 }
 
 // EngineGraph is the value of model.engine for cells that have no fused kernels. Its weights differ

@@ -32,6 +32,7 @@ type Job struct {
 	mastered   jobfile.MasteredSpec
 	threads    int
 	hasLength  bool // the stage has the output lengthFile
+	hasBatch   bool // the stage has the output batchFile
 }
 
 // Open loads a training task's data and opens its engine. The caller calls Close.
@@ -48,6 +49,7 @@ func Open(ctx context.Context, env Env, a wire.Assignment) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	j.hasBatch = s.Train.BatchScaling != ""
 	hash := a.Stage.Inputs[lengthFile]
 	if hash == "" {
 		// The folds need the output even if a search has chosen a schedule of fixed length.
@@ -84,7 +86,7 @@ func openJob(ctx context.Context, env Env, a wire.Assignment, s wire.TrainSettin
 	}
 	env.Logger.Info("loaded", "skills", len(data.Skills), "train_sequences", len(data.Parts[sequence.Train].Seqs),
 		"train_answers", data.Parts[sequence.Train].Answers(), "valid_answers", data.Parts[sequence.Valid].Answers(),
-		"kernels", string(e.Path()), "threads", max(a.Task.Granted.Cores, 1))
+		"batch", config.Batch, "learning_rate", config.Rate.Base, "kernels", string(e.Path()), "threads", max(a.Task.Granted.Cores, 1))
 	return &Job{env: env, config: config, cell: cellOf(s.Model), data: data, engine: e, version: a.Stage.CodeVersion(), mastered: s.Mastered, threads: a.Task.Granted.Cores}, nil
 }
 
@@ -165,6 +167,17 @@ func (j *Job) promiseMastery(ctx context.Context, p *kernels.Params) (_ *wire.Ma
 	return promiseMastery(p, j.engine.Path(), j.threads, j.data, tested, j.mastered.Right)
 }
 
+// putChoices stores the settings that the training has chosen and that later stages need, and adds them to outputs.
+func (j *Job) putChoices(ctx context.Context, st *dkt.State, outputs map[string]string) (err error) {
+	if j.hasLength {
+		outputs[lengthFile], err = j.putLength(ctx, st)
+	}
+	if j.hasBatch && err == nil {
+		outputs[batchFile], err = j.putBatch(ctx)
+	}
+	return err
+}
+
 // Finish stores the best weights and returns the task's result. The outputs of all members are the
 // same, because blobs are named by their content.
 func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err error) {
@@ -202,10 +215,8 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		return r, fmt.Errorf("store weights: %w", err)
 	}
 	r.Outputs = map[string]string{"weights": hash}
-	if j.hasLength {
-		if r.Outputs[lengthFile], err = j.putLength(ctx, st); err != nil {
-			return r, err
-		}
+	if err := j.putChoices(ctx, st, r.Outputs); err != nil {
+		return r, err
 	}
 	r.Result, err = json.Marshal(trained{
 		Kind:  j.config.Shape.Architecture,

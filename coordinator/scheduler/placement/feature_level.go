@@ -29,6 +29,7 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		{spec.Mastered.Right > 0, stagekind.Clocks, `the key "mastered" requires`},
 		{gpuPercent > 0 && spec.Model.Kind == jobfile.ReKT, stagekind.ReKTOnGPUs, "train.gpu for a model of kind rekt requires"},
 		{spec.Train.BF16OnCPU(), stagekind.BF16OnCPUs, "train.precision bf16 with train.gpu none requires"},
+		{spec.Train.BatchScaling != "", stagekind.LargeBatches, "train.batch_scaling requires"},
 		{len(rules) > 0, stagekind.ReliablePredictions, strings.Join(rules[:min(len(rules), 1)], "") + " requires"},
 		{spec.Split.By != "", stagekind.TimeSplits, "split.by: time requires"},
 		{spec.Deploy.CacheMB != 0, wire.LevelScale, "deploy.cache_mb requires"},

@@ -67,7 +67,7 @@ func TestSubmit_KeepsSixEpochsForAnEarlierJobWithoutEpochs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := submitAsCLI(t, text, stagekind.ReliablePredictions).Spec
+	again := submitAsCLI(t, text, wire.FeatureLevel).Spec
 	if a, b := stored.Train.MaxEpochs(), again.Train.MaxEpochs(); a != 6 || b != 6 {
 		t.Errorf("got at most %d epochs as stored and %d when submitted again, want 6", a, b)
 	}

@@ -74,6 +74,9 @@ func registerStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[s
 	from := map[string]string{
 		weights: "train/" + weights, dataset: "validate/" + dataset, extraction: "extract/" + extraction, features: features + "/" + features,
 	}
+	if spec.Train.BatchScaling != "" { // the manifest records the batch size that the training has chosen
+		from["batch"] = "train/batch"
+	}
 	maps.Copy(from, inputs)
 	return wire.Stage{
 		Name: register, Kind: stagekind.Register, Inputs: from,

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -30,10 +29,7 @@ func Submit(text string, run Run) (Submission, error) {
 	if err != nil {
 		return Submission{}, err
 	}
-	s := Submission{Spec: spec, Text: text}
-	if run.Level >= stagekind.ReliablePredictions {
-		s.Spec = spec.WithCurrentRules()
-	}
+	s := Submission{Spec: spec.WithRulesOf(run.Level), Text: text}
 	if !slices.Equal(s.Spec.NamedRules(), spec.NamedRules()) {
 		if s.Text, err = s.Spec.Text(); err != nil {
 			return Submission{}, err

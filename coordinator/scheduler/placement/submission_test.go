@@ -42,15 +42,50 @@ func TestSubmit_KeepsEarlierRulesThatTheFileNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := placement.Submit(text, placement.Run{Level: stagekind.ReliablePredictions})
+	s, err := placement.Submit(text, placement.Run{Level: stagekind.LargeBatches})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m, tr := s.Spec.Model, s.Spec.Train; m.Forgetting != jobfile.ForgettingUnbounded || tr.FirstAnswers != jobfile.FirstAnswersExcluded {
-		t.Errorf("got forgetting %q and first answers %q, want the earlier rules", m.Forgetting, tr.FirstAnswers)
+	if m, tr := s.Spec.Model, s.Spec.Train; m.Forgetting != jobfile.ForgettingUnbounded || tr.FirstAnswers != jobfile.FirstAnswersExcluded ||
+		tr.BatchScaling != jobfile.BatchScalingFixed {
+		t.Errorf("got forgetting %q, first answers %q and batch scaling %q, want the earlier rules", m.Forgetting, tr.FirstAnswers, tr.BatchScaling)
 	}
-	if _, err := placement.Submit(text, placement.Run{Level: stagekind.ReliablePredictions - 1}); err == nil {
+	if _, err := placement.Submit(text, placement.Run{Level: stagekind.LargeBatches - 1}); err == nil {
 		t.Error("a file with keys that the previous release cannot parse was accepted before the upgrade was finished")
+	}
+}
+
+func TestSubmit_ScalesTheBatchOnlyIfTheFileSetsNone(t *testing.T) {
+	const level = stagekind.LargeBatches
+	for _, c := range []struct {
+		train string
+		level int
+		want  string
+	}{
+		{"{}", level, jobfile.BatchScalingAuto},
+		{"{lr: 0.005}", level, jobfile.BatchScalingAuto},
+		{"{}", level - 1, ""},
+		{"{batch: 32}", level, ""},
+		{"{schedule: constant}", level, ""},
+		{"{batch_scaling: fixed}", level, jobfile.BatchScalingFixed},
+	} {
+		s := submitAsCLI(t, rektFile+"register: {model: m}\ntrain: "+c.train, c.level)
+		if got := s.Spec.Train.BatchScaling; got != c.want || strings.Contains(s.Text, "batch_scaling") != (c.want != "") {
+			t.Errorf("%+v: got train.batch_scaling %q and the file:\n%s", c, got, s.Text)
+		}
+		for _, stage := range s.Stages {
+			if stage.Kind == stagekind.Register && (stage.Inputs["batch"] == "train/batch") != (c.want != "") {
+				t.Errorf("%+v: the register stage has the inputs %v", c, stage.Inputs)
+			}
+		}
+	}
+}
+
+func TestSubmit_RejectsRulesBeforeTheirFeatureLevel(t *testing.T) {
+	for train, level := range map[string]int{"{first_answers: include}": stagekind.ReliablePredictions, "{batch_scaling: auto}": stagekind.LargeBatches} {
+		if _, err := placement.Submit(rektFile+"train: "+train, placement.Run{Level: level - 1}); err == nil {
+			t.Errorf("%s was accepted at level %d", train, level-1)
+		}
 	}
 }
 

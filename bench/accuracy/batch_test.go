@@ -1,0 +1,187 @@
+//go:build accuracy
+
+package accuracy
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"log/slog"
+	"os"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/table/logtest"
+	"cohort/dkt"
+	"cohort/dkt/checkpoint"
+	"cohort/dkt/metric"
+	"cohort/dkt/sequence"
+	"cohort/dkt/simulate"
+	"cohort/kernels/rekt"
+	"cohort/worker/train"
+	"cohort/worker/train/traintest"
+)
+
+var (
+	studentsFlag = flag.Int("students", 170_000, "simulate so many students, with about 59 answers each")
+	logFlag      = flag.String("log", "", "use this ASSISTments `file` of COHORT_TEST_DATA instead of simulated students")
+	seedsFlag    = flag.String("seeds", "1,2,3", "values of train.seed")
+	batchesFlag  = flag.String("batches", "32,0", "values of train.batch, each with an optional train.lr, as in 64@0.02; 0 selects the default")
+	epochsFlag   = flag.Int("epochs", 0, "train.epochs; 0 selects the default")
+)
+
+// BenchmarkBatch compares the test AUC of rekt at several batch sizes. It runs only the train stage, in this process, so
+// the AUC does not include the corrections of questions. It fails if a mean is more than tolerance below the first mean.
+func BenchmarkBatch(b *testing.B) {
+	students, blobs := loadStudents(b)
+	seeds, first := strings.Split(*seedsFlag, ","), 0.0
+	for k, batch := range strings.Split(*batchesFlag, ",") {
+		mean := 0.0
+		for _, seed := range seeds {
+			mean += trainInProcess(b, students, blobs, batchSettings(b, batch, seed)).AUC / float64(len(seeds))
+		}
+		if k == 0 {
+			first = mean
+		}
+		fmt.Fprintf(os.Stdout, "-batches %s: mean test AUC %.5f (%+.5f)\n", batch, mean, mean-first)
+		if mean < first-tolerance {
+			b.Errorf("-batches %s: got a mean test AUC of %.4f, want at least %.4f", batch, mean, first-tolerance)
+		}
+	}
+	b.Skip("the results are above") // or the benchmark would be repeated
+}
+
+// batchSettings returns the settings of a new rekt job with values of the flags.
+func batchSettings(b *testing.B, batch, seed string) wire.TrainSettings {
+	b.Helper()
+	size, rate, hasRate := strings.Cut(batch, "@")
+	keys := fmt.Sprintf("batch: %s, seed: %s", size, seed)
+	if hasRate {
+		keys += ", lr: " + rate
+	}
+	if *epochsFlag > 0 {
+		keys += ", epochs: " + strconv.Itoa(*epochsFlag)
+	}
+	spec, err := jobfile.ParseSpec("flags", fmt.Appendf(nil, "name: batch\ndata: {events: log.csv}\nmodel: {kind: rekt}\ntrain: {%s}\n", keys))
+	if err != nil {
+		b.Fatal(err)
+	}
+	spec = spec.WithCurrentRules()
+	split := wire.Split{Test: spec.Split.Test, Valid: spec.Split.Valid, Seed: spec.Split.Seed}
+	return wire.TrainSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: spec.Train}
+}
+
+// trainInProcess runs a train stage, and prints and returns the metrics on the test students.
+func trainInProcess(b *testing.B, students train.Shards, blobs *traintest.Blobs, s wire.TrainSettings) metric.Binary {
+	b.Helper()
+	ctx, members := b.Context(), traintest.NewMembers(b, 1)
+	env := train.Env{
+		Blobs: blobs, Shards: students, Hub: members.Hubs[0], Dial: traintest.Dial, Logger: slog.New(slog.DiscardHandler),
+		Progress: func(wire.Progress) {}, RequestRound: func(*wire.RoundRequest) {},
+		Checkpoint: func(context.Context, wire.Checkpoint) error { return nil },
+		Epochs:     func(context.Context, []wire.EpochMetrics) error { return nil },
+	}
+	a := members.Assignment(b, 0, s)
+	a.Task.Granted.Cores = runtime.GOMAXPROCS(0)
+	result, err := train.Train(ctx, env, a)
+	if err != nil {
+		b.Fatal(err)
+	}
+	var trained struct {
+		Epochs  int   `json:"epochs"`
+		Answers int64 `json:"train_answers"`
+	}
+	test, err := measureOnTestStudents(ctx, env, a, s, result.Outputs["weights"])
+	if err := errors.Join(err, json.Unmarshal(result.Result, &trained)); err != nil {
+		b.Fatal(err)
+	}
+	batch, rate := train.BatchAndRate(s.Train, trained.Answers, s.Window)
+	fmt.Fprintf(os.Stdout, "%d training answers, batch %d, rate %g, seed %d: %d epochs, test AUC %.5f, log loss %.5f\n",
+		trained.Answers, batch, rate, s.Train.Seed, trained.Epochs, test.AUC, test.LogLoss)
+	return test
+}
+
+func measureOnTestStudents(ctx context.Context, env train.Env, a wire.Assignment, s wire.TrainSettings, weights string) (metric.Binary, error) {
+	params, _, err := checkpoint.LoadWeights(ctx, env.Blobs, weights)
+	if err != nil {
+		return metric.Binary{}, err
+	}
+	corpus, err := train.LoadCorpus(ctx, env, a.Stage.Inputs, s.Split, s.Window, s.Model)
+	if err != nil {
+		return metric.Binary{}, err
+	}
+	engine, err := rekt.New(params.Shape, rekt.Options{Threads: a.Task.Granted.Cores})
+	if err != nil {
+		return metric.Binary{}, err
+	}
+	test, err := dkt.Measure(ctx, engine, params, corpus.Parts[sequence.Test], dkt.Member{Size: 1}, dkt.Alone{})
+	return test, errors.Join(err, engine.Close())
+}
+
+// loadStudents returns the students that the flags select, and a blob store with the names of their items.
+func loadStudents(b *testing.B) (*traintest.Students, *traintest.Blobs) {
+	b.Helper()
+	s, blobs, places := &traintest.Students{}, &traintest.Blobs{}, map[int]int{}
+	add := func(a simulate.Answer) error {
+		if _, ok := places[a.Student]; !ok {
+			places[a.Student] = len(s.List)
+			s.List = append(s.List, dataplane.History{Student: fmt.Sprintf("%032x", len(s.List))})
+		}
+		h, correct := &s.List[places[a.Student]], uint8(0)
+		if a.Correct {
+			correct = 1
+		}
+		h.Skill, h.Item, h.Correct = append(h.Skill, int32(a.Skill)), append(h.Item, int32(a.Problem)), append(h.Correct, correct)
+		s.Skills = max(s.Skills, a.Skill+1)
+		for len(s.Items) <= a.Problem {
+			s.Items = append(s.Items, strconv.Itoa(len(s.Items)))
+		}
+		return nil
+	}
+	var err error
+	if *logFlag != "" {
+		err = readAnswers(logtest.RealLog(b, *logFlag), add)
+	} else {
+		config := simulate.DefaultConfig()
+		config.Students = *studentsFlag
+		_, err = simulate.Learners(config, add)
+	}
+	names, encodeErr := json.Marshal(s.Items)
+	_, _, putErr := blobs.Put(b.Context(), bytes.NewReader(names))
+	if err := errors.Join(err, encodeErr, putErr); err != nil {
+		b.Fatal(err)
+	}
+	return s, blobs
+}
+
+// readAnswers reads a gzipped log with the columns order_id, user_id, problem_id, skill_id, skill_name and correct, in
+// chronological order. An answer with several skills keeps only the first.
+func readAnswers(path string, add func(simulate.Answer) error) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	text, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return err
+	}
+	rows, err := csv.NewReader(text).ReadAll()
+	seen := map[int64]bool{}
+	for k := 1; k < len(rows) && err == nil; k++ {
+		a := simulate.Answer{Correct: rows[k][5] == "1"}
+		if _, err = fmt.Sscan(strings.Join(rows[k][:4], " "), &a.Order, &a.Student, &a.Problem, &a.Skill); err == nil && !seen[a.Order] {
+			seen[a.Order], err = true, add(a)
+		}
+	}
+	return err
+}

@@ -1,0 +1,85 @@
+package train
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+
+	"cohort/coordinator/jobfile"
+	"cohort/dataplane/lake"
+)
+
+// The constants of BatchAndRate. DESIGN.md has the measurements.
+const (
+	fewAnswers = 100_000 // less training data needs more steps
+	baseBatch  = 32
+	baseRate   = 0.01
+
+	sequencesPerMillion = 64
+	maxStepSequences    = 320 // times fullWindow, this is just below the limit of a step's fixed-point sums
+	fullWindow          = 200 // with longer windows, a step has proportionally fewer sequences
+)
+
+// BatchAndRate returns the batch size and the initial learning rate for the schedule jobfile.Falling. Values that t does
+// not set follow from the number of training answers and the window. They never depend on the number of workers.
+func BatchAndRate(t jobfile.TrainSpec, answers int64, window int) (batch int, rate float64) {
+	batch, rate = baseBatch, baseRate
+	switch {
+	case answers < fewAnswers:
+		batch, rate = baseBatch/2, 2*baseRate
+	case t.BatchScaling == jobfile.BatchScalingAuto && t.Batch == 0:
+		sequences := int(min(answers/1_000_000*sequencesPerMillion, maxStepSequences)) * fullWindow / max(window, fullWindow)
+		batch = max(sequences/max(t.Accumulate, 1), baseBatch)
+		rate = scaledRate(batch)
+	}
+	return cmp.Or(t.Batch, batch), cmp.Or(t.LR, rate)
+}
+
+// scaledRate returns baseRate times the square root of the batch's growth, rounded to three decimals. IEEE 754 defines the
+// result of each operation, so all machines compute the same rate.
+func scaledRate(batch int) float64 {
+	return math.Round(1000*baseRate*math.Sqrt(float64(batch)/baseBatch)) / 1000
+}
+
+// batchFile names the output of a training stage with train.batch_scaling, and the input of the register stage.
+const batchFile = "batch"
+
+// chosenBatch is the content of batchFile.
+type chosenBatch struct {
+	Batch int     `json:"batch"`
+	LR    float64 `json:"lr"`
+}
+
+// putBatch stores the batch size and learning rate of the training and returns the hash of the file.
+func (j *Job) putBatch(ctx context.Context) (string, error) {
+	text, err := json.Marshal(chosenBatch{j.config.Batch, j.config.Rate.Base})
+	if err != nil {
+		return "", fmt.Errorf("encode batch size: %w", err)
+	}
+	hash, err := lake.Write(ctx, j.env.Blobs, text)
+	if err != nil {
+		return "", fmt.Errorf("store batch size: %w", err)
+	}
+	return hash, nil
+}
+
+// WithChosenBatch returns t with the batch size and learning rate that the training used. It returns t unchanged if a
+// stage's inputs do not include them.
+func WithChosenBatch(ctx context.Context, env Env, inputs map[string]string, t jobfile.TrainSpec) (jobfile.TrainSpec, error) {
+	hash := inputs[batchFile]
+	if hash == "" {
+		return t, nil
+	}
+	text, err := lake.Read(ctx, env.Blobs, hash)
+	if err != nil {
+		return t, fmt.Errorf("read batch size: %w", err)
+	}
+	var chosen chosenBatch
+	if err := json.Unmarshal(text, &chosen); err != nil {
+		return t, inputf("batch size %s is corrupt: %v", hash, err)
+	}
+	t.Batch, t.LR = chosen.Batch, chosen.LR
+	return t, nil
+}
