@@ -42,7 +42,7 @@ func (t *thread) findSums() {
 	w, s := &t.wave, &t.e.step
 	t.skillSum, t.itemSum = resize(t.skillSum, len(w.skill)), resize(t.itemSum, len(w.skill))
 	for a, id := range w.skill {
-		t.skillSum[a], t.itemSum[a] = int32(s.skills.Find(id)), int32(s.items.Find(w.row[a]))
+		t.skillSum[a], t.itemSum[a] = int32(s.skills.Find(id)), int32(t.sums.items.Find(w.row[a]))
 	}
 }
 

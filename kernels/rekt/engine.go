@@ -132,7 +132,7 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, _ kernels
 	err := e.pool.Run(func(k int) error {
 		t := e.threads[k]
 		t.drop, t.logits, t.ask = d, nil, toLearn
-		t.sums.reset(&e.step)
+		t.sums.reset(&e.step, seqs, parts[k])
 		return t.runWaves(seqs, parts[k])
 	})
 	if err != nil {

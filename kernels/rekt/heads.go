@@ -202,7 +202,7 @@ func (t *thread) joinBack() error {
 	dq := t.part(streams)
 	t.dropOut(n, dq, dq, d.answer, placeQuestion)
 	for k, a := range d.answer {
-		d.skillSum[k], d.itemSum[k] = t.skillSum[a], int32(t.e.step.items.Find(d.item[k]))
+		d.skillSum[k], d.itemSum[k] = t.skillSum[a], int32(t.sums.items.Find(d.item[k]))
 	}
 	if bad := t.fixRows(n, dq, sumsOf(t.sums.es, h, d.skillSum), sumsOf(t.sums.ei, h, d.itemSum)); bad >= 0 {
 		return t.faultAt("the question", bad)

@@ -46,42 +46,68 @@ func (s *step) viewOf(data []int64) view[int64] {
 	return viewRows(s.shape, len(s.skills.IDs), len(s.items.IDs), data)
 }
 
-// sums are the gradients of one thread, laid out as those of the step, except that the matrices of
-// the LSTMs and Wo are in panels, see addOuter.
+// sums are the gradients of one thread, laid out as those of the step, with two exceptions: the matrices of
+// the LSTMs and Wo are in panels, see addOuter, and Ei has rows only for the items of the thread's own sequences.
 type sums struct {
 	view[int64]
+	items    kernels.Places // the rows of Ei
 	data     []int64
 	counters []int64
 }
 
-// reset lays the sums out for a step and sets them to zero.
-func (s *sums) reset(of *step) {
-	s.data = vector.Resize(s.data, len(of.data))
+// reset lays the sums out for the thread's part of a step's sequences and sets them to zero.
+func (s *sums) reset(of *step, seqs []kernels.Sequence, part []int) {
+	s.items.Clear()
+	s.items.Add(0)
+	for _, k := range part {
+		for _, id := range seqs[k].Items {
+			if int(id) <= of.shape.Items {
+				s.items.Add(id)
+			}
+		}
+	}
+	s.data = vector.Resize(s.data, len(of.data)-len(of.sums.ei)+len(s.items.IDs)*of.shape.Hidden)
 	clear(s.data)
-	s.view, s.counters = of.viewOf(s.data), s.data[len(s.data)-kernels.CountLen:]
+	s.view, s.counters = viewRows(of.shape, len(of.skills.IDs), len(s.items.IDs), s.data), s.data[len(s.data)-kernels.CountLen:]
 }
 
 // total sets share k of the step's sums to those of all threads.
 func (s *step) total(threads []*thread, k int) {
 	n, h, tiles := len(threads), s.shape.Hidden, threads[0].e.tiles
-	matrices := len(s.sums.es) + len(s.sums.ei) + len(s.sums.a)
-	rest, counters := matrices+streams*len(s.sums.lstm[0])+4*h*h, len(s.data)-kernels.CountLen
+	rest := len(s.sums.es) + len(s.sums.ei) + len(s.sums.a) + streams*len(s.sums.lstm[0]) + 4*h*h
+	counters := len(s.data) - kernels.CountLen
+	s.totalItems(threads, k)
 	for i, t := range threads {
 		from := &t.sums
-		tiles.addShare(s.data[:matrices], from.data, k, n, i == 0)
+		tiles.addShare(s.sums.es, from.es, k, n, i == 0)
+		tiles.addShare(s.sums.a, from.a, k, n, i == 0)
 		for stream := range s.sums.lstm {
 			tiles.addPanels(s.sums.lstm[stream], from.lstm[stream], 4*h, k, n, i == 0)
 		}
 		tiles.addPanels(s.sums.head[:4*h*h], from.head, h, k, n, i == 0)
-		tiles.addShare(s.data[rest:counters], from.data[rest:counters], k, n, i == 0)
+		tiles.addShare(s.data[rest:counters], from.data[rest-len(s.sums.ei)+len(from.ei):], k, n, i == 0)
 	}
 	if k > 0 {
 		return
 	}
 	clear(s.data[counters:])
 	for _, t := range threads {
-		for c, n := range t.sums.data[counters:] {
+		for c, n := range t.sums.counters {
 			s.data[counters+c] += n
+		}
+	}
+}
+
+// totalItems sets share k of the step's rows of Ei to the sums of all threads.
+func (s *step) totalItems(threads []*thread, k int) {
+	h, ops := s.shape.Hidden, threads[0].e.tiles.ops
+	first, end := len(s.items.IDs)*k/len(threads), len(s.items.IDs)*(k+1)/len(threads)
+	clear(s.sums.ei[first*h : end*h])
+	for _, t := range threads {
+		for from, id := range t.sums.items.IDs {
+			if to := s.items.Find(id); first <= to && to < end {
+				vector.AddThreadSums(ops, s.sums.ei[to*h:][:h], t.sums.ei[from*h:], false)
+			}
 		}
 	}
 }

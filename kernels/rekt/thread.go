@@ -81,6 +81,7 @@ func newThread(e *Engine) *thread {
 	t := &thread{
 		e: e, x: rows{width: h}, heads: newHeads(h), zeros: make([]float32, h), outer: vector.NewOuterSum(e.tiles.ops),
 	}
+	t.sums.items = kernels.NewPlaces(e.shape.Items + 1)
 	t.output.grow(1)
 	for k := range t.streams {
 		t.streams[k] = stream{
