@@ -53,6 +53,9 @@ type Config struct {
 	Dial    Dial // connects to members of lower rank
 	Timings Timings
 	Logger  *slog.Logger
+	// Dense makes Reduce use the protocol of the releases before feature level 20, which has no sparse frames. All members
+	// must have the same value.
+	Dense bool
 }
 
 // Timings bound every wait of a group. Zero fields take the defaults.

@@ -24,11 +24,11 @@ import (
 //	40 call      uint32  number of the reduction, from 1; in a bye: reductions completed
 //	44 total     uint32  elements of the vector; in a hello: members of the round
 //	48 offset    uint32  of the first element; in a hello: the receiver's rank; in an abort: the lost rank
-//	52 wide      uint32  bit k: block k of the payload is int64, see pack.go
+//	52 wide      uint32  bit k: block k of the payload is int64, see pack.go; in a sparse frame: the payload's length in bytes
 const (
 	magic     = 0x32524843
 	headerLen = 56
-	frameLen  = headerLen + chunkLen // the longest frame
+	frameLen  = headerLen + tableLen + chunkLen // the longest frame
 
 	// maxTotal bounds the length of a vector, in elements.
 	maxTotal = 1 << 31
@@ -37,11 +37,12 @@ const (
 type kind uint8
 
 const (
-	kindHello kind = 1 // the first frame on a connection, from both sides
-	kindData  kind = 2
-	kindBeat  kind = 3 // heartbeat: the sender is alive, and has nothing else to send
-	kindBye   kind = 4 // the sender leaves the round, and needs nothing more
-	kindAbort kind = 5 // the round has failed; offset is the rank of the lost member
+	kindHello  kind = 1 // the first frame on a connection, from both sides
+	kindData   kind = 2
+	kindBeat   kind = 3 // heartbeat: the sender is alive, and has nothing else to send
+	kindBye    kind = 4 // the sender leaves the round, and needs nothing more
+	kindAbort  kind = 5 // the round has failed; offset is the rank of the lost member
+	kindSparse kind = 6 // data without its rows of zeros, see sparse.go; offset counts within the span
 )
 
 type phase uint8
@@ -118,10 +119,10 @@ func parseHeader(b []byte) (header, error) {
 
 // check returns an error that wraps ErrFrame if the fields contradict each other.
 func (h *header) check() error {
-	if h.kind < kindHello || h.kind > kindAbort {
+	if h.kind < kindHello || h.kind > kindSparse {
 		return fmt.Errorf("%w: kind %d", ErrFrame, h.kind)
 	}
-	if h.kind != kindData {
+	if !h.hasValues() {
 		if h.values != 0 || h.wide != 0 || h.phase != phaseNone {
 			return fmt.Errorf("%w: a frame of kind %d must not have a payload", ErrFrame, h.kind)
 		}
@@ -130,13 +131,28 @@ func (h *header) check() error {
 	if h.phase != phaseScatter && h.phase != phaseGather {
 		return fmt.Errorf("%w: phase %d", ErrFrame, h.phase)
 	}
-	if blocks := (h.values + blockVals - 1) / blockVals; h.values == 0 || h.values > chunkVals || uint64(h.wide)>>blocks != 0 {
-		return fmt.Errorf("%w: the header has an invalid size (%d values, wide-block bitmask %b)", ErrFrame, h.values, h.wide)
+	if !h.hasValidSize() {
+		return fmt.Errorf("%w: the header has an invalid size (%d values, wide-block bitmask or length %d)", ErrFrame, h.values, h.wide)
 	}
 	if uint64(h.offset)+uint64(h.values) > uint64(h.total) || h.total > maxTotal {
 		return fmt.Errorf("%w: %d values at offset %d are out of range for a total of %d", ErrFrame, h.values, h.offset, h.total)
 	}
 	return nil
+}
+
+// hasValues reports whether the frame has a payload.
+func (h *header) hasValues() bool { return h.kind == kindData || h.kind == kindSparse }
+
+// hasValidSize reports whether the fields values and wide are possible in a frame with a payload.
+func (h *header) hasValidSize() bool {
+	if h.values == 0 || h.values > chunkVals {
+		return false
+	}
+	if h.kind == kindSparse {
+		table := uint32(paddedTableLen(int(h.values)))
+		return h.wide >= table && h.wide <= table+8*h.values
+	}
+	return uint64(h.wide)>>((h.values+blockVals-1)/blockVals) == 0
 }
 
 // readFrame reads one frame into b, which has room for frameLen bytes. An error of r before the
@@ -156,6 +172,9 @@ func readFrame(r io.Reader, b []byte) (header, error) {
 	}
 	if want, got := binary.NativeEndian.Uint32(b), checksum(b); want != got {
 		return header{}, fmt.Errorf("%w: the checksum is %08x, not %08x", ErrFrame, got, want)
+	}
+	if h.kind == kindSparse && !isSparsePayload(b[headerLen:], int(h.values)) {
+		return header{}, fmt.Errorf("%w: the table of rows does not match the payload", ErrFrame)
 	}
 	return h, nil
 }

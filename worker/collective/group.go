@@ -22,6 +22,7 @@ type Group struct {
 	members []wire.Member
 	peers   []*peer // the other members, from the next rank on
 	timings Timings
+	dense   bool   // see Config.Dense
 	sendBuf []byte // room for one frame that Reduce sends
 
 	started   atomic.Uint32 // calls of Reduce and HandOver that have begun
@@ -47,7 +48,10 @@ func (g *Group) Reduce(ctx context.Context, epoch, step uint32, v []int64) error
 	if err := g.checkUsable(ctx, len(v)); err != nil || len(g.peers) == 0 {
 		return err
 	}
-	h := header{kind: kindData, epoch: epoch, step: step, call: g.started.Add(1), total: uint32(len(v))}
+	h := header{kind: kindSparse, epoch: epoch, step: step, call: g.started.Add(1), total: uint32(len(v))}
+	if g.dense {
+		h.kind = kindData
+	}
 	for _, p := range g.peers {
 		g.checkLeft(p)
 	}
@@ -107,54 +111,62 @@ func (g *Group) checkLeft(p *peer) {
 	}
 }
 
-// span returns the elements lo to hi−1 that a rank sums up, of a vector of n elements.
-func (g *Group) span(rank, n int) (lo, hi int) {
-	return n * rank / len(g.members), n * (rank + 1) / len(g.members)
+// spanOf returns the part of v that a rank sums up, and the offset that frames give to its first value.
+func (g *Group) spanOf(rank int, v []int64) (s span, at int) {
+	if !g.dense {
+		return striped(v, rank, len(g.members)), 0
+	}
+	lo, hi := len(v)*rank/len(g.members), len(v)*(rank+1)/len(g.members)
+	return contiguous(v[lo:hi]), lo
 }
 
 // reduce sends each member this member's part of the span that the other one sums. Meanwhile the
 // readers add the others' parts to this member's own span. Then it sends the sum of that span to
 // all, while the sums of the other spans arrive.
 func (g *Group) reduce(ctx context.Context, h header, v []int64) error {
-	lo, hi := g.span(g.rank, len(v))
+	own, at := g.spanOf(g.rank, v)
 	scatter, gather := h, h
 	scatter.phase, gather.phase = phaseScatter, phaseGather
 	for _, p := range g.peers {
-		if err := g.receiveInto(p, scatter, v[lo:hi], lo); err != nil {
+		if err := g.receiveInto(p, scatter, own, at); err != nil {
 			return err
 		}
 	}
 	for _, p := range g.peers {
-		lo, hi := g.span(p.rank, len(v))
-		if err := g.sendValues(scatter, v[lo:hi], lo, p); err != nil {
+		theirs, at := g.spanOf(p.rank, v)
+		if err := g.sendValues(scatter, theirs, at, p); err != nil {
 			return err
 		}
-		if err := g.receiveInto(p, gather, v[lo:hi], lo); err != nil { // this part has been sent: the sum may overwrite it
+		if err := g.receiveInto(p, gather, theirs, at); err != nil { // this part has been sent: the sum may overwrite it
 			return err
 		}
 	}
 	if err := g.awaitReceived(ctx, phaseScatter, g.peers...); err != nil {
 		return err
 	}
-	if err := g.sendValues(gather, v[lo:hi], lo, g.peers...); err != nil {
+	if err := g.sendValues(gather, own, at, g.peers...); err != nil {
 		return err
 	}
 	return g.awaitReceived(ctx, phaseGather, g.peers...)
 }
 
-// sendValues sends span, whose first value is element at of the vector, to some peers.
-func (g *Group) sendValues(h header, span []int64, at int, to ...*peer) error {
-	for len(span) > 0 {
-		n := min(len(span), chunkVals)
+// sendValues sends s, whose first value has the offset at, to some peers.
+func (g *Group) sendValues(h header, s span, at int, to ...*peer) error {
+	for s.n > 0 {
+		n := min(s.n, chunkVals)
 		h.offset, h.values = uint32(at), uint32(n)
-		h.wide = packValues(g.sendBuf[headerLen:], span[:n])
+		if h.kind == kindSparse {
+			h.wide = packRows(g.sendBuf[headerLen:], s, n)
+		} else {
+			h.wide = packValues(g.sendBuf[headerLen:], s.v[:n])
+		}
 		frame := g.seal(g.sendBuf, h)
 		for _, p := range to {
 			if err := g.send(p, frame); err != nil {
 				return err
 			}
 		}
-		span, at = span[n:], at+n
+		s, at = s.skip(n), at+n
 	}
 	return nil
 }

@@ -38,10 +38,11 @@ func TestReduceIsThePlainSum(t *testing.T) {
 		w := rapid.IntRange(1, 8).Draw(t, "members")
 		c := newCluster(tt, w, false)
 		defer c.close(tt)
+		c.dense = rapid.Bool().Draw(t, "dense")
 		groups := c.join(tt, 7)
 		defer closeAll(tt, groups)
 		for step := range rapid.IntRange(1, 4).Draw(t, "steps") {
-			n := rapid.IntRange(0, 300).Draw(t, "values")
+			n := rapid.IntRange(0, 10*blockVals).Draw(t, "values")
 			parts, sum := randomVectors(rapid.Uint64().Draw(t, "seed"), w, n)
 			errs := forEachRank(w, func(rank int) error {
 				return groups[rank].Reduce(context.Background(), 3, uint32(step), parts[rank])
@@ -60,6 +61,7 @@ func TestManyChunksOverTCP(t *testing.T) {
 	const w = 3
 	c := newCluster(t, w, true)
 	defer c.close(t)
+	c.dense = true
 	groups := c.join(t, 1)
 	for step := range 3 {
 		parts, sum := randomVectors(uint64(step), w, 5*chunkVals+17)
@@ -383,6 +385,7 @@ func TestAFailedReductionLetsGoOfTheVector(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2, true)
 	defer c.close(t)
+	c.dense = true
 	groups := c.join(t, 1)
 	defer closeAll(t, groups)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
@@ -465,6 +468,9 @@ func BenchmarkReduce(b *testing.B) {
 				errs := forEachRank(w, func(rank int) error {
 					v := make([]int64, n)
 					for i := range b.N {
+						for k := 0; k < n; k += rowVals {
+							v[k] = 1 // rows of zeros would not be sent
+						}
 						if err := groups[rank].Reduce(b.Context(), 0, uint32(i), v); err != nil {
 							return err
 						}

@@ -226,6 +226,7 @@ func (f *flakyListener) Accept() (net.Conn, error) {
 func FuzzReadFrame(f *testing.F) {
 	f.Add([]byte(frameOf(header{kind: kindHello, round: 1, total: 2})))
 	f.Add([]byte(frameOf(header{kind: kindData, phase: phaseGather, total: 4, offset: 1, values: 3, wide: 1})))
+	f.Add([]byte(frameOf(header{kind: kindSparse, phase: phaseGather, total: 4, values: 3, wide: 8})))
 	f.Add([]byte(frameOf(header{kind: kindBye}))[:40])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		again := make([]byte, frameLen)
@@ -264,6 +265,8 @@ func TestADamagedFrameIsRefused(t *testing.T) {
 		{kind: kindData, phase: phaseGather, values: 8, wide: 2, total: 9},
 		{kind: kindData, phase: phaseGather, values: chunkVals + 1, total: 2 * chunkVals},
 		{kind: kindData, phase: phaseGather, values: 1, offset: 9, total: 9},
+		{kind: kindSparse, phase: phaseGather, values: 1, wide: 7, total: 9},
+		{kind: kindSparse, phase: phaseGather, values: 1, wide: 17, total: 9},
 	} {
 		if err := bad.check(); !errors.Is(err, ErrFrame) {
 			t.Errorf("%+v: %v", bad, err)

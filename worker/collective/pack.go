@@ -16,6 +16,9 @@ const (
 
 // length returns the length of the payload in bytes.
 func (h *header) length() int {
+	if h.kind == kindSparse {
+		return int(h.wide)
+	}
 	n, wide := int(h.values), bits.OnesCount32(h.wide)
 	last := max(n-1, 0) / blockVals
 	if h.wide>>last != 0 { // the last block, which may be shorter, is int64

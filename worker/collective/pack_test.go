@@ -89,7 +89,7 @@ func TestMembersSendNoMoreThanTheyMust(t *testing.T) {
 	for name, c := range map[string]struct {
 		shift int
 		share float64
-	}{"gradients": {36, 0.501}, "anything": {0, 1.001}} { // frames have headers
+	}{"gradients": {36, 0.505}, "anything": {0, 1.005}} { // frames have headers and tables
 		parts, _ := randomVectors(5, w, n)
 		for _, v := range parts {
 			for k := range v {

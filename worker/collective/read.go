@@ -8,9 +8,9 @@ import (
 // target is a part of the vector that a peer's data fills. In the scatter phase the data is added
 // to it, in the gather phase the data replaces it.
 type target struct {
-	h    header  // header of the expected data, except offset and values
-	span []int64 // what is still to be filled
-	at   int     // index of span's first element in the vector
+	h    header // header of the expected data, except offset and values
+	span span   // what is still to be filled
+	at   int    // offset of span's first value
 }
 
 // earlyChunk is data that came before this member expected it.
@@ -20,15 +20,15 @@ type earlyChunk struct {
 }
 
 // receiveInto sets where the peer's next data goes, and consumes the data that has come already. h
-// describes the expected data; at is the index of span's first element in the vector.
-func (g *Group) receiveInto(p *peer, h header, span []int64, at int) error {
-	if len(span) == 0 {
+// describes the expected data; at is the offset of the first value of s.
+func (g *Group) receiveInto(p *peer, h header, s span, at int) error {
+	if s.n == 0 {
 		p.received[h.phase] <- struct{}{}
 		return nil
 	}
 	g.vectorMu.Lock()
 	defer g.vectorMu.Unlock()
-	p.targets = append(p.targets, target{h, span, at})
+	p.targets = append(p.targets, target{h, s, at})
 	for len(p.earlyChunks) > 0 && len(p.targets) > 0 {
 		c := p.earlyChunks[0]
 		if err := g.fillTarget(p, &c.h, c.b); err != nil {
@@ -63,7 +63,7 @@ func (g *Group) readFrames(p *peer) error {
 		case err != nil:
 			return err
 		case h.stage != g.stage || h.round != g.round || int(h.rank) != p.rank: // of another round: dropped
-		case h.kind == kindData:
+		case h.hasValues():
 			if b, err = g.receiveData(p, h, b); err != nil {
 				g.fail(err)
 			}
@@ -99,13 +99,17 @@ func (g *Group) receiveData(p *peer, h header, b []byte) ([]byte, error) {
 func (g *Group) fillTarget(p *peer, h *header, b []byte) error {
 	t := &p.targets[0]
 	n, want := int(h.values), &t.h
-	if h.call != want.call || h.epoch != want.epoch || h.step != want.step ||
-		h.total != want.total || h.phase != want.phase || int(h.offset) != t.at || n > len(t.span) {
+	if h.kind != want.kind || h.call != want.call || h.epoch != want.epoch || h.step != want.step ||
+		h.total != want.total || h.phase != want.phase || int(h.offset) != t.at || !t.span.canSkip(n) {
 		return fmt.Errorf("%w: member %d is at epoch %d step %d (%d values), but this member is at epoch %d step %d (%d values)",
 			ErrDiverged, p.rank, h.epoch, h.step, h.total, want.epoch, want.step, want.total)
 	}
-	unpackValues(t.span[:n], b[headerLen:], h.wide, h.phase == phaseScatter)
-	if t.span, t.at = t.span[n:], t.at+n; len(t.span) == 0 {
+	if add := h.phase == phaseScatter; h.kind == kindSparse {
+		unpackRows(t.span, n, b[headerLen:], add)
+	} else {
+		unpackValues(t.span.v[:n], b[headerLen:], h.wide, add)
+	}
+	if t.span, t.at = t.span.skip(n), t.at+n; t.span.n == 0 {
 		p.targets = slices.Delete(p.targets, 0, 1)
 		p.received[h.phase] <- struct{}{}
 	}
@@ -122,7 +126,7 @@ func (g *Group) handleControl(p *peer, h header) bool {
 		return true
 	case kindAbort:
 		g.fail(g.reportedLoss(p, int(h.offset)))
-	case kindHello, kindBeat, kindData:
+	case kindHello, kindBeat, kindData, kindSparse:
 	}
 	return false
 }

@@ -19,6 +19,10 @@ import (
 // time of two steps is added.
 const joinWait = 2 * time.Second
 
+// sparseRules is the first version of the train and trial stages whose members exchange sparse frames. Workers of the
+// previous release can be members only in earlier versions.
+const sparseRules = 7
+
 // member is a task that trains together with others, in one round after another. Its state outlives
 // the rounds: if another member is lost, it continues from its last whole step. Its methods are for
 // one goroutine.
@@ -154,6 +158,7 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 	}
 	g, err := collective.Join(ctx, collective.Config{
 		Round: r, Rank: seat.Rank, Hub: m.env.Hub, Dial: m.env.Dial, Timings: timings, Logger: m.env.Logger,
+		Dense: m.j.version < sparseRules,
 	})
 	if m.joinFailed = err != nil; m.joinFailed {
 		return err

@@ -2,9 +2,12 @@ package train
 
 import (
 	"errors"
+	"sync"
 	"testing"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
 	"cohort/worker/train/traintest"
 )
 
@@ -47,5 +50,36 @@ func TestRules_CurrentOnesHaveOneHash(t *testing.T) {
 	want := trainWithRules(t, 1, jobfile.ForgettingBounded, jobfile.FirstAnswersIncluded)
 	if got := trainWithRules(t, 3, jobfile.ForgettingBounded, jobfile.FirstAnswersIncluded); got != want {
 		t.Errorf("three members train the weights %s, want %s as one member does", got, want)
+	}
+}
+
+func TestTrain_SparseFramesDoNotAffectTheWeights(t *testing.T) {
+	t.Parallel()
+	weights := map[int]string{}
+	for _, version := range []int{sparseRules - 1, sparseRules} {
+		r := newRound(t, 3, traintest.NewStudents(40))
+		r.students.WithItems(t, r.blobs)
+		s := traintest.ReKT()
+		s.Train.Kernels = "auto"
+		results, errs := make([]wire.TaskResult, len(r.Hubs)), make([]error, len(r.Hubs))
+		var members sync.WaitGroup
+		for rank := range r.Hubs {
+			a := r.assignment(rank, s)
+			a.Stage.Code = version
+			members.Go(func() { results[rank], errs[rank] = Train(t.Context(), r.env(rank), a) })
+		}
+		members.Wait()
+		if err := errors.Join(errs...); err != nil {
+			t.Fatal(err)
+		}
+		weights[version] = decode(t, results[0]).Weights
+	}
+	if got, want := weights[sparseRules], weights[sparseRules-1]; got != want {
+		t.Errorf("got the weights %s, want %s as with dense frames", got, want)
+	}
+	for _, kind := range []stagekind.Kind{stagekind.Train, stagekind.Trial} {
+		if got := stagekind.VersionAt(kind, stagekind.LargeBatches); got != sparseRules {
+			t.Errorf("stage %s has version %d at the level of sparse frames, want %d", kind, got, sparseRules)
+		}
 	}
 }
