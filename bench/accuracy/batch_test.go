@@ -58,7 +58,6 @@ func BenchmarkBatch(b *testing.B) {
 			b.Errorf("-batches %s: got a mean test AUC of %.4f, want at least %.4f", batch, mean, first-tolerance)
 		}
 	}
-	b.Skip("the results are above") // or the benchmark would be repeated
 }
 
 // batchSettings returns the settings of a new rekt job with values of the flags.
@@ -98,33 +97,34 @@ func trainInProcess(b *testing.B, students train.Shards, blobs *traintest.Blobs,
 		b.Fatal(err)
 	}
 	var trained struct {
-		Epochs  int   `json:"epochs"`
-		Answers int64 `json:"train_answers"`
-	}
-	test, err := measureOnTestStudents(ctx, env, a, s, result.Outputs["weights"])
-	if err := errors.Join(err, json.Unmarshal(result.Result, &trained)); err != nil {
-		b.Fatal(err)
-	}
-	batch, rate := train.BatchAndRate(s.Train, trained.Answers, s.Window)
-	fmt.Fprintf(os.Stdout, "%d training answers, batch %d, rate %g, seed %d: %d epochs, test AUC %.5f, log loss %.5f\n",
-		trained.Answers, batch, rate, s.Train.Seed, trained.Epochs, test.AUC, test.LogLoss)
-	return test
-}
-
-func measureOnTestStudents(ctx context.Context, env train.Env, a wire.Assignment, s wire.TrainSettings, weights string) (metric.Binary, error) {
-	params, _, err := checkpoint.LoadWeights(ctx, env.Blobs, weights)
-	if err != nil {
-		return metric.Binary{}, err
+		Epochs int `json:"epochs"`
 	}
 	corpus, err := train.LoadCorpus(ctx, env, a.Stage.Inputs, s.Split, s.Window, s.Model)
 	if err != nil {
-		return metric.Binary{}, err
+		b.Fatal(err)
 	}
-	engine, err := rekt.New(params.Shape, rekt.Options{Threads: a.Task.Granted.Cores})
+	test, err := measureWeights(ctx, blobs, result.Outputs["weights"], corpus.Parts[sequence.Test])
+	if err := errors.Join(err, json.Unmarshal(result.Result, &trained)); err != nil {
+		b.Fatal(err)
+	}
+	part := corpus.Parts[sequence.Train].WithFirstAnswers()
+	batch, rate := train.BatchAndRate(s.Train, train.Size{Answers: part.Answers(), Sequences: len(part.Seqs)}, s.Window)
+	fmt.Fprintf(os.Stdout, "%d training answers, batch %d, rate %g, seed %d: %d epochs, test AUC %.5f, log loss %.5f\n",
+		part.Answers(), batch, rate, s.Train.Seed, trained.Epochs, test.AUC, test.LogLoss)
+	return test
+}
+
+// measureWeights returns the metrics of stored weights on a set of sequences.
+func measureWeights(ctx context.Context, blobs *traintest.Blobs, weights string, set *sequence.Set) (metric.Binary, error) {
+	params, _, err := checkpoint.LoadWeights(ctx, blobs, weights)
 	if err != nil {
 		return metric.Binary{}, err
 	}
-	test, err := dkt.Measure(ctx, engine, params, corpus.Parts[sequence.Test], dkt.Member{Size: 1}, dkt.Alone{})
+	engine, err := rekt.New(params.Shape, rekt.Options{Threads: runtime.GOMAXPROCS(0)})
+	if err != nil {
+		return metric.Binary{}, err
+	}
+	test, err := dkt.Measure(ctx, engine, params, set, dkt.Member{Size: 1}, dkt.Alone{})
 	return test, errors.Join(err, engine.Close())
 }
 

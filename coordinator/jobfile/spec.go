@@ -222,9 +222,9 @@ type TrainSpec struct {
 	//
 	// Empty means LengthFixed in a stored job or model.
 	Length string `yaml:"length,omitempty" json:"length,omitempty"`
-	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `auto` uses 64 sequences for each full
-	// million training answers, up to 320, and raises the default learning rate with the batch size. Larger batches keep
-	// more workers busy. `fixed` uses at most 32 sequences. Default: `auto`.
+	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `auto` uses up to 64 sequences for each
+	// full million training answers, at most 320, but keeps 300 steps per epoch. The default learning rate grows with the
+	// square root of the batch size. `fixed` uses at most 32 sequences. Default: `auto`.
 	//
 	// Empty means BatchScalingFixed in a stored job or model.
 	BatchScaling string `yaml:"batch_scaling,omitempty" json:"batch_scaling,omitempty"`

@@ -17,21 +17,28 @@ const (
 	baseBatch  = 32
 	baseRate   = 0.01
 
-	sequencesPerMillion = 64
-	maxStepSequences    = 320 // times fullWindow, this is just below the limit of a step's fixed-point sums
-	fullWindow          = 200 // with longer windows, a step has proportionally fewer sequences
+	sequencesPerMillion = 64  // of a step, for each full million training answers
+	maxStepSequences    = 320 // with the default window, this is just below the limit of a step's fixed-point sums
+	minStepsPerEpoch    = 300 // a larger batch loses accuracy if it leaves fewer steps
 )
 
-// BatchAndRate returns the batch size and the initial learning rate for the schedule jobfile.Falling. Values that t does
-// not set follow from the number of training answers and the window. They never depend on the number of workers.
-func BatchAndRate(t jobfile.TrainSpec, answers int64, window int) (batch int, rate float64) {
+// Size is the size of the training part of a dataset.
+type Size struct {
+	Answers   int64
+	Sequences int
+}
+
+// BatchAndRate returns the batch size and the initial learning rate of rekt with the schedule jobfile.Falling. Values that t
+// does not set follow from the size of the data and the window. They never depend on the number of workers.
+func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate float64) {
 	batch, rate = baseBatch, baseRate
 	switch {
-	case answers < fewAnswers:
+	case data.Answers < fewAnswers:
 		batch, rate = baseBatch/2, 2*baseRate
 	case t.BatchScaling == jobfile.BatchScalingAuto && t.Batch == 0:
-		sequences := int(min(answers/1_000_000*sequencesPerMillion, maxStepSequences)) * fullWindow / max(window, fullWindow)
-		batch = max(sequences/max(t.Accumulate, 1), baseBatch)
+		exact := jobfile.ModelSpec{Kind: jobfile.ReKT}.MaxAnswers() / window
+		step := min(int(data.Answers/1_000_000)*sequencesPerMillion, data.Sequences/minStepsPerEpoch, exact, maxStepSequences)
+		batch = max(step/max(t.Accumulate, 1)/baseBatch, 1) * baseBatch
 		rate = scaledRate(batch)
 	}
 	return cmp.Or(t.Batch, batch), cmp.Or(t.LR, rate)

@@ -8,28 +8,31 @@ import (
 	"cohort/worker/train/traintest"
 )
 
-func TestBatchAndRate_FollowsTheTrainingAnswers(t *testing.T) {
+func TestBatchAndRate_FollowsTheSizeOfTheData(t *testing.T) {
 	t.Parallel()
 	const auto = jobfile.BatchScalingAuto
+	large := Size{6_000_000, 102_000}
 	for _, c := range []struct {
 		train         jobfile.TrainSpec
-		answers       int64
+		data          Size
 		window, batch int
 		rate          float64
 	}{
-		{jobfile.TrainSpec{BatchScaling: auto}, 99_999, 200, 16, 0.02},
-		{jobfile.TrainSpec{BatchScaling: auto}, 999_999, 200, 32, 0.01},
-		{jobfile.TrainSpec{BatchScaling: auto}, 1_000_000, 200, 64, 0.014},
-		{jobfile.TrainSpec{BatchScaling: auto}, 2_500_000, 50, 128, 0.02},
-		{jobfile.TrainSpec{BatchScaling: auto}, 6_000_000, 200, 320, 0.032},
-		{jobfile.TrainSpec{BatchScaling: auto}, 1 << 40, 500, 128, 0.02},
-		{jobfile.TrainSpec{BatchScaling: auto, Accumulate: 5}, 6_000_000, 200, 64, 0.014},
-		{jobfile.TrainSpec{BatchScaling: auto, LR: 0.005}, 6_000_000, 200, 320, 0.005},
-		{jobfile.TrainSpec{BatchScaling: auto, Batch: 100}, 6_000_000, 200, 100, 0.01},
-		{jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingFixed}, 6_000_000, 200, 32, 0.01},
-		{jobfile.TrainSpec{}, 6_000_000, 200, 32, 0.01}, // a job from before the rule
+		{jobfile.TrainSpec{BatchScaling: auto}, Size{99_999, 40_000}, 200, 16, 0.02},
+		{jobfile.TrainSpec{BatchScaling: auto}, Size{999_999, 40_000}, 200, 32, 0.01},
+		{jobfile.TrainSpec{BatchScaling: auto}, Size{1_000_000, 40_000}, 200, 64, 0.014},
+		{jobfile.TrainSpec{BatchScaling: auto}, Size{1_000_000, 6_000}, 200, 32, 0.01},
+		{jobfile.TrainSpec{BatchScaling: auto}, Size{6_000_000, 40_000}, 200, 128, 0.02},
+		{jobfile.TrainSpec{BatchScaling: auto}, large, 200, 320, 0.032},
+		{jobfile.TrainSpec{BatchScaling: auto}, large, 50, 320, 0.032},
+		{jobfile.TrainSpec{BatchScaling: auto}, large, 500, 128, 0.02},
+		{jobfile.TrainSpec{BatchScaling: auto, Accumulate: 5}, large, 200, 64, 0.014},
+		{jobfile.TrainSpec{BatchScaling: auto, LR: 0.005}, large, 200, 320, 0.005},
+		{jobfile.TrainSpec{BatchScaling: auto, Batch: 100}, large, 200, 100, 0.01},
+		{jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingFixed}, large, 200, 32, 0.01},
+		{jobfile.TrainSpec{}, large, 200, 32, 0.01}, // a job from before the rule
 	} {
-		if batch, rate := BatchAndRate(c.train, c.answers, c.window); batch != c.batch || rate != c.rate {
+		if batch, rate := BatchAndRate(c.train, c.data, c.window); batch != c.batch || rate != c.rate {
 			t.Errorf("%+v: got batch %d and rate %v", c, batch, rate)
 		}
 	}
@@ -40,7 +43,7 @@ func TestBatchAndRate_NeverGrowsBeyondTheFixedPointLimit(t *testing.T) {
 	limit := jobfile.ModelSpec{Kind: jobfile.ReKT}.MaxAnswers()
 	for window := 2; window <= 4096; window++ {
 		for accumulate := 1; accumulate <= 12; accumulate++ {
-			batch, _ := BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingAuto, Accumulate: accumulate}, 1<<40, window)
+			batch, _ := BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingAuto, Accumulate: accumulate}, Size{1 << 40, 1 << 30}, window)
 			if n := batch * accumulate * (window - 1); batch > baseBatch && n > limit {
 				t.Fatalf("window %d, accumulate %d: a step has up to %d answers, want at most %d", window, accumulate, n, limit)
 			}

@@ -35,7 +35,8 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 	}
 	if t.Schedule == jobfile.Falling {
 		c.Rate.Falls = t.Epochs
-		c.Batch, c.Rate.Base = BatchAndRate(t, data.Parts[sequence.Train].Answers(), s.Window)
+		part := data.Parts[sequence.Train]
+		c.Batch, c.Rate.Base = BatchAndRate(t, Size{part.Answers(), len(part.Seqs)}, s.Window)
 	}
 	if t.Length == jobfile.LengthAuto {
 		c.Epochs, c.Rate.Restarts, c.MinGain = t.MaxEpochs(), true, minCycleGain
