@@ -3,6 +3,7 @@ package proxy
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +25,8 @@ type Condition struct {
 
 // link carries what one node sends to another.
 type link struct {
+	carried atomic.Int64 // bytes
+
 	mu      sync.Mutex // guards below
 	is      Condition
 	changed chan struct{} // closed and made anew by each change

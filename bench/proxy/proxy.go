@@ -68,6 +68,9 @@ func (n *Network) SetOneWay(from, to string, c Condition) { n.link(from, to).set
 // bound.
 func (n *Network) SetRate(node string, rate int) { n.sender(node).set(rate) }
 
+// Carried returns the number of bytes that one node has sent to another so far.
+func (n *Network) Carried(from, to string) int64 { return n.link(from, to).carried.Load() }
+
 // Close ends every proxy and connection and waits for them.
 func (n *Network) Close() error {
 	n.cancel()

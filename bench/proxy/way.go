@@ -62,6 +62,7 @@ func (w *way) write(ctx context.Context) error {
 		if err := w.link.pass(ctx, c.sent); err != nil {
 			return err
 		}
+		w.link.carried.Add(int64(len(c.data)))
 		if _, err := w.to.Write(c.data); err != nil {
 			return err
 		}

@@ -1,0 +1,103 @@
+package scale
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"time"
+)
+
+// CPUModel is the CPU time of a step on each of W one-core workers, in seconds: work/W + own + peer·(W−1). The terms are
+// those of Model. Own includes the cost of packing and copying the gradients, which hardly depends on W.
+type CPUModel struct{ Work, Own, Peer float64 }
+
+func (m CPUModel) seconds(workers int) float64 {
+	return m.Work/float64(workers) + m.Own + m.Peer*float64(workers-1)
+}
+
+// FitCPU returns the model of each series with the least squared relative errors. All share the term Peer, which is the cost
+// of messages regardless of their size: one series alone determines it poorly.
+func FitCPU(all []Series) (best []CPUModel) {
+	least := math.Inf(1)
+	for microseconds := range 2000 {
+		models, sum := make([]CPUModel, len(all)), 0.0
+		for k, s := range all {
+			models[k] = fitWithPeer(s.Costs, float64(microseconds)/1e6)
+			for _, c := range s.Costs {
+				e := models[k].relativeError(c)
+				sum += e * e
+			}
+		}
+		if sum < least {
+			least, best = sum, models
+		}
+	}
+	return best
+}
+
+func (m CPUModel) relativeError(c Cost) float64 { return m.seconds(c.Workers)/c.CPU.Seconds() - 1 }
+
+// fitWithPeer finds Work and Own by weighted linear regression on 1/W. Own is never negative.
+func fitWithPeer(costs []Cost, peer float64) CPUModel {
+	var n, sx, sy, sxx, sxy float64
+	for _, c := range costs {
+		cpu := c.CPU.Seconds()
+		x, y, weight := 1/float64(c.Workers), cpu-peer*float64(c.Workers-1), 1/(cpu*cpu)
+		n, sx, sy, sxx, sxy = n+weight, sx+weight*x, sy+weight*y, sxx+weight*x*x, sxy+weight*x*y
+	}
+	own := max((sy*sxx-sx*sxy)/(n*sxx-sx*sx), 0)
+	return CPUModel{Work: (sxy - own*sx) / sxx, Own: own, Peer: peer}
+}
+
+// bytes returns the traffic of the busiest worker in a step. It scales the next measurement, or the last one, by (W−1)/W. That
+// overestimates it beyond the last one, because a worker with fewer sequences sends fewer rows of items.
+func (s Series) bytes(workers int) float64 {
+	var from Cost
+	for _, from = range s.Costs {
+		if from.Workers >= workers {
+			break
+		}
+	}
+	others := func(w int) float64 { return float64(w-1) / float64(w) }
+	return from.Bytes * others(workers) / others(from.Workers)
+}
+
+// Step returns the modelled time of a step with two-core workers. They share the measured time of a single worker. The other
+// terms get no benefit from the second core, and nothing overlaps with the transfer or with its two hops.
+func (s Series) Step(m CPUModel, at Setting) time.Duration {
+	if at.Workers == 1 {
+		return s.TwoCores
+	}
+	m.Work = s.TwoCores.Seconds()
+	seconds := m.seconds(at.Workers) + 2*at.Latency.Seconds() + s.bytes(at.Workers)/float64(at.Rate)
+	return time.Duration(seconds * float64(time.Second))
+}
+
+// ReportReKT returns the measurements and the modelled speedups as Markdown.
+func ReportReKT(all []Series) string {
+	var b strings.Builder
+	out := func(format string, args ...any) { _, _ = fmt.Fprintf(&b, format, args...) } // a Builder never fails
+	for k, m := range FitCPU(all) {
+		s := all[k]
+		out("## rekt, batch %d, %d skills, %d items\n\n", s.Batch, s.Skills, 40*s.Skills)
+		out("Measured: a step of one two-core worker takes %s. Real one-core workers share this machine:\n\n", formatMilliseconds(s.TwoCores))
+		out("| workers | CPU time of each, measured | error of the fit | traffic of the busiest, measured |\n|---|---|---|---|\n")
+		for _, c := range s.Costs {
+			out("| %d | %.2f ms | %+.0f %% | %.0f KB |\n", c.Workers, 1e3*c.CPU.Seconds(), 100*m.relativeError(c), c.Bytes/1e3)
+		}
+		terms := fmt.Sprintf("%.2f ms + %.3f ms·(W−1)", 1e3*m.Own, 1e3*m.Peer)
+		out("\nFitted: CPU time = %.1f ms/W + %s\n", 1e3*m.Work, terms)
+		out("Modelled for two-core workers: step = %s/W + %s + 2·0.1 ms latency + traffic/bandwidth\n\n", formatMilliseconds(s.TwoCores), terms)
+		out("| two-core workers | 10 Gbit/s, modelled | 1 Gbit/s, modelled |\n|---|---|---|\n")
+		for workers := 2; workers <= 64; workers *= 2 {
+			out("| %d |", workers)
+			for _, rate := range []int{1250e6, 125e6} {
+				step := s.Step(m, Setting{workers, 100 * time.Microsecond, rate})
+				out(" %s (%.1f×) |", formatMilliseconds(step), float64(s.TwoCores)/float64(step))
+			}
+			out("\n")
+		}
+		out("\n")
+	}
+	return b.String()
+}
