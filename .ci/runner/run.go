@@ -31,6 +31,7 @@ type result struct {
 	outcome outcome
 	took    time.Duration
 	reason  string // why the suite was not run
+	excerpt string // the part of a failed suite's output that explains the failure
 }
 
 // killDelay is how long the processes of a suite have to exit after SIGTERM.
@@ -57,11 +58,21 @@ func (r runner) run(ctx context.Context, suites []suite) error {
 		}
 		fmt.Fprintf(r.out, "== %s: %s\n", s.name, s.about)
 		begun := time.Now()
-		outcome := r.runSuite(ctx, s)
-		results = append(results, result{suite: s.name, outcome: outcome, took: time.Since(begun)})
+		var output strings.Builder
+		outcome := r.runSuite(ctx, s, io.MultiWriter(r.out, &output))
+		res := result{suite: s.name, outcome: outcome, took: time.Since(begun)}
+		if outcome == failed || outcome == timedOut {
+			res.excerpt = excerptFailure(output.String())
+		}
+		results = append(results, res)
 		fmt.Fprintf(r.out, "== %s: %s after %.0f s\n\n", s.name, outcome, time.Since(begun).Seconds())
 	}
 	coverageErr := r.checkCoverage(results)
+	for _, res := range results {
+		if res.excerpt != "" {
+			fmt.Fprintf(r.out, "== from the output of %s:\n%s\n\n", res.suite, res.excerpt)
+		}
+	}
 	return errors.Join(r.printResults(results, time.Since(start)), coverageErr, ctx.Err())
 }
 
@@ -83,11 +94,11 @@ func (r runner) reasonNotToRun(ctx context.Context, s suite, elapsed time.Durati
 	return ""
 }
 
-func (r runner) runSuite(ctx context.Context, s suite) outcome {
+func (r runner) runSuite(ctx context.Context, s suite, out io.Writer) outcome {
 	limited, cancel := context.WithTimeout(ctx, s.deadline)
 	defer cancel()
 	cmd := exec.CommandContext(limited, "bash", "-euo", "pipefail", "-c", s.command)
-	cmd.Stdout, cmd.Stderr = r.out, r.out
+	cmd.Stdout, cmd.Stderr = out, out
 	// The caller's variables come after those of the suite, so they can override its counts. Go's own timeout is shorter
 	// than the deadline, because it prints the stacks of a test that hangs.
 	cmd.Env = slices.Concat(s.env, os.Environ(), []string{"TEST_TIMEOUT=" + (s.deadline * 9 / 10).String()})
@@ -106,7 +117,7 @@ func (r runner) runSuite(ctx context.Context, s suite) outcome {
 		return interrupted
 	case limited.Err() != nil:
 		return timedOut
-	case err != nil:
+	case err != nil && !errors.Is(err, exec.ErrWaitDelay): // a process that was left behind may keep the output open
 		fmt.Fprintln(r.out, err)
 		return failed
 	}

@@ -44,6 +44,19 @@ func TestRun_ContinuesAfterAFailureOrAHang(t *testing.T) {
 	}
 }
 
+func TestRun_RepeatsFailuresAtTheEnd(t *testing.T) {
+	_, output, _ := runSuites(t, runner{},
+		suite{name: "go", command: "seq 100; echo '=== FAIL: TestIt'; echo the reason; seq 100; false"},
+		suite{name: "script", command: "seq 100; echo last words; false"},
+		suite{name: "good", command: "echo '--- FAIL is only text here'"})
+	_, end, _ := strings.Cut(output, "== good: ok")
+	for text, want := range map[string]bool{"go:\n=== FAIL: TestIt\nthe reason\n": true, "last words": true, "\n50\n": false, "only text": false} {
+		if strings.Contains(end, text) != want {
+			t.Errorf("the end of the output contains %q: got %t, want %t:\n%s", text, !want, want, end)
+		}
+	}
+}
+
 func TestRun_SkipsSuiteWhosePreconditionFails(t *testing.T) {
 	rows, _, err := runSuites(t, runner{},
 		suite{name: "unmet", precondition: "false", command: "false"}, suite{name: "met", precondition: "true", command: "true"})
