@@ -59,7 +59,8 @@ func (c *trio) stop(name string) {
 	delete(c.servers, name)
 }
 
-// settle makes the running servers the only members, and waits until all streams are ready.
+// settle makes the running servers the only members, and waits until all streams are ready. Like a coordinator, it
+// repeats RemoveServers, which does nothing until the cluster knows every new member.
 func (c *trio) settle() {
 	c.t.Helper()
 	members := map[string]string{}
@@ -73,14 +74,14 @@ func (c *trio) settle() {
 				if err := s.Follow(c.t.Context(), members); err != nil {
 					return err
 				}
-				return s.RemoveServers(c.t.Context(), slices.Collect(maps.Keys(members)))
+				if err := s.RemoveServers(c.t.Context(), slices.Collect(maps.Keys(members))); err != nil {
+					return err
+				}
+				return s.Copied(c.t.Context())
 			})
 		}
 		return all.Wait()
 	})
-	for _, s := range c.servers {
-		await(c.t, "copies", func() error { return s.Copied(c.t.Context()) })
-	}
 }
 
 // await repeats a function until it returns no error.
