@@ -137,6 +137,20 @@ func awaitForwarding(t *testing.T, nodes []*CoordinatorNode) {
 	}
 }
 
+// awaitWorkerInGossip waits until a worker knows the addresses of all coordinators. Gossip takes up to a second to spread an
+// address, and the test could otherwise replace every coordinator in less time than that.
+func awaitWorkerInGossip(t *testing.T, nodes []*CoordinatorNode, w *WorkerNode) {
+	t.Helper()
+	for _, n := range nodes {
+		pollUntil(t, "the worker finds "+n.config.ID, func(context.Context) error {
+			if name := n.now().Addr(); w.hosts.Locate(name) == name {
+				return errors.New("gossip does not know " + name)
+			}
+			return nil
+		})
+	}
+}
+
 // awaitConnection waits until a worker can open a new connection to a coordinator.
 func awaitConnection(t *testing.T, w *WorkerNode) {
 	t.Helper()
@@ -165,6 +179,7 @@ func TestStartCoordinator_RollingRestartNeedsNoDNSForOtherNodes(t *testing.T) {
 	}
 	awaitForwarding(t, nodes)
 	w := mustStartWorker(t, Worker{ID: "w1", Coordinators: names, Listen: OwnAddress, Gossip: OwnAddress, resolver: dnsOf("")})
+	awaitWorkerInGossip(t, nodes, w)
 
 	broken.Store(true)
 	awaitConnection(t, w)
@@ -175,6 +190,7 @@ func TestStartCoordinator_RollingRestartNeedsNoDNSForOtherNodes(t *testing.T) {
 		}
 		nodes[k] = mustStartCoordinator(t, n.config) // gossip gets another port
 		awaitForwarding(t, nodes)
+		awaitWorkerInGossip(t, nodes, w)
 	}
 	awaitConnection(t, w)
 }
