@@ -21,7 +21,7 @@ afterAll(async () => {
 })
 
 const names = () => page.locator('tbody th a').allTextContents()
-const expectNames = (...wanted: string[]) => expect.poll(names, { timeout: 20_000 }).toEqual(wanted)
+const expectNames = (...wanted: string[]) => expect.poll(names).toEqual(wanted)
 
 async function readTimes(): Promise<{ last_logged_time: number; end_time?: number }> {
   return (await (await fetch(`${cluster.url}/api/2.0/mlflow/runs/get?run_id=${churn.run}`)).json()).run.info
@@ -68,7 +68,7 @@ test('a training of cohort links to its job', async () => {
   const columns = 'student: user_id, skill: skill_id, correct: correct, time: order_id'
   const job = cluster.submit(`name: own\ndata: {events: events.csv, columns: {${columns}}}\n`)
   await page.getByLabel('Experiment').selectOption('0')
-  await expect.poll(async () => (await names()).length, { timeout: 20_000 }).toBe(1)
+  await expect.poll(async () => (await names()).length).toBe(1)
   await page.locator('tbody th a').click()
   await awaitScreen(page, job)
 })
@@ -106,16 +106,16 @@ test('an external version links to its run, which shows what it has logged', asy
 })
 
 test.each([
-  [390, 'light'],
-  [1280, 'dark'],
-] as const)('a silent run says since when, at %i px, %s', async (width, colorScheme) => {
+  [390, 'light', 24, '1 d'], // the text is longer if it names the day
+  [1280, 'dark', 3, '3 h'],
+] as const)('a silent run says since when, at %i px, %s', async (width, colorScheme, hours, age) => {
   const logged = (await readTimes()).last_logged_time
-  await page.clock.setFixedTime(logged + 3 * 3_600_000)
+  await page.clock.setFixedTime(logged + hours * 3_600_000)
   await page.setViewportSize({ width, height: 900 })
   await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
   await page.goto(`${cluster.url}/#/runs?experiment=${churn.experiment}`)
   const time = new Date(logged).toISOString().slice(11, 16)
-  const silence = page.getByText(new RegExp(`nothing logged since (\\d+ \\w+, )?${time}, 3 h ago`))
+  const silence = page.getByText(new RegExp(`nothing logged since (\\d+ \\w+, )?${time}, ${age} ago`))
   await silence.waitFor()
   await expectAccessible(page)
   await page.getByRole('link', { name: 'deeper' }).click()
@@ -129,6 +129,6 @@ test('a silent run that is marked as killed ends when it last logged', async () 
   await page.getByRole('button', { name: 'Mark as killed' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Mark as killed' }).click()
   await page.getByText('■ killed').waitFor()
-  expect(await page.getByText('nothing logged since').count()).toBe(0)
+  await expect.poll(() => page.getByText('nothing logged since').count()).toBe(0)
   expect((await readTimes()).end_time).toBe(logged)
 })
