@@ -1,4 +1,4 @@
-import { defineConfig } from 'vite'
+import { defineConfig } from 'vitest/config'
 
 // The built files have fixed names, so that a change of the sources changes no list of files. The
 // coordinator sends them with the hash of their content, and browsers ask for news each time.
@@ -18,6 +18,8 @@ export default defineConfig({
     },
   },
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
+  // The default deadline of one second is too short for a browser on a busy machine.
+  test: { expect: { poll: { timeout: 30_000 } } },
   // "COHORT_ADDR=http://HOST:PORT npm run dev" shows the sources with the data of that coordinator.
   server: { proxy: process.env.COHORT_ADDR ? { '/v1': process.env.COHORT_ADDR } : {} },
 })

@@ -18,7 +18,7 @@ export function launch(): Promise<Browser> {
 // awaitScreen waits until a screen has its heading, and all that it reads.
 export async function awaitScreen(page: Page, heading?: string): Promise<void> {
   await page.getByRole('heading', { level: 1, ...(heading && { name: heading }) }).waitFor()
-  await expect.poll(() => page.getByText('Loading…').count(), { timeout: 20_000 }).toBe(0)
+  await expect.poll(() => page.getByText('Loading…').count()).toBe(0)
 }
 
 const axe = createRequire(import.meta.url).resolve('axe-core/axe.min.js')

@@ -1,6 +1,7 @@
 // Clusters of real processes for the browser tests, each with a folder and ports of its own on loopback.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { randomInt } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer as createHTTPServer, type Server } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
@@ -9,12 +10,18 @@ import { join, resolve } from 'node:path'
 
 const binary = resolve(import.meta.dirname, '../../../../bin/cohort')
 
+// Ports are below the ephemeral range, so an outgoing connection cannot take one before its process listens on it.
+let nextPort = randomInt(20_000, 30_000)
+
 async function freePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
-  const { port } = server.address() as AddressInfo
-  await new Promise((done) => server.close(done))
-  return port
+  for (;;) {
+    const port = nextPort++
+    const free = await new Promise<boolean>((done) => {
+      const server = createServer().once('error', () => done(false))
+      server.listen(port, '127.0.0.1', () => server.close(() => done(true)))
+    })
+    if (free) return port
+  }
 }
 
 function alertsOf(port: number): string {

@@ -40,8 +40,8 @@ test('the best of 20 runs is found, and why it is better', async () => {
   const rate = await rows().first().locator('[data-head="train.lr"]').textContent()
   expect(await why.getByRole('term').first().textContent()).toBe(rate)
 
-  expect(await rows().getByRole('link').allTextContents()).toEqual(ranked.map((r) => r.nickname))
-  expect(await rows().last().textContent()).toMatch(/−0\.\d{4} worse−0\.\d{4} to −0\.\d{4}/)
+  await expect.poll(() => rows().getByRole('link').allTextContents()).toEqual(ranked.map((r) => r.nickname))
+  await expect.poll(() => rows().last().textContent()).toMatch(/−0\.\d{4} worse−0\.\d{4} to −0\.\d{4}/)
   const heads = await page.getByRole('columnheader').allTextContents()
   expect(heads.slice(0, 5)).toEqual(['Run', 'train.batch', 'train.lr', 'Validation AUC', 'Test AUC'])
 })
@@ -56,7 +56,7 @@ test('pointing at a curve names its run and value', async () => {
   const [, name, value] = (await tip.textContent())?.match(/^(\S+): (0\.\d{4}), epoch 4$/) ?? []
   const epochs = JSON.parse(cluster.run('job', 'metrics', '-o', 'json', name ?? '')).stages[0].epochs
   expect(value).toBe(epochs[3].valid_auc.toFixed(4))
-  expect(await page.locator('tr.marked').getByRole('link').textContent()).toBe(name)
+  await expect.poll(() => page.locator('tr.marked').getByRole('link').textContent()).toBe(name)
 })
 
 test('a run gets a star, a name and a note, which the command line has too', async () => {
@@ -82,19 +82,17 @@ test('a run gets a star, a name and a note, which the command line has too', asy
 test('a run that goes on is marked, and is not first however good it is', async () => {
   const file = JSON.parse(cluster.run('job', 'status', '-o', 'json', 'winner')).spec
   unfinished = cluster.submit(
-    file.replace(/epochs: \d+/, 'epochs: 5000').replace(/patience: \d+/, 'patience: 0'),
+    file.replace(/epochs: \d+/, 'epochs: 100000').replace(/patience: \d+/, 'patience: 0'),
   )
   await page.goto(`${cluster.url}/#/compare?job=${unfinished}&job=${ranked.at(-1)?.id}`)
   const aucs = async () =>
     (await rows().locator('small.narrow').allTextContents()).map((t) => Number(t.split(' ')[1]))
-  await expect
-    .poll(async () => ((await aucs())[1] ?? 0) > ((await aucs())[0] ?? 1), { timeout: 30_000 })
-    .toBe(true)
-  expect(await rows().last().textContent()).toMatch(/running.*unfinished/)
+  await expect.poll(async () => ((await aucs())[1] ?? 0) > ((await aucs())[0] ?? 1)).toBe(true)
+  await expect.poll(() => rows().last().textContent()).toMatch(/running.*unfinished/)
 
   await page.goto(cluster.url)
   const running = page.getByRole('region', { name: 'Running now' })
-  await running.getByText(/^epoch \d+ of at most 5000/).waitFor()
+  await running.getByText(/^epoch \d+ of at most 100000/).waitFor()
   await running.getByText(/^ran for .*, waited /).waitFor()
   cluster.run('job', 'stop', unfinished)
 })

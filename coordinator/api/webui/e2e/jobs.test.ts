@@ -7,7 +7,7 @@ const columns = 'student: user_id, item: problem_id, skill: skill_id, correct: c
 const training = `
 name: curve
 data: {events: events.csv, columns: {${columns}}}
-train: {epochs: 500, patience: 0}
+train: {epochs: 100000, patience: 0}
 `
 const markup = '<img src=x onerror=document.body.remove()>'
 
@@ -41,9 +41,7 @@ test('a job appears, and its curve grows, without a reload', async () => {
   const epochs = page.getByTestId('epochs')
   await epochs.waitFor({ timeout: 40_000 })
   const first = Number(await epochs.textContent())
-  await expect
-    .poll(async () => Number(await epochs.textContent()), { timeout: 20_000 })
-    .toBeGreaterThan(first)
+  await expect.poll(async () => Number(await epochs.textContent())).toBeGreaterThan(first)
   await page.getByRole('img', { name: /^Validation AUC/ }).waitFor()
 
   await page.getByRole('button', { name: `Stop ${id}` }).click()
@@ -58,16 +56,18 @@ test('a job appears, and its curve grows, without a reload', async () => {
 
 test('runs are compared, and sorted by any column', async () => {
   for (const lr of [0.0001, 0.003]) {
-    const file = training.replace('name: curve', 'name: rates').replace('epochs: 500', `epochs: 3, lr: ${lr}`)
+    const file = training
+      .replace('name: curve', 'name: rates')
+      .replace('epochs: 100000', `epochs: 3, lr: ${lr}`)
     cluster.runJob(file)
   }
   await page.goto(`${cluster.url}/#/compare?name=rates`)
   const rates = () => page.locator('td[data-head="train.lr"]').allTextContents()
   const head = page.getByRole('columnheader', { name: 'train.lr' })
   await head.getByRole('button').click()
-  expect(await rates()).toEqual(['0.003', '0.0001'])
+  await expect.poll(rates).toEqual(['0.003', '0.0001'])
   await head.getByRole('button').click()
-  expect(await rates()).toEqual(['0.0001', '0.003'])
+  await expect.poll(rates).toEqual(['0.0001', '0.003'])
   expect(await head.getAttribute('aria-sort')).toBe('ascending')
 })
 

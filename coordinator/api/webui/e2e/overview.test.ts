@@ -50,27 +50,25 @@ test('the first screen has what is in production, and how it does', async () => 
   await production()
     .getByRole('img', { name: /^Calibration error by day\. @1: [34] values/ })
     .waitFor()
-  expect(Number(await production().getByRole('definition').first().textContent())).toBeCloseTo(
-    readLive().auc,
-    2,
-  )
+  const shown = async () => Number(await production().getByRole('definition').first().textContent())
+  await expect.poll(async () => (await shown()) - readLive().auc).toBeCloseTo(0, 2)
 })
 
 test('a failure is there once with its alert, until a person dismisses it', async () => {
   const id = failJob(cluster)
-  await expect.poll(() => cluster.run('alert', 'list'), { timeout: 30_000 }).toContain('firing')
+  await expect.poll(() => cluster.run('alert', 'list')).toContain('firing')
   await page.reload()
   await page.getByText('firing alerts').waitFor({ state: 'attached' })
   await needs()
     .getByRole('button', { name: `Retry ${id}` })
     .waitFor()
-  expect(await needs().getByRole('listitem').count()).toBe(2)
+  await expect.poll(() => needs().getByRole('listitem').count()).toBe(2)
   await expectAccessible(page)
   await needs()
     .getByRole('button', { name: `Dismiss ${id}` })
     .click()
-  await expect.poll(() => needs().getByRole('listitem').count(), { timeout: 10_000 }).toBe(1)
-  expect(cluster.run('alert', 'list')).not.toContain('firing')
+  await expect.poll(() => needs().getByRole('listitem').count()).toBe(1)
+  await expect.poll(() => cluster.run('alert', 'list')).not.toContain('firing')
 })
 
 test('a person sees why the weekly model was not promoted, and promotes it', async () => {

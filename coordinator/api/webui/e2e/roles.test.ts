@@ -57,7 +57,9 @@ test('only an operator is offered to mark a silent run as killed', async () => {
     await page.getByRole('link', { name: 'lost' }).click()
     await awaitScreen(page, 'lost')
     await page.getByText('nothing logged since').waitFor()
-    expect(await page.getByRole('button', { name: 'Mark as killed' }).count()).toBe(page === viewer ? 0 : 1)
+    await expect
+      .poll(() => page.getByRole('button', { name: 'Mark as killed' }).count())
+      .toBe(page === viewer ? 0 : 1)
     await page.context().close()
   }
 })
@@ -119,7 +121,7 @@ test('a wrong token is refused with the reason, and logging out forgets a good o
   await page.getByRole('button', { name: 'Log in with a token' }).click()
   await page.getByRole('button', { name: 'Log out' }).click()
   await page.getByLabel('Token').waitFor()
-  expect(await page.evaluate('sessionStorage.length')).toBe(0)
+  await expect.poll(() => page.evaluate('sessionStorage.length')).toBe(0)
 })
 
 test('people log in at their provider, and come back to what they wanted to see', async () => {

@@ -83,7 +83,9 @@ test('a backfill says what it runs, and then runs it', async () => {
     'name: nightly\nkind: graph\nschedule: {cron: "0 3 * * *"}\nstages: [{name: a, kind: noop}]\n',
   )
   await show('schedules', 'Schedules')
-  expect(await page.getByRole('list', { name: 'Next runs of nightly' }).getByRole('listitem').count()).toBe(5)
+  await expect
+    .poll(() => page.getByRole('list', { name: 'Next runs of nightly' }).getByRole('listitem').count())
+    .toBe(5)
   await page.getByRole('button', { name: 'Backfill nightly' }).click()
   const dialog = page.getByRole('dialog')
   await dialog.getByLabel('First day').fill('2026-03-01')

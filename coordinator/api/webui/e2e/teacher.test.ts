@@ -80,7 +80,7 @@ test("a class has today's chances, and its links keep the date", async () => {
   await show(`${classHash(['amara'])}&at=${today}`, 'Class')
   await page.getByRole('heading', { name: 'The weakest skill today is' }).waitFor()
   await page.getByRole('heading', { name: 'Chance of a correct answer by student' }).waitFor()
-  expect(await heatmap().getByRole('link').getAttribute('href')).toContain(`at=${today}`)
+  await expect.poll(() => heatmap().getByRole('link').getAttribute('href')).toContain(`at=${today}`)
 })
 
 test('the hint for a student without answers names the chosen model', async () => {
@@ -114,8 +114,10 @@ test('a student has the whole history, and skills to repeat before a date', asyn
   const keys = date.replace(/(\d+)-(\d+)-(\d+)/, '$2$3$1') // on its way to the year it passes dates that are over
   await page.getByLabel('Forecast date').pressSequentially(keys, { delay: 20 })
   const first = page.getByRole('table', { name: 'Skills to review' }).getByRole('row').nth(1)
-  expect(await first.getByRole('rowheader').innerText()).toBe(skill)
-  expect(await first.getByRole('cell').last().innerText()).toBe(`${(100 * p[skill]).toFixed()} %\nuncertain`)
+  await expect.poll(() => first.getByRole('rowheader').innerText()).toBe(skill)
+  await expect
+    .poll(() => first.getByRole('cell').last().innerText())
+    .toBe(`${(100 * p[skill]).toFixed()} %\nuncertain`)
   await page.getByText('This estimate is uncertain').waitFor()
   await expectAccessible(page)
 })
@@ -152,7 +154,7 @@ test('after a rollback students get the old version at once', async () => {
 
 test('where several models answer, a teacher chooses one', async () => {
   await show(classHash(ids), 'Class')
-  expect(await page.getByLabel('Model').count()).toBe(0)
+  await expect.poll(() => page.getByLabel('Model').count()).toBe(0)
   train('dkt', 6, 'register: {model: classic, promote: true}\ndeploy: {replicas: 1}')
   await page.getByLabel('Model').selectOption('classic')
   await page.getByRole('heading', { name: 'Chance of a correct answer by student' }).waitFor()
