@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/ops/metrics/machine"
 	"cohort/coordinator/wire"
 )
 
@@ -104,9 +105,8 @@ func checkCoordinators(all []checkup) []finding {
 	if len(all) == 0 {
 		return nil
 	}
-	var lost, clocks, ports, disks, streams, founders []string
+	var lost, clocks, ports, streams, founders []string
 	low, high := time.Duration(0), time.Duration(0)
-	least := int64(-1)
 	for _, u := range all {
 		if u.err != nil {
 			lost = append(lost, u.id+": "+u.err.Error())
@@ -117,12 +117,6 @@ func checkCoordinators(all []checkup) []finding {
 		}
 		for _, port := range u.Unreachable {
 			ports = append(ports, u.id+" cannot reach "+port)
-		}
-		if u.Disk > 0 && (least < 0 || u.DiskFree < least) {
-			least = u.DiskFree
-		}
-		if wire.LowDisk(u.Disk, u.DiskFree) {
-			disks = append(disks, fmt.Sprintf("%s has only %s free", u.id, formatBytes(u.DiskFree)))
 		}
 		if !u.Stream {
 			streams = append(streams, u.id+" is waiting for the other coordinators: job logs are delayed, and shards are read from the lake")
@@ -138,13 +132,35 @@ func checkCoordinators(all []checkup) []finding {
 		summarizeFaults("coordinators", fmt.Sprintf("all %d respond", len(all)), lost),
 		summarizeFaults("clocks", fmt.Sprintf("within %v of this machine's clock", max(high, -low).Round(time.Millisecond)), clocks),
 		summarizeFaults("ports", "all coordinators can reach each other", ports),
-		summarizeFaults("disks", "at least "+formatBytes(max(least, 0))+" free on each coordinator", disks),
+		checkDisks(all),
 		summarizeFaults("jetstream", "ready", streams),
 	}
 	if len(all) > 1 {
 		list = append(list, summarizeFaults("join", "every coordinator will rejoin this cluster if it loses its disk", founders))
 	}
 	return list
+}
+
+// checkDisks warns of low disk space, and fails if the coordinators with free space are no quorum. A leader that can still
+// write its own log keeps leading in that case, although it cannot commit anything.
+func checkDisks(all []checkup) finding {
+	var low, full []string
+	least := int64(-1)
+	for _, u := range all {
+		if u.Disk > 0 && (least < 0 || u.DiskFree < least) {
+			least = u.DiskFree
+		}
+		if wire.LowDisk(u.Disk, u.DiskFree) {
+			low = append(low, fmt.Sprintf("%s has only %s free", u.id, formatBytes(u.DiskFree)))
+		}
+		if machine.IsFull(u.Disk, u.DiskFree) {
+			full = append(full, u.id)
+		}
+	}
+	if len(all)-len(full) <= len(all)/2 {
+		return finding{"disks", "bad", "the disk of " + strings.Join(full, ", ") + " is full: too few coordinators can accept writes"}
+	}
+	return summarizeFaults("disks", "at least "+formatBytes(max(least, 0))+" free on each coordinator", low)
 }
 
 // summarizeFaults returns a finding that is fine without faults.

@@ -2,7 +2,11 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
+
+	"cohort/coordinator/wire"
 )
 
 func TestCheckCoordinators_PassesNoCheckWithoutData(t *testing.T) {
@@ -10,5 +14,19 @@ func TestCheckCoordinators_PassesNoCheckWithoutData(t *testing.T) {
 	got := checkCoordinators([]checkup{{id: "c1", err: errors.New("down")}, {id: "c2", err: errors.New("down")}})
 	if len(got) != 1 || got[0].Check != "coordinators" || got[0].Status != "warn" {
 		t.Errorf("got %+v, want only a warning about the coordinators", got)
+	}
+}
+
+func TestCheckDisks_FailsWithoutAQuorumThatCanWrite(t *testing.T) {
+	t.Parallel()
+	const size, plenty, little = 100 << 30, 50 << 30, 1 << 20
+	for want, free := range map[string][]int64{"ok": {plenty, plenty, plenty}, "warn": {plenty, little, plenty}, "bad": {plenty, little, 0}} {
+		var all []checkup
+		for k, bytes := range free {
+			all = append(all, checkup{id: fmt.Sprint("c", k+1), Checkup: wire.Checkup{Disk: size, DiskFree: bytes}})
+		}
+		if got := checkDisks(all); got.Status != want || strings.Contains(got.Detail, "c2, c3 is full") != (want == "bad") {
+			t.Errorf("free bytes %v: got %+v, want status %s", free, got, want)
+		}
 	}
 }

@@ -359,6 +359,12 @@ func (d *day) fillDisks() {
 			return err == nil && resize(id, fmt.Sprintf("size=%d", int64(s.Blocks-s.Bfree)*s.Bsize)) == nil
 		})
 	}
+	d.poll("a write is not acknowledged", func() bool { // the log's file has some free pages at first
+		ctx, cancel := context.WithTimeout(d.ctx, 2*time.Second)
+		defer cancel()
+		_, err := d.app.SendAttempts(ctx, "", "student-0", []wire.Attempt{{ID: fmt.Sprint("attempt-", d.sent.Add(1)), Skill: "0"}})
+		return err != nil
+	})
 	d.poll("the coordinators say why they take no writes", func() bool {
 		return strings.Contains(d.shell("cohort doctor || true"), "the disk of c1, c2, c3 is full")
 	})

@@ -28,11 +28,12 @@ func DiskOf(dir string) (all, free int64) {
 	return int64(s.Blocks) * s.Bsize, int64(s.Bavail) * s.Bsize
 }
 
-// IsDiskFull reports whether so little is left of the disk that a folder is on that a coordinator's log, which grows by 16
-// MiB, may not be written.
-func IsDiskFull(dir string) bool {
+// IsDiskFull reports whether the disk that holds a directory is full, as IsFull defines it.
+func IsDiskFull(dir string) bool { return IsFull(DiskOf(dir)) }
+
+// IsFull reports whether a disk has too few free bytes for a coordinator's log, which grows by 16 MiB at a time.
+func IsFull(all, free int64) bool {
 	const least = 32 << 20
-	all, free := DiskOf(dir)
 	return all > 0 && free < least
 }
 
