@@ -14,7 +14,14 @@ import (
 func Measure(
 	ctx context.Context, b Predictor, p *kernels.Params, set *sequence.Set, seat Member, r Reducer,
 ) (metric.Binary, error) {
-	return evaluateShare(ctx, b, p, set, seat, reduceCall{r, 0, 0})
+	measured, _, err := evaluateShare(ctx, b, p, set, seat, reduceCall{r, 0, 0})
+	return measured, err
+}
+
+// Validation has the result of Predict for a validation set, and the weights that it belongs to.
+type Validation struct {
+	Weights string // see kernels.HashWeights
+	Logits  []float32
 }
 
 // reduceCall is a Reducer with the epoch and step to call it with.
@@ -38,37 +45,44 @@ func computeLogits(b Predictor, p *kernels.Params, set *sequence.Set, seat Membe
 	if err := b.Load(p); err != nil {
 		return nil, err
 	}
-	first := make([]int, len(set.Seqs))
 	total := 0
-	for k, s := range set.Seqs {
-		first[k] = total
-		total += len(s.In)
+	for k := range set.Seqs {
+		total += len(set.Seqs[k].In)
 	}
-	z := make([]float32, total)
-	var seqs []kernels.Sequence
-	var out [][]float32
+	z, rows, at := make([]float32, total), make([][]float32, len(set.Seqs)), 0
+	for k := range set.Seqs {
+		end := at + len(set.Seqs[k].In)
+		rows[k], at = z[at:end], end
+	}
+	if seat.Size == 1 {
+		return z, b.Logits(set.Seqs, rows)
+	}
 	var dealer kernels.Partitioner
-	for _, k := range dealer.Deal(set.Seqs, seat.Size)[seat.Rank] {
-		seqs = append(seqs, set.Seqs[k])
-		out = append(out, z[first[k]:first[k]+len(set.Seqs[k].In)])
+	own := dealer.Deal(set.Seqs, seat.Size)[seat.Rank]
+	seqs, out := make([]kernels.Sequence, len(own)), make([][]float32, len(own))
+	for n, k := range own {
+		seqs[n], out[n] = set.Seqs[k], rows[k]
 	}
 	return z, b.Logits(seqs, out)
 }
 
-// evaluateShare computes this member's logits, gets the others', and measures all.
+// evaluateShare computes this member's logits, gets the others', and measures all. It also returns the logits of the
+// predicted answers.
 func evaluateShare(
 	ctx context.Context, b Predictor, p *kernels.Params, set *sequence.Set, seat Member, c reduceCall,
-) (metric.Binary, error) {
+) (metric.Binary, []float32, error) {
 	z, err := computeLogits(b, p, set, seat)
 	if err != nil {
-		return metric.Binary{}, err
+		return metric.Binary{}, nil, err
 	}
 	if seat.Size > 1 {
 		if err := shareLogits(ctx, z, c); err != nil {
-			return metric.Binary{}, err
+			return metric.Binary{}, nil, err
 		}
 	}
-	return metric.Compute(sequence.Predicted(set, z), set.Right())
+	z = sequence.Predicted(set, z)
+	measured, err := metric.Compute(z, set.Right())
+	return measured, z, err
 }
 
 // shareLogits sets the logits that other members have computed. Each member contributes the bits

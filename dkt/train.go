@@ -48,7 +48,11 @@ type Member struct {
 type Partition func(ctx context.Context, seqs []kernels.Sequence) ([][]int, error)
 
 // Data are the sequences to train on, and those that choose the best epoch.
-type Data struct{ Train, Valid *sequence.Set }
+type Data struct {
+	Train, Valid *sequence.Set
+	// Best, unless nil, is set whenever an epoch becomes the best, so that the caller need not predict Valid again.
+	Best *Validation
+}
 
 // Errors of Train.
 var (
@@ -236,7 +240,7 @@ func (t *trainer) finishEpoch(ctx context.Context, steps int) error {
 	if err := t.applyDeferred(); err != nil {
 		return err
 	}
-	valid, err := evaluateShare(ctx, t.n, st.Params, t.d.Valid, t.seat, reduceCall{t.r, uint32(st.Epoch), uint32(steps)})
+	valid, logits, err := evaluateShare(ctx, t.n, st.Params, t.d.Valid, t.seat, reduceCall{t.r, uint32(st.Epoch), uint32(steps)})
 	if err != nil {
 		return fmt.Errorf("validation after epoch %d: %w", st.Epoch+1, err)
 	}
@@ -247,6 +251,9 @@ func (t *trainer) finishEpoch(ctx context.Context, steps int) error {
 	st.Epoch++
 	st.Step, st.Loss, st.Answers = 0, 0, 0
 	report.Best = st.recordValidation(valid, t.c)
+	if report.Best && t.d.Best != nil {
+		*t.d.Best = Validation{Weights: st.BestHash, Logits: logits}
+	}
 	st.History = append(st.History, report)
 	st.Done = st.isOver(t.c)
 	return t.o.EpochDone(report, st)

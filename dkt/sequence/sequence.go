@@ -10,6 +10,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"sync"
 
 	"cohort/dataplane"
 	"cohort/kernels"
@@ -39,6 +40,8 @@ type Options struct {
 	Clocks bool
 	// Only selects the rows of a history that may be predicted; nil: all. The other rows remain inputs.
 	Only func(h *dataplane.History, row int) bool
+	// Threads is the number of goroutines that cut histories and call Only; 0 means 1. It does not affect the result.
+	Threads int
 }
 
 // rows returns the most rows of a sequence.
@@ -72,19 +75,55 @@ func Cut(histories []dataplane.History, o Options) (*Set, error) {
 	if o.Window < 2 {
 		return nil, fmt.Errorf("window is %d answers; it must be at least 2", o.Window)
 	}
-	sorted := slices.Clone(histories)
-	slices.SortFunc(sorted, func(a, b dataplane.History) int { return cmp.Compare(a.Student, b.Student) })
-	s := &Set{cut: o}
-	for _, h := range sorted {
-		if err := checkHistory(h, o.Vocabulary); err != nil {
-			return nil, err
+	byStudent := func(a, b dataplane.History) int { return cmp.Compare(a.Student, b.Student) }
+	if !slices.IsSortedFunc(histories, byStudent) {
+		histories = slices.Clone(histories)
+		slices.SortFunc(histories, byStudent)
+	}
+	// Each thread fills its own range of the set's memory. The ranges are then moved together.
+	limit, threads := o.maxSequences(histories), max(o.Threads, 1)
+	s := &Set{Seqs: slices.Grow([]kernels.Sequence(nil), limit), keys: make([]key, 0, limit), cut: o}
+	parts, errs, at := make([]Set, threads), make([]error, threads), 0
+	var running sync.WaitGroup
+	for k := range parts {
+		some := histories[k*len(histories)/threads : (k+1)*len(histories)/threads]
+		end := at + o.maxSequences(some)
+		parts[k], at = Set{Seqs: s.Seqs[at:at:end], keys: s.keys[at:at:end], cut: o}, end
+		running.Go(func() { errs[k] = parts[k].addHistories(some) })
+	}
+	running.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	for _, part := range parts {
+		s.Seqs, s.keys = append(s.Seqs, part.Seqs...), append(s.keys, part.keys...)
+	}
+	for k := range s.Seqs {
+		s.Seqs[k].ID = uint32(k)
+	}
+	return s, nil
+}
+
+// maxSequences returns the number of sequences of histories, including those without a predicted answer.
+func (o Options) maxSequences(histories []dataplane.History) (n int) {
+	for k := range histories {
+		n += (len(histories[k].Skill) + o.rows() - 2) / o.rows()
+	}
+	return n
+}
+
+// addHistories checks histories and adds their sequences to the set, without IDs.
+func (s *Set) addHistories(histories []dataplane.History) error {
+	for _, h := range histories {
+		if err := checkHistory(h, s.cut.Vocabulary); err != nil {
+			return err
 		}
-		if o.Items != nil && len(h.Item) != len(h.Skill) {
-			return nil, fmt.Errorf("student %s has %d answers and %d items", h.Student, len(h.Skill), len(h.Item))
+		if s.cut.Items != nil && len(h.Item) != len(h.Skill) {
+			return fmt.Errorf("student %s has %d answers and %d items", h.Student, len(h.Skill), len(h.Item))
 		}
 		s.addSequences(h)
 	}
-	return s, nil
+	return nil
 }
 
 // checkHistory returns an error if a history does not fit the vocabulary.
@@ -130,17 +169,25 @@ func Asked(h dataplane.History, window int) []uint8 { return Options{Window: win
 // it is not predicted: further skills of the answer before are not, nor are answers that were given
 // together with the first of a window or one before it.
 func (o Options) Asked(h dataplane.History) []uint8 {
-	all, window, moments := slices.Clone(h.Correct), 0, MomentsOf(h)
-	for k, moment := range moments {
-		if k%o.Window == 0 {
+	all, window, moment := slices.Clone(h.Correct), 0, 0
+	for k := range h.Skill {
+		if k == window+o.Window {
 			window = k
 		}
+		if beginsMoment(&h, k) {
+			moment = k
+		}
 		further := h.Again != nil && h.Again[k] == 1
-		if int(moment) <= window || further || int(moment) < k && !o.Simultaneous || o.Only != nil && !o.Only(&h, k) {
+		if moment <= window || further || moment < k && !o.Simultaneous || o.Only != nil && !o.Only(&h, k) {
 			all[k] = kernels.Unasked
 		}
 	}
 	return all
+}
+
+// beginsMoment reports whether a row was not given together with the previous row.
+func beginsMoment(h *dataplane.History, row int) bool {
+	return (h.Again == nil || h.Again[row] == 0) && (h.Together == nil || h.Together[row] == 0)
 }
 
 // MomentsOf returns for each row of a history the first row of those that were given together with it, its own if there
@@ -148,7 +195,7 @@ func (o Options) Asked(h dataplane.History) []uint8 {
 func MomentsOf(h dataplane.History) []int32 {
 	all, first := make([]int32, len(h.Skill)), int32(0)
 	for k := range all {
-		if (h.Again == nil || h.Again[k] == 0) && (h.Together == nil || h.Together[k] == 0) {
+		if beginsMoment(&h, k) {
 			first = int32(k)
 		}
 		all[k] = first
@@ -178,14 +225,13 @@ func (s *Set) addSequences(h dataplane.History) {
 			further += int32(bytes.Count(key.again, []byte{1}))
 		}
 		q := kernels.Sequence{
-			ID: uint32(len(s.Seqs)), In: make([]int32, 0, end-1-first),
-			Ask: h.Skill[first+1 : end], Right: right[first+1 : end],
+			In: make([]int32, 0, end-1-first), Ask: h.Skill[first+1 : end], Right: right[first+1 : end],
 		}
 		if q.Answers() == 0 {
 			continue
 		}
-		for k := first + 1; k < end && moments != nil; k++ {
-			q.Known = append(q.Known, max(moments[k]-int32(first), 0))
+		if moments != nil {
+			q.Known = mapRows(moments[first+1:end], func(moment int32) int32 { return max(moment-int32(first), 0) })
 		}
 		for k := first; k < end-1; k++ {
 			q.In = append(q.In, v.Interaction(h.Skill[k], h.Correct[k], at(h.Level, k), at(h.Pace, k)))
@@ -196,14 +242,23 @@ func (s *Set) addSequences(h dataplane.History) {
 				q.Ask = append(q.Ask, v.Ask(h.Skill[k], h.Level[k]))
 			}
 		}
-		for k := first; k < end && s.cut.Items != nil; k++ {
-			q.Items = append(q.Items, s.cut.Items[h.Item[k]])
+		if s.cut.Items != nil {
+			q.Items = mapRows(h.Item[first:end], func(item int32) int32 { return s.cut.Items[item] })
 		}
 		if s.cut.Clocks {
 			q.Answered, q.Asked = TimesOf(h, first, end)
 		}
 		s.Seqs, s.keys = append(s.Seqs, q), append(s.keys, key)
 	}
+}
+
+// mapRows returns f of each value.
+func mapRows(values []int32, f func(int32) int32) []int32 {
+	mapped := make([]int32, len(values))
+	for k, v := range values {
+		mapped[k] = f(v)
+	}
+	return mapped
 }
 
 // TimesOf returns the times of some rows of a history, as kernels.Sequence has them.

@@ -82,6 +82,7 @@ func LoadCorpus(
 	c.Clocks = clocksOf(histories)
 	for part := range c.Parts {
 		cut := sequence.Options{Clocks: c.Clocks != rekt.NoClock && kind.clocks, Window: window, Vocabulary: input.Vocabulary(len(set.Skills), set.Inputs), Items: c.numbers, Simultaneous: kind.simultaneous}
+		cut.Threads = env.Cores
 		if part != int(sequence.Train) {
 			cut.Windows = kind.windows(window)
 		}

@@ -3,6 +3,7 @@ package train
 import (
 	"math/big"
 	"slices"
+	"sync"
 
 	"cohort/coordinator/wire"
 	"cohort/kernels"
@@ -40,6 +41,16 @@ func (c *clusters) add(moments, right int64) {
 	c.momentsSquared += moments * moments
 	c.rightSquared += right * right
 	c.product += moments * right
+}
+
+// merge adds the students of o.
+func (c *clusters) merge(o clusters) {
+	c.students += o.students
+	c.moments += o.moments
+	c.right += o.right
+	c.momentsSquared += o.momentsSquared
+	c.rightSquared += o.rightSquared
+	c.product += o.product
 }
 
 // share returns which share of the next answers is right.
@@ -82,7 +93,28 @@ func (c *clusters) bearOut(right *big.Rat) bool {
 }
 
 // sumMastered sums up the answers that follow a yes, for each row of wire.MasteryRows and for all rows together.
-func sumMastered(tracks []track, promise *wire.MasteryPromise) (rows []clusters, all clusters) {
+func sumMastered(tracks []track, promise *wire.MasteryPromise, threads int) (rows []clusters, all clusters) {
+	threads = max(threads, 1)
+	rowsOf, allOf := make([][]clusters, threads), make([]clusters, threads)
+	var running sync.WaitGroup
+	for k := range threads {
+		running.Go(func() {
+			rowsOf[k], allOf[k] = sumTracks(tracks[k*len(tracks)/threads:(k+1)*len(tracks)/threads], promise)
+		})
+	}
+	running.Wait()
+	rows = make([]clusters, len(promise.From))
+	for k := range threads {
+		for row := range rows {
+			rows[row].merge(rowsOf[k][row])
+		}
+		all.merge(allOf[k])
+	}
+	return rows, all
+}
+
+// sumTracks is sumMastered on one thread.
+func sumTracks(tracks []track, promise *wire.MasteryPromise) (rows []clusters, all clusters) {
 	rows = make([]clusters, len(promise.From))
 	student := make([]struct{ moments, right int64 }, len(rows))
 	for k := range tracks {
@@ -105,10 +137,10 @@ func sumMastered(tracks []track, promise *wire.MasteryPromise) (rows []clusters,
 
 // fitPromise returns the lowest thresholds with which the students get the promised fraction of their next answers right. A yes
 // carries over into later rows but never into earlier rows, so the rows are fitted from the last to the first.
-func fitPromise(tracks []track, right float64) *wire.MasteryPromise {
+func fitPromise(tracks []track, right float64, threads int) *wire.MasteryPromise {
 	p := &wire.MasteryPromise{Right: right, From: make([]float64, len(wire.MasteryRows()))}
 	for row := range slices.Backward(p.From) {
-		p.From[row] = fitThreshold(tracks, *p, row)
+		p.From[row] = fitThreshold(tracks, *p, row, threads)
 	}
 	return p
 }
@@ -116,13 +148,13 @@ func fitPromise(tracks []track, right float64) *wire.MasteryPromise {
 // fitThreshold returns the lowest threshold of a row that keeps the promise, or 0. It descends from the highest candidate and
 // stops at the first failure. The verdicts that a lower candidate adds must reach the promised fraction by themselves, so that
 // strong students do not make up for weak students.
-func fitThreshold(tracks []track, p wire.MasteryPromise, row int) (lowest float64) {
+func fitThreshold(tracks []track, p wire.MasteryPromise, row, threads int) (lowest float64) {
 	p.From = slices.Clone(p.From)
 	right := new(big.Rat).SetFloat64(p.Right)
 	var higher clusters // with the previous candidate
 	for _, candidate := range slices.Backward(masteryFrom[:]) {
 		p.From[row] = candidate
-		rows, _ := sumMastered(tracks, &p)
+		rows, _ := sumMastered(tracks, &p, threads)
 		added := clusters{moments: rows[row].moments - higher.moments, right: rows[row].right - higher.right}
 		higher = rows[row]
 		switch {
@@ -154,10 +186,10 @@ func promiseMastery(p *kernels.Params, path vector.Path, threads int, c, tested 
 	if err != nil {
 		return nil, err
 	}
-	promise := fitPromise(tracks, right)
+	promise := fitPromise(tracks, right, threads)
 	if tracks, err = predictTracks(p, path, threads, tested, tested.Tested); err != nil {
 		return nil, err
 	}
-	_, found := sumMastered(tracks, promise)
+	_, found := sumMastered(tracks, promise, threads)
 	return &wire.MasteryResult{MasteryPromise: *promise, Students: found.students, Answers: nextAnswers * found.moments, Correct: found.right}, nil
 }

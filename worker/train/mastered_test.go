@@ -101,7 +101,10 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 			t.Errorf("the predictions for student %d depend on the kernels", k)
 		}
 	}
-	rows, _ := sumMastered(tracks, m.Mastered)
+	rows, all := sumMastered(tracks, m.Mastered, 3)
+	if wantRows, wantAll := sumTracks(tracks, m.Mastered); !slices.Equal(rows, wantRows) || all != wantAll {
+		t.Errorf("three threads sum %v and %v, want %v and %v", rows, all, wantRows, wantAll)
+	}
 	chance := make([]float64, len(rows))
 	for _, h := range tracks {
 		h.masteredMoments(m.Mastered, func(row, answers int) {
@@ -177,7 +180,7 @@ func TestFitPromise_FindsTheLowestThresholdThatHolds(t *testing.T) {
 		"a kept yes counts in later rows": {repeatedTracks("11111000", .99, 0, 0, 0, 0, 0, 0, 0), []float64{0, 0, 0, 0}},
 		"a kept yes holds":                {repeatedTracks("11111111", .99, 0, 0, 0, 0, 0, 0, 0), []float64{.95, 0, 0, 0}},
 	} {
-		if d := cmp.Diff(c.want, fitPromise(c.tracks, 0.85).From); d != "" {
+		if d := cmp.Diff(c.want, fitPromise(c.tracks, 0.85, 2).From); d != "" {
 			t.Errorf("%s: %s", name, d)
 		}
 	}

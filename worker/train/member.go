@@ -189,7 +189,7 @@ func (m *member) reportLoss(ctx context.Context, g *collective.Group, r wire.Rou
 // trainInRound trains from the state that the members have agreed on.
 func (m *member) trainInRound(ctx context.Context, g *collective.Group, seat dkt.Member, r wire.Round) error {
 	m.monitor.beginRound(r, seat, m.st)
-	data := dkt.Data{Train: m.j.data.Parts[sequence.Train], Valid: m.j.data.Parts[sequence.Valid]}
+	data := dkt.Data{Train: m.j.data.Parts[sequence.Train], Valid: m.j.data.Parts[sequence.Valid], Best: &m.j.validation}
 	b := newBalancer(g, seat, m.monitor.now)
 	if seat.Size > 1 {
 		seat.Deal = b.partition

@@ -1,7 +1,6 @@
 package train
 
 import (
-	"maps"
 	"slices"
 
 	"cohort/dkt/checkpoint"
@@ -20,13 +19,17 @@ const (
 
 // supportedPauses returns the longest pauses that the predicted answers of a rekt model's training set support.
 func supportedPauses(set *sequence.Set, skills int) *checkpoint.SupportedPauses {
-	student, skill := newPauseSample(), newPauseSample()
+	var student, skill pauseSample
+	answered := make([]int64, skills) // time of the sequence's latest known answer, by skill
 	for n := range set.Seqs {
-		q, id := &set.Seqs[n], set.Student(n)
+		q := &set.Seqs[n]
 		if q.Answered == nil {
 			return nil
 		}
-		answered, read := map[int32]int64{}, 0 // time of the latest known answer, by skill
+		if n == 0 || set.Student(n) != set.Student(n-1) {
+			student.hasStudent, skill.hasStudent = false, false
+		}
+		read := 0
 		for t, right := range q.Right {
 			known := t + 1
 			if q.Known != nil {
@@ -36,32 +39,43 @@ func supportedPauses(set *sequence.Set, skills int) *checkpoint.SupportedPauses 
 				answered[q.In[read]%int32(skills)] = q.Answered[read]
 			}
 			if right != kernels.Unasked && known > 0 {
-				student.add(id, q.Answered[known-1], q.Asked[t+1])
-				skill.add(id, answered[q.Ask[t]], q.Asked[t+1])
+				student.add(q.Answered[known-1], q.Asked[t+1])
+				skill.add(answered[q.Ask[t]], q.Asked[t+1])
 			}
+		}
+		for _, in := range q.In[:read] {
+			answered[in%int32(skills)] = 0
 		}
 	}
 	return &checkpoint.SupportedPauses{Student: student.supported(), Skill: skill.supported()}
 }
 
-// pauseSample collects pauses, in milliseconds.
+// pauseSample collects pauses, in milliseconds, one student after another.
 type pauseSample struct {
-	longest   []int64 // includes the minPauseAnswers longest pauses
-	byStudent map[string]int64
+	longest    []int64 // includes the minPauseAnswers longest pauses
+	threshold  int64   // once longest has minPauseAnswers pauses, only longer pauses than this affect the result
+	byStudent  []int64 // the longest pause of each student who has one
+	hasStudent bool    // the last entry of byStudent belongs to the current student
 }
 
-func newPauseSample() *pauseSample { return &pauseSample{byStudent: map[string]int64{}} }
-
 // add adds the pause between two times, unless one of them is unknown (0).
-func (s *pauseSample) add(student string, answered, asked int64) {
+func (s *pauseSample) add(answered, asked int64) {
 	if answered == 0 || asked == 0 {
 		return
 	}
 	pause := max(asked-answered, 0)
-	s.byStudent[student] = max(s.byStudent[student], pause)
+	if !s.hasStudent {
+		s.byStudent, s.hasStudent = append(s.byStudent, 0), true
+	}
+	last := &s.byStudent[len(s.byStudent)-1]
+	*last = max(*last, pause)
+	if pause <= s.threshold && len(s.longest) >= minPauseAnswers {
+		return
+	}
 	if s.longest = append(s.longest, pause); len(s.longest) == 8*minPauseAnswers {
 		slices.Sort(s.longest)
 		s.longest = slices.Delete(s.longest, 0, len(s.longest)-minPauseAnswers)
+		s.threshold = s.longest[0]
 	}
 }
 
@@ -71,6 +85,6 @@ func (s *pauseSample) supported() int64 {
 		return -1
 	}
 	slices.Sort(s.longest)
-	students := slices.Sorted(maps.Values(s.byStudent))
-	return min(s.longest[len(s.longest)-minPauseAnswers], students[len(students)-minPauseStudents])
+	slices.Sort(s.byStudent)
+	return min(s.longest[len(s.longest)-minPauseAnswers], s.byStudent[len(s.byStudent)-minPauseStudents])
 }

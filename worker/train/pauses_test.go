@@ -29,11 +29,14 @@ func TestSupportedPauses_RequireAnswersAndStudents(t *testing.T) {
 		histories []dataplane.History
 		want      checkpoint.SupportedPauses
 	}{
-		"too little data":        {pausing(19, 50, short), checkpoint.SupportedPauses{Student: -1, Skill: -1}},
-		"199 answers":            {append(pausing(199, 1, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: short, Skill: 2 * short}},
-		"19 students":            {append(pausing(19, 90, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: short, Skill: 2 * short}},
-		"200 answers":            {append(pausing(20, 10, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: long, Skill: 2 * short}},
-		"200 answers on a skill": {append(pausing(20, 11, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: long, Skill: 2 * long}},
+		"too little data":            {pausing(19, 50, short), checkpoint.SupportedPauses{Student: -1, Skill: -1}},
+		"199 answers":                {append(pausing(199, 1, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: short, Skill: 2 * short}},
+		"19 students":                {append(pausing(19, 90, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: short, Skill: 2 * short}},
+		"long pauses come last":      {append(pausing(40, 90, long), pausing(20, 11, 2*long)...), checkpoint.SupportedPauses{Student: 2 * long, Skill: 4 * long}},
+		"19 students with 3 windows": {append(pausing(19, 500, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: short, Skill: 2 * short}},
+		"no pauses":                  {pausing(40, 90, 0), checkpoint.SupportedPauses{}},
+		"200 answers":                {append(pausing(20, 10, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: long, Skill: 2 * short}},
+		"200 answers on a skill":     {append(pausing(20, 11, long), pausing(40, 90, short)...), checkpoint.SupportedPauses{Student: long, Skill: 2 * long}},
 	} {
 		set, err := sequence.Cut(c.histories, sequence.Options{Window: 200, Vocabulary: kernels.Vocabulary{Skills: 2}, Clocks: true})
 		if err != nil {
@@ -42,5 +45,15 @@ func TestSupportedPauses_RequireAnswersAndStudents(t *testing.T) {
 		if got := supportedPauses(set, 2); *got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, *got, c.want)
 		}
+	}
+}
+
+func BenchmarkSupportedPauses(b *testing.B) {
+	set, err := sequence.Cut(pausing(2000, 60, 10), sequence.Options{Window: 200, Vocabulary: kernels.Vocabulary{Skills: 2}, Clocks: true})
+	if err != nil {
+		b.Fatal(err)
+	}
+	for b.Loop() {
+		supportedPauses(set, 2)
 	}
 }

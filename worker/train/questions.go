@@ -1,55 +1,107 @@
 package train
 
 import (
+	"context"
 	"fmt"
+	"slices"
 
 	"cohort/dataplane/table/value"
 	"cohort/dkt"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/kernels/vector"
 )
 
 // clockRules is the first version of the train and trial stages whose models correct their predictions of each question.
 const clockRules = 3
 
-// sumQuestions returns how the model's predictions of each question went in training and validation. The sums are in
-// fixed point, so that they do not depend on the order of the answers.
-func sumQuestions(e dkt.Predictor, p *kernels.Params, c *Corpus) ([]checkpoint.Question, error) {
+// sumQuestions returns how the best weights predicted each question in training and validation.
+func (j *Job) sumQuestions(ctx context.Context, st *dkt.State) ([]checkpoint.Question, error) {
+	c := j.data
 	if c.ItemNames == nil {
 		return nil, nil
 	}
-	most := int32(0)
-	for _, n := range c.numbers {
-		most = max(most, n)
+	sums, err := newQuestionSums(j.path, c.numbers)
+	if err != nil {
+		return nil, err
 	}
-	byNumber := make([]checkpoint.Question, most+1)
-	for _, part := range []sequence.Part{sequence.Train, sequence.Valid} {
-		set := c.Parts[part]
-		z, err := dkt.Predict(e, p, set)
-		if err != nil {
+	unpredicted := []*sequence.Set{c.Parts[sequence.Train]}
+	if valid := c.Parts[sequence.Valid]; j.validation.Weights == st.BestHash {
+		sums.add(valid.Seqs, j.validation.Logits)
+	} else { // the task joined or resumed after the best epoch
+		unpredicted = append(unpredicted, valid)
+	}
+	for _, set := range unpredicted {
+		if err := sums.predict(ctx, j.engine, st.Best, set); err != nil {
 			return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
-		}
-		k := 0
-		for n := range set.Seqs {
-			q := &set.Seqs[n]
-			for t, right := range q.Right {
-				if right == kernels.Unasked {
-					continue
-				}
-				byNumber[q.Items[t+1]].Add(z[k], right == 1)
-				k++
-			}
 		}
 	}
 	var all []checkpoint.Question
 	for k, name := range c.ItemNames {
-		if q := byNumber[c.numbers[k]]; c.numbers[k] != 0 && q.Variance > 0 {
+		if q := sums.byNumber[c.numbers[k]]; c.numbers[k] != 0 && q.Variance > 0 {
 			q.Item = name
 			all = append(all, q)
 		}
 	}
 	return all, nil
+}
+
+// questionSums sums predictions by item. The sums are in fixed point, so that they do not depend on the order of the answers.
+type questionSums struct {
+	byNumber []checkpoint.Question // by the item's number in sequences
+	ops      vector.Ops
+	sigmoids vector.Sigmoids
+	p        []float32 // P(correct) of one sequence
+}
+
+// newQuestionSums returns empty sums for the items with the given numbers.
+func newQuestionSums(path vector.Path, numbers []int32) (*questionSums, error) {
+	ops, err := vector.OpsOf(path)
+	if err != nil {
+		return nil, fmt.Errorf("kernels: %w", err)
+	}
+	largest := int32(0)
+	for _, n := range numbers {
+		largest = max(largest, n)
+	}
+	return &questionSums{byNumber: make([]checkpoint.Question, largest+1), ops: ops}, nil
+}
+
+// predictChunk is the number of sequences that are predicted at a time. Their logits are summed while they are in the cache.
+const predictChunk = 4096
+
+// predict adds the predictions of the weights p for a set.
+func (s *questionSums) predict(ctx context.Context, e dkt.Predictor, p *kernels.Params, set *sequence.Set) error {
+	for seqs := range slices.Chunk(set.Seqs, predictChunk) {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		z, err := dkt.Predict(e, p, &sequence.Set{Seqs: seqs})
+		if err != nil {
+			return err
+		}
+		s.add(seqs, z)
+	}
+	return nil
+}
+
+// add adds the logits z of the predicted answers of seqs.
+func (s *questionSums) add(seqs []kernels.Sequence, z []float32) {
+	for n := range seqs {
+		q := &seqs[n]
+		answers := q.Answers()
+		s.p, z = append(s.p[:0], z[:answers]...), z[answers:]
+		s.p = append(s.p, make([]float32, vector.ScoreUnits-answers%vector.ScoreUnits)...) // a partial vector would take the scalar code
+		s.sigmoids.Apply(s.ops, s.p)
+		k := 0
+		for t, right := range q.Right {
+			if right != kernels.Unasked {
+				s.byNumber[q.Items[t+1]].AddProbability(s.p[k], right == 1)
+				k++
+			}
+		}
+	}
 }
 
 // longestPause returns the longest time between two answers of a sequence, in milliseconds; 0: no times are known.

@@ -1,6 +1,7 @@
 package train
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -16,6 +17,7 @@ import (
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/kernels/cuda"
+	"cohort/kernels/vector"
 	"cohort/worker/collective"
 )
 
@@ -31,8 +33,10 @@ type Job struct {
 	version    int // of the stage
 	mastered   jobfile.MasteredSpec
 	threads    int
-	hasLength  bool // the stage has the output lengthFile
-	hasBatch   bool // the stage has the output batchFile
+	path       vector.Path    // CPU kernels of what the engine does not compute
+	validation dkt.Validation // of the last best epoch that this task has validated
+	hasLength  bool           // the stage has the output lengthFile
+	hasBatch   bool           // the stage has the output batchFile
 }
 
 // Open loads a training task's data and opens its engine. The caller calls Close.
@@ -87,7 +91,10 @@ func openJob(ctx context.Context, env Env, a wire.Assignment, s wire.TrainSettin
 	env.Logger.Info("loaded", "skills", len(data.Skills), "train_sequences", len(data.Parts[sequence.Train].Seqs),
 		"train_answers", data.Parts[sequence.Train].Answers(), "valid_answers", data.Parts[sequence.Valid].Answers(),
 		"batch", config.Batch, "learning_rate", config.Rate.Base, "kernels", string(e.Path()), "threads", max(a.Task.Granted.Cores, 1))
-	return &Job{env: env, config: config, cell: cellOf(s.Model), data: data, engine: e, version: a.Stage.CodeVersion(), mastered: s.Mastered, threads: a.Task.Granted.Cores}, nil
+	return &Job{
+		env: env, config: config, cell: cellOf(s.Model), data: data, engine: e, version: a.Stage.CodeVersion(), mastered: s.Mastered,
+		threads: a.Task.Granted.Cores, path: cmp.Or(KernelPath(env, s.Train), vector.Best()),
+	}, nil
 }
 
 // Close closes the engine.
@@ -164,7 +171,7 @@ func (j *Job) promiseMastery(ctx context.Context, p *kernels.Params) (_ *wire.Ma
 			return nil, err
 		}
 	}
-	return promiseMastery(p, j.engine.Path(), j.threads, j.data, tested, j.mastered.Right)
+	return promiseMastery(p, j.path, j.threads, j.data, tested, j.mastered.Right)
 }
 
 // putChoices stores the settings that the training has chosen and that later stages need, and adds them to outputs.
@@ -191,7 +198,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	})
 	m := checkpoint.Model{Skills: j.data.Skills, Items: j.data.Items, Inputs: j.data.Inputs, Cell: j.cell, SkillsOnly: j.data.skillsOnly()}
 	if j.version >= clockRules {
-		if m.Questions, err = sumQuestions(j.engine, st.Best, j.data); err != nil {
+		if m.Questions, err = j.sumQuestions(ctx, st); err != nil {
 			return r, err
 		}
 		m.LongestPause = longestPause(j.data.Parts[sequence.Train])

@@ -43,6 +43,7 @@ type Env struct {
 	Timings collective.Timings
 	Version string   // of this program
 	Kernels string   // kernel path of this worker, for jobs with train.kernels: auto
+	Cores   int      // granted to the task; Run sets it
 	Updates *Updates // the assignment's newest version; nil: it never changes
 	Logger  *slog.Logger
 
@@ -77,6 +78,7 @@ func Runs(k stagekind.Kind) bool { return functions[k] != nil }
 
 // Run carries out a task of a kind for which Runs returns true.
 func Run(ctx context.Context, env Env, a wire.Assignment) (wire.TaskResult, error) {
+	env.Cores = a.Task.Granted.Cores
 	r, err := functions[a.Stage.Kind](ctx, env, a)
 	return r, explainOverflow(err)
 }

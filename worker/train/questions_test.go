@@ -1,0 +1,126 @@
+package train
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane"
+	"cohort/dkt"
+	"cohort/dkt/checkpoint"
+	"cohort/dkt/sequence"
+	"cohort/kernels"
+	"cohort/kernels/rekt"
+	"cohort/kernels/vector"
+)
+
+// countingEngine counts the sequences that it predicts.
+type countingEngine struct {
+	Engine
+	predicted int
+}
+
+func (e *countingEngine) Logits(seqs []kernels.Sequence, z [][]float32) error {
+	e.predicted += len(seqs)
+	return e.Engine.Logits(seqs, z)
+}
+
+// questionsJob returns a job with random weights, and with students who give up to longest answers in each part.
+func questionsJob(t testing.TB, students, longest int) (*Job, *dkt.State) {
+	t.Helper()
+	c := &Corpus{ItemNames: []string{"", "a", "b", "c"}, numbers: []int32{0, 1, 2, 5}}
+	for part, n := range []int{students, students / 3} {
+		histories := make([]dataplane.History, n)
+		for k := range histories {
+			h := &histories[k]
+			h.Student = fmt.Sprint(part, "-", k)
+			for row := range 2 + k%(longest-1) {
+				h.Skill, h.Item, h.Correct = append(h.Skill, int32(row%2)), append(h.Item, int32((k+row)%4)), append(h.Correct, uint8((k/3+row)%2))
+			}
+		}
+		var err error
+		cut := sequence.Options{Window: 20, Windows: 10, Vocabulary: kernels.Vocabulary{Skills: 2}, Items: c.numbers}
+		if c.Parts[part], err = sequence.Cut(histories, cut); err != nil {
+			t.Fatal(err)
+		}
+	}
+	shape := rekt.NewShape(2, 2, 32)
+	e, err := rekt.New(shape, rekt.Options{Threads: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	j := &Job{data: c, engine: e, path: vector.Best()}
+	t.Cleanup(j.Close)
+	return j, &dkt.State{Best: kernels.InitParams(shape, 1), BestHash: "best"}
+}
+
+// sumOneByOne returns the expected result of sumQuestions, and the validation logits.
+func sumOneByOne(t *testing.T, j *Job, p *kernels.Params) (_ []checkpoint.Question, z []float32) {
+	t.Helper()
+	sums := []checkpoint.Question{1: {Item: "a"}, 2: {Item: "b"}, 5: {Item: "c"}}
+	for _, set := range j.data.Parts[:sequence.Test] {
+		var err error
+		if z, err = dkt.Predict(j.engine, p, set); err != nil {
+			t.Fatal(err)
+		}
+		k := 0
+		for _, q := range set.Seqs {
+			for step, right := range q.Right {
+				if right != kernels.Unasked {
+					sums[q.Items[step+1]].Add(z[k], right == 1)
+					k++
+				}
+			}
+		}
+	}
+	return []checkpoint.Question{sums[1], sums[2], sums[5]}, z
+}
+
+func TestSumQuestions_ReusesOnlyTheValidationOfTheBestWeights(t *testing.T) {
+	t.Parallel()
+	j, st := questionsJob(t, 60, 45)
+	want, z := sumOneByOne(t, j, st.Best)
+	engine := j.engine
+	for name, c := range map[string]struct {
+		validation dkt.Validation
+		predicted  int
+	}{
+		"best":    {dkt.Validation{Weights: st.BestHash, Logits: z}, 60},
+		"earlier": {dkt.Validation{Weights: "earlier", Logits: make([]float32, len(z))}, 80},
+		"none":    {dkt.Validation{}, 80},
+	} {
+		counted := &countingEngine{Engine: engine}
+		j.engine, j.validation = counted, c.validation
+		got, err := j.sumQuestions(t.Context(), st)
+		if d := cmp.Diff(want, got); err != nil || d != "" || counted.predicted != c.predicted {
+			t.Errorf("%s: predicted %d sequences, want %d; error %v; %s", name, counted.predicted, c.predicted, err, d)
+		}
+	}
+}
+
+func TestSumQuestions_SumsAllChunks(t *testing.T) {
+	t.Parallel()
+	j, st := questionsJob(t, predictChunk+3, 2)
+	want, _ := sumOneByOne(t, j, st.Best)
+	got, err := j.sumQuestions(t.Context(), st)
+	if d := cmp.Diff(want, got); err != nil || d != "" {
+		t.Errorf("error %v; %s", err, d)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := j.sumQuestions(ctx, st); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v after the task ended, want %v", err, context.Canceled)
+	}
+}
+
+func BenchmarkSumQuestions(b *testing.B) {
+	j, st := questionsJob(b, 3000, 120)
+	for b.Loop() {
+		if _, err := j.sumQuestions(b.Context(), st); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
