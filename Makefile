@@ -111,7 +111,7 @@ COUNT  ?= 5
 LOG    = $(if $(EVENTS),--events $(EVENTS)) $(if $(SPLIT),--split $(SPLIT) --fold $(FOLD))
 
 bench: build ## kernels, training and data plane beside the machine's own limits; saved in bin/
-	@set -o pipefail; { bin/cohort bench kernels --hidden $(HIDDEN) --count $(COUNT) && \
+	@set -o pipefail; export COHORT_OUTPUT=lines; { bin/cohort bench kernels --hidden $(HIDDEN) --count $(COUNT) && \
 	  bin/cohort bench train --hidden $(HIDDEN) --count $(COUNT) $(LOG) && bin/cohort bench data --count $(COUNT); } | tee $(RESULT)
 
 clean: ## remove what was built

@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-overload web kernels screens build-gpu sbom scale idle snapshots page-speed benchcmp bench-peers bench-mlflow bench-students
+.PHONY: bench-overload web kernels screens build-gpu sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students
 
 ## Generated files
 
@@ -53,13 +53,21 @@ benchcmp: # compare two results: make benchcmp OLD=bin/a.txt NEW=bin/b.txt
 TORCH ?= torch
 PEERS = python3-venv libdnnl-dev g++
 VENV  = bin/peers
+DUCKDB ?= duckdb
 
-bench-peers: build # race PyTorch and oneDNN on the same batches; installs them (Debian, root; 6 GB below bin)
+bench-peers: build # race PyTorch and oneDNN on the same batches, and DuckDB on the import; installs them (Debian, root; 6 GB below bin)
 	@dpkg -s $(PEERS) > /dev/null 2>&1 || apt-get install -y --no-install-recommends $(PEERS)
 	g++ -O3 -march=native -fopenmp -std=c++17 -o bench/peers/onednn bench/peers/onednn.cpp -ldnnl
 	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(TORCH) numpy
 	bin/cohort bench peers --python $(VENV)/bin/python --count $(COUNT) $(LOG)
+	@$(MAKE) --no-print-directory bench-duckdb BUILD=
+
+# FLAGS takes the flags of `cohort bench job`, such as "--students 17000" or "--compare FILE".
+bench-duckdb: $(BUILD) # a whole job, with its import compared to the newest DuckDB, which it installs; needs no PyTorch
+	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
+	$(VENV)/bin/pip install --quiet --upgrade $(DUCKDB)
+	bin/cohort bench job --duckdb-python $(VENV)/bin/python --count $(COUNT) $(if $(EVENTS),--events $(EVENTS)) $(FLAGS)
 
 # Flags of bench/mlflow, such as "-runs 1000 -megabytes 100", "-follower" or "-tls".
 FLAGS ?=

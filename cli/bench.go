@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"runtime"
 	"strconv"
@@ -19,13 +18,9 @@ import (
 func (p *program) benchCommand() *cli.Command {
 	return &cli.Command{
 		Name: "bench", Usage: "run performance benchmarks on this machine", HideHelp: true,
-		Subcommands: []*cli.Command{p.benchKernelsCommand(), p.benchTrainCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchServeCommand(), p.benchSecureCommand(), p.benchPeersCommand()},
+		Subcommands: []*cli.Command{p.benchJobCommand(), p.benchKernelsCommand(), p.benchTrainCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchServeCommand(), p.benchSecureCommand(), p.benchPeersCommand()},
 	}
 }
-
-const benchFormat = `Prints one line per repetition in Go's benchmark format, which benchstat can read. With -o json,
-prints one object with medians and ranges. The machine's peak compute rate and memory bandwidth
-are measured in the same run.`
 
 func benchFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
@@ -84,7 +79,7 @@ func benchLoads(c *cli.Context, of ...func(hidden int) bench.Load) ([]bench.Load
 }
 
 func (p *program) benchKernelsCommand() *cli.Command {
-	c := p.command("kernels", "", "benchmark each phase of a training step with each kernel implementation", benchFlags(append(gpuFlags(), kindFlag(), hiddenFlag(), &cli.StringFlag{Name: "batch", Value: "64", Usage: "comma-separated batch `SIZES`"})...), p.benchKernels)
+	c := p.benchSubcommand("kernels", "benchmark each phase of a training step with each kernel implementation", benchFlags(append(gpuFlags(), kindFlag(), hiddenFlag(), &cli.StringFlag{Name: "batch", Value: "64", Usage: "comma-separated batch `SIZES`"})...), p.benchKernels)
 	c.Description = "The benchmark uses synthetic data with 124 skills. Every sequence has 200 steps, so batches have no padding.\n\n" + benchFormat
 	return c
 }
@@ -123,7 +118,7 @@ func (p *program) benchTrainCommand() *cli.Command {
 		&cli.BoolFlag{Name: "lazy", Usage: "use lazy Adam, which updates only the embedding rows in each batch (train.lazy)"},
 		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "use `N` sequences per simulated epoch"},
 	)...)
-	c := p.command("train", "", "benchmark a training epoch, including the optimizer and validation", flags, p.benchTrain)
+	c := p.benchSubcommand("train", "benchmark a training epoch, including the optimizer and validation", flags, p.benchTrain)
 	c.Description = "Trains on both dense (fixed-length) and ragged (variable-length) sequences, and reports where the time is spent.\n\n" + benchFormat
 	return c
 }
@@ -199,7 +194,7 @@ func (p *program) benchDataCommand() *cli.Command {
 		&cli.IntFlag{Name: "answers", Value: d.Answers, Usage: "simulate an average of `N` answers per student"},
 		&cli.Int64Flag{Name: "rows", Usage: "generate `N` rows, simulating as many students as needed", DefaultText: "determined by --students"},
 	)
-	c := p.command("data", "", "benchmark the data pipeline from CSV through Parquet to shards", flags, p.benchData)
+	c := p.benchSubcommand("data", "benchmark the data pipeline from CSV through Parquet to shards", flags, p.benchData)
 	c.Description = benchFormat
 	return c
 }
@@ -230,19 +225,23 @@ func (p *program) benchRun(c *cli.Context, scenarios []bench.Scenario) error {
 	if c.Int("count") < 1 || c.Int("threads") < 1 {
 		return usagef("--count and --threads must be at least 1")
 	}
-	lines := io.Writer(p.out)
-	if p.format == "json" {
-		lines = io.Discard
+	if p.format == "table" {
+		p.talk("running %s, %s each after a warm-up", plural(len(scenarios), "benchmark"), plural(c.Int("count"), "time"))
 	}
 	var report *bench.Report
 	err := runPromptly(c.Context, func(ctx context.Context) (err error) {
-		report, err = bench.Run(ctx, scenarios, c.Int("count"), lines)
+		report, err = bench.Run(ctx, scenarios, c.Int("count"), p.benchLines())
 		return err
 	})
-	if err != nil || p.format != "json" {
+	switch {
+	case err != nil:
 		return err
+	case p.format == "json":
+		return p.printJSON(report)
+	case p.format == "table":
+		return p.printBenchTable(report, c.Int("count"))
 	}
-	return p.printJSON(report)
+	return nil
 }
 
 func sizesOf(c *cli.Context, flag string) (sizes []int, err error) {

@@ -11,7 +11,7 @@ func (p *program) benchAllreduceCommand() *cli.Command {
 		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the LSTM"},
 		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "use `N` sequences per epoch if --events is not set"},
 	)...)
-	c := p.command("allreduce", "", "benchmark all-reduce and data-parallel training", flags, p.benchAllreduce)
+	c := p.benchSubcommand("allreduce", "benchmark all-reduce and data-parallel training", flags, p.benchAllreduce)
 	c.Description = `Sums 1 MB vectors, about the size of one step's gradients, across 2, 4 and 8 workers over
 loopback. The baseline exchanges the same number of bytes without summing. The benchmark then
 compares an epoch on two workers, each with half of the threads, to an epoch on one worker with

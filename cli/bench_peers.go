@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -27,11 +26,14 @@ func (p *program) benchPeersCommand() *cli.Command {
 		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each implementation"},
 	}
 	flags = append(flags, gpuFlags()...)
-	c := p.command("peers", "", "compare training speed with PyTorch and oneDNN", flags, p.benchPeers)
+	c := p.benchSubcommand("peers", "compare training speed with PyTorch and oneDNN", flags, p.benchPeers)
 	c.Description = `Every implementation starts from the same weights and trains on the same batches, and the losses
 must agree. The benchmark times the forward and backward pass of a dense batch (64 sequences of
 200 steps), and a full epoch with data loading, the optimizer and validation. Run
-"make bench-peers" to install and compile the other implementations.`
+"make bench-peers" to install and compile the other implementations.
+
+Prints a table. If the output is not a terminal, or with -o lines, one line per repetition in Go's
+benchmark format comes first. To compare the import with DuckDB, see "cohort bench job".`
 	return c
 }
 
@@ -56,11 +58,10 @@ func (p *program) benchPeers(c *cli.Context) error {
 		return err
 	}
 	race.Epoch.Config.Batch = c.Int("batch")
-	lines := io.Writer(p.out)
-	if p.format == "json" {
-		lines = io.Discard
+	if p.format == "table" {
+		p.talk("running %s", plural(c.Int("count"), "round"))
 	}
-	machine, all, err := race.Run(c.Context, c.Int("count"), lines)
+	machine, all, err := race.Run(c.Context, c.Int("count"), p.benchLines())
 	if err != nil {
 		return errors.Join(err, c.Err())
 	}
@@ -73,6 +74,9 @@ func (p *program) benchPeers(c *cli.Context) error {
 			v.Event, v.Peer, v.Code, groupDigits(int64(v.Own.Median)), groupDigits(int64(v.Rates.Median)), fmt.Sprintf("%.1f", v.Ratio.Median),
 			fmt.Sprintf("%.1f to %.1f", v.Ratio.Min, v.Ratio.Max), fmt.Sprintf("%.1f", v.Best), fmt.Sprintf("%.5f", v.Want), fmt.Sprintf("%.5f", v.Loss),
 		})
+	}
+	if p.format == "table" {
+		p.printf("%s\n", describeMachine(machine))
 	}
 	p.printf("\n")
 	return p.printTable("EVENT | AGAINST | VERSION | COHORT/S | THEIRS/S | RATIO | RANGE | BEST | COHORT LOSS | LOSS", rows)

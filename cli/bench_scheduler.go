@@ -11,7 +11,7 @@ func (p *program) benchSchedulerCommand() *cli.Command {
 		&cli.IntFlag{Name: "stages", Value: 10_000, Usage: "create graphs of `N` stages"},
 		&cli.IntFlag{Name: "submits", Value: 20, Usage: "submit `N` training jobs, one after another"},
 	)
-	c := p.command("scheduler", "", "benchmark the scheduler with large job graphs, and measure job startup time", flags, p.benchScheduler)
+	c := p.benchSubcommand("scheduler", "benchmark the scheduler with large job graphs, and measure job startup time", flags, p.benchScheduler)
 	c.Description = `Runs one coordinator, which syncs its log to disk, and two workers in this process. The "wide"
 graph has parallel stages followed by one final stage. The "deep" graph has 100 chains of stages.
 List and status requests are timed while the graphs run. Startup time is measured from submission

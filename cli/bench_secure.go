@@ -8,7 +8,7 @@ import (
 
 func (p *program) benchSecureCommand() *cli.Command {
 	flags := benchFlags(&cli.IntFlag{Name: "students", Value: 2000, Usage: "train on `N` simulated students"})
-	c := p.command("secure", "", "measure the overhead of TLS and encryption at rest", flags, p.benchSecure)
+	c := p.benchSubcommand("secure", "measure the overhead of TLS and encryption at rest", flags, p.benchSecure)
 	c.Description = `Runs two clusters in this process, one with TLS and encryption at rest and one without. Both run
 the same workloads: complete training jobs, all-reduce between two workers (over loopback and
 limited to 1 Gbit/s), predictions, recorded attempts, and blob transfers. Each line shows the

@@ -26,7 +26,7 @@ func (p *program) benchServeCommand() *cli.Command {
 		&cli.BoolFlag{Name: "known", Usage: "start each student with their past answers from the model's training data"},
 		&cli.StringFlag{Name: "only", Usage: "run only the scenarios whose names match `REGEXP`, such as 'student|next'"},
 	)
-	c := p.command("serve", "", "benchmark serving latency and throughput", flags, p.benchServe)
+	c := p.benchSubcommand("serve", "benchmark serving latency and throughput", flags, p.benchServe)
 	c.Description = `Starts one model replica in this process and sends it POST /invocations requests over loopback.
 The model is also timed without HTTP, as a baseline. In closed-loop scenarios, each client waits
 for a response before it sends the next request. In open-loop scenarios, requests are sent at a

@@ -74,7 +74,11 @@ func (p *program) printTable(header string, rows [][]string) error {
 
 // printRows writes rows, columns aligned, and no wider than the terminal.
 func (p *program) printRows(rows [][]string) error {
-	rows = fitRows(rows, terminalWidth(p.out.w))
+	return p.printAligned(fitRows(rows, terminalWidth(p.out.w)))
+}
+
+// printAligned writes rows with aligned columns, at their full width.
+func (p *program) printAligned(rows [][]string) error {
 	w := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
 	var lines []string
 	for _, r := range rows {

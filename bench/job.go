@@ -1,0 +1,207 @@
+package bench
+
+import (
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+)
+
+// Units of the metrics of a job.
+const (
+	JobWaiting      = "waiting-s" // the upload, and all other time outside the stages
+	JobImport       = "import-s"  // the import and shard stages
+	JobTrain        = "train-s"
+	JobSteps        = "steps-s" // the part of JobTrain that the training rate accounts for
+	JobTest         = "test-s"
+	JobTotal        = "total-s"
+	JobCPU          = "cpu-s"          // of the cluster and the client
+	JobImportMemory = "import-peak-MB" // resident memory of the cluster, until the shard stage has ended
+	JobMemory       = "peak-MB"        // likewise until the job has ended
+)
+
+// JobBenchmark times a whole training job as a user runs it: with "cohort job run" on a new "cohort dev" cluster.
+// All paths are absolute.
+type JobBenchmark struct {
+	Binary  string // the cohort binary to measure
+	Compare string // another cohort binary; empty: none
+	Python  string // an interpreter that has DuckDB; empty: none
+	Events  string // CSV file with the columns of the ASSISTments dataset
+	Dir     string // working directory, home directory and temporary directory of all processes
+	Threads int
+	Workers int // they share the threads
+}
+
+// JobResult has the measurements of one program.
+type JobResult struct {
+	Version string            `json:"version"`
+	Metrics map[string]Spread `json:"metrics"` // by unit; metrics that are not known are missing
+	JobOutcome
+}
+
+// JobOutcome identifies what a job computed. It is empty for DuckDB.
+type JobOutcome struct {
+	Answers int64   `json:"answers,omitempty"`
+	Dataset string  `json:"dataset,omitempty"`
+	Weights string  `json:"weights_sha256,omitempty"`
+	TestAUC float64 `json:"test_auc,omitempty"`
+}
+
+// JobReport is the result of a JobBenchmark.
+type JobReport struct {
+	Machine  Machine    `json:"machine"`
+	Threads  int        `json:"threads"`
+	Workers  int        `json:"workers"`
+	Cohort   *JobResult `json:"cohort"`
+	Compared *JobResult `json:"compared,omitempty"`
+	DuckDB   *JobResult `json:"duckdb,omitempty"`
+	// Ratios has each median of Compared divided by that of Cohort, by unit.
+	Ratios map[string]float64 `json:"ratios,omitempty"`
+	// TimesDuckDB is Cohort's median of JobImport divided by that of DuckDB.
+	TimesDuckDB float64 `json:"times_duckdb,omitempty"`
+}
+
+// jobProgram is a program that a JobBenchmark measures.
+type jobProgram struct {
+	name    string
+	result  *JobResult
+	samples samples
+	run     func(ctx context.Context, s sandbox) ([]Metric, JobOutcome, error)
+}
+
+//go:embed peers/import_duckdb.py
+var importDuckDB string
+
+// Check returns a report that has only the versions of the programs, or an error if a program does not run. It does not
+// need the events.
+func (b JobBenchmark) Check(ctx context.Context) (r *JobReport, err error) {
+	r = &JobReport{Machine: Describe(), Threads: b.Threads, Workers: b.Workers}
+	s := sandbox{b.Dir, b.Threads}
+	if r.Cohort, err = askVersion(ctx, s, b.Binary, "version", "-o", "json"); err != nil {
+		return nil, fmt.Errorf("cannot run %s: %w", b.Binary, err)
+	}
+	if b.Compare != "" {
+		if r.Compared, err = askVersion(ctx, s, b.Compare, "version", "-o", "json"); err != nil {
+			return nil, fmt.Errorf("%s is not a working cohort binary: %w", b.Compare, err)
+		}
+	}
+	if b.Python != "" {
+		if r.DuckDB, err = askVersion(ctx, s, b.Python, "-c", importDuckDB); err != nil {
+			return nil, fmt.Errorf("%s cannot run DuckDB: %w; use the python of a virtual environment that has the duckdb package", b.Python, err)
+		}
+	}
+	return r, nil
+}
+
+// askVersion runs a program that prints its version as JSON.
+func askVersion(ctx context.Context, s sandbox, program string, args ...string) (*JobResult, error) {
+	out, _, err := s.output(ctx, program, args...)
+	if err != nil {
+		return nil, err
+	}
+	var r JobResult
+	if json.Unmarshal(out, &r) != nil || r.Version == "" {
+		return nil, errors.New("it did not print its version")
+	}
+	return &r, nil
+}
+
+// Run runs each program count times and adds the measurements to r, which is from Check. Every other round has the reverse
+// order, so that no program is always first. Run calls starting before each run, and then writes a line in Go's benchmark
+// format to lines.
+func (b JobBenchmark) Run(ctx context.Context, r *JobReport, count int, lines io.Writer, starting func(round int, name string)) error {
+	if err := cacheFile(ctx, b.Events); err != nil {
+		return err
+	}
+	if _, err := io.WriteString(lines, r.Machine.header()); err != nil {
+		return err
+	}
+	programs := slices.DeleteFunc([]jobProgram{
+		{"duckdb", r.DuckDB, samples{}, b.runDuckDB},
+		{"cohort", r.Cohort, samples{}, b.jobRunner(b.Binary)},
+		{"compared", r.Compared, samples{}, b.jobRunner(b.Compare)},
+	}, func(p jobProgram) bool { return p.result == nil })
+	for round := 1; round <= count; round++ {
+		for _, p := range programs {
+			starting(round, p.name)
+			metrics, err := b.measure(ctx, p)
+			if err != nil {
+				return fmt.Errorf("%s: %w", p.name, err)
+			}
+			if _, err := io.WriteString(lines, benchmarkLine("Job/"+p.name, metrics)); err != nil {
+				return err
+			}
+		}
+		slices.Reverse(programs)
+	}
+	r.setRatios()
+	return nil
+}
+
+// cacheFile reads a file, so that the first program finds it in the page cache, like the later programs.
+func cacheFile(ctx context.Context, path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close() //nolint:errcheck // read only
+	for err == nil {
+		if err = ctx.Err(); err == nil {
+			_, err = io.CopyN(io.Discard, f, 1<<24)
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+// measure runs a program once in an empty directory, and updates its result.
+func (b JobBenchmark) measure(ctx context.Context, p jobProgram) (metrics []Metric, err error) {
+	dir, err := os.MkdirTemp(b.Dir, p.name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if metrics, p.result.JobOutcome, err = p.run(ctx, sandbox{dir, b.Threads}); err != nil {
+		return nil, err
+	}
+	p.samples.add(metrics)
+	p.result.Metrics = p.samples.spreads()
+	return metrics, nil
+}
+
+// runDuckDB converts the events to sorted Parquet.
+func (b JobBenchmark) runDuckDB(ctx context.Context, s sandbox) ([]Metric, JobOutcome, error) {
+	out, _, err := s.output(ctx, b.Python, "-c", importDuckDB, b.Events, filepath.Join(s.dir, "events.parquet"), strconv.Itoa(b.Threads))
+	if err != nil {
+		return nil, JobOutcome{}, err
+	}
+	var seconds float64
+	if err := json.Unmarshal(out, &seconds); err != nil {
+		return nil, JobOutcome{}, fmt.Errorf("decode the duration: %w", err)
+	}
+	return []Metric{{"ns/op", 1e9 * seconds}, {JobImport, seconds}}, JobOutcome{}, nil
+}
+
+// setRatios compares the medians. A ratio is left out unless both of its medians are positive.
+func (r *JobReport) setRatios() {
+	if r.DuckDB != nil && r.DuckDB.Metrics[JobImport].Median > 0 {
+		r.TimesDuckDB = r.Cohort.Metrics[JobImport].Median / r.DuckDB.Metrics[JobImport].Median
+	}
+	if r.Compared == nil {
+		return
+	}
+	r.Ratios = map[string]float64{}
+	for unit, own := range r.Cohort.Metrics {
+		if other := r.Compared.Metrics[unit]; own.Median > 0 && other.Median > 0 {
+			r.Ratios[unit] = other.Median / own.Median
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package bench
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// sandbox runs programs in a directory, without the user's environment variables, configuration files and logins.
+type sandbox struct {
+	dir     string
+	threads int
+}
+
+// command returns a command that is killed, with its children, when ctx ends. It has its own process group, so that Ctrl-C
+// reaches only the benchmark, which then cleans up.
+func (s sandbox) command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Dir, cmd.Env = s.dir, []string{"HOME=" + s.dir, "TMPDIR=" + s.dir, "GOMAXPROCS=" + strconv.Itoa(s.threads)}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	return cmd
+}
+
+// output runs a program, and returns its standard output and its CPU time.
+func (s sandbox) output(ctx context.Context, program string, args ...string) ([]byte, time.Duration, error) {
+	var stderr bytes.Buffer
+	cmd := s.command(ctx, program, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, 0, cmp.Or(ctx.Err(), explainExit(err, stderr.String()))
+	}
+	return out, cpuTime(cmd), nil
+}
+
+// explainExit adds a program's error message to its exit status. It leaves out the frames of a Python traceback.
+func explainExit(err error, stderr string) error {
+	var message []string
+	for line := range strings.Lines(stderr) {
+		if !strings.HasPrefix(line, "Traceback") && !strings.HasPrefix(line, " ") && line != "\n" {
+			message = append(message, strings.TrimSpace(line))
+		}
+	}
+	if len(message) == 0 {
+		return err
+	}
+	return fmt.Errorf("%s (%w)", strings.Join(message[:min(len(message), 3)], "; "), err)
+}
+
+func cpuTime(exited *exec.Cmd) time.Duration {
+	return exited.ProcessState.UserTime() + exited.ProcessState.SystemTime()
+}
+
+// devCluster is a running "cohort dev" process.
+type devCluster struct {
+	addr   string
+	pid    int
+	cmd    *exec.Cmd
+	kill   context.CancelFunc
+	stderr bytes.Buffer
+}
+
+// clusterStartLimit is how long a cluster may take to start.
+const clusterStartLimit = 2 * time.Minute
+
+// startDevCluster starts a cluster on a free loopback port. The caller calls stop. If this process is killed, the cluster
+// exits because its standard input closes.
+func startDevCluster(ctx context.Context, s sandbox, binary string, workers int) (*devCluster, error) {
+	running, kill := context.WithCancel(ctx)
+	c := &devCluster{kill: kill}
+	c.cmd = s.command(running, binary, "dev", "--workers", strconv.Itoa(workers), "--data-dir", "cluster", "--http", "127.0.0.1:0",
+		"--until-eof", "--log", "error", "-o", "json", "--quiet")
+	c.cmd.Stderr = &c.stderr
+	_, inErr := c.cmd.StdinPipe() // stays open until Wait
+	stdout, outErr := c.cmd.StdoutPipe()
+	err := cmp.Or(inErr, outErr)
+	if err == nil {
+		err = c.cmd.Start()
+	}
+	if err != nil {
+		kill()
+		return nil, err
+	}
+	defer time.AfterFunc(clusterStartLimit, kill).Stop()
+	var ready struct{ Addr string }
+	if err := json.NewDecoder(stdout).Decode(&ready); err != nil || ready.Addr == "" {
+		_, err = c.stop()
+		return nil, cmp.Or(ctx.Err(), err, errors.New("it did not print its address"))
+	}
+	c.addr, c.pid = ready.Addr, c.cmd.Process.Pid
+	return c, nil
+}
+
+// stop kills the cluster, whose data is not needed any more, and returns its CPU time. The error has the errors that the
+// cluster has printed, if any.
+func (c *devCluster) stop() (time.Duration, error) {
+	c.kill()
+	err := c.cmd.Wait()
+	if err == nil || c.stderr.Len() == 0 {
+		return cpuTime(c.cmd), nil
+	}
+	return cpuTime(c.cmd), explainExit(err, c.stderr.String())
+}

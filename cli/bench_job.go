@@ -1,0 +1,192 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/bench"
+	"cohort/dkt/simulate"
+)
+
+func (p *program) benchJobCommand() *cli.Command {
+	flags := []cli.Flag{
+		&cli.IntFlag{Name: "students", Value: 170_000, Usage: "simulate `N` students, with about 60 answers each"},
+		&cli.StringFlag{Name: "events", Usage: "use the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset (default: simulated students)"},
+		&cli.StringFlag{Name: "compare", Usage: "also run the job with this cohort `BINARY`, and print the ratio of each part"},
+		&cli.StringFlag{Name: "duckdb-python", Usage: "also time the import with DuckDB, using this Python `PROGRAM`"},
+		&cli.IntFlag{Name: "count", Value: 1, Usage: "run each program `N` times in alternation, and print medians"},
+		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each program"},
+		&cli.IntFlag{Name: "workers", Value: 1, Usage: "divide the threads among `N` workers; the job trains on one worker"},
+	}
+	c := p.commandWithFormats("job", "", "benchmark a whole job, from the upload of an event log to the test results", flags, p.benchJob, "table", "lines", "json")
+	c.Description = `Starts a temporary "cohort dev" cluster and times "cohort job run" for a rekt model with one epoch.
+Each run has a new cluster, which does not use your configuration or environment variables. The
+default log has 10 million answers, and needs about 1 GB in the temporary directory.
+
+The time of the steps is estimated from the job's training rate. CPU time and peak memory include
+the coordinator. DuckDB reads the same file, sorts it by student and time, and writes it as Parquet
+with zstd compression. With -o lines, the command prints each run in Go's benchmark format.`
+	return c
+}
+
+func (p *program) benchJob(c *cli.Context) (err error) {
+	b, err := jobBenchmarkOf(c)
+	if err != nil {
+		return err
+	}
+	ctx, stop := p.untilAbandoned(c.Context)
+	defer stop()
+	dir, err := os.MkdirTemp("", "cohort-bench-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if b.Dir, err = filepath.Abs(dir); err != nil {
+		return err
+	}
+	report, err := p.runJobBenchmark(ctx, b, c.Int("students"), c.Int("count"))
+	switch {
+	case err != nil:
+		return cmp.Or(abandoned(ctx), err)
+	case p.format == "json":
+		return p.printJSON(report)
+	case p.format == "table":
+		return p.printJobBenchmark(report, c.Int("count"))
+	}
+	return nil
+}
+
+// jobBenchmarkOf checks the flags. The result has no directory yet, and no events if they are to be simulated.
+func jobBenchmarkOf(c *cli.Context) (b bench.JobBenchmark, err error) {
+	b.Threads, b.Workers = c.Int("threads"), c.Int("workers")
+	for _, name := range []string{"count", "threads", "workers"} {
+		if n := c.Int(name); n < 1 || n > 256 {
+			return b, usagef("--%s is %d; it must be from 1 to 256", name, n)
+		}
+	}
+	if n := c.Int("students"); n < 50 || n > 10_000_000 {
+		return b, usagef("--students is %d; it must be from 50 to 10,000,000", n)
+	}
+	if path := c.String("events"); path != "" {
+		if c.IsSet("students") {
+			return b, usagef("--events and --students cannot be combined")
+		}
+		if info, err := os.Stat(path); err != nil {
+			return b, usagef("--events: %v", err)
+		} else if !info.Mode().IsRegular() {
+			return b, usagef("--events %s is not a regular file", path)
+		}
+		if b.Events, err = filepath.Abs(path); err != nil {
+			return b, err
+		}
+	}
+	if b.Compare, err = programOf(c, "compare"); err != nil {
+		return b, err
+	}
+	if b.Python, err = programOf(c, "duckdb-python"); err != nil {
+		return b, err
+	}
+	b.Binary, err = os.Executable()
+	return b, err
+}
+
+// programOf returns the absolute path of the program that a flag names, or "" if the flag is empty.
+func programOf(c *cli.Context, flag string) (string, error) {
+	name := c.String(flag)
+	if name == "" {
+		return "", nil
+	}
+	path, err := exec.LookPath(name)
+	if err != nil {
+		return "", usagef("--%s %s: %v; give the path of an executable file", flag, name, cmp.Or(errors.Unwrap(err), err))
+	}
+	return filepath.Abs(path)
+}
+
+// runJobBenchmark checks the programs, simulates the events if there are none, and runs the benchmark.
+func (p *program) runJobBenchmark(ctx context.Context, b bench.JobBenchmark, students, count int) (*bench.JobReport, error) {
+	report, err := b.Check(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if b.Events == "" {
+		p.talk("simulating %s", plural(students, "student"))
+		config := simulate.DefaultConfig()
+		config.Students, b.Events = students, filepath.Join(b.Dir, "events.csv")
+		if _, err := simulateFile(ctx, b.Events, config); err != nil {
+			return nil, err
+		}
+	}
+	return report, b.Run(ctx, report, count, p.benchLines(), func(round int, name string) { p.talk("run %d of %d: %s", round, count, name) })
+}
+
+// printJobBenchmark prints the parts of the job, and the comparisons that the report has.
+func (p *program) printJobBenchmark(r *bench.JobReport, count int) error {
+	p.printf("rekt, 1 epoch, %s answers; %s, %s; median of %s\n%s\n\n", groupDigits(r.Cohort.Answers),
+		plural(r.Threads, "thread"), plural(r.Workers, "worker"), plural(count, "run"), describeMachine(r.Machine))
+	header := []string{"PART", "COHORT"}
+	if r.Compared != nil {
+		header = append(header, "COMPARED", "RATIO")
+	}
+	if err := p.printAligned(append([][]string{header}, jobBenchmarkRows(r)...)); err != nil {
+		return err
+	}
+	if other := r.Compared; other != nil {
+		same := map[bool]string{true: "the same", false: "different"}
+		p.printf("\nRATIO is COMPARED divided by COHORT.\nThe dataset IDs are %s. The weights are %s.\n",
+			same[other.Dataset == r.Cohort.Dataset], same[other.Weights == r.Cohort.Weights])
+	}
+	if r.DuckDB != nil {
+		p.printf("\nDuckDB %s takes %s. Import and shards take %.2f times as long.\n",
+			r.DuckDB.Version, formatJobMetric(r.DuckDB, bench.JobImport), r.TimesDuckDB)
+	}
+	return nil
+}
+
+func jobBenchmarkRows(r *bench.JobReport) (rows [][]string) {
+	for _, part := range []struct{ name, unit string }{
+		{"upload and waiting", bench.JobWaiting},
+		{"import and shards", bench.JobImport},
+		{"train", bench.JobTrain},
+		{"  of which steps", bench.JobSteps},
+		{"test, with the baselines", bench.JobTest},
+		{"total", bench.JobTotal},
+		{"CPU time", bench.JobCPU},
+		{"peak memory of import and shards", bench.JobImportMemory},
+		{"peak memory of the job", bench.JobMemory},
+	} {
+		row := []string{part.name, formatJobMetric(r.Cohort, part.unit)}
+		if ratio, ok := r.Ratios[part.unit]; ok {
+			row = append(row, formatJobMetric(r.Compared, part.unit), fmt.Sprintf("%.2f", ratio))
+		} else if r.Compared != nil {
+			row = append(row, formatJobMetric(r.Compared, part.unit), "-")
+		}
+		rows = append(rows, row)
+	}
+	auc := []string{"test AUC", fmt.Sprintf("%.4f", r.Cohort.TestAUC)}
+	if r.Compared != nil {
+		auc = append(auc, fmt.Sprintf("%.4f", r.Compared.TestAUC), "-")
+	}
+	return append(rows, auc)
+}
+
+// formatJobMetric formats the median of a metric, or a dash if it is not known.
+func formatJobMetric(r *bench.JobResult, unit string) string {
+	s, ok := r.Metrics[unit]
+	switch {
+	case !ok:
+		return "-"
+	case strings.HasSuffix(unit, "MB"):
+		return groupDigits(int64(s.Median+0.5)) + " MB"
+	}
+	return fmt.Sprintf("%.2f s", s.Median)
+}

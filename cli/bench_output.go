@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/bench"
+)
+
+const benchFormat = `On a terminal, prints a table of medians (-o table). Otherwise, prints one line per repetition in
+Go's benchmark format, which benchstat can read (-o lines). With -o json, prints one object with
+medians and ranges. The machine's peak compute rate and memory bandwidth are measured in the same run.`
+
+// benchSubcommand is command for a benchmark, whose default format depends on whether the output is a terminal.
+func (p *program) benchSubcommand(name, usage string, flags []cli.Flag, action func(*cli.Context) error) *cli.Command {
+	return p.commandWithFormats(name, "", usage, flags, func(c *cli.Context) error {
+		if p.format == "auto" {
+			if p.format = "lines"; onTerminal(p.out.w) {
+				p.format = "table"
+			}
+		}
+		return action(c)
+	}, "auto", "table", "lines", "json")
+}
+
+// benchLines returns the writer for lines in Go's benchmark format.
+func (p *program) benchLines() io.Writer {
+	if p.format == "lines" {
+		return p.out
+	}
+	return io.Discard
+}
+
+func describeMachine(m bench.Machine) string {
+	return strings.TrimPrefix(fmt.Sprintf("%s, %s, %s kernels", m.CPU, plural(m.Cores, "core"), m.Kernels), ", ")
+}
+
+// printBenchTable prints one row for each benchmark, with the median time and the main other metrics.
+func (p *program) printBenchTable(r *bench.Report, count int) error {
+	p.printf("%s; median of %s\n\n", describeMachine(r.Machine), plural(count, "run"))
+	return p.printAligned(benchRows(r.Results, terminalWidth(p.out.w)))
+}
+
+// benchRows returns a table with two metrics beside the time, or one if two do not fit a width (0: any). Names are never
+// cut, because they differ at their ends. They only lose their first part, which is the name of the command.
+func benchRows(results []bench.Result, width int) (rows [][]string) {
+	for _, metrics := range []int{2, 1} {
+		rows = [][]string{{"BENCHMARK", "TIME", "RESULT"}}
+		for _, r := range results {
+			took := "-"
+			if s, ok := r.Metrics["ns/op"]; ok {
+				took = formatNanoseconds(s.Median)
+			}
+			rows = append(rows, []string{r.Name[strings.IndexByte(r.Name, '/')+1:], took, valueOrDash(mainMetrics(r, metrics))})
+		}
+		if width <= 0 || tableWidth(columnWidths(rows), []int{0, 1, 2}) <= width {
+			break
+		}
+	}
+	return rows
+}
+
+// mainMetrics describes the n most informative metrics of a result, other than its time.
+func mainMetrics(r bench.Result, n int) string {
+	var texts []string
+	for _, m := range []struct{ unit, format string }{
+		{"answers/s", "%s answers/s"},
+		{"requests/s", "%s requests/s"},
+		{"sequences/s", "%s sequences/s"},
+		{"stages/s", "%s stages/s"},
+		{"percent_of_peak", "%s %% of peak"},
+		{"p99_us", "p99 %s µs"},
+		{"p90-ms", "p90 %s ms"},
+		{"status-p99-ms", "status p99 %s ms"},
+		{"peak-MB", "peak %s MB"},
+		{"times_bare", "%s times the transfer alone"},
+		{"times_alone", "%s times one worker"},
+		{"of_plain", "%s times unencrypted"},
+		{"GFLOP/s", "%s GFLOP/s"},
+		{"GB/s", "%s GB/s"},
+	} {
+		if s, ok := r.Metrics[m.unit]; ok && len(texts) < n {
+			texts = append(texts, fmt.Sprintf(m.format, formatMeasurement(s.Median)))
+		}
+	}
+	return strings.Join(texts, ", ")
+}
+
+// formatNanoseconds formats a time in the largest unit in which it is at least 1.
+func formatNanoseconds(t float64) string {
+	for _, unit := range []string{"ns", "µs", "ms"} {
+		if t < 999.5 {
+			return formatMeasurement(t) + " " + unit
+		}
+		t /= 1000
+	}
+	return formatMeasurement(t) + " s"
+}
+
+// formatMeasurement formats a number with three significant digits, or as an integer if it has more digits than that.
+func formatMeasurement(v float64) string {
+	if v >= 999.5 && v < math.MaxInt64 {
+		return groupDigits(int64(math.Round(v)))
+	}
+	return fmt.Sprintf("%.3g", v)
+}
