@@ -17,14 +17,18 @@ medians and ranges. The machine's peak compute rate and memory bandwidth are mea
 
 // benchSubcommand is command for a benchmark, whose default format depends on whether the output is a terminal.
 func (p *program) benchSubcommand(name, usage string, flags []cli.Flag, action func(*cli.Context) error) *cli.Command {
-	return p.commandWithFormats(name, "", usage, flags, func(c *cli.Context) error {
-		if p.format == "auto" {
-			if p.format = "lines"; onTerminal(p.out.w) {
-				p.format = "table"
-			}
+	command := p.commandWithFormats(name, "", usage, flags, func(c *cli.Context) error {
+		if !c.IsSet("output") && !onTerminal(p.out.w) {
+			p.format = "lines"
 		}
 		return action(c)
-	}, "auto", "table", "lines", "json")
+	}, "table", "lines", "json")
+	for _, f := range command.Flags {
+		if f, ok := f.(*cli.StringFlag); ok && f.Name == "output" {
+			f.DefaultText = "table on a terminal, otherwise lines"
+		}
+	}
+	return command
 }
 
 // benchLines returns the writer for lines in Go's benchmark format.
