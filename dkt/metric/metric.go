@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 
 	"cohort/kernels"
 )
@@ -69,29 +68,17 @@ func AUC(z []float32, right []uint8) (float64, error) {
 
 // countTies counts the right and the wrong answers of each logit, in rising order of the logits.
 func countTies(z []float32, right []uint8) iter.Seq2[int64, int64] {
-	order := make([]int32, len(z))
-	for k := range order {
-		order[k] = int32(k)
+	sorted := make([]sortEntry, len(z))
+	for k, v := range z {
+		sorted[k] = sortEntry{sortKey(v), uint32(min(right[k], 1))}
 	}
-	slices.SortFunc(order, func(a, b int32) int {
-		switch {
-		case z[a] < z[b]:
-			return -1
-		case z[a] > z[b]:
-			return 1
-		}
-		return 0
-	})
+	sortByKey(sorted)
 	return func(yield func(rights, wrongs int64) bool) {
-		for at := 0; at < len(order); {
+		for at := 0; at < len(sorted); {
 			var rights, wrongs int64
-			tie := z[order[at]]
-			for ; at < len(order) && z[order[at]] == tie; at++ {
-				if right[order[at]] != 0 {
-					rights++
-				} else {
-					wrongs++
-				}
+			for tie := sorted[at].key; at < len(sorted) && sorted[at].key == tie; at++ {
+				rights += int64(sorted[at].value)
+				wrongs += int64(1 - sorted[at].value)
 			}
 			if !yield(rights, wrongs) {
 				return

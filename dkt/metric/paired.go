@@ -1,7 +1,6 @@
 package metric
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -19,12 +18,16 @@ type Paired struct {
 
 // Part returns the pairs of some of the answers, which are given by their indices.
 func (p Paired) Part(answers []int32) Paired {
-	var part Paired
-	for _, k := range answers {
-		part.Candidate, part.Baseline = append(part.Candidate, p.Candidate[k]), append(part.Baseline, p.Baseline[k])
-		part.Right, part.Student = append(part.Right, p.Right[k]), append(part.Student, p.Student[k])
+	return Paired{Candidate: pick(p.Candidate, answers), Baseline: pick(p.Baseline, answers), Right: pick(p.Right, answers), Student: pick(p.Student, answers)}
+}
+
+// pick returns the values at some indices, or nil if there are no indices.
+func pick[T any](values []T, indices []int32) []T {
+	picked := slices.Grow([]T(nil), len(indices))
+	for _, k := range indices {
+		picked = append(picked, values[k])
 	}
-	return part
+	return picked
 }
 
 // Gain is how much higher the candidate's AUC is than the baseline's, as a share of the
@@ -111,19 +114,15 @@ func (m modelPair) gain(counts []int32) (gain float64, ok bool) {
 type ranking []uint32
 
 func newRanking(z []float32, p Paired) ranking {
-	order := make([]int32, len(z))
-	for k := range order {
-		order[k] = int32(k)
+	sorted := make([]sortEntry, len(z))
+	for k, v := range z {
+		sorted[k] = sortEntry{sortKey(v), uint32(p.Student[k])<<2 | uint32(min(p.Right[k], 1))}
 	}
-	slices.SortFunc(order, func(a, b int32) int { return cmp.Or(cmp.Compare(z[a], z[b]), cmp.Compare(a, b)) })
+	sortByKey(sorted)
 	r := make(ranking, len(z))
-	for at, k := range order {
-		r[at] = uint32(p.Student[k]) << 2
-		if at+1 == len(order) || z[order[at+1]] != z[k] {
+	for at, e := range sorted {
+		if r[at] = e.value; at+1 == len(sorted) || sorted[at+1].key != e.key {
 			r[at] |= 2
-		}
-		if p.Right[k] != 0 {
-			r[at] |= 1
 		}
 	}
 	return r

@@ -2,8 +2,13 @@ package metric
 
 // Part measures only the answers k with in[k]. z, right and in have the same length.
 func Part(z []float32, right []uint8, in []bool) (Binary, error) {
-	var some []float32
-	var are []uint8
+	n := 0
+	for _, yes := range in {
+		if yes {
+			n++
+		}
+	}
+	some, are := make([]float32, 0, n), make([]uint8, 0, n)
 	for k, yes := range in {
 		if yes {
 			some, are = append(some, z[k]), append(are, right[k])

@@ -1,0 +1,40 @@
+package metric
+
+import "math"
+
+// sortEntry is an answer to sort. Integer order of key is numeric order of the logit.
+type sortEntry struct{ key, value uint32 }
+
+// sortKey returns the key of a logit. Equal logits, including −0 and +0, have equal keys.
+func sortKey(z float32) uint32 {
+	const sign = 1 << 31
+	if z == 0 {
+		return sign
+	}
+	bits := math.Float32bits(z)
+	return bits ^ (uint32(int32(bits)>>31) | sign) // inverts a negative number, and sets the sign bit of a positive number
+}
+
+// sortByKey sorts entries in place. It is a radix sort, so it is stable and takes linear time.
+func sortByKey(entries []sortEntry) {
+	var counts [4][256]int // by byte of the key
+	for _, e := range entries {
+		counts[0][uint8(e.key)]++
+		counts[1][uint8(e.key>>8)]++
+		counts[2][uint8(e.key>>16)]++
+		counts[3][uint8(e.key>>24)]++
+	}
+	from, to := entries, make([]sortEntry, len(entries))
+	for pass := range counts { // after an even number of passes, the result is in entries
+		next, start := &counts[pass], 0
+		for digit, n := range next {
+			next[digit], start = start, start+n
+		}
+		for _, e := range from {
+			digit := uint8(e.key >> (8 * pass))
+			to[next[digit]] = e
+			next[digit]++
+		}
+		from, to = to, from
+	}
+}
