@@ -47,16 +47,20 @@ func SkillMeanLogits(train, test *sequence.Set, skills int) ([]float32, error) {
 		return nil, ErrEmpty
 	}
 	prior := (allRight + 0.5) / (all + 1)
-	return predictLogits(test, func(s kernels.Sequence, z []float32) {
+	logits := make([]float32, skills)
+	for k := range logits {
+		p := (right[k] + float64(imaginary*prior)) / (asked[k] + imaginary)
+		logits[k] = float32(kernels.Log(p / (1 - p)))
+	}
+	return predictLogits(test, func(s *kernels.Sequence, z []float32) {
 		for t, k := range s.Ask {
-			p := (right[k] + float64(imaginary*prior)) / (asked[k] + imaginary)
-			z[t] = float32(kernels.Log(p / (1 - p)))
+			z[t] = logits[k]
 		}
 	})
 }
 
 // scorePredictor measures predict on a set. predict sets z to the logit of each step of s.
-func scorePredictor(set *sequence.Set, predict func(s kernels.Sequence, z []float32)) (metric.Binary, error) {
+func scorePredictor(set *sequence.Set, predict func(s *kernels.Sequence, z []float32)) (metric.Binary, error) {
 	z, err := predictLogits(set, predict)
 	if err != nil {
 		return metric.Binary{}, err
@@ -66,11 +70,15 @@ func scorePredictor(set *sequence.Set, predict func(s kernels.Sequence, z []floa
 
 // predictLogits returns the logits of the set's predicted answers. predict sets z to the logit of
 // each step of s.
-func predictLogits(set *sequence.Set, predict func(s kernels.Sequence, z []float32)) ([]float32, error) {
-	var z []float32
-	for _, s := range set.Seqs {
-		at := len(z)
-		z = append(z, make([]float32, len(s.Ask))...)
+func predictLogits(set *sequence.Set, predict func(s *kernels.Sequence, z []float32)) ([]float32, error) {
+	steps := 0
+	for k := range set.Seqs {
+		steps += len(set.Seqs[k].Ask)
+	}
+	z := make([]float32, 0, steps)
+	for k := range set.Seqs {
+		s, at := &set.Seqs[k], len(z)
+		z = z[:at+len(s.Ask)]
 		predict(s, z[at:])
 	}
 	if z = sequence.Predicted(set, z); len(z) == 0 {

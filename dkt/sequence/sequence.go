@@ -275,17 +275,26 @@ func TimesOf(h dataplane.History, first, end int) (answered, asked []int64) {
 }
 
 // Plain returns the set for a plain model with so many skills: the same sequences without kinds
-// and levels. They keep their items.
+// and levels. They keep their items, and share the columns that do not change with s.
 func (s *Set) Plain(skills int) *Set {
-	out := &Set{keys: s.keys, cut: s.cut}
-	for _, q := range s.Seqs {
-		to := kernels.Sequence{ID: q.ID, Right: q.Right, Items: q.Items, Known: q.Known, Asked: q.Asked, Answered: q.Answered}
-		for t, x := range q.In {
-			to.In, to.Ask = append(to.In, x%int32(2*skills)), append(to.Ask, q.Ask[t]%int32(skills))
-		}
-		out.Seqs = append(out.Seqs, to)
+	out := &Set{Seqs: slices.Clone(s.Seqs), keys: s.keys, cut: s.cut}
+	for k := range out.Seqs {
+		q := &out.Seqs[k]
+		q.In, q.Ask, q.First = modulo(q.In, int32(2*skills)), modulo(q.Ask, int32(skills)), false
 	}
 	return out
+}
+
+// modulo returns the IDs modulo n. It copies them only if an ID changes.
+func modulo(ids []int32, n int32) []int32 {
+	if len(ids) == 0 || slices.Max(ids) < n {
+		return ids
+	}
+	reduced := make([]int32, len(ids))
+	for k, id := range ids {
+		reduced[k] = id % n
+	}
+	return reduced
 }
 
 // WithoutSimultaneous returns the set for a model that does not predict answers which were given together with another
