@@ -1,0 +1,58 @@
+package lake
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"github.com/apache/arrow/go/v17/parquet/file"
+
+	"cohort/dataplane"
+)
+
+// ReadEventsWithIDs is like ReadEvents, but does not decode the parts in which no event has an ID. It still verifies their hashes.
+// The other parts are visited completely, so visit sees all events of a student or none. An event is valid until visit returns.
+func ReadEventsWithIDs(ctx context.Context, b Blobs, dataset string, visit func(*dataplane.Event) error) error {
+	m, err := ReadManifest(ctx, b, dataset)
+	if err != nil {
+		return err
+	}
+	for k, p := range m.Parts {
+		if p.Hash == "" {
+			continue
+		}
+		data, err := readSized(ctx, b, p.Hash, p.Bytes)
+		if err == nil && !lacksIDs(data, p.Events) {
+			err = decodeParquet(data, p.Events, visit)
+		}
+		if err != nil {
+			return fmt.Errorf("dataset %s, part %d: %w", dataset, k, err)
+		}
+	}
+	return nil
+}
+
+// lacksIDs reports whether the dictionaries of a part's ID column contain only the empty text. A writer adds every value of a
+// column to its dictionary until the dictionary is full. lacksIDs returns false for a malformed file, so that decoding reports the error.
+func lacksIDs(data []byte, rows int64) (lacks bool) {
+	defer func() { // the library panics on some malformed files
+		if recover() != nil {
+			lacks = false
+		}
+	}()
+	f, err := file.NewParquetReader(bytes.NewReader(data))
+	if err != nil || checkFooter(f, rows, int64(len(data))) != nil {
+		return false
+	}
+	column := f.MetaData().Schema.ColumnIndexByName("id")
+	for k := range f.NumRowGroups() {
+		pages, err := f.RowGroup(k).GetColumnPageReader(column)
+		if err != nil || !pages.Next() {
+			return false
+		}
+		if p, ok := pages.Page().(*file.DictionaryPage); !ok || len(p.Data()) != lengthBytes {
+			return false
+		}
+	}
+	return true
+}
