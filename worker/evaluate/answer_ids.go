@@ -27,23 +27,28 @@ func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string][]st
 	if !p.withIDs || p.data.Set.Dataset == "" {
 		return ids, nil
 	}
-	steps := make(map[string]int, len(p.data.Tested))
+	isTested := make(map[string]bool, len(p.data.Tested))
 	for _, h := range p.data.Tested {
-		steps[h.Student] = len(h.Skill)
+		isTested[h.Student] = true
 	}
-	var events []dataplane.Event // of the current student
+	var (
+		student string
+		wanted  bool
+		events  []dataplane.Event // of student, if wanted
+	)
 	endStudent := func() {
 		if slices.ContainsFunc(events, func(e dataplane.Event) bool { return e.ID != "" }) {
 			ids[strings.Clone(events[0].Student)] = idsOf(lake.Steps(events, p.data.Set.MultiSkill))
 		}
 		events = events[:0]
 	}
-	err := lake.ReadEvents(ctx, b, p.data.Set.Dataset, func(e dataplane.Event) error {
-		if len(events) > 0 && e.Student != events[0].Student {
+	err := lake.ReadEventsWithIDs(ctx, b, p.data.Set.Dataset, func(e *dataplane.Event) error {
+		if e.Student != student {
 			endStudent()
+			student, wanted = e.Student, isTested[e.Student]
 		}
-		if steps[e.Student] > 0 {
-			events = append(events, e)
+		if wanted {
+			events = append(events, *e)
 		}
 		return nil
 	})

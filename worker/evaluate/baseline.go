@@ -1,10 +1,10 @@
 package evaluate
 
 import (
-	"context"
 	"fmt"
 
 	"cohort/dataplane"
+	"cohort/dataplane/lake"
 	"cohort/dkt/baseline"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
@@ -19,17 +19,16 @@ const (
 
 // measureBaselines tests simple predictors. They see the same of each answer, whatever the model takes.
 // Only how far back they count is as the model's sequences reach, which moves AUC by less than 0.001.
-func measureBaselines(ctx context.Context, env train.Env, c *train.Corpus, seed uint32) (map[string]metric.Binary, error) {
+// answers is the result of readAnswers, and is needed only if the shards have no items.
+func measureBaselines(c *train.Corpus, answers *lake.Answers, seed uint32) (map[string]metric.Binary, error) {
 	o := baseline.Options{Skills: len(c.Skills), Items: len(c.Items), Seed: seed}
 	learnt, test := c.Parts[sequence.Train].Plain(o.Skills), c.Parts[sequence.Test].Plain(o.Skills)
 	mean, err := baseline.SkillMean(learnt, test, o.Skills)
 	if err != nil {
 		return nil, fmt.Errorf("skill mean: %w", err)
 	}
-	if c.ItemNames == nil && c.Set.Dataset != "" {
-		if o.Items, err = addItems(ctx, env, c, learnt, test); err != nil {
-			return nil, err
-		}
+	if c.ItemNames == nil && answers != nil {
+		o.Items = addItems(c, answers, learnt, test)
 	}
 	regression, err := baseline.Regression(learnt, test, o)
 	if err != nil {
@@ -40,11 +39,7 @@ func measureBaselines(ctx context.Context, env train.Env, c *train.Corpus, seed 
 
 // addItems gives sequences the items that the model does not read, from the events of the dataset. It
 // returns how many are known from the training part.
-func addItems(ctx context.Context, env train.Env, c *train.Corpus, learnt, test *sequence.Set) (known int, err error) {
-	answers, err := c.ReadAnswers(ctx, env.Blobs)
-	if err != nil {
-		return 0, fmt.Errorf("cannot read the items for the baseline: %w", err)
-	}
+func addItems(c *train.Corpus, answers *lake.Answers, learnt, test *sequence.Set) (known int) {
 	byStudent := make(map[string][]int32, len(answers.Students))
 	for k := range answers.Students {
 		byStudent[answers.Students[k].Student] = answers.Students[k].Item
@@ -68,5 +63,5 @@ func addItems(ctx context.Context, env train.Env, c *train.Corpus, learnt, test 
 			}
 		}
 	}
-	return len(names), nil
+	return len(names)
 }

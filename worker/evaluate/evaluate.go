@@ -1,5 +1,5 @@
 // Package evaluate runs the tasks that follow a training run: evaluating the model on the test set,
-// comparing it with the production model, and registering it. DESIGN.md explains the split by time.
+// comparing it with the production model, and registering it. DESIGN.md explains the concurrency and the split by time.
 package evaluate
 
 import (
@@ -77,16 +77,14 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 		return r, err
 	}
 	out := evaluated{tested: newTested(data), Evaluation: e}
-	if out.Test, err = c.measure(e); err != nil {
-		return r, err
-	}
-	out.BySkill = c.bySkill
-	if err := out.addStudentGroups(ctx, c); err != nil {
-		return r, err
+	var answers *lake.Answers
+	if a.Stage.CodeVersion() >= firsts || s.Baselines && data.ItemNames == nil {
+		if answers, err = readAnswers(ctx, env, data); err != nil {
+			return r, err
+		}
 	}
 	r.Outputs = map[string]string{}
-	answers, err := c.measureAnswers(ctx, e, r.Outputs)
-	if err != nil {
+	if err := out.measureAll(ctx, c, answers, r.Outputs); err != nil {
 		return r, err
 	}
 	if e.Overlap != nil {
@@ -94,9 +92,6 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 			return r, err
 		}
 		env.Logger.Warn("production is not compared on all test students", "reason", e.Overlap.String())
-	}
-	if err := out.addBaselines(ctx, env, a, s, data); err != nil {
-		return r, err
 	}
 	if err := c.storeReport(ctx, e, out.StudentGroups); err != nil {
 		return r, err
@@ -108,35 +103,41 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	return r, err
 }
 
-// measureAnswers measures first answers and stores the predictions, as far as the stage's version does that. It returns the
-// dataset's answers, or nil.
-func (c *comparison) measureAnswers(ctx context.Context, e *wire.Evaluation, outputs map[string]string) (*lake.Answers, error) {
-	if c.a.Stage.CodeVersion() < firsts {
-		return nil, nil
-	}
-	answers, err := readAnswers(ctx, c.env, c.data)
+// measureAll computes the metrics on all test students and stores the predictions, as far as the stage's version does that.
+// answers is the result of readAnswers.
+func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.Answers, outputs map[string]string) error {
+	e, z, version := out.Evaluation, c.paired.Candidate, c.a.Stage.CodeVersion()
+	var first wire.Evaluation // separate, because measure appends to the segments of e
+	err := runParallel(ctx, c.a.Task.Granted.Cores,
+		func() (err error) {
+			out.Test, err = c.measure(e)
+			return err
+		},
+		func() error {
+			if version >= firsts {
+				c.measureFirstAnswers(answers, &first)
+			}
+			return nil
+		},
+		func() error { return out.addBaselines(c, answers) },
+		func() (err error) {
+			if version >= predicted {
+				made := prediction{data: c.data, test: c.test, logits: z, answers: answers, withIDs: storesIDs(c.a.Stage)}
+				outputs[outputPredictions], err = made.store(ctx, c.env.Blobs)
+			}
+			return err
+		},
+		func() error { return out.addStudentGroups(ctx, c, z) },
+	)
 	if err != nil {
-		return nil, err
-	}
-	c.measureFirstAnswers(answers, e)
-	if c.a.Stage.CodeVersion() >= predicted {
-		made := prediction{data: c.data, test: c.test, logits: c.paired.Candidate, answers: answers, withIDs: storesIDs(c.a.Stage)}
-		outputs[outputPredictions], err = made.store(ctx, c.env.Blobs)
-	}
-	return answers, err
-}
-
-// addBaselines measures the simple baselines on all test students, if the settings ask for them.
-func (out *evaluated) addBaselines(ctx context.Context, env train.Env, a wire.Assignment, s wire.EvaluateSettings, data *train.Corpus) (err error) {
-	if !s.Baselines {
-		return nil
-	}
-	env.Progress(wire.Progress{Message: "fitting the baselines"})
-	if out.Baselines, err = measureBaselines(ctx, env, data, s.Train.Seed); err != nil {
 		return err
 	}
-	if a.Stage.CodeVersion() >= modelKinds {
-		out.Evaluation.Logistic = new(wire.Measures(out.Baselines[logistic]))
+	out.BySkill, e.Segments = c.bySkill, append(e.Segments, first.Segments...)
+	if worst := wire.WorstCalibrated(out.StudentGroups); worst >= 0 {
+		e.WorstGroup = &out.StudentGroups[worst]
+	}
+	if c.s.Baselines && version >= modelKinds {
+		e.Logistic = new(wire.Measures(out.Baselines[logistic]))
 	}
 	return nil
 }
@@ -211,8 +212,9 @@ func (c *comparison) predict(ctx context.Context) error {
 	}
 	c.places = c.test.Places(c.s.Window)
 	c.paired.Right = c.test.Right()
-	for _, at := range c.places {
-		c.paired.Student = append(c.paired.Student, at.Student)
+	c.paired.Student = make([]int32, len(c.places))
+	for k, at := range c.places {
+		c.paired.Student[k] = at.Student
 	}
 	c.env.Progress(wire.Progress{Message: "testing"})
 	if c.paired.Candidate, c.bySkill, err = c.predictCandidate(ctx, p, m); err != nil {

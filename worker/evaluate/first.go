@@ -38,7 +38,7 @@ func (c *comparison) measureFirstAnswers(answers *lake.Answers, e *wire.Evaluati
 // compareWithMean compares the candidate with the mean of each skill on the answers for which in is true. It returns nil
 // if there are too few of them.
 func (c *comparison) compareWithMean(in []bool) *wire.MeanComparison {
-	var answers []int32
+	answers := make([]int32, 0, len(in))
 	for k, is := range in {
 		if is {
 			answers = append(answers, int32(k))

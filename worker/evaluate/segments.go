@@ -105,7 +105,7 @@ func (c *comparison) ofRareSkills() []bool {
 
 // askedSkills returns the skill of each predicted answer, as an index of c.data.Skills.
 func (c *comparison) askedSkills() []int32 {
-	var asked []int32
+	asked := make([]int32, 0, len(c.paired.Right))
 	for _, q := range c.test.Seqs {
 		for _, ask := range q.Ask {
 			asked = append(asked, ask%int32(len(c.data.Skills)))

@@ -148,11 +148,10 @@ func (m groupMeter) measure(g *wire.StudentGroup, students []string) error {
 	return nil
 }
 
-// addStudentGroups measures the candidate on the groups of all test students, and records the group that the gate checks.
-func (out *evaluated) addStudentGroups(ctx context.Context, c *comparison) (err error) {
-	out.StudentGroups, err = measureStudentGroups(ctx, c.env.Blobs, c.data.Set.Dataset, c.test, c.paired.Candidate, c.s.Train.Seed)
-	if worst := wire.WorstCalibrated(out.StudentGroups); worst >= 0 {
-		out.Evaluation.WorstGroup = &out.StudentGroups[worst]
+// addStudentGroups measures the candidate's logits on the groups of all test students, except in a fold of a cross-validation.
+func (out *tested) addStudentGroups(ctx context.Context, c *comparison, z []float32) (err error) {
+	if c.s.Split.Folds == 0 {
+		out.StudentGroups, err = measureStudentGroups(ctx, c.env.Blobs, c.data.Set.Dataset, c.test, z, c.s.Train.Seed)
 	}
 	return err
 }

@@ -64,38 +64,51 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 	if z, out.BySkill, err = c.predictCandidate(ctx, p, m); err != nil {
 		return r, err
 	}
-	if out.Test, err = metric.Compute(z, set.Right()); err != nil {
-		return r, fmt.Errorf("test: %w", err)
-	}
-	env.Logger.Info("tested", "auc", out.Test.AUC, "accuracy", out.Test.Accuracy, "f1", out.Test.F1,
-		"log_loss", out.Test.LogLoss, "answers", out.Test.Answers)
-	if s.Split.Folds == 0 {
-		if out.StudentGroups, err = measureStudentGroups(ctx, env.Blobs, data.Set.Dataset, set, z, s.Train.Seed); err != nil {
-			return r, err
-		}
-	}
-	if s.Baselines {
-		env.Progress(wire.Progress{Message: "fitting the baselines"})
-		if out.Baselines, err = measureBaselines(ctx, env, data, s.Train.Seed); err != nil {
+	made := prediction{data: data, test: set, logits: z, fold: s.Split.Fold, withIDs: storesIDs(a.Stage)}
+	storesPredictions := a.Stage.CodeVersion() >= testPredictions
+	if data.ItemNames == nil && (s.Baselines || storesPredictions) {
+		if made.answers, err = readAnswers(ctx, env, data); err != nil {
 			return r, err
 		}
 	}
 	r.Outputs = map[string]string{}
-	if a.Stage.CodeVersion() >= testPredictions {
-		made := prediction{data: data, test: set, logits: z, fold: s.Split.Fold, withIDs: storesIDs(a.Stage)}
-		if data.ItemNames == nil {
-			if made.answers, err = readAnswers(ctx, env, data); err != nil {
-				return r, err
+	err = runParallel(ctx, a.Task.Granted.Cores,
+		func() error { return out.addTest(c, z) },
+		func() error { return out.addBaselines(c, made.answers) },
+		func() (err error) {
+			if storesPredictions {
+				r.Outputs[outputPredictions], err = made.store(ctx, env.Blobs)
 			}
-		}
-		if r.Outputs[outputPredictions], err = made.store(ctx, env.Blobs); err != nil {
-			return r, err
-		}
+			return err
+		},
+		func() error { return out.addStudentGroups(ctx, c, z) },
+	)
+	if err != nil {
+		return r, err
 	}
 	if r.Result, err = json.Marshal(out); err == nil && s.Split.Folds > 0 { // the cross stage gathers them
 		r.Outputs["test"], err = lake.Write(ctx, env.Blobs, r.Result)
 	}
 	return r, err
+}
+
+// addTest measures the candidate's logits for the test answers.
+func (out *tested) addTest(c *comparison, z []float32) (err error) {
+	if out.Test, err = metric.Compute(z, c.test.Right()); err != nil {
+		return fmt.Errorf("test: %w", err)
+	}
+	c.env.Logger.Info("tested", "auc", out.Test.AUC, "accuracy", out.Test.Accuracy, "f1", out.Test.F1,
+		"log_loss", out.Test.LogLoss, "answers", out.Test.Answers)
+	return nil
+}
+
+// addBaselines measures the simple baselines on all test students, if the settings ask for them.
+func (out *tested) addBaselines(c *comparison, answers *lake.Answers) (err error) {
+	if c.s.Baselines {
+		c.env.Progress(wire.Progress{Message: "fitting the baselines"})
+		out.Baselines, err = measureBaselines(c.data, answers, c.s.Train.Seed)
+	}
+	return err
 }
 
 // predictCandidate returns the candidate's logits for the test answers, and the metrics of measureBySkill.

@@ -1,0 +1,28 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"cohort/dataplane/support/panics"
+)
+
+// runParallel runs independent functions, at most cores at a time, and waits for them. They start in the given order, so long
+// functions belong near the front. It returns the first error in that order, which does not depend on timing.
+func runParallel(ctx context.Context, cores int, functions ...func() error) error {
+	errs := make([]error, len(functions))
+	var group errgroup.Group
+	group.SetLimit(max(cores, 1))
+	for k, f := range functions {
+		group.Go(func() error {
+			if errs[k] = ctx.Err(); errs[k] == nil {
+				errs[k] = panics.Catch(ctx, f)
+			}
+			return nil
+		})
+	}
+	_ = group.Wait() // the errors are in errs
+	return cmp.Or(errs...)
+}
