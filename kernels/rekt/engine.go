@@ -26,7 +26,8 @@ type Engine struct {
 	dealer  kernels.Partitioner
 	checker kernels.Check
 	step    step
-	ask     asking // of Logits
+	ask     asking      // of Logits
+	bySkill [][]float32 // output of LogitsAndBySkill; nil outside of that call
 }
 
 var (

@@ -147,6 +147,7 @@ func (t *thread) runWaves(seqs []kernels.Sequence, part []int) error {
 		t.watch.end(headsAhead)
 		if t.logits != nil {
 			t.predict()
+			t.predictBySkill()
 			continue
 		}
 		if err := t.learn(); err != nil {
