@@ -68,6 +68,11 @@ func Logistic(train, test *sequence.Set, skills int, seed uint32) (metric.Binary
 func Regression(train, test *sequence.Set, o Options) (metric.Binary, error) {
 	m, w := make(regression, o.weights()), newWalk(o)
 	m.fit(train, w, o.budget())
+	return m.score(test, w)
+}
+
+// score measures the regression on a set.
+func (m regression) score(test *sequence.Set, w *walk) (metric.Binary, error) {
 	return scorePredictor(test, func(s *kernels.Sequence, z []float32) {
 		w.through(s, func(t int, x []feature) { z[t] = float32(m.logit(x)) })
 	})
@@ -80,22 +85,64 @@ func (o Options) weights() int { return shared + 3*o.Skills + o.Items + 1 }
 func (o Options) budget() int64 { return max(minUpdates, updatesPerWeight*int64(o.weights())) }
 
 // fit trains on the sequences until the budget of updates is spent, for 1 to maxPasses passes. It returns the number of updates.
+//
+// After fewer passes, AdaGrad's steps are larger and the last weights are noisier. If fit stops early, it therefore averages the
+// weights over the last quarter of the updates (Polyak and Juditsky 1992).
 func (m regression) fit(train *sequence.Set, w *walk, budget int64) (updates int64) {
-	for pass := range uint32(maxPasses) {
+	answers := train.Answers()
+	planned := min(max(budget, answers), maxPasses*answers)
+	var mean average
+	nextSample := planned - planned/4
+	for pass := uint32(0); updates < planned; pass++ {
 		for _, at := range train.Order(w.o.Seed, pass) {
-			if pass > 0 && updates >= budget {
-				return updates
+			updates += m.learn(&train.Seqs[at], w)
+			if planned < maxPasses*answers && updates >= nextSample {
+				mean.add(m)
+				nextSample = updates + planned/4/averageSamples
 			}
-			s := &train.Seqs[at]
-			w.through(s, func(t int, x []feature) {
-				if s.Right[t] != kernels.Unasked {
-					m.update(x, float64(s.Right[t]))
-					updates++
-				}
-			})
+			if updates >= planned {
+				break
+			}
 		}
 	}
+	mean.copyTo(m)
 	return updates
+}
+
+// learn updates the weights for each predicted answer of a sequence, and returns the number of updates.
+func (m regression) learn(s *kernels.Sequence, w *walk) int64 {
+	w.through(s, func(t int, x []feature) {
+		if s.Right[t] != kernels.Unasked {
+			m.update(x, float64(s.Right[t]))
+		}
+	})
+	return int64(s.Answers())
+}
+
+// averageSamples is about how many samples of the weights are averaged.
+const averageSamples = 256
+
+// average is the mean of samples of a regression's weights.
+type average struct {
+	sums    []float64
+	samples float64
+}
+
+func (a *average) add(m regression) {
+	if a.sums == nil {
+		a.sums = make([]float64, len(m))
+	}
+	for k := range m {
+		a.sums[k] += m[k].weight
+	}
+	a.samples++
+}
+
+// copyTo replaces the weights of m by the mean. Without samples, it changes nothing.
+func (a *average) copyTo(m regression) {
+	for k, sum := range a.sums {
+		m[k].weight = sum / a.samples
+	}
 }
 
 func (m regression) logit(x []feature) (z float64) {

@@ -88,3 +88,20 @@ func TestBudget_GrowsWithItems(t *testing.T) {
 		}
 	}
 }
+
+// Without averaging, the log loss after four passes is higher than after twelve.
+func TestFit_AveragesWeightsWhenItStopsEarly(t *testing.T) {
+	train, test, o := simulateSets(t, 1500)
+	logLoss := func(passes int64) float64 {
+		m, w := make(regression, o.weights()), newWalk(o)
+		m.fit(train, w, passes*train.Answers())
+		got, err := m.score(test, w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return got.LogLoss
+	}
+	if early, full := logLoss(4), logLoss(maxPasses); early > full {
+		t.Errorf("got log loss %v after four passes, want at most %v", early, full)
+	}
+}
