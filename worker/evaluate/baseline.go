@@ -3,6 +3,7 @@ package evaluate
 import (
 	"fmt"
 
+	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dkt/baseline"
@@ -17,24 +18,51 @@ const (
 	logistic  = "logistic"
 )
 
-// measureBaselines tests simple predictors. They see the same of each answer, whatever the model takes.
+// baselines has the metrics of simple predictors. They see the same of each answer, whatever the model takes.
 // Only how far back they count is as the model's sequences reach, which moves AUC by less than 0.001.
-// answers is the result of readAnswers, and is needed only if the shards have no items.
-func measureBaselines(c *train.Corpus, answers *lake.Answers, seed uint32) (map[string]metric.Binary, error) {
-	o := baseline.Options{Skills: len(c.Skills), Items: len(c.Items), Seed: seed}
-	learnt, test := c.Parts[sequence.Train].Plain(o.Skills), c.Parts[sequence.Test].Plain(o.Skills)
-	mean, err := baseline.SkillMean(learnt, test, o.Skills)
-	if err != nil {
-		return nil, fmt.Errorf("skill mean: %w", err)
+// The measure methods may run concurrently. They do nothing unless the settings ask for baselines.
+type baselines struct{ skillMean, logistic metric.Binary }
+
+// byName returns the metrics as a result has them, or nil if the settings do not ask for baselines.
+func (b *baselines) byName(c *comparison) map[string]metric.Binary {
+	if !c.s.Baselines {
+		return nil
 	}
-	if c.ItemNames == nil && answers != nil {
-		o.Items = addItems(c, answers, learnt, test)
+	return map[string]metric.Binary{skillMean: b.skillMean, logistic: b.logistic}
+}
+
+func (b *baselines) measureSkillMean(c *comparison) (err error) {
+	if !c.s.Baselines {
+		return nil
 	}
-	regression, err := baseline.Regression(learnt, test, o)
-	if err != nil {
-		return nil, fmt.Errorf("logistic regression: %w", err)
+	z := c.skillMean // an evaluation already has these logits
+	if z == nil {
+		if z, err = c.skillMeanLogits(); err != nil {
+			return err
+		}
 	}
-	return map[string]metric.Binary{skillMean: mean, logistic: regression}, nil
+	if b.skillMean, err = metric.Compute(z, c.test.Right()); err != nil {
+		return fmt.Errorf("skill mean: %w", err)
+	}
+	return nil
+}
+
+// measureLogistic fits and measures the logistic regression. answers is the result of readAnswers, and is needed only if the
+// shards have no items.
+func (b *baselines) measureLogistic(c *comparison, answers *lake.Answers) (err error) {
+	if !c.s.Baselines {
+		return nil
+	}
+	c.env.Progress(wire.Progress{Message: "fitting the baselines"})
+	o := baseline.Options{Skills: len(c.data.Skills), Items: len(c.data.Items), Seed: c.s.Train.Seed}
+	learnt, test := c.data.Parts[sequence.Train].Plain(o.Skills), c.test.Plain(o.Skills)
+	if c.data.ItemNames == nil && answers != nil {
+		o.Items = addItems(c.data, answers, learnt, test)
+	}
+	if b.logistic, err = baseline.Regression(learnt, test, o); err != nil {
+		return fmt.Errorf("logistic regression: %w", err)
+	}
+	return nil
 }
 
 // addItems gives sequences the items that the model does not read, from the events of the dataset. It

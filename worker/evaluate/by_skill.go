@@ -1,7 +1,6 @@
 package evaluate
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
@@ -9,27 +8,70 @@ import (
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
-	"cohort/worker/train"
 )
 
 // itemHider is an engine whose questions can be on a skill alone.
 type itemHider interface{ HideItems(hide bool) }
 
-// measureBySkill measures a model where it is told the skills of the questions and not their items: that
-// is what replicas say of each skill. It returns nil for a model that does not read items, and for answers without items.
-func measureBySkill(ctx context.Context, e train.Engine, p *kernels.Params, test *sequence.Set) (*metric.Binary, error) {
-	h, ok := e.(itemHider)
+// jointPredictor is an itemHider that computes the logits with and without items in one pass.
+type jointPredictor interface {
+	LogitsAndBySkill(seqs []kernels.Sequence, z, bySkill [][]float32) error
+}
+
+// predictWithBySkill is dkt.Predict, and also returns the logits for when the model is told the skills of the questions and not
+// their items: that is what replicas say of each skill. bySkill is nil for a model that does not read items, and for answers
+// without items.
+func predictWithBySkill(e dkt.Predictor, p *kernels.Params, test *sequence.Set) (z, bySkill []float32, err error) {
+	hider, ok := e.(itemHider)
 	hasItems := func(q kernels.Sequence) bool {
 		return slices.ContainsFunc(q.Items, func(n int32) bool { return n != 0 })
 	}
 	if !ok || !slices.ContainsFunc(test.Seqs, hasItems) {
-		return nil, nil
+		z, err = dkt.Predict(e, p, test)
+		return z, nil, err
 	}
-	h.HideItems(true)
-	defer h.HideItems(false)
-	m, err := dkt.Measure(ctx, e, p, test, dkt.Member{Size: 1}, dkt.Alone{})
+	if joint, ok := e.(jointPredictor); ok {
+		if err := e.Load(p); err != nil {
+			return nil, nil, err
+		}
+		z, rows := newLogits(test)
+		bySkill, skillRows := newLogits(test)
+		err := joint.LogitsAndBySkill(test.Seqs, rows, skillRows)
+		return sequence.Predicted(test, z), sequence.Predicted(test, bySkill), err
+	}
+	if z, err = dkt.Predict(e, p, test); err != nil {
+		return nil, nil, err
+	}
+	hider.HideItems(true)
+	defer hider.HideItems(false)
+	bySkill, err = dkt.Predict(e, p, test)
+	return z, bySkill, err
+}
+
+// newLogits allocates a logit for each step of a set. rows has the same memory, by sequence.
+func newLogits(set *sequence.Set) (all []float32, rows [][]float32) {
+	steps := 0
+	for k := range set.Seqs {
+		steps += len(set.Seqs[k].In)
+	}
+	all, rows = make([]float32, steps), make([][]float32, len(set.Seqs))
+	rest := all
+	for k := range set.Seqs {
+		n := len(set.Seqs[k].In)
+		rows[k], rest = rest[:n], rest[n:]
+	}
+	return all, rows
+}
+
+// addBySkill measures the candidate's logits without items, if it has any.
+func (out *tested) addBySkill(c *comparison) error {
+	if c.bySkill == nil {
+		return nil
+	}
+	m, err := metric.Compute(c.bySkill, c.test.Right())
 	if err != nil {
-		return nil, fmt.Errorf("test by skill: %w", err)
+		return fmt.Errorf("test by skill: %w", err)
 	}
-	return &m, nil
+	out.BySkill = &m
+	return nil
 }

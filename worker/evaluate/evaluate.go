@@ -108,6 +108,7 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.Answers, outputs map[string]string) error {
 	e, z, version := out.Evaluation, c.paired.Candidate, c.a.Stage.CodeVersion()
 	var first wire.Evaluation // separate, because measure appends to the segments of e
+	var b baselines
 	err := runParallel(ctx, c.a.Task.Granted.Cores,
 		func() (err error) {
 			out.Test, err = c.measure(e)
@@ -119,7 +120,7 @@ func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *la
 			}
 			return nil
 		},
-		func() error { return out.addBaselines(c, answers) },
+		func() error { return b.measureLogistic(c, answers) },
 		func() (err error) {
 			if version >= predicted {
 				made := prediction{data: c.data, test: c.test, logits: z, answers: answers, withIDs: storesIDs(c.a.Stage)}
@@ -128,16 +129,18 @@ func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *la
 			return err
 		},
 		func() error { return out.addStudentGroups(ctx, c, z) },
+		func() error { return b.measureSkillMean(c) },
+		func() error { return out.addBySkill(c) },
 	)
 	if err != nil {
 		return err
 	}
-	out.BySkill, e.Segments = c.bySkill, append(e.Segments, first.Segments...)
+	out.Baselines, e.Segments = b.byName(c), append(e.Segments, first.Segments...)
 	if worst := wire.WorstCalibrated(out.StudentGroups); worst >= 0 {
 		e.WorstGroup = &out.StudentGroups[worst]
 	}
 	if c.s.Baselines && version >= modelKinds {
-		e.Logistic = new(wire.Measures(out.Baselines[logistic]))
+		e.Logistic = new(wire.Measures(b.logistic))
 	}
 	return nil
 }
@@ -187,9 +190,9 @@ type comparison struct {
 	paired metric.Paired    // both models' logits, with the correct answers
 	places []sequence.Place // student and position of each predicted answer
 
-	bySkill   *metric.Binary // see measureBySkill
-	skillMean []float32      // logits of the mean of each skill
-	questions []int8         // see groupByQuestion; nil: not known
+	bySkill   []float32 // see predictWithBySkill
+	skillMean []float32 // logits of the mean of each skill
+	questions []int8    // see groupByQuestion; nil: not known
 
 	productionWeights string      // content hash; empty: the mean of each skill is the baseline
 	production        *production // nil: there is none

@@ -61,7 +61,7 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 	out, set := newTested(data), data.Parts[sequence.Test]
 	c := &comparison{env: env, a: a, s: wire.EvaluateSettings{TestSettings: s}, data: data, test: set, simultaneous: train.PredictsSimultaneous(p.Shape)}
 	var z []float32
-	if z, out.BySkill, err = c.predictCandidate(ctx, p, m); err != nil {
+	if z, c.bySkill, err = c.predictCandidate(ctx, p, m); err != nil {
 		return r, err
 	}
 	made := prediction{data: data, test: set, logits: z, fold: s.Split.Fold, withIDs: storesIDs(a.Stage)}
@@ -72,9 +72,10 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 		}
 	}
 	r.Outputs = map[string]string{}
+	var b baselines
 	err = runParallel(ctx, a.Task.Granted.Cores,
 		func() error { return out.addTest(c, z) },
-		func() error { return out.addBaselines(c, made.answers) },
+		func() error { return b.measureLogistic(c, made.answers) },
 		func() (err error) {
 			if storesPredictions {
 				r.Outputs[outputPredictions], err = made.store(ctx, env.Blobs)
@@ -82,10 +83,13 @@ func Test(ctx context.Context, env train.Env, a wire.Assignment) (r wire.TaskRes
 			return err
 		},
 		func() error { return out.addStudentGroups(ctx, c, z) },
+		func() error { return b.measureSkillMean(c) },
+		func() error { return out.addBySkill(c) },
 	)
 	if err != nil {
 		return r, err
 	}
+	out.Baselines = b.byName(c)
 	if r.Result, err = json.Marshal(out); err == nil && s.Split.Folds > 0 { // the cross stage gathers them
 		r.Outputs["test"], err = lake.Write(ctx, env.Blobs, r.Result)
 	}
@@ -102,17 +106,8 @@ func (out *tested) addTest(c *comparison, z []float32) (err error) {
 	return nil
 }
 
-// addBaselines measures the simple baselines on all test students, if the settings ask for them.
-func (out *tested) addBaselines(c *comparison, answers *lake.Answers) (err error) {
-	if c.s.Baselines {
-		c.env.Progress(wire.Progress{Message: "fitting the baselines"})
-		out.Baselines, err = measureBaselines(c.data, answers, c.s.Train.Seed)
-	}
-	return err
-}
-
-// predictCandidate returns the candidate's logits for the test answers, and the metrics of measureBySkill.
-func (c *comparison) predictCandidate(ctx context.Context, p *kernels.Params, m checkpoint.Model) (z []float32, bySkill *metric.Binary, err error) {
+// predictCandidate returns the candidate's logits for the test answers, with and without items (see predictWithBySkill).
+func (c *comparison) predictCandidate(ctx context.Context, p *kernels.Params, m checkpoint.Model) (z, bySkill []float32, err error) {
 	if c.data.ByTime() {
 		return c.predictLater(ctx, p, m, c.s.Model)
 	}
@@ -121,11 +116,11 @@ func (c *comparison) predictCandidate(ctx context.Context, p *kernels.Params, m 
 		return nil, nil, err
 	}
 	defer e.Close() //nolint:errcheck // nothing to lose
-	if z, err = correctedLogits(e, p, c.test, c.data.Corrections(m)); err != nil {
+	if z, bySkill, err = predictWithBySkill(e, p, c.test); err != nil {
 		return nil, nil, fmt.Errorf("test: %w", err)
 	}
-	bySkill, err = measureBySkill(ctx, e, p, c.test)
-	return z, bySkill, err
+	c.data.Corrections(m).Apply(c.test, z)
+	return z, bySkill, nil
 }
 
 // correctedLogits returns the logits of a set's predicted answers, with the model's corrections of questions.

@@ -12,7 +12,6 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
-	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/worker/train"
@@ -54,11 +53,11 @@ func countNewSkillAnswers(data *train.Corpus) (n int64) {
 	return n
 }
 
-// predictLater returns a model's logits for the answers after the cut, as a replica computes them, and the metrics of
-// measureBySkill. The per-skill mean stands in where a replica makes no prediction.
+// predictLater returns a model's logits for the answers after the cut, as a replica computes them, and the logits without
+// items, see predictWithBySkill. The per-skill mean stands in where a replica makes no prediction.
 func (c *comparison) predictLater(
 	ctx context.Context, p *kernels.Params, m checkpoint.Model, spec jobfile.ModelSpec,
-) (z []float32, bySkill *metric.Binary, err error) {
+) (z, bySkill []float32, err error) {
 	if !m.ReadsItems() {
 		if z, err = c.skillMeanLogits(); err == nil {
 			err = c.overwriteLogits(ctx, z, p, m, spec)
@@ -69,11 +68,7 @@ func (c *comparison) predictLater(
 	if err != nil || m.SkillsOnly {
 		return found.ByItem, nil, err
 	}
-	measured, err := metric.Compute(found.BySkill, c.test.Right())
-	if err != nil {
-		return nil, nil, fmt.Errorf("test by skill: %w", err)
-	}
-	return found.ByItem, &measured, nil
+	return found.ByItem, found.BySkill, nil
 }
 
 // findTimeOverlap checks whether the data of the model in production ends after the candidate's cut. It returns nil if no test
