@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"cohort/dataplane"
@@ -89,19 +90,26 @@ func TestBudget_GrowsWithItems(t *testing.T) {
 	}
 }
 
-// Without averaging, the log loss after four passes is higher than after twelve.
 func TestFit_AveragesWeightsWhenItStopsEarly(t *testing.T) {
-	train, test, o := simulateSets(t, 1500)
-	logLoss := func(passes int64) float64 {
-		m, w := make(regression, o.weights()), newWalk(o)
-		m.fit(train, w, passes*train.Answers())
-		got, err := m.score(test, w)
-		if err != nil {
-			t.Fatal(err)
+	const passes = 4
+	train, test, o := simulateSets(t, 1000)
+	o.Items = 0 // so that each weight gets about as many updates as in a real budget
+	averaged, last, w := make(regression, o.weights()), make(regression, o.weights()), newWalk(o)
+	averaged.fit(train, w, passes*train.Answers())
+	for pass := range uint32(passes) {
+		for _, at := range train.Order(o.Seed, pass) {
+			last.learn(&train.Seqs[at], w)
 		}
-		return got.LogLoss
 	}
-	if early, full := logLoss(4), logLoss(maxPasses); early > full {
-		t.Errorf("got log loss %v after four passes, want at most %v", early, full)
+	if slices.Equal(averaged, last) {
+		t.Error("got the last weights, want their average")
+	}
+	got, err := averaged.score(test, w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	full, err := Regression(train, test, o)
+	if err != nil || got.AUC < full.AUC-0.0005 || got.LogLoss > full.LogLoss+0.0005 {
+		t.Errorf("got %+v, want at most 0.0005 worse than all passes: %+v (error %v)", got, full, err)
 	}
 }
