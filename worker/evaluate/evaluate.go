@@ -103,13 +103,17 @@ func Evaluate(ctx context.Context, env train.Env, a wire.Assignment) (r wire.Tas
 	return r, err
 }
 
+// maxEvaluationParts limits how many parts of an evaluation run at once, because each adds to the peak memory. The two
+// bootstraps take most of the time, so more would gain little.
+const maxEvaluationParts = 2
+
 // measureAll computes the metrics on all test students and stores the predictions, as far as the stage's version does that.
 // answers is the result of readAnswers.
 func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.Answers, outputs map[string]string) error {
 	e, z, version := out.Evaluation, c.paired.Candidate, c.a.Stage.CodeVersion()
 	var first wire.Evaluation // separate, because measure appends to the segments of e
 	var b baselines
-	err := runParallel(ctx, c.a.Task.Granted.Cores,
+	err := runParallel(ctx, min(c.a.Task.Granted.Cores, maxEvaluationParts),
 		func() (err error) {
 			out.Test, err = c.measure(e)
 			return err
