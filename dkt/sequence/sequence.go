@@ -101,6 +101,9 @@ func Cut(histories []dataplane.History, o Options) (*Set, error) {
 	for k := range s.Seqs {
 		s.Seqs[k].ID = uint32(k)
 	}
+	if len(s.Seqs) == 0 {
+		s.Seqs = nil
+	}
 	return s, nil
 }
 
