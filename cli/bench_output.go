@@ -25,7 +25,7 @@ func (p *program) benchSubcommand(name, usage string, flags []cli.Flag, action f
 	}, "table", "lines", "json")
 	for _, f := range command.Flags {
 		if f, ok := f.(*cli.StringFlag); ok && f.Name == "output" {
-			f.DefaultText = "table on a terminal, otherwise lines"
+			f.Usage = "output `FORMAT`: table, lines or json; without this flag, a pipe or a file gets lines"
 		}
 	}
 	return command
