@@ -36,7 +36,7 @@ func Loads() []Load {
 // Cost is the measured cost of a step for each of several one-core workers.
 type Cost struct {
 	Workers int
-	CPU     time.Duration // mean of the workers
+	CPU     time.Duration // mean of the workers, without their background load
 	Bytes   float64       // sent or received, whichever is more; maximum of the workers
 }
 
@@ -99,7 +99,7 @@ func writeJob(dir string, l Load) (string, error) {
 		return "", fmt.Errorf("write events: %w", err)
 	}
 	config := simulate.DefaultConfig()
-	config.Students, config.Skills = 30_000, l.Skills
+	config.Students, config.Skills = 24_000, l.Skills
 	_, err = simulate.WriteCSV(f, config)
 	return job, errors.Join(err, f.Close(), os.WriteFile(job, fmt.Appendf(nil, rektJob, events, l.Batch), 0o600))
 }
@@ -146,16 +146,36 @@ func (t training) submit(ctx context.Context, file string) (id string, err error
 	return t.Submit(ctx, file)
 }
 
-// sampleAll measures the costs of a step while more and more workers join.
+// sampleAll measures the costs of a step while more and more workers join. Workers that share cores take much longer for a step
+// than they would on their own machines, so their background load is subtracted.
 func (t training) sampleAll(ctx context.Context) (costs []Cost, err error) {
+	var walls []time.Duration
 	for _, workers := range rektWorkers() {
-		_, cost, err := t.sample(ctx, workers)
+		wall, cost, err := t.sample(ctx, workers)
 		if err != nil {
 			return nil, err
 		}
-		costs = append(costs, cost)
+		walls, costs = append(walls, wall), append(costs, cost)
 	}
-	return costs, nil
+	load := t.backgroundLoad(ctx, slices.Max(rektWorkers()))
+	for k, wall := range walls {
+		costs[k].CPU -= time.Duration(load * float64(wall))
+	}
+	return costs, ctx.Err()
+}
+
+// backgroundLoad returns the fraction of a core that a worker uses for heartbeats, gossip and timers. It stalls the training
+// by cutting a link, and takes the lowest of several readings, since the workers first finish their step.
+func (t training) backgroundLoad(ctx context.Context, workers int) float64 {
+	t.net.Set(chaos.WorkerID(0), chaos.WorkerID(1), proxy.Condition{Cut: proxy.Silent})
+	load := 1.0
+	for range 3 {
+		before := t.readCounters(workers)
+		sleep.For(ctx, 500*time.Millisecond)
+		after := t.readCounters(workers)
+		load = min(load, float64(after.cpu-before.cpu)/float64(after.at.Sub(before.at))/float64(workers))
+	}
+	return load
 }
 
 // sample lets so many workers train, and returns the mean wall-clock time and the cost of a step.

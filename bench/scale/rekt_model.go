@@ -80,7 +80,7 @@ func ReportReKT(all []Series) string {
 	for k, m := range FitCPU(all) {
 		s := all[k]
 		out("## rekt, batch %d, %d skills, %d items\n\n", s.Batch, s.Skills, 40*s.Skills)
-		out("Measured: a step of one two-core worker takes %s. Real one-core workers share this machine:\n\n", formatMilliseconds(s.TwoCores))
+		out("Measured: a step of one two-core worker takes %s. Real one-core workers share this machine; their idle load is subtracted:\n\n", formatMilliseconds(s.TwoCores))
 		out("| workers | CPU time of each, measured | error of the fit | traffic of the busiest, measured |\n|---|---|---|---|\n")
 		for _, c := range s.Costs {
 			out("| %d | %.2f ms | %+.0f %% | %.0f KB |\n", c.Workers, 1e3*c.CPU.Seconds(), 100*m.relativeError(c), c.Bytes/1e3)

@@ -78,3 +78,24 @@ func TestAVersionSaysWhatItIsMadeOf(t *testing.T) {
 		}
 	}
 }
+
+func TestRegister_RecordsTheChosenBatch(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, traintest.NewStudents(40))
+	s := traintest.Settings()
+	results, errs := r.run(t.Context(), s)
+	if errs[0] != nil {
+		t.Fatal(errs[0])
+	}
+	a := r.assignment(0, wire.RegisterSettings{TrainSettings: s, Name: "m"})
+	a.Stage.Inputs = map[string]string{"weights": results[0].Outputs["weights"], "batch": r.put(map[string]any{"batch": 128, "lr": 0.02})}
+	result, err := Register(t.Context(), r.env(0), a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var m wire.ModelManifest
+	text, err := lake.Read(t.Context(), r.blobs, result.Outputs["manifest"])
+	if err != nil || json.Unmarshal(text, &m) != nil || m.Train.Batch != 128 || m.Train.LR != 0.02 {
+		t.Errorf("got the manifest %s and the error %v, want batch 128 and lr 0.02", text, err)
+	}
+}
