@@ -28,8 +28,8 @@ sbom: $(BUILD) # the binary's modules and their licences as CycloneDX, bin/cohor
 
 ## Benchmarks
 
-scale: # a step's time with 1 to 8 real workers on slower networks, and what a model of it says of 64
-	$(GO) test -run '^$$' -bench Scale -benchtime 1x -timeout 60m ./bench/scale
+scale: # measure steps with 1 to 8 real workers, and model up to 64; MODEL=ReKT or MODEL=DKT selects one model
+	$(GO) test -run '^$$' -bench 'Scale$(MODEL)' -benchtime 1x -timeout 60m ./bench/scale
 
 page-speed: build # first paint, paging and searching in Debian's Chromium with JOBS=100000 jobs
 	@.ci/interop/chromium/install

@@ -224,7 +224,7 @@ type TrainSpec struct {
 	Length string `yaml:"length,omitempty" json:"length,omitempty"`
 	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `auto` uses up to 64 sequences for each
 	// full million training answers, at most 320, but keeps 300 steps per epoch. The default learning rate grows with the
-	// square root of the batch size. `fixed` uses at most 32 sequences. Default: `auto`.
+	// square root of the batch size, up to 0.02. `fixed` uses at most 32 sequences. Default: `auto`.
 	//
 	// Empty means BatchScalingFixed in a stored job or model.
 	BatchScaling string `yaml:"batch_scaling,omitempty" json:"batch_scaling,omitempty"`

@@ -16,6 +16,7 @@ const (
 	fewAnswers = 100_000 // less training data needs more steps
 	baseBatch  = 32
 	baseRate   = 0.01
+	maxRate    = 0.02 // higher rates lose accuracy even with large batches
 
 	sequencesPerMillion = 64  // of a step, for each full million training answers
 	maxStepSequences    = 320 // with the default window, this is just below the limit of a step's fixed-point sums
@@ -34,12 +35,12 @@ func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate f
 	batch, rate = baseBatch, baseRate
 	switch {
 	case data.Answers < fewAnswers:
-		batch, rate = baseBatch/2, 2*baseRate
+		batch, rate = baseBatch/2, maxRate
 	case t.BatchScaling == jobfile.BatchScalingAuto && t.Batch == 0:
 		exact := jobfile.ModelSpec{Kind: jobfile.ReKT}.MaxAnswers() / window
 		step := min(int(data.Answers/1_000_000)*sequencesPerMillion, data.Sequences/minStepsPerEpoch, exact, maxStepSequences)
 		batch = max(step/max(t.Accumulate, 1)/baseBatch, 1) * baseBatch
-		rate = scaledRate(batch)
+		rate = min(scaledRate(batch), maxRate)
 	}
 	return cmp.Or(t.Batch, batch), cmp.Or(t.LR, rate)
 }
