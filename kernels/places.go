@@ -18,6 +18,9 @@ func (p *Places) Find(id int32) int {
 	return -1
 }
 
+// Of returns the place of an id that has one. It is faster than Find.
+func (p *Places) Of(id int32) int32 { return p.at[id] }
+
 // Add returns the place of an id, and whether the id was new and has got the next free place.
 func (p *Places) Add(id int32) (at int, fresh bool) {
 	if at := p.Find(id); at >= 0 {

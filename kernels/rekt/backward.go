@@ -1,28 +1,21 @@
 package rekt
 
 import (
-	"cohort/kernels"
 	"cohort/kernels/vector"
 )
 
 // learn adds the losses and gradients of the wave to the thread's sums.
 func (t *thread) learn() error {
-	t.findSums()
 	for k := range t.streams {
-		clear(t.streams[k].dh.data[:t.wave.streams[k].steps()*t.x.width])
+		if k == item || !t.wave.regular {
+			clear(t.streams[k].dh.data)
+		}
 	}
-	if len(t.wave.asked) > 0 {
-		if err := t.score(); err != nil {
-			return err
-		}
-		if err := t.outputBack(); err != nil {
-			return err
-		}
-		t.watch.end(scoring)
-		if err := t.joinBack(); err != nil {
-			return err
-		}
-		t.watch.end(headsBack)
+	if err := t.learnHeads(); err != nil {
+		return err
+	}
+	for at := 2 * t.x.width; at < len(t.inputs.data); at += t.inputs.width {
+		t.inputs.data[at] = 1
 	}
 	for k := range t.streams {
 		t.backward(k)
@@ -37,24 +30,39 @@ func (t *thread) learn() error {
 	return err
 }
 
-// findSums finds the rows of the step's sums for each answer.
-func (t *thread) findSums() {
-	w, s := &t.wave, &t.e.step
-	t.skillSum, t.itemSum = resize(t.skillSum, len(w.skill)), resize(t.itemSum, len(w.skill))
-	for a, id := range w.skill {
-		t.skillSum[a], t.itemSum[a] = int32(s.skills.Find(id)), int32(t.sums.items.Find(w.row[a]))
+// learnHeads runs the heads forward and backward.
+func (t *thread) learnHeads() error {
+	if t.heads.count() == 0 {
+		return nil
 	}
+	t.join()
+	t.watch.end(headsAhead)
+	if err := t.score(); err != nil {
+		return err
+	}
+	if err := t.outputBack(); err != nil {
+		return err
+	}
+	t.watch.end(scoring)
+	err := t.joinBack()
+	t.watch.end(headsBack)
+	return err
 }
 
-// fault returns the error for a number of an answer that is out of range.
-func (t *thread) fault(tensor string, sequence int32, step int) error {
-	return &kernels.NonFiniteError{Tensor: tensor, Sequence: t.wave.seqs[sequence].ID, Step: step}
+// findSums finds the rows of the thread's sums for rows of Es and Ei.
+func (t *thread) findSums(skills, items []int32) {
+	t.skillSum, t.itemSum = resize(t.skillSum, len(skills)), resize(t.itemSum, len(skills))
+	of, skillSum, itemSum := &t.sums.rows, t.skillSum, t.itemSum
+	for k, id := range skills {
+		skillSum[k], itemSum[k] = of.skills.Of(id), of.items.Of(items[k])
+	}
 }
 
 // backward runs the steps of stream k back, the deepest first. It replaces the gates by their
 // gradients dG and dh by the gradient of the input, before dropout.
 func (t *thread) backward(k int) {
 	c, s, w := &t.wave.streams[k], &t.streams[k], &t.e.w.lstm[k]
+	t.backs = vector.BackwardArgs{Stride: 4 * t.x.width, GateRow: 4 * s.gates.width, StateRow: 4 * t.x.width}
 	for d := len(c.first) - 2; d >= 0; d-- {
 		from, end := c.depth(d)
 		after, last := c.depth(d + 1)
@@ -73,57 +81,83 @@ func (t *thread) backwardRows(k, depth, from, end int, after bool) {
 	if from == end {
 		return
 	}
-	c, s, h := &t.wave.streams[k], &t.streams[k], t.x.width
-	gates, n := &s.gates.at(from)[0], from-c.first[depth]
-	t.backs = vector.BackwardArgs{
-		Gates: gates, Stride: 4 * h, N: h, Tc: &s.tc.at(from)[0], Head: &s.dh.at(from)[0], Carry: &s.carry.at(n)[0],
-		More: end - from - 1, GateRow: 4 * s.gates.width, StateRow: 4 * h,
-	}
+	c, s, p := &t.wave.streams[k], &t.streams[k], &t.backs
+	n := from - c.first[depth]
+	p.Gates, p.Tc, p.Head, p.Carry, p.Before, p.After = s.gates.first(from), s.tc.first(from), s.dh.first(from), s.carry.first(n), nil, nil
 	if depth > 0 {
-		t.backs.Before = &s.c.at(c.first[depth-1] + n)[0]
+		p.Before = s.c.first(c.first[depth-1] + n)
 	}
 	if after {
-		t.backs.After = &s.after.at(n)[0]
+		p.After = s.after.first(n)
 	}
-	t.e.tiles.ops.Backward(&t.backs)
+	p.N, p.More = t.x.width, end-from-1
+	t.e.tiles.ops.Backward(p)
 }
 
 // addWeights adds the gradients of the weights of stream k's LSTM, sequence by sequence.
 func (t *thread) addWeights(k int) error {
-	w, c, s, h := &t.wave, &t.wave.streams[k], &t.streams[k], t.x.width
-	t.xs, t.hs, t.dgs = t.xs[:0], t.hs[:0], t.dgs[:0]
-	t.runs.reset()
-	for n := range w.seqs {
-		first := len(t.dgs)
-		for _, row := range c.read[w.first[n]:w.first[n+1]] {
-			if row >= 0 {
-				before := int(c.read[c.of[row]])
-				t.xs, t.hs, t.dgs = append(t.xs, s.x.address(int(row), 0)), append(t.hs, s.h.address(before, 0)), append(t.dgs, s.begin[row])
-			}
-		}
-		t.runs.add(n, len(t.dgs)-first)
+	c, s, h, sums := &t.wave.streams[k], &t.streams[k], t.x.width, t.sums.lstm[k]
+	if c.steps() == 0 {
+		return nil
 	}
-	return t.addOuter("the weights of an LSTM", t.sums.lstm[k], vector.Factor{Rows: t.dgs, Width: 4 * h},
-		vector.Factor{Rows: t.xs, Width: h}, vector.Factor{Rows: t.hs, Width: h + 1})
+	inputs := t.inputs
+	if k == item { // x goes next to the 1, see panelsOf
+		inputs, sums = inputs.right(h), sums[:(h+1)*4*h]
+	} else {
+		t.copyRows(c.steps(), inputs.right(h).by(t.order), s.h.by(c.earlier))
+	}
+	t.dropOut(c.steps(), inputs.by(t.order), t.x.by(c.on), t.keepBitsBy(placeInput+k, c.rows))
+	if err := t.addSteps(sums, inputs, s, c.readers, c.rows); err != nil || k != item {
+		return err
+	}
+	deep := &t.deep
+	if deep.find(c); len(deep.rows) == 0 {
+		return nil
+	}
+	t.copyRows(len(deep.rows), inputs.by(t.order), s.h.by(deep.earlier))
+	return t.addSteps(t.sums.lstm[k][len(sums):], inputs, s, deep.readers, deep.rows)
+}
+
+// addSteps adds the outer products of inputs and dG of some steps: those in the rows, which the readers read.
+func (t *thread) addSteps(sums []int64, inputs rows, s *stream, readers, rows []int32) error {
+	t.factors = resize(t.factors, len(rows))
+	gather(t.factors, s.begin, rows)
+	t.runs.split(t.wave.seqs, t.wave.first, readers)
+	return t.addOuter("the weights of an LSTM", sums, inputs, vector.Factor{Rows: t.factors, Width: 4 * t.x.width})
+}
+
+// deepSteps are the steps of a stream that follow another step. The fields are those of chains.
+type deepSteps struct{ readers, rows, earlier []int32 }
+
+func (d *deepSteps) find(c *chains) {
+	d.readers, d.rows, d.earlier = d.readers[:0], d.rows[:0], d.earlier[:0]
+	for k, row := range c.earlier {
+		if row >= 0 {
+			d.readers, d.rows, d.earlier = append(d.readers, c.readers[k]), append(d.rows, c.rows[k]), append(d.earlier, row)
+		}
+	}
 }
 
 // embedBack adds up the gradients of what each answer gave to the LSTMs, and adds them to those of
 // the embeddings.
 func (t *thread) embedBack() error {
 	w, h, s := &t.wave, t.x.width, &t.sums
-	clear(t.x.data[:len(w.skill)*h])
+	for _, end := range w.first[1:] { // the student's stream has a step on all answers but the last
+		clear(t.x.at(end - 1))
+	}
 	for k := range t.streams {
-		if c := &w.streams[k]; c.steps() > 0 {
-			t.addDropped(c.steps(), t.x.by(c.of), t.streams[k].dh.by(t.order), c.of, placeInput+k)
+		c, add := &w.streams[k], t.addDropped
+		if k == student {
+			add = t.dropOut
+		}
+		if c.steps() > 0 {
+			add(c.steps(), t.x.by(c.of), t.streams[k].dh.by(t.order), t.keepBits(placeInput+k))
 		}
 	}
+	t.findSums(w.skill, w.row)
 	bad := t.fixRows(len(w.skill), t.x.by(t.order), sumsOf(s.es, h, t.skillSum), sumsOf(s.ei, h, t.itemSum), sumsOf(s.a, h, w.right))
 	if bad >= 0 {
-		sequence := 0
-		for w.first[sequence+1] <= bad {
-			sequence++
-		}
-		return t.fault("the embeddings", int32(sequence), bad-w.first[sequence])
+		return w.fault("the embeddings", int32(bad), 0)
 	}
 	return nil
 }

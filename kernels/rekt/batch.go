@@ -15,8 +15,14 @@ type rows struct {
 
 func (r rows) at(k int) []float32 { return r.data[k*r.width:][:r.width] }
 
+// first returns the first entry of row k.
+func (r rows) first(k int) *float32 { return &r.data[k*r.width] }
+
 // from returns the rows from k on.
 func (r rows) from(k int) rows { return rows{r.width, r.data[k*r.width:]} }
+
+// right returns the columns of the rows from k on.
+func (r rows) right(k int) rows { return rows{r.width, r.data[k:]} }
 
 // by returns the rows with these numbers.
 func (r rows) by(index []int32) vector.RowSet {
@@ -28,24 +34,27 @@ func (r rows) address(k, entry int) unsafe.Pointer {
 	return unsafe.Add(unsafe.Pointer(unsafe.SliceData(r.data)), 4*(k*r.width+entry))
 }
 
-// pointers returns where each row begins.
-func (r rows) pointers() []unsafe.Pointer {
-	all := make([]unsafe.Pointer, len(r.data)/r.width)
+// pointers returns where each row begins, in the memory of all.
+func (r rows) pointers(all []unsafe.Pointer) []unsafe.Pointer {
+	all = resize(all, len(r.data)/r.width)
 	for k := range all {
-		all[k] = unsafe.Pointer(&r.data[k*r.width])
+		all[k] = r.address(k, 0)
 	}
 	return all
 }
 
-// grow makes room for n rows, and returns whether there was less: then the content is lost. Before the first row there is
-// one of zeros, number -1.
-func (r *rows) grow(n int) bool {
-	need := max(n, 1) * r.width
-	if need <= len(r.data) {
-		return false
+// take takes n rows of undefined content, and at least one. Before the first row there is one of zeros, number -1.
+func (r *rows) take(memory *vector.Arena, n int) {
+	all := vector.Take[float32](memory, (1+max(n, 1))*r.width)
+	clear(all[:r.width])
+	r.data = all[r.width:]
+}
+
+// grow is like take, but the rows have memory of their own. If there were fewer, their content is lost.
+func (r *rows) grow(n int) {
+	if need := max(n, 1) * r.width; need > len(r.data) {
+		r.data = vector.Allocate[float32](r.width + need)[r.width:]
 	}
-	r.data = vector.Allocate[float32](r.width + need)[r.width:]
-	return true
 }
 
 // sumsOf returns the rows with these numbers of a tensor's sums.
@@ -64,15 +73,18 @@ func (t *thread) sumRows(n int, to, a, b, c vector.RowSet) {
 	t.e.tiles.ops.SumRows(&t.rowSums)
 }
 
-// dropOut sets n rows to src after the dropout of a place at the answers.
-func (t *thread) dropOut(n int, to, src vector.RowSet, answers []int32, place int) {
-	t.rowDrops = vector.DropRowsArgs{Rows: n, Groups: t.x.width / vector.GroupUnits, Dst: to, Src: src, Keep: t.keepBits(answers, place), Gain: t.gain}
+// copyRows sets n rows to those of src. A −0 may become +0.
+func (t *thread) copyRows(n int, to, src vector.RowSet) { t.sumRows(n, to, src, t.none(), t.none()) }
+
+// dropOut sets n rows to src after the dropout by the bits of keep.
+func (t *thread) dropOut(n int, to, src, keep vector.RowSet) {
+	t.rowDrops = vector.DropRowsArgs{Rows: n, Groups: t.x.width / vector.GroupUnits, Dst: to, Src: src, Keep: keep, Gain: t.gain}
 	t.e.tiles.ops.DropRows(&t.rowDrops)
 }
 
 // addDropped adds to n rows what dropOut would set them to.
-func (t *thread) addDropped(n int, to, src vector.RowSet, answers []int32, place int) {
-	t.rowDrops = vector.DropRowsArgs{Rows: n, Groups: t.x.width / vector.GroupUnits, Dst: to, Src: src, Keep: t.keepBits(answers, place), Gain: t.gain}
+func (t *thread) addDropped(n int, to, src, keep vector.RowSet) {
+	t.rowDrops = vector.DropRowsArgs{Rows: n, Groups: t.x.width / vector.GroupUnits, Dst: to, Src: src, Keep: keep, Gain: t.gain}
 	t.e.tiles.ops.AddRows(&t.rowDrops)
 }
 
@@ -92,12 +104,6 @@ func (t *thread) relu(a []float32, active []byte) {
 	t.e.tiles.ops.Positive(&t.positive)
 	t.scales = vector.ScaleArgs{Dst: &a[0], Src: &a[0], N: len(a), Keep: &active[0], Factor: 1, Gain: 1}
 	t.e.tiles.ops.Scale(&t.scales)
-}
-
-// keepBits returns the dropout bits of a place at the answers.
-func (t *thread) keepBits(answers []int32, place int) vector.RowSet {
-	h := t.x.width
-	return vector.RowSet{Base: unsafe.Pointer(&t.keep[place*h/8]), Stride: places * h / 8, Index: &answers[0]}
 }
 
 // fixRows adds n rows in fixed point to rows of up to three tensors' sums. It returns the number of a row that is out of

@@ -1,13 +1,17 @@
 package rekt
 
 import (
+	"errors"
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
 	"cohort/dkt"
 	"cohort/kernels"
 	"cohort/kernels/cpu"
+	"cohort/kernels/vector"
 )
 
 // realistic returns a step's sequences with lengths as in real logs: most answers are on new items,
@@ -109,4 +113,44 @@ func BenchmarkParts(b *testing.B) {
 		flop += part.FLOP
 	}
 	b.ReportMetric(100*flop/b.Elapsed().Seconds()/max(peak, e.Peak(50*time.Millisecond)), "%peak")
+}
+
+// BenchmarkRaggedSteps runs whole training steps on one thread, on each path, with the default batch and a large one. It
+// takes turns among several batches. "best-ns/answer" counts the fastest run of each batch, so it is stable on a busy machine.
+func BenchmarkRaggedSteps(b *testing.B) {
+	s := NewShape(124, 9000, 32)
+	for _, path := range slices.DeleteFunc(vector.Paths(), func(p vector.Path) bool { return p == vector.Portable }) {
+		for _, batch := range []int{32, 256} {
+			b.Run(fmt.Sprintf("%s/batch=%d", path, batch), func(b *testing.B) {
+				benchmarkSteps(b, s, path, slices.Collect(slices.Chunk(realistic(s, 256), batch)))
+			})
+		}
+	}
+}
+
+func benchmarkSteps(b *testing.B, s kernels.Shape, path vector.Path, batches [][]kernels.Sequence) {
+	b.Helper()
+	e, err := New(s, Options{Path: path})
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer e.Close()
+	p, adam := kernels.InitParams(s, 1), kernels.AdamStep{Beta1: 0.9, Beta2: 0.999, Rate: 0.001, Root: 1, Epsilon: 1e-8}
+	m, v := make([]float32, len(p.Data)), make([]float32, len(p.Data))
+	best, answers := slices.Repeat([]time.Duration{time.Hour}, len(batches)), make([]int64, len(batches))
+	for b.Loop() {
+		for k, seqs := range batches {
+			start := time.Now()
+			err := errors.Join(e.Begin(p, m, v, seqs), e.Gradients(seqs, kernels.Dropout{Rate: 0.3}, alone{}), e.Reduce(alone{}), e.Update(p, m, v, adam, false))
+			if err != nil {
+				b.Fatal(err)
+			}
+			best[k], answers[k] = min(best[k], time.Since(start)), e.Counters()[kernels.CountAnswers]
+		}
+	}
+	total, count := time.Duration(0), int64(0)
+	for k := range batches {
+		total, count = total+best[k], count+answers[k]
+	}
+	b.ReportMetric(float64(total.Nanoseconds())/float64(count), "best-ns/answer")
 }

@@ -17,20 +17,9 @@ func (e *Engine) LogitsAndBySkill(seqs []kernels.Sequence, z, bySkill [][]float3
 }
 
 // predictBySkill computes the wave's heads again with hidden items, and writes their logits to the engine's bySkill.
-func (t *thread) predictBySkill() {
-	w := &t.wave
-	if t.e.bySkill == nil || len(w.asked) == 0 {
-		return
-	}
-	for n := range w.asked {
-		q := &w.asked[n]
-		q.hidden, q.row, q.itemGap, q.waits[item] = true, 0, unknownItem, 0 // as addAsked does
-	}
-	t.readAsked()
-	t.drawDropout() // join has cleared the bits of the units that the relu made 0
-	t.join()
-	for n := range w.asked {
-		q := &w.asked[n]
-		t.e.bySkill[w.index[q.sequence]][q.step] = t.heads.logits[n]
+func (t *thread) predictBySkill(index []int) {
+	if t.e.bySkill != nil {
+		t.planHeads(bySkill)
+		t.predict(t.e.bySkill, index)
 	}
 }

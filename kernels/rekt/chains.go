@@ -1,78 +1,98 @@
 package rekt
 
-import "slices"
-
 // chains are the LSTM steps of one stream in a wave. A step is computed for each answer that reads
 // the stream, on the answer that it reads. The steps on one student, skill or item of a window are a
 // chain. Steps lie by their depth in the chain, chains from the longest to the shortest: so those
 // of a depth are consecutive rows, and the row before a step is the same one of the depth before.
+//
+// Whether an answer repeats a skill or an item is unpredictable, so the loops over answers use masks instead of branches.
 type chains struct {
-	read  []int32 // row of the step that each answer of the wave reads, or -1
-	of    []int32 // answer that each step is on
-	first []int   // first row of each depth; then the number of steps
+	before []int32 // by answer: the answer that it reads, or -1
+	read   []int32 // by answer: the row of the step that it reads, or -1
+	of     []int32 // by row: the answer that the step is on
+	first  []int   // first row of each depth; then the number of steps
+
+	// The steps in the order of the answers that read them, which is the order of the chains of the weights' gradients.
+	readers []int32 // the answer that reads the step
+	rows    []int32 // the row of the step
+	on      []int32 // the answer that the step is on
+	earlier []int32 // the row of the step before it in its chain, or -1
 
 	// While the steps are laid out.
-	chain  []int32 // of the step that each answer reads
-	before []int32 // answer that each answer reads
-	length []int   // of each chain
-	longer []int   // number of chains longer than an index
-	place  []int   // of each chain, the longest first
+	nodes  []node  // by answer
+	length []int32 // of each chain
+	longer []int32 // number of chains longer than an index
+	place  []int32 // of each chain, the longest first
 }
 
-// reset forgets all steps.
-func (c *chains) reset() {
-	c.read, c.chain, c.before, c.length = c.read[:0], c.chain[:0], c.before[:0], c.length[:0]
-}
+// node is the position of the step that an answer reads. It is zero if the answer reads nothing.
+type node struct{ chain, steps int32 }
 
-// addAnswer adds the wave's next answer, which reads the answer before; -1 means nothing.
-func (c *chains) addAnswer(before int32) {
-	c.before = append(c.before, before)
-	if before < 0 {
-		c.read, c.chain = append(c.read, -1), append(c.chain, -1)
-		return
-	}
-	chain := c.chain[before]
-	if chain < 0 {
-		chain = int32(len(c.length))
-		c.length = append(c.length, 0)
-	}
-	c.read, c.chain = append(c.read, int32(c.length[chain])), append(c.chain, chain) // the depth, for now
-	c.length[chain]++
-}
-
-// layOut gives each step its row.
+// layOut gives each step its row, from c.before.
 func (c *chains) layOut() {
-	depths := 0
-	for _, n := range c.length {
-		depths = max(depths, n)
+	c.findReaders()
+	c.sortChains(c.findChains())
+	n := len(c.readers)
+	c.of, c.rows, c.on, c.earlier = resize(c.of, n), resize(c.rows, n), resize(c.on, n), resize(c.earlier, n)
+	of, rows, on, earlier := c.of, c.rows[:n], c.on[:n], c.earlier[:n]
+	for k, a := range c.readers {
+		at, before := c.nodes[a], c.before[a]
+		row := int32(c.first[at.steps-1]) + c.place[at.chain]
+		c.read[a], of[row] = row, before
+		rows[k], on[k], earlier[k] = row, before, c.read[before]
 	}
-	c.longer = append(c.longer[:0], make([]int, depths+1)...)
+}
+
+// findReaders lists the answers that read the stream, and sets read to -1.
+func (c *chains) findReaders() {
+	readers, read, n := resize(c.readers, len(c.before)), resize(c.read, len(c.before)), 0
+	for a, before := range c.before {
+		readers[n], read[a] = int32(a), -1
+		n += int(1 + before>>31)
+	}
+	c.readers, c.read = readers[:n], read
+}
+
+// findChains sets nodes and length, and returns the length of the longest chain.
+func (c *chains) findChains() (depths int) {
+	nodes, length, count, longest := resize(c.nodes, len(c.before)), resize(c.length, len(c.readers)), int32(0), int32(0)
+	clear(nodes)
+	for _, a := range c.readers {
+		at := &nodes[c.before[a]]
+		fresh := (at.steps - 1) >> 31 // -1 if the step begins a chain
+		chain, steps := at.chain|count&fresh, at.steps+1
+		nodes[a], length[chain] = node{chain, steps}, steps
+		count, longest = count-fresh, max(longest, steps)
+	}
+	c.nodes, c.length = nodes, length[:count]
+	return int(longest)
+}
+
+// sortChains sets first and place, by a counting sort.
+func (c *chains) sortChains(depths int) {
+	longer := resize(c.longer, depths+1)
+	clear(longer)
 	for _, n := range c.length {
-		c.longer[n-1]++
+		longer[n-1]++
 	}
 	for d := depths - 1; d > 0; d-- {
-		c.longer[d-1] += c.longer[d]
+		longer[d-1] += longer[d]
 	}
-	c.first = append(c.first[:0], 0)
-	for d := range depths {
-		c.first = append(c.first, c.first[d]+c.longer[d])
+	first := resize(c.first, depths+1)
+	first[0] = 0
+	for d, n := range longer[:depths] {
+		first[d+1] = first[d] + int(n)
 	}
-	c.place = c.place[:0]
-	for _, n := range c.length { // after all longer chains, and those of its length before it
-		c.place = append(c.place, c.longer[n])
-		c.longer[n]++
+	place := resize(c.place, len(c.length))
+	for k, n := range c.length { // after all longer chains, and those of its length before it
+		place[k] = longer[n]
+		longer[n]++
 	}
-	c.of = slices.Grow(c.of[:0], c.steps())[:c.steps()]
-	for a, depth := range c.read {
-		if depth >= 0 {
-			row := c.first[depth] + c.place[c.chain[a]]
-			c.read[a], c.of[row] = int32(row), c.before[a]
-		}
-	}
+	c.longer, c.first, c.place = longer, first, place
 }
 
 // steps returns the number of steps.
-func (c *chains) steps() int { return c.first[len(c.first)-1] }
+func (c *chains) steps() int { return len(c.of) }
 
 // depth returns the rows of a depth, from ≤ row < end. It is empty beyond the last.
 func (c *chains) depth(d int) (from, end int) {
@@ -80,4 +100,12 @@ func (c *chains) depth(d int) (from, end int) {
 		return c.steps(), c.steps()
 	}
 	return c.first[d], c.first[d+1]
+}
+
+// readerBefore returns the answer that reads what answer a would read if it came in the place of the answer known.
+func (c *chains) readerBefore(a, known int32) int32 {
+	for c.before[a] >= known {
+		a = c.before[a]
+	}
+	return a
 }

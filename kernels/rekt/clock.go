@@ -35,7 +35,10 @@ func pauseLength(clocks int, answered, asked int64) int {
 	if answered == 0 || asked == 0 {
 		return unknownPause
 	}
-	length, _ := slices.BinarySearch(pauses[:], asked-answered+1) // a pause of pauses[k] is one of the next length
+	length, end := 0, max(asked-answered+1, 0)
+	for _, pause := range &pauses { // a search would mispredict most of its branches
+		length -= int((pause - end) >> 63) // a pause of pauses[k] is one of the next length
+	}
 	if clocks == OneClock && length+shortPause < longPause {
 		return shortPause
 	}

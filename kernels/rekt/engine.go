@@ -1,6 +1,7 @@
 package rekt
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -33,6 +34,7 @@ type Engine struct {
 var (
 	errShape     = errors.New("rekt: the parameters or optimizer moments do not match the model's shape")
 	errNotLoaded = errors.New("rekt: Load must be called first")
+	errNotBegun  = errors.New("rekt: Begin must be called before Gradients")
 )
 
 // New returns an engine for models of shape s. Close must be called to end its goroutines.
@@ -69,7 +71,10 @@ func (e *Engine) Close() error {
 }
 
 // Load prepares the parameters for the next steps. p must not change until the next Load.
-func (e *Engine) Load(p *kernels.Params) error {
+func (e *Engine) Load(p *kernels.Params) error { return e.load(p, func() error { return nil }) }
+
+// load is Load. It also calls meanwhile, on one of the threads.
+func (e *Engine) load(p *kernels.Params, meanwhile func() error) error {
 	if p.Shape != e.shape || len(p.Data) != e.shape.ParamCount() {
 		return errShape
 	}
@@ -77,17 +82,31 @@ func (e *Engine) Load(p *kernels.Params) error {
 	e.w.loaded = true
 	return e.pool.Run(func(k int) error {
 		e.w.pack(e.tiles, e.shape, k, e.pool.Threads())
-		return nil
+		if k > 0 {
+			return nil
+		}
+		return meanwhile()
 	})
 }
 
-// checkSequences returns an error if no parameters are loaded or if the shape has no weights for a
-// sequence.
-func (e *Engine) checkSequences(seqs []kernels.Sequence) error {
+// runParts deals the sequences to the threads. Each thread checks its own, and then run is called for it.
+func (e *Engine) runParts(seqs []kernels.Sequence, run func(k int, t *thread) error) error {
 	if !e.w.loaded {
 		return errNotLoaded
 	}
-	return e.step.Check(seqs)
+	parts := e.dealer.Deal(seqs, len(e.threads))
+	err := e.pool.Run(func(k int) error {
+		t := e.threads[k]
+		t.begin(seqs, parts[k])
+		if err := e.step.Check(t.seqs); err != nil {
+			return err
+		}
+		return run(k, t)
+	})
+	if err != nil {
+		return cmp.Or(e.step.Check(seqs), err) // the first invalid sequence, whatever the number of threads
+	}
+	return nil
 }
 
 // HideItems says whether the questions of Logits are on the skill alone from now on, as if nobody knew
@@ -102,17 +121,12 @@ func (e *Engine) HideItems(hide bool) {
 // of the asked answers. The error is a *kernels.NonFiniteError for the first logit that is not
 // finite.
 func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
-	if err := e.checkSequences(seqs); err != nil {
-		return err
-	}
 	if err := e.checker.Room(seqs, z); err != nil {
 		return err
 	}
-	parts := e.dealer.Deal(seqs, len(e.threads))
-	err := e.pool.Run(func(k int) error {
-		t := e.threads[k]
+	err := e.runParts(seqs, func(_ int, t *thread) error {
 		t.drop, t.logits, t.ask = kernels.Dropout{}, z, e.ask
-		return t.runWaves(seqs, parts[k])
+		return t.runWaves()
 	})
 	if err != nil {
 		return err
@@ -123,18 +137,16 @@ func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 // Gradients runs forward and backward over this member's sequences of the step that Begin has begun,
 // and computes its sums. The error is a *kernels.NonFiniteError if a number left its range.
 func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, _ kernels.Reduction) error {
-	if err := e.checkSequences(seqs); err != nil {
-		return err
-	}
-	if err := e.step.Covers(seqs); err != nil {
-		return err
-	}
-	parts := e.dealer.Deal(seqs, len(e.threads))
-	err := e.pool.Run(func(k int) error {
-		t := e.threads[k]
+	err := e.runParts(seqs, func(k int, t *thread) error {
 		t.drop, t.logits, t.ask = d, nil, toLearn
-		t.sums.reset(&e.step, seqs, parts[k])
-		return t.runWaves(seqs, parts[k])
+		if err := t.sums.reset(&e.step, t.seqs, &t.memory); err != nil {
+			return err
+		}
+		if err := t.runWaves(); err != nil {
+			return err
+		}
+		e.step.clearShare(k, len(e.threads))
+		return nil
 	})
 	if err != nil {
 		return err

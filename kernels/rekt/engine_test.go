@@ -106,3 +106,31 @@ func TestTheEngineKeepsTheContract(t *testing.T) {
 		}
 	}
 }
+
+// A thread has several waves here, of which only some are regular, and its count of answers starts again.
+func TestEngine_SumsDoNotDependOnWaves(t *testing.T) {
+	s := NewShape(20, 300, 32)
+	seqs, p, drop := realistic(s, 24), begun(s, 5), kernels.Dropout{Seed: 3, Epoch: 2, Rate: 0.3}
+	seqs[5].Right[1] = kernels.Unasked
+	if vector.Best() == vector.Portable {
+		seqs = seqs[:8]
+	}
+	e := open(t, s, Options{})
+	ok(t, e.Begin(p, nil, nil, seqs))
+	want := make([]int64, len(e.step.data))
+	for k := range seqs {
+		ok(t, e.Gradients(seqs[k:k+1], drop, alone{}))
+		e.tiles.ops.AddSums(want, e.step.data)
+	}
+	for threads := 1; threads <= 3; threads++ {
+		e := open(t, s, Options{Threads: threads})
+		ok(t, e.Begin(p, nil, nil, seqs))
+		for _, thread := range e.threads {
+			thread.wave.skills.count = maxCount - 300
+		}
+		ok(t, e.Gradients(seqs, drop, alone{}))
+		if !slices.Equal(e.step.data, want) {
+			t.Errorf("with %d threads, the sums differ from those of one sequence at a time", threads)
+		}
+	}
+}

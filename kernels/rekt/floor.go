@@ -46,21 +46,21 @@ func (f *floors) grow(n, h int) {
 // findFloors computes the logit of each head's question for a student without answers, and without dropout.
 func (t *thread) findFloors() {
 	w, p, d, f := &t.e.w, &t.e.w.params, &t.heads, &t.floors
-	n, h := len(t.wave.asked), t.x.width
+	n, h := t.heads.count(), t.x.width
 	f.grow(n, h)
 	t.starts = resize(t.starts, n)
 	for k := range n {
 		t.starts[k] = w.freshStart(d.itemGap[k] == unknownItem)
 	}
 	t.sumRows(n, f.question.by(t.order), rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.none())
-	t.multiply(n, f.question, w.question, t.starts, f.fresh)
+	t.multiply(n, f.question, w.joinOf(t.e.tiles, streams), t.starts, f.fresh)
 	t.relu(f.fresh.data[:n*h], f.active)
 	t.dotRows(n, f.fresh.by(t.order), rows{0, p.w}.by(t.order), f.floor)
 }
 
 // applyFloors lowers the heads' logits by what their pauses make the student forget.
 func (t *thread) applyFloors() {
-	d, f, n := &t.heads, &t.floors, len(t.wave.asked)
+	d, f, n := &t.heads, &t.floors, t.heads.count()
 	t.findFloors()
 	t.dotRows(n, d.output.by(t.order), t.e.w.ends.by(d.end), f.forgotten)
 	for k := range n {
@@ -72,7 +72,7 @@ func (t *thread) applyFloors() {
 // its slopes by Y. No gradient flows into the floor.
 func (t *thread) splitSlopes() {
 	d, f := &t.heads, &t.floors
-	for k, slope := range d.slope[:len(t.wave.asked)] {
+	for k, slope := range d.slope[:t.heads.count()] {
 		d.slope[k], f.lost[k] = slope*f.retained[k], slope*f.lost[k]
 	}
 }
@@ -81,8 +81,8 @@ func (t *thread) splitSlopes() {
 func (t *thread) scaleByLost() vector.RowSet {
 	d, to := &t.heads, t.floors.question.by(t.order)
 	t.rowDrops = vector.DropRowsArgs{
-		Rows: len(t.wave.asked), Groups: t.x.width / vector.GroupUnits, Dst: to, Src: d.output.by(t.order),
-		Keep: t.keepBits(d.answer, placeOutput), Factor: &t.floors.lost[0], Gain: 1,
+		Rows: t.heads.count(), Groups: t.x.width / vector.GroupUnits, Dst: to, Src: d.output.by(t.order),
+		Keep: t.keepBits(placeOutput), Factor: &t.floors.lost[0], Gain: 1,
 	}
 	t.e.tiles.ops.DropRows(&t.rowDrops)
 	return to
@@ -92,8 +92,8 @@ func (t *thread) scaleByLost() vector.RowSet {
 func (t *thread) addSlopesOfForgetting() {
 	d := &t.heads
 	t.rowDrops = vector.DropRowsArgs{
-		Rows: len(t.wave.asked), Groups: t.x.width / vector.GroupUnits, Dst: d.a.by(t.order), Src: t.e.w.ends.by(d.end),
-		Keep: t.keepBits(d.answer, placeOutput), Factor: &t.floors.lost[0], Gain: t.gain,
+		Rows: t.heads.count(), Groups: t.x.width / vector.GroupUnits, Dst: d.a.by(t.order), Src: t.e.w.ends.by(d.end),
+		Keep: t.keepBits(placeOutput), Factor: &t.floors.lost[0], Gain: t.gain,
 	}
 	t.e.tiles.ops.AddRows(&t.rowDrops)
 }

@@ -14,34 +14,48 @@ func (t *thread) forward(k int) {
 	if c.steps() == 0 {
 		return
 	}
-	t.dropOut(c.steps(), s.x.by(t.order), t.x.by(c.of), c.of, placeInput+k)
-	t.starts = resize(t.starts, c.steps())
-	t.starts[0] = unsafe.Pointer(&t.e.w.params.lstm[k][2*h*4*h]) // the bias
-	for n := 1; n < len(t.starts); n *= 2 {
-		copy(t.starts[n:], t.starts[:n])
-	}
-	t.multiply(c.steps(), s.x, w.x, t.starts, s.gates)
+	t.beginSteps(k)
+	p := &t.forwards
+	*p = vector.ForwardArgs{Stride: 4 * h, GateRow: 4 * s.gates.width, StateRow: 4 * h, HRow: 4 * h}
 	for d := range len(c.first) - 1 {
-		from, end := c.depth(d)
+		from, end := c.first[d], c.first[d+1]
 		if d > 0 {
 			t.multiply(end-from, s.h.from(c.first[d-1]), w.h, s.begin[from:], s.gates.from(from))
+			p.Before = s.c.first(c.first[d-1])
 		}
-		gates := &s.gates.at(from)[0]
-		t.forwards = vector.ForwardArgs{
-			Z: gates, Stride: 4 * h, N: h, Gates: gates, C: &s.c.at(from)[0], Tc: &s.tc.at(from)[0], H: &s.h.at(from)[0],
-			More: end - from - 1, GateRow: 4 * s.gates.width, StateRow: 4 * h, HRow: 4 * s.h.width,
-		}
-		if d > 0 {
-			t.forwards.Before = &s.c.at(c.first[d-1])[0]
-		}
-		t.e.tiles.ops.Forward(&t.forwards)
+		gates := s.gates.first(from)
+		p.Z, p.Gates, p.C, p.Tc, p.H = gates, gates, s.c.first(from), s.tc.first(from), s.h.first(from)
+		p.N, p.More = h, end-from-1
+		t.e.tiles.ops.Forward(p)
 	}
 }
 
-// predict writes the logits of the wave's sequences.
-func (t *thread) predict() {
-	for n := range t.wave.asked {
-		q := &t.wave.asked[n]
-		t.logits[t.wave.index[q.sequence]][q.step] = t.heads.logits[n]
+// sparseRate is the dropout rate from which it pays to leave out the dropped units of x.
+const sparseRate = 0.2
+
+// beginSteps sets the pre-activations of all steps of stream k to the chains over their inputs.
+func (t *thread) beginSteps(k int) {
+	c, gates, h, lstm := &t.wave.streams[k], t.streams[k].gates, t.x.width, t.e.w.params.lstm[k]
+	x, keep, bias := t.x.by(c.of), t.keepBits(placeInput+k), lstm[2*h*4*h:]
+	if h == vector.GroupUnits && t.drop.Rate >= sparseRate {
+		t.multiplySparse(c.steps(), x, keep, t.gain, lstm[:h*4*h], bias, gates)
+		return
 	}
+	t.dropOut(c.steps(), t.inputs.by(t.order), x, keep)
+	t.starts = resize(t.starts, c.steps())
+	t.starts[0] = unsafe.Pointer(&bias[0])
+	for n := 1; n < len(t.starts); n *= 2 {
+		copy(t.starts[n:], t.starts[:n])
+	}
+	t.multiply(c.steps(), t.inputs, t.e.w.lstm[k].x, t.starts, gates)
+}
+
+// predict writes the logits of the wave's sequences. index has their numbers in the call.
+func (t *thread) predict(logits [][]float32, index []int) {
+	d := &t.heads
+	t.join()
+	for k := range t.wave.seqs {
+		copy(logits[index[k]], d.logits[d.first[k]:d.first[k+1]])
+	}
+	t.watch.end(headsAhead)
 }

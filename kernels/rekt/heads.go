@@ -8,109 +8,123 @@ import (
 	"cohort/kernels/vector"
 )
 
-// heads is the state of the heads of a wave, by asked answer.
+// heads is the state of the heads of a wave, by head.
 type heads struct {
-	joined            rows             // [4H + apart]: h of the streams and q, after dropout; on the way back, its gradient
-	a                 rows             // [H]: before the relu; after the backward pass, its gradient
-	output            rows             // [H]: after the relu and dropout
-	eachJoined, eachA []unsafe.Pointer // where each row of joined and a begins
+	questions
+	joined rows             // [3H + apart]: h of the student and of the skill, and q, after dropout; on the way back, its gradient
+	a      rows             // [H]: before the relu; after the backward pass, its gradient
+	output rows             // [H]: after the relu and dropout
+	eachA  []unsafe.Pointer // where each row of a begins
+
+	// By repeat, see questions.repeats.
+	itemState rows // [H]: h of the item, after dropout; on the way back, its gradient
+	itemA     rows // [H]: the chains of a after the item's terms; on the way back, the gradient of a
 
 	// Numbers, not rows. There are some more than heads, so that whole vectors can be computed.
 	logits, right, loss, slope []float32
-
-	// What the head reads, and to what its gradients are added.
-	answer, skill, item []int32
-	read                [streams][]int32 // step, or -1
-	skillGap, itemGap   []int32
-	rhythm, end         []int32          // rows of weights.rhythm and weights.ends
-	pause, forget       [streams][]int32 // rows of the tables of clocks; forget may be -1
-	skillSum, itemSum   []int32          // rows of the step's sums of Es and Ei
 }
+
+// The parts of heads.joined are the streams student and skill, and then this one.
+const questionPart = 2
 
 func newHeads(h int) heads {
-	return heads{joined: rows{width: 4*h + apart}, a: rows{width: h}, output: rows{width: h}}
+	return heads{joined: rows{width: 3*h + apart}, a: rows{width: h}, output: rows{width: h}, itemState: rows{width: h}, itemA: rows{width: h}}
 }
 
-// grow makes room for n heads.
-func (d *heads) grow(n int) {
-	d.output.grow(n)
-	if d.joined.grow(n) {
-		d.eachJoined = d.joined.pointers()
+// take takes the memory for the questions.
+func (d *heads) take(memory *vector.Arena) {
+	n := d.count()
+	for _, r := range []*rows{&d.joined, &d.a, &d.output} {
+		r.take(memory, n)
 	}
-	if d.a.grow(n) {
-		d.eachA = d.a.pointers()
-	}
+	d.itemState.take(memory, len(d.repeats))
+	d.itemA.take(memory, len(d.repeats))
+	d.eachA = d.a.pointers(d.eachA)
 	whole := (n + vector.ScoreUnits - 1) / vector.ScoreUnits * vector.ScoreUnits
 	for _, v := range []*[]float32{&d.logits, &d.right, &d.loss, &d.slope} {
 		*v = resize(*v, whole)
 		clear((*v)[n:])
-	}
-	for _, v := range []*[]int32{&d.answer, &d.skill, &d.item, &d.skillGap, &d.itemGap, &d.rhythm, &d.end, &d.skillSum, &d.itemSum} {
-		*v = resize(*v, n)
-	}
-	for k := range streams {
-		for _, v := range []*[]int32{&d.read[k], &d.pause[k], &d.forget[k]} {
-			*v = resize(*v, n)
-		}
 	}
 }
 
 // resize returns a slice of length n, in the memory of v if it is large enough. Its content is undefined.
 func resize[T any](v []T, n int) []T { return slices.Grow(v[:0], n)[:n] }
 
-// readAsked sets what the heads of the wave's asked answers read.
-func (t *thread) readAsked() {
+// planHeads lists the questions of the wave and draws their dropout.
+func (t *thread) planHeads(ask asking) {
 	w, d := &t.wave, &t.heads
-	d.grow(len(w.asked))
-	for n := range w.asked {
-		q := &w.asked[n]
-		d.answer[n], d.skill[n], d.item[n] = q.answer, w.skill[q.answer], q.row
-		for k := range streams {
-			d.read[k][n] = w.streams[k].read[q.via[k]]
-		}
-		if q.hidden {
-			d.read[item][n] = -1
-		}
-		d.skillGap[n], d.itemGap[n] = q.skillGap, q.itemGap
+	d.list(t.e.shape, w, ask)
+	d.findVias(w)
+	t.chooseSources(d.answer)
+	var kept []uint32
+	if ask == toLearn {
+		kept = t.drawHidden()
 	}
-	if t.e.shape.Clocks == NoClock {
-		clear(d.end) // there is one row
-		return
+	d.hideItems(w, ask, kept)
+	d.findReads(w)
+	d.findPauses(t.e.shape.Clocks, w)
+	d.take(&t.memory)
+	t.watch.end(planning)
+	for _, place := range []int{placeQuestion, placeState + student, placeState + skill, placeOutput} {
+		t.drawDropout(place)
 	}
-	for n := range w.asked {
-		waits := w.asked[n].waits
-		d.rhythm[n], d.end[n] = int32(waits.rhythm()), int32(waits.forgotten())
-		for k, length := range waits {
-			d.pause[k][n], d.forget[k][n] = int32(min(length, longPause)), int32(max(-1, length-longPause-1))
-		}
-	}
+	gather(t.sources, t.sources, d.repeats) // in place: the numbers ascend
+	t.sources = t.sources[:len(d.repeats)]
+	t.drawDropout(placeState + item)
+	t.watch.end(dropout)
 }
 
-// part returns the columns of joined that one stream or, after the last stream, the question has.
-func (t *thread) part(k int) vector.RowSet {
-	return rows{t.heads.joined.width, t.heads.joined.data[k*t.x.width:]}.by(t.order)
+// part returns a part of the columns of joined.
+func (t *thread) part(k int) vector.RowSet { return t.heads.joined.right(k * t.x.width).by(t.order) }
+
+// beginChains returns where the chains of each head's a begin.
+func (t *thread) beginChains() []unsafe.Pointer {
+	w, d := &t.e.w, &t.heads
+	if t.e.shape.Clocks != NoClock {
+		t.sumRows(d.count(), d.a.by(t.order), w.starts.by(d.start), w.rhythm.by(d.rhythm), t.none())
+		return d.eachA
+	}
+	starts := resize(t.starts, d.count())
+	for k, row := range d.start {
+		starts[k] = w.starts.address(int(row), 0)
+	}
+	t.starts = starts
+	return starts
+}
+
+// joinItems continues the chains of the heads that read the item's stream. It returns where the chains of each head are then.
+func (t *thread) joinItems() []unsafe.Pointer {
+	d, n := &t.heads, len(t.heads.repeats)
+	if n == 0 {
+		return d.eachA
+	}
+	t.dropOut(n, d.itemState.by(t.order), t.streams[item].h.by(d.repeatReads), t.keepBits(placeState+item))
+	t.starts = resize(t.starts, d.count())
+	gather(t.starts, d.eachA, d.repeats)
+	t.multiply(n, d.itemState, t.e.w.joinOf(t.e.tiles, item), t.starts, d.itemA)
+	copy(t.starts, d.eachA)
+	for k, head := range d.repeats {
+		t.starts[head] = d.itemA.address(k, 0)
+	}
+	return t.starts
 }
 
 // join computes the heads up to their logits.
 func (t *thread) join() {
-	w, p, d, n := &t.e.w, &t.e.w.params, &t.heads, len(t.wave.asked)
-	h := t.x.width
-	for k := range streams {
-		t.dropOut(n, t.part(k), t.streams[k].h.by(d.read[k]), d.answer, placeState+k)
+	w, p, d, n := &t.e.w, &t.e.w.params, &t.heads, t.heads.count()
+	h, a, q := t.x.width, d.a.by(t.order), t.part(questionPart)
+	t.sumRows(n, q, rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.none())
+	t.dropOut(n, q, q, t.keepBits(placeQuestion))
+	for k := range questionPart {
+		t.dropOut(n, t.part(k), t.streams[k].h.by(d.read[k]), t.keepBits(placeState+k))
 	}
-	t.sumRows(n, t.part(streams), rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.none())
-	t.dropOut(n, t.part(streams), t.part(streams), d.answer, placeQuestion)
-	a := d.a.by(t.order)
-	t.sumRows(n, a, rows{0, p.head[4*h*h:]}.by(t.order), rows{h, p.ts}.by(d.skillGap), rows{h, p.ti}.by(d.itemGap))
-	if t.e.shape.Clocks != NoClock {
-		t.sumRows(n, a, a, w.rhythm.by(d.rhythm), t.none())
-	}
-	t.multiply(n, d.joined, w.join, d.eachA, d.a)
+	t.multiply(n, d.joined, w.join.rows(t.e.tiles, 0, questionPart*h), t.beginChains(), d.a)
+	t.multiply(n, d.joined.right(questionPart*h), w.joinOf(t.e.tiles, streams), t.joinItems(), d.a)
 
 	ops := t.e.tiles.ops
-	t.rowPositives = vector.PositiveRowsArgs{Rows: n, Groups: h / vector.GroupUnits, Keep: t.keepBits(d.answer, placeOutput), Src: a}
+	t.rowPositives = vector.PositiveRowsArgs{Rows: n, Groups: h / vector.GroupUnits, Keep: t.keepBits(placeOutput), Src: a}
 	ops.PositiveRows(&t.rowPositives)
-	t.dropOut(n, d.output.by(t.order), a, d.answer, placeOutput)
+	t.dropOut(n, d.output.by(t.order), a, t.keepBits(placeOutput))
 	t.dotRows(n, d.output.by(t.order), t.outputWeights(), d.logits)
 	for k := range d.logits[:n] {
 		d.logits[k] += p.b[0]
@@ -125,34 +139,30 @@ func (t *thread) outputWeights() vector.RowSet {
 	if t.e.shape.Floor {
 		return rows{0, t.e.w.params.w}.by(t.order)
 	}
-	return t.e.w.ends.by(t.end)
+	return t.e.w.ends.by(t.heads.end)
 }
 
 // score adds the losses, and sets the slopes of the loss by the logits.
 func (t *thread) score() error {
-	w, d, n := &t.wave, &t.heads, len(t.wave.asked)
-	for k := range w.asked {
-		d.right[k] = float32(w.asked[k].right)
-		if !kernels.Finite(d.logits[k]) {
-			return t.faultAt("logit", k)
-		}
+	d, n := &t.heads, t.heads.count()
+	if bad := slices.IndexFunc(d.logits, func(z float32) bool { return !kernels.Finite(z) }); bad >= 0 {
+		return t.faultAt("logit", bad)
 	}
+	copy(d.right, d.label)
 	t.scores = vector.ScoreArgs{Z: &d.logits[0], Right: &d.right[0], Loss: &d.loss[0], Slope: &d.slope[0], N: len(d.logits)}
 	t.e.tiles.ops.Score(&t.scores)
-	for k, loss := range d.loss[:n] {
-		q, ok := kernels.ToFixed(loss)
-		if !ok {
-			return t.faultAt("logit", k)
-		}
-		t.sums.counters[kernels.CountLoss] += q
+	loss, ok := t.fixedSum(d.loss[:n])
+	if !ok {
+		return t.faultAt("logit", slices.IndexFunc(d.loss, func(loss float32) bool { return !(loss < kernels.FixedLimit) }))
 	}
+	t.sums.counters[kernels.CountLoss] += loss
 	t.sums.counters[kernels.CountAnswers] += int64(n)
 	return nil
 }
 
 // outputBack adds the gradients of w, b and what the heads' chains begin with. It replaces a by its gradient.
 func (t *thread) outputBack() error {
-	d, n, h := &t.heads, len(t.wave.asked), t.x.width
+	d, n, h := &t.heads, t.heads.count(), t.x.width
 	output, a, s := d.output.by(t.order), d.a.by(t.order), &t.sums
 	forgetting := output // what the sums of the forgetting tables get
 	if t.e.shape.Floor {
@@ -161,7 +171,7 @@ func (t *thread) outputBack() error {
 	}
 	t.addUp(s.b, d.slope[:n])
 	t.rowDrops = vector.DropRowsArgs{
-		Rows: n, Groups: h / vector.GroupUnits, Dst: output, Src: output, Keep: t.keepBits(d.answer, placeOutput), Factor: &d.slope[0], Gain: 1,
+		Rows: n, Groups: h / vector.GroupUnits, Dst: output, Src: output, Keep: t.keepBits(placeOutput), Factor: &d.slope[0], Gain: 1,
 	}
 	t.e.tiles.ops.DropRows(&t.rowDrops)
 	t.rowDrops.Dst, t.rowDrops.Src, t.rowDrops.Gain = a, t.outputWeights(), t.gain
@@ -186,32 +196,54 @@ func (t *thread) outputBack() error {
 // joinBack runs the heads back: it adds the gradients of Wo and of the questions' embeddings, and sets
 // those of the streams' h.
 func (t *thread) joinBack() error {
-	w, d, n, h := &t.wave, &t.heads, len(t.wave.asked), t.x.width
-	t.runs.reset()
-	for k := range w.seqs {
-		t.runs.add(k, w.firstAsked[k+1]-w.firstAsked[k])
-	}
-	err := t.addOuter("Wo", t.sums.head[:4*h*h], vector.Factor{Rows: d.eachA[:n], Width: h}, vector.Factor{Rows: d.eachJoined, Width: 4 * h})
-	if err != nil {
+	d, n, h := &t.heads, t.heads.count(), t.x.width
+	t.runs.split(t.wave.seqs, d.first, t.order[:n])
+	if err := t.addOuter("Wo", t.sums.head[:3*h*h], d.joined, vector.Factor{Rows: d.eachA[:n], Width: h}); err != nil {
 		return err
 	}
-	t.multiply(n, d.a, t.e.w.back, nil, d.joined)
-	for k := range streams {
-		t.addDropped(n, t.streams[k].dh.by(d.read[k]), t.part(k), d.answer, placeState+k)
+	if err := t.joinItemsBack(); err != nil {
+		return err
 	}
-	dq := t.part(streams)
-	t.dropOut(n, dq, dq, d.answer, placeQuestion)
-	for k, a := range d.answer {
-		d.skillSum[k], d.itemSum[k] = t.skillSum[a], int32(t.sums.items.Find(d.item[k]))
+	if t.e.w.sparseBack != nil { // the relu and dropout leave about a third of the units
+		t.multiplySparse(n, d.a.by(t.order), t.keepBits(placeOutput), 1, t.e.w.sparseBack, t.zeros, d.joined)
+	} else {
+		t.multiply(n, d.a, t.e.w.back, nil, d.joined)
 	}
-	if bad := t.fixRows(n, dq, sumsOf(t.sums.es, h, d.skillSum), sumsOf(t.sums.ei, h, d.itemSum)); bad >= 0 {
+	add := t.addDropped
+	if t.wave.regular {
+		add = t.dropOut
+	}
+	for k := range questionPart {
+		add(n, t.streams[k].dh.by(d.read[k]), t.part(k), t.keepBits(placeState+k))
+	}
+	dq := t.part(questionPart)
+	t.dropOut(n, dq, dq, t.keepBits(placeQuestion))
+	t.findSums(d.skill, d.item)
+	if bad := t.fixRows(n, dq, sumsOf(t.sums.es, h, t.skillSum), sumsOf(t.sums.ei, h, t.itemSum)); bad >= 0 {
 		return t.faultAt("the question", bad)
 	}
 	return nil
 }
 
-// faultAt returns the error for a number of an asked answer that is out of range.
-func (t *thread) faultAt(tensor string, asked int) error {
-	q := &t.wave.asked[asked]
-	return t.fault(tensor, q.sequence, max(int(q.step), 0))
+// joinItemsBack is joinBack for the terms of the item's stream.
+func (t *thread) joinItemsBack() error {
+	d, n, h := &t.heads, len(t.heads.repeats), t.x.width
+	if n == 0 {
+		return nil
+	}
+	t.factors = resize(t.factors, n)
+	gather(t.factors, d.eachA, d.repeats)
+	t.runs.split(t.wave.seqs, d.first, d.repeats)
+	if err := t.addOuter("Wo", t.sums.head[3*h*h:4*h*h], d.itemState, vector.Factor{Rows: t.factors, Width: h}); err != nil {
+		return err
+	}
+	t.copyRows(n, d.itemA.by(t.order), d.a.by(d.repeats))
+	t.multiply(n, d.itemA, t.e.w.itemBack, nil, d.itemState)
+	t.addDropped(n, t.streams[item].dh.by(d.repeatReads), d.itemState.by(t.order), t.keepBits(placeState+item))
+	return nil
+}
+
+// faultAt returns the error for a number of a head that is out of range.
+func (t *thread) faultAt(tensor string, head int) error {
+	return t.wave.fault(tensor, t.heads.answer[head], 1)
 }

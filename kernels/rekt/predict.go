@@ -44,8 +44,7 @@ func NewPredictor(p *kernels.Params, path vector.Path) (*Predictor, error) {
 	h := p.Shape.Hidden
 	r := &Predictor{e: e, questions: rows{width: h}, unknown: make([]float32, h)}
 	for k := range r.join {
-		r.join[k] = newMatrix(h, h)
-		r.join[k].pack(e.tiles, e.w.params.head[k*h*h:])
+		r.join[k] = e.w.joinOf(e.tiles, k)
 	}
 	for u := range h {
 		sum := 0.0
@@ -164,6 +163,8 @@ type Lane struct {
 	p         *Predictor
 	t         *thread
 	x         rows      // [1][H]
+	joined    rows      // [1][4H]: what the head of a question reads
+	a         rows      // [1][H]: its units
 	gates, tc []float32 // of a step
 	c         []float32 // that a step reads
 	start     []float32 // of the chains of a question
@@ -190,14 +191,15 @@ type beginning struct {
 func NewLane(p *Predictor) *Lane {
 	h := p.e.shape.Hidden
 	l := &Lane{
-		p: p, t: newThread(p.e), x: rows{width: h}, gates: make([]float32, 4*h), tc: make([]float32, h), c: make([]float32, h),
+		p: p, t: newThread(p.e), x: rows{width: h}, joined: rows{width: 4 * h}, a: rows{width: h},
+		gates: make([]float32, 4*h), tc: make([]float32, h), c: make([]float32, h),
 		heads: rows{width: h}, met: rows{width: h}, begins: rows{width: h}, none: make([]float32, h),
 		metStates: rows{width: h}, keep: make([]byte, p.Skills()*h/8), start: make([]float32, h),
 	}
 	l.x.grow(1)
 	l.heads.grow(max(p.Skills(), skillGaps))
-	l.t.joined.grow(1)
-	l.t.a.grow(1)
+	l.joined.grow(1)
+	l.a.grow(1)
 	return l
 }
 
@@ -293,7 +295,7 @@ func (l *Lane) begin(room []float32, bySkill, byItem int, w waits) unsafe.Pointe
 // skill alone.
 func (l *Lane) Ask(m *Memory, q Answer) float32 {
 	t, h := l.t, l.p.e.shape.Hidden
-	in := t.joined.at(0)
+	in := l.joined.at(0)
 	clear(in)
 	copy(in, m.student.h())
 	bySkill, byItem, w := 0, unknownItem, waits{}
@@ -313,9 +315,9 @@ func (l *Lane) Ask(m *Memory, q Answer) float32 {
 	}
 	t.sum(in[3*h:], l.p.skillRow(q.Skill), l.p.itemRow(q.Item))
 	t.starts = append(t.starts[:0], l.begin(l.start, bySkill, byItem, w))
-	t.multiply(1, t.joined, l.p.e.w.join, t.starts, t.a)
-	t.relu(t.a.at(0), l.keep)
-	z, forgotten := l.logit(t.a.at(0), w)
+	t.multiply(1, l.joined, l.p.e.w.join, t.starts, l.a)
+	t.relu(l.a.at(0), l.keep)
+	z, forgotten := l.logit(l.a.at(0), w)
 	if forgotten != 0 {
 		z, _, _ = fade(z, l.floor(q), forgotten)
 	}

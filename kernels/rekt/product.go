@@ -1,6 +1,7 @@
 package rekt
 
 import (
+	"slices"
 	"unsafe"
 
 	"cohort/kernels"
@@ -21,17 +22,32 @@ func newTiles(ops vector.Ops) tiles {
 // matrix is the right factor of a product, k × n, in panels of the width of a tile: [n/columns][k]
 // [columns].
 type matrix struct {
-	k, n int
-	data []float32
+	k, n  int
+	depth int // rows from one panel to the next
+	data  []float32
 }
 
-func newMatrix(k, n int) matrix { return matrix{k, n, vector.Allocate[float32](k * n)} }
+func newMatrix(k, n int) matrix { return matrix{k, n, k, vector.Allocate[float32](k * n)} }
+
+// rows returns so many rows of the matrix from the first on, for multiplying.
+func (p matrix) rows(s tiles, first, count int) matrix {
+	return matrix{count, p.n, p.depth, p.data[first*s.columns:]}
+}
+
+// columns returns so many columns of the matrix from the first on, which are whole panels.
+func (p matrix) columns(first, count int) matrix {
+	return matrix{p.k, count, p.depth, p.data[first*p.depth:]}
+}
 
 // pack copies m, [k][n], into the panels.
 func (p matrix) pack(s tiles, m []float32) {
-	for row := range p.k {
-		for at := 0; at < p.n; at += s.columns {
-			copy(p.data[(at*p.k + row*s.columns):][:s.columns], m[row*p.n+at:])
+	type line = [16]float32 // copied without a call
+	for at := 0; at < p.n; at += len(line{}) {
+		column := at & (s.columns - 1)
+		to, from := p.data[(at-column)*p.k+column:], m[at:]
+		for row := range p.k {
+			entries := line(from[row*p.n:])
+			*(*line)(to[row*s.columns:]) = entries
 		}
 	}
 }
@@ -50,45 +66,71 @@ func (t *thread) multiply(n int, a rows, b matrix, start []unsafe.Pointer, c row
 		return
 	}
 	t.watch.flop += 2 * n * b.k * b.n
-	t.product = vector.ProductArgs{
-		A: &a.data[0], ARow: 4 * a.width, B: &b.data[0], BPanel: 4 * b.k * t.e.tiles.columns, C: &c.data[0], CRow: 4 * c.width,
-		K: b.k, Rows: n, Columns: b.n, Start: unsafe.SliceData(start),
+	p := &t.product // field by field: copying a whole struct costs as much as the product of a few rows
+	p.A, p.B, p.C, p.Start = &a.data[0], &b.data[0], &c.data[0], unsafe.SliceData(start)
+	p.ARow, p.BPanel, p.CRow, p.At = 4*a.width, 4*b.depth*t.e.tiles.columns, 4*c.width, 0
+	p.K, p.Rows, p.Columns = b.k, n, b.n
+	t.e.tiles.ops.Product(p)
+}
+
+// multiplySparse sets the first n rows of c to start + (a·gain)·b, without the terms of the units that keep does not have. It is
+// for models with one group of units, whose matrices fit into the first-level cache. b is not in panels.
+func (t *thread) multiplySparse(n int, a, keep vector.RowSet, gain float32, b, start []float32, c rows) {
+	const units = vector.GroupUnits
+	t.watch.flop += 2 * n * len(b)
+	t.sparse = vector.SparseProductArgs{
+		Rows: n, Groups: len(b) / (units * units), C: c.by(t.order), A: a, Keep: keep, B: &b[0], Start: &start[:len(b)/units][0], Gain: gain,
 	}
-	t.e.tiles.ops.Product(&t.product)
+	t.e.tiles.ops.SparseProduct(&t.sparse)
 }
 
 // chainRuns says which rows of the factors of outer products belong to which sequence.
 type chainRuns struct {
 	lengths   []int
-	sequences []int32 // index in wave.seqs
+	sequences []uint32 // Sequence.ID
 }
 
-func (c *chainRuns) reset() { c.lengths, c.sequences = c.lengths[:0], c.sequences[:0] }
-
-// add says that the next n rows, if any, are those of a sequence.
-func (c *chainRuns) add(sequence, n int) {
-	if n > 0 {
-		c.lengths, c.sequences = append(c.lengths, n), append(c.sequences, int32(sequence))
+// split sets the runs for a list of ascending numbers, with a row for each. first has the first number of each sequence, and
+// then the end of the last.
+func (c *chainRuns) split(seqs []kernels.Sequence, first []int, numbers []int32) {
+	c.lengths, c.sequences = c.lengths[:0], c.sequences[:0]
+	for k := range seqs {
+		if n, _ := slices.BinarySearch(numbers, int32(first[k+1])); n > 0 {
+			c.lengths, c.sequences, numbers = append(c.lengths, n), append(c.sequences, seqs[k].ID), numbers[n:]
+		}
 	}
 }
 
 // addOuter adds the gradient of a matrix to its sums, which lie in panels: a chain for each of t.runs, see vector.OuterSum.
-func (t *thread) addOuter(tensor string, sums []int64, right vector.Factor, left ...vector.Factor) error {
+// The left factor is the first columns of left, as many as the matrix has rows.
+func (t *thread) addOuter(tensor string, sums []int64, left rows, right vector.Factor) error {
 	t.watch.flop += 2 * len(right.Rows) * len(sums)
-	if run := t.outer.Add(sums, t.runs.lengths, right, left...); run >= 0 {
-		return t.fault(tensor, t.runs.sequences[run], -1)
+	factor := vector.Strided{Data: left.data, Stride: left.width, Width: len(sums) / right.Width}
+	if run := t.outer.AddStrided(sums, t.runs.lengths, right, factor); run >= 0 {
+		return &kernels.NonFiniteError{Tensor: tensor, Sequence: t.runs.sequences[run], Step: -1}
 	}
 	return nil
 }
 
+// fixedSum returns the sum of v in fixed point. ok is false if an entry is out of range.
+func (t *thread) fixedSum(v []float32) (sum int64, ok bool) {
+	t.fixed = resize(t.fixed, len(v))
+	clear(t.fixed)
+	ok = t.e.tiles.ops.Fixed(t.fixed, v)
+	for _, q := range t.fixed {
+		sum += q
+	}
+	return sum, ok
+}
+
 // addUp converts all of v, which is in range, to fixed point and adds it to the one entry of sum.
 func (t *thread) addUp(sum []int64, v []float32) {
-	for k, x := range v {
-		if vector.FloatSums {
-			vector.AddGradients(t.e.tiles.ops, sum, v[k:])
-			continue
-		}
-		q, _ := kernels.ToFixed(x)
+	if !vector.FloatSums {
+		q, _ := t.fixedSum(v)
 		sum[0] += q
+		return
+	}
+	for k := range v {
+		vector.AddGradients(t.e.tiles.ops, sum, v[k:])
 	}
 }

@@ -33,37 +33,35 @@ func (s *StepRows) Items() *kernels.Places { return &s.items }
 
 // Assign gives a row to what occurs in the sequences, which Check has accepted.
 func (s *StepRows) Assign(seqs []kernels.Sequence) {
-	skills := int32(s.shape.Skills)
-	s.collect(&s.skills, func(occurs func(id int32)) {
-		for k := range seqs {
-			occurs(seqs[k].In[0] % skills)
-			for _, id := range seqs[k].Ask {
-				occurs(id)
+	seen, skills, items := s.seen, int32(s.shape.Skills), int32(s.shape.Items)
+	mark := func(id int32) { seen[id>>6] |= 1 << (id & 63) }
+	for k := range seqs {
+		mark(seqs[k].In[0] % skills)
+		for _, id := range seqs[k].Ask {
+			mark(id)
+		}
+	}
+	collect(&s.skills, seen[:skills>>6+1])
+	mark(0)
+	for k := range seqs {
+		for _, id := range seqs[k].Items {
+			if id <= items {
+				mark(id)
 			}
 		}
-	})
-	s.collect(&s.items, func(occurs func(id int32)) {
-		occurs(0)
-		for k := range seqs {
-			for _, id := range seqs[k].Items {
-				if int(id) <= s.shape.Items {
-					occurs(id)
-				}
-			}
-		}
-	})
+	}
+	collect(&s.items, seen)
 }
 
-// collect sets places to the ids that each calls occurs with, in ascending order.
-func (s *StepRows) collect(places *kernels.Places, each func(occurs func(id int32))) {
+// collect sets places to the ids whose bits are set in seen, in ascending order, and clears the bits.
+func collect(places *kernels.Places, seen []uint64) {
 	places.Clear()
-	each(func(id int32) { s.seen[id>>6] |= 1 << (id & 63) })
-	for k, word := range s.seen {
+	for k, word := range seen {
 		for ; word != 0; word &= word - 1 {
 			places.Add(int32(64*k + bits.TrailingZeros64(word)))
 		}
 	}
-	clear(s.seen)
+	clear(seen)
 }
 
 // Len returns the length of the sums and counters.

@@ -7,18 +7,12 @@ import (
 	"cohort/kernels/vector"
 )
 
-// Places of dropout: a unit's number in the random words is place·H + unit.
-const (
-	placeInput    = 0 // x into the LSTM of each stream
-	placeQuestion = 3
-	placeState    = 4 // h of each stream into the head
-	placeOutput   = 7
-	places        = 8
-)
-
 // thread is the memory that one goroutine of an engine computes in. It grows to the largest wave.
 type thread struct {
 	e      *Engine
+	seqs   []kernels.Sequence // its part of the call's sequences, from the longest to the shortest
+	index  []int              // of each in the call's sequences
+	memory vector.Arena       // of the sums, and then of the rows of a wave
 	wave   wave
 	drop   kernels.Dropout
 	ask    asking
@@ -26,30 +20,37 @@ type thread struct {
 	sums   sums
 	watch  watch
 
-	x       rows   // [answers][H]: what an answer gives to the LSTMs; on the way back, its gradient
-	keep    []byte // [answers][H]: a bit for each unit of the places that dropout keeps
-	gain    float32
+	x       rows // [answers][H]: what an answer gives to the LSTMs; on the way back, its gradient
+	inputs  rows // [steps][2H + apart]: x after dropout, h of the step before, and a 1 for the bias, of one stream at a time
 	streams [streams]stream
-	heads
-	floors floors
+	heads   heads
+	floors  floors
 
-	skillSum, itemSum []int32          // of each answer, its rows of the step's sums of Es and Ei
+	keep    [places][]uint32 // a bit for each unit that dropout keeps: by step for the inputs, else by head
+	kept    []uint32         // see drawHidden
+	sources []uint64         // see chooseSources
+	gain    float32
+
+	skillSum, itemSum []int32          // rows of the sums of Es and Ei, by answer or by head
 	order             []int32          // 0, 1, 2 …
-	zeros             []float32        // [H]
+	zeros             []float32        // [3H]
 	starts            []unsafe.Pointer // where the chains of a product begin
+	fixed             []int64          // see fixedSum
 
-	xs, hs, dgs []unsafe.Pointer // of the steps of a stream, see addWeights
-	runs        chainRuns
-	outer       *vector.OuterSum
+	factors []unsafe.Pointer // rows of the right factor of outer products
+	deep    deepSteps
+	runs    chainRuns
+	outer   *vector.OuterSum
 
 	// Arguments of primitives. They are fields, so that a call allocates nothing.
 	product  vector.ProductArgs
+	sparse   vector.SparseProductArgs
 	forwards vector.ForwardArgs
 	backs    vector.BackwardArgs
 	scales   vector.ScaleArgs
 	adds     vector.AddArgs
 	positive vector.PositiveArgs
-	keeps    vector.KeepArgs
+	keeps    vector.KeepRowsArgs
 	scores   vector.ScoreArgs
 
 	rowSums      vector.SumRowsArgs
@@ -57,6 +58,9 @@ type thread struct {
 	rowPositives vector.PositiveRowsArgs
 	rowDots      vector.DotRowsArgs
 	rowFixes     vector.FixRowsArgs
+	rowTotals    vector.AddSumRowsArgs
+
+	_ [128]byte // another thread may follow in memory
 }
 
 // apart is how many floats lie between rows that would else be a power of two apart: a chain over many of them would have
@@ -65,10 +69,9 @@ const apart = 16
 
 // stream is the state of one stream's LSTM: a row for each step, in the order of chains.
 type stream struct {
-	x     rows             // [H]: its input, after dropout
 	gates rows             // [4H + apart]: pre-activations, then gates; after the backward pass dG
 	begin []unsafe.Pointer // each row of gates, where the chains over h begin
-	h     rows             // [H + apart]: after the last unit comes a 1, which the gradient of the bias is multiplied by
+	h     rows
 	c     rows
 	tc    rows // tanh c
 	dh    rows // gradient of h from the head; then that of x
@@ -79,103 +82,83 @@ type stream struct {
 func newThread(e *Engine) *thread {
 	h := e.shape.Hidden
 	t := &thread{
-		e: e, x: rows{width: h}, heads: newHeads(h), zeros: make([]float32, h), outer: vector.NewOuterSum(e.tiles.ops),
+		e: e, x: rows{width: h}, inputs: rows{width: 2*h + apart}, heads: newHeads(h), zeros: vector.Allocate[float32](3 * h),
+		outer: vector.NewOuterSum(e.tiles.ops),
 	}
-	t.sums.items = kernels.NewPlaces(e.shape.Items + 1)
-	t.output.grow(1)
 	for k := range t.streams {
 		t.streams[k] = stream{
-			x: rows{width: h}, gates: rows{width: 4*h + apart}, c: rows{width: h}, h: rows{width: h + apart}, tc: rows{width: h}, dh: rows{width: h},
+			gates: rows{width: 4*h + apart}, c: rows{width: h}, h: rows{width: h}, tc: rows{width: h}, dh: rows{width: h},
 			after: rows{width: h}, carry: rows{width: h},
 		}
 	}
 	return t
 }
 
-// grow makes room for the wave.
-func (t *thread) grow() {
+// begin begins a call, in which the thread has the sequences with the numbers in part.
+func (t *thread) begin(seqs []kernels.Sequence, part []int) {
+	t.memory.Release(0)
+	t.seqs, t.index = resize(t.seqs, len(part)), part
+	for k, at := range part {
+		t.seqs[k] = seqs[at]
+	}
+}
+
+// takeRows takes the memory for the wave.
+func (t *thread) takeRows() {
 	w := &t.wave
 	answers := len(w.skill)
-	t.x.grow(answers)
-	if need := answers * t.x.width; len(t.keep) < need {
-		t.keep = make([]byte, need)
-	}
-	for n := len(t.order); n < answers; n++ {
-		t.order = append(t.order, int32(n))
-	}
+	t.growOrder(answers)
+	t.x.take(&t.memory, answers)
+	t.inputs.take(&t.memory, answers)
 	for k := range t.streams {
-		t.streams[k].grow(&w.streams[k])
+		t.streams[k].take(&t.memory, &w.streams[k])
 	}
 }
 
-func (s *stream) grow(c *chains) {
-	n := c.steps()
-	for _, r := range []*rows{&s.x, &s.c, &s.tc, &s.dh} {
-		r.grow(n)
-	}
-	if s.h.grow(n) {
-		for k := -1; k < len(s.h.data)/s.h.width; k++ {
-			*(*float32)(s.h.address(k, s.c.width)) = 1
-		}
-	}
-	s.after.grow(len(c.length))
-	s.carry.grow(len(c.length))
-	if s.gates.grow(n) {
-		s.begin = s.gates.pointers()
+// growOrder makes order have at least n numbers.
+func (t *thread) growOrder(n int) {
+	for k := len(t.order); k < n; k++ {
+		t.order = append(t.order, int32(k))
 	}
 }
 
-// runWaves runs the sequences of part, longest first, wave by wave: forward and, in training,
-// backward.
-func (t *thread) runWaves(seqs []kernels.Sequence, part []int) error {
+func (s *stream) take(memory *vector.Arena, c *chains) {
+	for _, r := range []*rows{&s.gates, &s.h, &s.c, &s.tc, &s.dh} {
+		r.take(memory, c.steps())
+	}
+	s.after.take(memory, len(c.length))
+	s.carry.take(memory, len(c.length))
+	s.begin = s.gates.pointers(s.begin)
+}
+
+// runWaves runs the thread's sequences wave by wave: forward and, in training, backward.
+func (t *thread) runWaves() error {
 	t.watch.start()
-	for len(part) > 0 {
-		part = t.wave.plan(t.e.shape, seqs, part, t.drop, t.ask)
-		t.grow()
-		t.readAsked()
-		t.watch.end(planning)
-		t.drawDropout()
+	t.gain = t.drop.Gain()
+	sums := t.memory.Used()
+	for done := 0; done < len(t.seqs); done += len(t.wave.seqs) {
+		t.wave.plan(t.e.shape, t.seqs[done:])
+		t.memory.Release(sums)
+		t.takeRows()
+		t.planHeads(t.ask)
+		for k := range t.streams {
+			t.chooseSources(t.wave.streams[k].of)
+			t.drawDropout(placeInput + k)
+		}
 		t.watch.end(dropout)
 		t.embed()
-		for k := range t.streams {
+		for k := streams - 1; k >= 0; k-- { // the backward pass begins with what is freshest in the cache
 			t.forward(k)
 		}
 		t.watch.end(streamsAhead)
-		if len(t.wave.asked) > 0 {
-			t.join()
-		}
-		t.watch.end(headsAhead)
 		if t.logits != nil {
-			t.predict()
-			t.predictBySkill()
-			continue
-		}
-		if err := t.learn(); err != nil {
+			t.predict(t.logits, t.index[done:])
+			t.predictBySkill(t.index[done:])
+		} else if err := t.learn(); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// drawDropout draws the bits of all places of the wave's answers.
-func (t *thread) drawDropout() {
-	h := t.x.width
-	if t.gain = 1; t.drop.Rate == 0 {
-		for k := range t.keep[:len(t.wave.skill)*h] {
-			t.keep[k] = 0xff
-		}
-		return
-	}
-	t.gain = t.drop.Gain()
-	for k, q := range t.wave.seqs {
-		for a := t.wave.first[k]; a < t.wave.first[k+1]; a++ {
-			t.keeps = vector.KeepArgs{
-				Dst: &t.keep[a*h], N: places * h / vector.KeepUnits, Key0: t.drop.Seed, Key1: kernels.PurposeDropout,
-				C0: t.drop.Epoch, C1: q.ID, C2: uint32(a - t.wave.first[k]), Least: t.drop.DropThreshold(),
-			}
-			t.e.tiles.ops.Keep(&t.keeps)
-		}
-	}
 }
 
 // sum sets to to a + b.

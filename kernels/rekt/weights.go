@@ -9,18 +9,18 @@ import (
 
 // weights are the loaded parameters in the forms in which products read them.
 type weights struct {
-	params view[float32] // owned by the caller of Load
-	loaded bool
-	lstm   [streams]lstmWeights
-	join   matrix // Wo, [4H][H]
-	back   matrix // its transpose
-	starts rows   // (Bo + Ts[g]) + Ti[g'] at row g·itemGaps + g', where the head's chains begin
-	rhythm rows   // what is added to them by the pauses, see waits.rhythm; empty without clocks
-	ends   rows   // w − D by the pauses, see waits.forgotten; w alone without clocks, and −D alone with a floor
+	params     view[float32] // owned by the caller of Load
+	loaded     bool
+	lstm       [streams]lstmWeights
+	join       matrix    // Wo, [4H][H]
+	back       matrix    // the transpose of its rows for the student, the skill and q
+	sparseBack []float32 // replaces back if the model has one group of units: the same matrix without panels
+	itemBack   matrix    // the transpose of its rows for the item
+	starts     rows      // (Bo + Ts[g]) + Ti[g'] at row g·itemGaps + g', where the head's chains begin
+	rhythm     rows      // what is added to them by the pauses, see waits.rhythm; empty without clocks
+	ends       rows      // w − D by the pauses, see waits.forgotten; w alone without clocks, and −D alone with a floor
 
-	// With a floor:
-	question matrix // the rows of Wo that q is multiplied by, [H][H]
-	fresh    rows   // where the chains of a new student's head begin: row 0 if the item is known, else row 1
+	fresh rows // with a floor, where the chains of a new student's head begin: row 0 if the item is known, else row 1
 
 	order   []int32 // 0, 1, 2 …
 	rowSums vector.SumRowsArgs
@@ -31,7 +31,12 @@ type lstmWeights struct{ x, h, xBack, hBack matrix }
 
 func newWeights(s kernels.Shape) weights {
 	h := s.Hidden
-	w := weights{join: newMatrix(4*h, h), back: newMatrix(h, 4*h), starts: rows{width: h}, rhythm: rows{width: h}, ends: rows{width: h}}
+	w := weights{join: newMatrix(4*h, h), itemBack: newMatrix(h, h), starts: rows{width: h}, rhythm: rows{width: h}, ends: rows{width: h}}
+	if h == vector.GroupUnits {
+		w.sparseBack = vector.Allocate[float32](h * 3 * h)
+	} else {
+		w.back = newMatrix(h, 3*h)
+	}
 	w.starts.grow(skillGaps * itemGaps)
 	w.ends.grow(1)
 	if s.Clocks != NoClock {
@@ -39,7 +44,7 @@ func newWeights(s kernels.Shape) weights {
 		w.ends.grow((forgetRows + 1) * (forgetRows + 1) * (forgetRows + 1))
 	}
 	if s.Floor {
-		w.question, w.fresh = newMatrix(h, h), rows{width: h}
+		w.fresh = rows{width: h}
 		w.fresh.grow(2)
 	}
 	for k := range w.lstm {
@@ -48,32 +53,50 @@ func newWeights(s kernels.Shape) weights {
 	return w
 }
 
-// pack computes share k of n of what follows from the parameters.
+// pack computes share k of n of what follows from the parameters. Share 0 is the head, which takes the least time.
 func (w *weights) pack(s tiles, shape kernels.Shape, k, n int) {
+	if k == 0 {
+		w.packHead(s, shape)
+	}
 	h := w.starts.width
-	for part := k; part <= streams; part += n {
-		if part < streams {
-			m, to := w.params.lstm[part], &w.lstm[part]
-			to.x.pack(s, m)
-			to.h.pack(s, m[4*h*h:])
-			to.xBack.packTransposed(s, m)
-			to.hBack.packTransposed(s, m[4*h*h:])
+	for stream := range streams {
+		if n > 1 && k != 1+stream%(n-1) {
 			continue
 		}
-		w.packClocks(s, shape)
-		w.join.pack(s, w.params.head)
-		w.back.packTransposed(s, w.params.head)
-		w.sumCombinations(s, w.starts, w.params.head[4*h*h:], w.params.ts, w.params.ti)
-		if shape.Floor {
-			w.packFloor(s)
-		}
+		m, to := w.params.lstm[stream], &w.lstm[stream]
+		to.x.pack(s, m)
+		to.h.pack(s, m[4*h*h:])
+		to.xBack.packTransposed(s, m)
+		to.hBack.packTransposed(s, m[4*h*h:])
 	}
 }
 
+// packHead computes what follows from the parameters of the head.
+func (w *weights) packHead(s tiles, shape kernels.Shape) {
+	h, head := w.starts.width, w.params.head
+	w.packClocks(s, shape)
+	w.join.pack(s, head)
+	if w.sparseBack != nil {
+		s.ops.Transpose(w.sparseBack, 3*h, head, h, 2*h, h)
+		s.ops.Transpose(w.sparseBack[2*h:], 3*h, head[streams*h*h:], h, h, h)
+	} else {
+		w.back.columns(0, 2*h).packTransposed(s, head)
+		w.back.columns(2*h, h).packTransposed(s, head[streams*h*h:])
+	}
+	w.itemBack.packTransposed(s, head[item*h*h:])
+	w.sumCombinations(s, w.starts, head[4*h*h:], w.params.ts, w.params.ti)
+	if shape.Floor {
+		w.packFloor()
+	}
+}
+
+// joinOf returns the rows of Wo for h of a stream or, after the last stream, for q.
+func (w *weights) joinOf(s tiles, part int) matrix {
+	return w.join.rows(s, part*w.starts.width, w.starts.width)
+}
+
 // packFloor computes what the head of a new student needs, from starts and rhythm.
-func (w *weights) packFloor(s tiles) {
-	h := w.starts.width
-	w.question.pack(s, w.params.head[streams*h*h:])
+func (w *weights) packFloor() {
 	for row, itemGap := range []int{0, unknownItem} {
 		for u, start := range w.starts.at(itemGap) {
 			w.fresh.at(row)[u] = start + w.rhythm.at(0)[u]

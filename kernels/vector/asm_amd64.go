@@ -66,6 +66,12 @@ func avx2Product6x2(p *ProductArgs)
 func avx2Outer6x2(p *outerArgs)
 
 //go:noescape
+func avx2SparseProduct3(p *SparseProductArgs)
+
+//go:noescape
+func avx2SparseProduct4(p *SparseProductArgs)
+
+//go:noescape
 func avx2Round(p *roundArgs)
 
 //go:noescape
@@ -79,6 +85,9 @@ func avx2Transpose(p *transposeArgs)
 
 //go:noescape
 func avx2AddSums(p *addSumsArgs)
+
+//go:noescape
+func avx2AddSumRows(p *AddSumRowsArgs)
 
 //go:noescape
 func avx2SumRows(p *SumRowsArgs)
@@ -121,6 +130,9 @@ func avx2Positive(p *PositiveArgs)
 
 //go:noescape
 func avx2Keep(p *KeepArgs)
+
+//go:noescape
+func avx2KeepRows(p *KeepRowsArgs)
 
 //go:noescape
 func avx2Fixed(p *fixedArgs)
@@ -411,6 +423,12 @@ func avx512PairProduct12x2(p *ProductArgs)
 func avx512PairOuter12x2(p *outerArgs)
 
 //go:noescape
+func avx512SparseProduct3(p *SparseProductArgs)
+
+//go:noescape
+func avx512SparseProduct4(p *SparseProductArgs)
+
+//go:noescape
 func avx512PairUp(p *pairArgs)
 
 //go:noescape
@@ -457,6 +475,9 @@ func avx512Positive(p *PositiveArgs)
 
 //go:noescape
 func avx512Keep(p *KeepArgs)
+
+//go:noescape
+func avx512KeepRows(p *KeepRowsArgs)
 
 //go:noescape
 func avx512Fixed(p *fixedArgs)

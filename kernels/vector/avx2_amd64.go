@@ -4,7 +4,7 @@ import sys "golang.org/x/sys/cpu"
 
 //go:generate go run ./gen
 
-func hasAVX2() bool { return sys.X86.HasAVX2 && sys.X86.HasFMA && sys.X86.HasBMI2 }
+func hasAVX2() bool { return sys.X86.HasAVX2 && sys.X86.HasFMA && sys.X86.HasBMI1 && sys.X86.HasBMI2 }
 
 func hasAVX512() bool {
 	return hasAVX2() && sys.X86.HasAVX512F && sys.X86.HasAVX512DQ && sys.X86.HasAVX512BW && sys.X86.HasAVX512VL

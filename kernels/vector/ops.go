@@ -17,6 +17,8 @@ type Ops interface {
 	Tile() (rows, columns int)
 	// Product computes a product.
 	Product(p *ProductArgs)
+	// SparseProduct computes a product without the terms that dropout has removed.
+	SparseProduct(p *SparseProductArgs)
 	// Transpose sets dst[n·dstRow + r] to src[r·srcRow + n] for so many rows r and columns n.
 	Transpose(dst []float32, dstRow int, src []float32, srcRow, rows, columns int)
 	// SumRows, DropRows, AddRows, PositiveRows, DotRows and AdamRows compute all rows of a batch, see their arguments.
@@ -42,6 +44,8 @@ type Ops interface {
 	Positive(p *PositiveArgs)
 	// Keep draws a row's dropout bits.
 	Keep(p *KeepArgs)
+	// KeepRows draws the dropout bits of a group of units for many rows.
+	KeepRows(p *KeepRowsArgs)
 	// Fixed converts src to fixed point and adds it to dst. It returns false if an entry is out of
 	// range.
 	Fixed(dst []int64, src []float32) bool
@@ -57,6 +61,7 @@ type Ops interface {
 	// Burn does so many rounds of independent FMAs and returns the number of operations.
 	Burn(rounds int) (flop int)
 
+	addSumRows(p *AddSumRowsArgs)
 	packTiles(p *packTilesArgs)
 	packPanel(p *packPanelArgs)
 	outer(p *outerArgs) bool  // returns false if a chain is out of range

@@ -26,6 +26,7 @@ type OuterSum struct {
 	tiles         packTilesArgs
 	panel         packPanelArgs
 	args          outerArgs
+	_             [2 * cacheLine]byte // another thread's OuterSum may follow in memory
 }
 
 // NewOuterSum returns an OuterSum that computes with o.
@@ -47,13 +48,41 @@ func (s *OuterSum) Add(sums []int64, lengths []int, right Factor, left ...Factor
 	if s.BF16 != nil {
 		lengths, right, left = s.BF16.evenRuns(lengths, right, left)
 	}
+	return eachGroup(lengths, func(lengths []int, first, links int) bool {
+		return s.addGroup(sums, lengths, first, links, right, left)
+	})
+}
+
+// Strided is a left factor whose rows lie at equal distances, Stride floats apart. They have Width floats.
+type Strided struct {
+	Data          []float32
+	Stride, Width int
+}
+
+// AddStrided is Add for one left factor that the kernels read in place. It does not use BF16.
+func (s *OuterSum) AddStrided(sums []int64, lengths []int, right Factor, left Strided) int {
+	return eachGroup(lengths, func(lengths []int, first, links int) bool {
+		last, good := left.Data[(first+links-1)*left.Stride:][:left.Width], true
+		for column := 0; column < right.Width; column += s.width {
+			p := s.packRight(right, first, links, column, lengths)
+			p.a, p.linkBytes, p.tileBytes = &last[0], -4*left.Stride, 4*s.height
+			p.c, p.rows = &sums[column*left.Width:][:s.width*left.Width][0], left.Width
+			good = s.ops.outer(p) && good
+		}
+		return good
+	})
+}
+
+// eachGroup calls add for groups of consecutive runs, with their lengths, their first row and their number of rows. add
+// returns false if a chain is out of range. eachGroup then returns the first run with such a chain, and otherwise -1.
+func eachGroup(lengths []int, add func(lengths []int, first, links int) bool) int {
 	for first, row := 0, 0; first < len(lengths); {
 		end, links := first+1, lengths[first]
 		for ; end < len(lengths) && links+lengths[end] <= groupLinks; end++ {
 			links += lengths[end]
 		}
-		if !s.addGroup(sums, lengths[first:end], row, links, right, left) {
-			for ; first < end-1 && s.addGroup(sums, lengths[first:first+1], row, lengths[first], right, left); first++ {
+		if !add(lengths[first:end], row, links) {
+			for ; first < end-1 && add(lengths[first:first+1], row, lengths[first]); first++ {
 				row += lengths[first]
 			}
 			return first
@@ -69,25 +98,35 @@ func (s *OuterSum) addGroup(sums []int64, lengths []int, first, links int, right
 	if s.BF16 != nil {
 		packed, lengths = s.BF16.narrowLinks(s.left, tiles, links, s.height, packSlack), s.BF16.narrowLengths(lengths)
 	}
-	s.right = Resize(s.right, links*s.width)
-	rows, p, good := right.Rows[first:first+links], &s.args, true
+	good, size := true, s.height*packed+packSlack
 	for column := 0; column < right.Width; column += s.width {
-		s.panel = packPanelArgs{&rows[0], links, 4 * column, &s.right[0]}
-		if s.ops.packPanel(&s.panel); s.BF16 != nil {
+		p := s.packRight(right, first, links, column, lengths)
+		if s.BF16 != nil {
 			s.BF16.narrowLinks(s.right, 1, links, s.width, 0)
 		}
-		*p = outerArgs{b: &s.right[0], lengths: &lengths[0], chains: len(lengths), links: packed, exact: s.Exact}
-		if column+s.width < right.Width {
-			p.ahead, p.aheadAt, p.fetches = &rows[0], 4*(column+s.width), links
-		}
+		p.links, p.linkBytes, p.tileBytes = packed, 4*s.height, 4*size
 		tile := 0
 		for _, f := range left {
-			p.a, p.c, p.rows = &s.left[tile*(s.height*packed+packSlack)], &sums[0], f.Width
+			p.a, p.c, p.rows = &s.left[tile*size], &sums[0], f.Width
 			good = s.addPanel(p) && good
 			sums, tile = sums[f.Width*s.width:], tile+s.tilesOf(f)
 		}
 	}
 	return good
+}
+
+// packRight sets s.right to one panel of so many rows of the right factor from the first on. It returns the arguments of outer
+// without the left factor and the sums.
+func (s *OuterSum) packRight(right Factor, first, links, column int, lengths []int) *outerArgs {
+	s.right = Resize(s.right, links*s.width)
+	rows, p := right.Rows[first:first+links], &s.args
+	s.panel.rows, s.panel.n, s.panel.at, s.panel.dst = &rows[0], links, 4*column, &s.right[0]
+	s.ops.packPanel(&s.panel)
+	p.b, p.lengths, p.chains, p.links, p.exact = &s.right[0], &lengths[0], len(lengths), links, s.Exact
+	if p.fetches, p.worst = 0, [16]uint32{}; column+s.width < right.Width {
+		p.ahead, p.aheadAt, p.fetches = &rows[0], 4*(column+s.width), links
+	}
+	return p
 }
 
 // addPanel adds a panel of sums from packed factors.
@@ -121,15 +160,17 @@ func (s *OuterSum) packLeft(first, links int, left []Factor) (tiles int) {
 	return tiles
 }
 
-// outerArgs are the arguments of outer: it adds one panel of sums, c, which has so many rows. a has the left factor's tiles,
-// each [links][height of a tile] and packSlack floats more; b is [links][columns of a tile]. The links are those of so many
-// chains, whose lengths are listed from the last chain to the first.
+// outerArgs are the arguments of outer: it adds one panel of sums, c, which has so many rows. a has the left factor, whose
+// entries are consecutive within a tile and link; b is [links][columns of a tile]. The links are those of so many chains,
+// whose lengths are listed from the last chain to the first.
 type outerArgs struct {
 	a, b    *float32
 	c       *int64
 	lengths *int
 	chains  int
 	tiles   int // that a kernel computes
+
+	linkBytes, tileBytes int // in a, from one link to the next and from one tile to the next
 
 	// Two cache lines are prefetched, so many times, at an offset from each of the addresses. outer leaves the number of those
 	// that it has not fetched.
@@ -150,7 +191,7 @@ func outerRowByRow(o Ops, multiply func(*ProductArgs), p *outerArgs) bool {
 	var product ProductArgs
 	for r := range p.rows {
 		for k := range column {
-			column[k] = *OffsetPointer(p.a, 4*(r/height*(height*p.links+packSlack)+k*height+r%height))
+			column[k] = *OffsetPointer(p.a, r/height*p.tileBytes+k*p.linkBytes+4*(r%height))
 		}
 		sums, k := unsafe.Slice(OffsetPointer(p.c, 8*r*width), width), 0
 		for _, links := range slices.Backward(unsafe.Slice(p.lengths, p.chains)) {
@@ -180,7 +221,7 @@ func (k outerKernels) run(o Ops, p *outerArgs) bool {
 		k[height-1](p)
 	}
 	if rest > 0 {
-		p.a, p.c, p.tiles = OffsetPointer(p.a, 4*whole*(height*p.links+packSlack)), OffsetPointer(p.c, 8*whole*height*width), 1
+		p.a, p.c, p.tiles = OffsetPointer(p.a, whole*p.tileBytes), OffsetPointer(p.c, 8*whole*height*width), 1
 		k[rest-1](p)
 	}
 	return allFit(&p.worst)

@@ -6,6 +6,22 @@ func (avx512) Tile() (rows, columns int) { return len(avx512Products), 32 }
 func (avx2) Product(p *ProductArgs)   { avx2Products.run(p, 16) }
 func (avx512) Product(p *ProductArgs) { avx512Products.run(p, 32) }
 
+func (avx2) SparseProduct(p *SparseProductArgs) {
+	if p.Groups == 3 {
+		avx2SparseProduct3(p)
+		return
+	}
+	avx2SparseProduct4(p)
+}
+
+func (avx512) SparseProduct(p *SparseProductArgs) {
+	if p.Groups == 3 {
+		avx512SparseProduct3(p)
+		return
+	}
+	avx512SparseProduct4(p)
+}
+
 func (o avx2) outer(p *outerArgs) bool   { return avx2Outers.run(o, p) }
 func (o avx512) outer(p *outerArgs) bool { return avx512Outers.run(o, p) }
 

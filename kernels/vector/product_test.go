@@ -115,6 +115,62 @@ func TestOuterProductsAreAChainForEachRun(t *testing.T) {
 	}
 }
 
+func TestOuterSum_AddStridedEqualsAdd(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 6))
+	for path, o := range pathsUnderTest(t) {
+		_, panel := o.Tile()
+		s := NewOuterSum(o)
+		for _, width := range []int{1, 5, 12, 17} {
+			lengths := []int{1 + r.IntN(10), 1 + r.IntN(10), 1}
+			if width == 1 {
+				lengths[1] = groupLinks
+			}
+			links, stride := lengths[0]+lengths[1]+1, width+3
+			strided, left := Strided{drawFloats(r, links*stride), stride, width}, Factor{Width: width}
+			for k := range links {
+				left.Rows = append(left.Rows, unsafe.Pointer(&strided.Data[k*stride]))
+			}
+			right, _ := drawFactor(r, links, 2*panel)
+			got, want := make([]int64, width*2*panel+1), make([]int64, width*2*panel+1)
+			s.Add(want, lengths, right, left)
+			if bad := s.AddStrided(got, lengths, right, strided); bad >= 0 || !slices.Equal(got, want) {
+				t.Fatalf("%s, %d rows: run %d is out of range; got %v, want %v", path, width, bad, got, want)
+			}
+			strided.Data[lengths[0]*stride] = float32(math.NaN())
+			if bad := s.AddStrided(got, lengths, right, strided); bad != 1 {
+				t.Errorf("%s, %d rows: a NaN in run 1 was found in run %d", path, width, bad)
+			}
+		}
+	}
+}
+
+func TestSparseProduct_EqualsTheChainOverAllUnits(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 7))
+	keep, order := []uint32{0, 1, 1 << 31, 1<<32 - 1, r.Uint32(), r.Uint32()}, []int32{0, 1, 2, 3, 4, 5}
+	set := func(base unsafe.Pointer, words int) RowSet { return RowSet{base, 4 * words, &order[0]} }
+	for path, o := range pathsUnderTest(t) {
+		for groups := 3; groups <= 4; groups++ {
+			columns := groups * GroupUnits
+			a, b, start := drawFloats(r, len(keep)*GroupUnits), drawFloats(r, GroupUnits*columns), drawFloats(r, columns)
+			got, want := make([]float32, len(keep)*columns+1), make([]float32, len(keep)*columns+1)
+			for entry := range len(keep) * columns {
+				row, column := entry/columns, entry%columns
+				want[entry] = start[column]
+				for k := range GroupUnits {
+					want[entry] = kernels.FMA(a[row*GroupUnits+k]*1.3*float32(keep[row]>>k&1), b[k*columns+column], want[entry])
+				}
+			}
+			o.SparseProduct(&SparseProductArgs{
+				Rows: len(keep), Groups: groups, C: set(unsafe.Pointer(&got[0]), columns), A: set(unsafe.Pointer(&a[0]), GroupUnits),
+				Keep: set(unsafe.Pointer(&keep[0]), 1), B: &b[0], Start: &start[0], Gain: 1.3,
+			})
+			if !slices.Equal(got, want) {
+				t.Errorf("%s, %d columns: got %v, want %v", path, columns, got, want)
+			}
+		}
+	}
+}
+
 func TestTheRunThatIsOutOfRangeIsNamed(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 4))
 	for path, o := range pathsUnderTest(t) {

@@ -103,3 +103,45 @@ func TestDropoutHasThePortableBits(t *testing.T) {
 		}
 	}
 }
+
+func TestKeepRows_DrawsThePortableBits(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 6))
+	for path, o := range pathsUnderTest(t) {
+		for n, least := range []uint32{0, 1, 1 << 30, 1<<31 - 1, 1 << 31, 3 << 30, 1<<32 - 1, 429496729, 1288490188} {
+			rows, stride := 1+6*n, 1+n%2
+			room := (rows + KeepBlock - 1) / KeepBlock * KeepBlock
+			sources, got, want := make([]uint64, room), make([]uint32, stride*room+1), make([]uint32, stride*room+1)
+			for k := range sources {
+				sources[k] = r.Uint64()
+			}
+			args := KeepRowsArgs{
+				Rows: rows, Sources: &sources[0], Dst: &want[0], Stride: 4 * stride, Counters: 1 + (n+7)%GroupCounters,
+				Key0: r.Uint32(), Key1: r.Uint32(), C0: r.Uint32(), First: r.Uint32(), Least: least,
+			}
+			portable{}.KeepRows(&args)
+			args.Dst = &got[0]
+			if o.KeepRows(&args); !slices.Equal(got[:stride*rows], want[:stride*rows]) || got[stride*room] != 0 {
+				t.Errorf("%s, %d rows, threshold %d: got %x, want %x", path, rows, least, got, want)
+			}
+		}
+	}
+}
+
+// A NaN of any payload and sign leaves an activation as it came.
+func TestForward_PassesNaN(t *testing.T) {
+	for path, o := range pathsUnderTest(t) {
+		z, state := make([]float32, 4*GroupUnits), make([]float32, 3*GroupUnits)
+		for k := range z {
+			z[k] = math.Float32frombits(0x7fc00000 | uint32(k)<<31 | uint32(37*k))
+		}
+		want := slices.Clone(z)
+		o.Forward(&ForwardArgs{
+			Z: &z[0], Stride: 4 * GroupUnits, N: GroupUnits, Gates: &z[0], C: &state[0], Tc: &state[GroupUnits], H: &state[2*GroupUnits],
+		})
+		for k := range z {
+			if got, want := math.Float32bits(z[k]), math.Float32bits(want[k]); !math.IsNaN(float64(z[k])) || got != want && slices.Contains(Paths(), path) {
+				t.Fatalf("%s: gate %d is %x, want %x", path, k, got, want)
+			}
+		}
+	}
+}

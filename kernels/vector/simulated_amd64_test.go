@@ -64,8 +64,13 @@ func (o simulated) AddRows(p *DropRowsArgs)          { run(o, "AddRows", p) }
 func (o simulated) PositiveRows(p *PositiveRowsArgs) { run(o, "PositiveRows", p) }
 func (o simulated) Score(p *ScoreArgs)               { p.N /= 16; run(o, "Score", p) }
 func (o simulated) Keep(p *KeepArgs)                 { run(o, "Keep", p) }
+func (o simulated) KeepRows(p *KeepRowsArgs)         { p.prepare(); run(o, "KeepRows", p) }
 func (o simulated) Forward(p *ForwardArgs)           { p.N /= 16; run(o, "Forward", p) }
 func (o simulated) Backward(p *BackwardArgs)         { p.N /= 16; run(o, "Backward", p) }
+
+func (o simulated) SparseProduct(p *SparseProductArgs) {
+	run(o, fmt.Sprint("SparseProduct", p.Groups), p)
+}
 
 func (o simulated) Add(p *AddArgs) {
 	if p.N%16 != 0 {

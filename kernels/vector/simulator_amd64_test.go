@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"math/bits"
 	"os"
 	"regexp"
 	"strconv"
@@ -284,6 +285,16 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		s.put(last, uint64(uintptr(s.addr(o[0]))), 8)
 	case "MOVB":
 		s.put(last, s.word(o[0], arg, 1), 1)
+	case "TZCNTQ":
+		s.put(last, uint64(bits.TrailingZeros64(s.word(o[0], arg, 8))), 8)
+	case "BLSRQ":
+		v := s.word(o[0], arg, 8)
+		s.put(last, v&(v-1), 8)
+		s.cmp = int64(v & (v - 1))
+	case "MOVL":
+		s.put(last, s.word(o[0], arg, 4), 4)
+	case "ANDQ":
+		s.put(last, s.word(o[0], arg, 8)&s.word(last, arg, 8), 8)
 	case "ANDB":
 		s.put(last, s.word(o[0], arg, 1)&s.word(last, arg, 1), 1)
 	case "ANDW":
@@ -352,7 +363,7 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 			copy(d[8*k:], a[:8])
 		}
 		s.write(last, d, w)
-	case "VFMADD231PS", "VFMADD231PS.BCST", "VFMADD213PS", "VFMADD213PS.BCST":
+	case "VFMADD231PS", "VFMADD231PS.BCST", "VFMADD213PS", "VFMADD213PS.BCST", "VFMSUB231PS":
 		var a [64]byte
 		if strings.HasSuffix(op, "BCST") {
 			x := s.read(o[0], 4)
@@ -365,9 +376,12 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		b, c, d := s.read(o[1], w), s.read(last, w), [64]byte{}
 		for k := range w / 4 {
 			v := float32(0)
-			if strings.HasPrefix(op, "VFMADD231PS") {
+			switch strings.TrimSuffix(op, ".BCST") {
+			case "VFMADD231PS":
 				v = kernels.FMA(f32(a, k), f32(b, k), f32(c, k))
-			} else {
+			case "VFMSUB231PS":
+				v = kernels.FMA(f32(a, k), f32(b, k), -f32(c, k))
+			default:
 				v = kernels.FMA(f32(b, k), f32(c, k), f32(a, k))
 			}
 			set32(&d, k, math.Float32bits(v))
@@ -382,7 +396,13 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		}
 		s.write(last, d, w)
 	case "VADDPS":
+		before := s.read(last, w)
 		three32(func(a, b float32) float32 { return b + a })
+		for k := 0; len(o) == 4 && k < w/4; k++ { // masked
+			if s.k[num(o[2])]>>k&1 == 0 {
+				copy(s.z[num(last)][4*k:], before[4*k:4*k+4])
+			}
+		}
 	case "VSUBPS":
 		three32(func(a, b float32) float32 { return b - a })
 	case "VDIVPS":
@@ -420,24 +440,28 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 		int32s(func(a, b uint32) uint32 { return a & b })
 	case "VORPS", "VORPD":
 		int32s(func(a, b uint32) uint32 { return a | b })
-	case "VXORPS", "VPXOR":
-		int32s(func(a, b uint32) uint32 { return a ^ b })
-	case "VPXORD":
-		if len(o) == 4 {
-			a, b, m, d := s.read(o[0], w), s.read(o[1], w), s.k[num(o[2])], s.read(last, w)
-			for k := range w / 4 {
-				if m>>k&1 == 1 {
-					set32(&d, k, le.Uint32(a[4*k:])^le.Uint32(b[4*k:]))
-				}
-			}
-			s.write(last, d, w)
-			break
-		}
+	case "VXORPS", "VPXOR", "VPXORD":
 		int32s(func(a, b uint32) uint32 { return a ^ b })
 	case "VPMAXUD":
 		int32s(func(a, b uint32) uint32 { return max(a, b) })
 	case "VPADDD":
 		int32s(func(a, b uint32) uint32 { return a + b })
+	case "VPSUBD":
+		int32s(func(a, b uint32) uint32 { return b - a })
+	case "VPCMPGTD":
+		a, b := s.read(o[0], 64), s.read(o[1], 64)
+		s.k[num(last)] = 0
+		for k := range 16 {
+			if int32(le.Uint32(b[4*k:])) > int32(le.Uint32(a[4*k:])) {
+				s.k[num(last)] |= 1 << k
+			}
+		}
+	case "VPMOVM2D":
+		d := [64]byte{}
+		for k := range 16 {
+			set32(&d, k, -uint32(s.k[num(o[0])]>>k&1))
+		}
+		s.write(last, d, w)
 	case "VPADDQ":
 		int64s(func(a, b uint64) uint64 { return a + b })
 	case "VPMULUDQ":
@@ -510,7 +534,7 @@ func (s *simulator) step(op string, o []string, last string, arg unsafe.Pointer)
 			if size == 8 {
 				x, y = f64(b, k), f64(a, k)
 			}
-			yes := map[string]bool{"$1": x < y, "$3": x != x || y != y, "$6": !(x <= y), "$7": x == x && y == y, "$30": x > y}
+			yes := map[string]bool{"$1": x < y, "$3": x != x || y != y, "$5": !(x < y), "$6": !(x <= y), "$7": x == x && y == y, "$30": x > y}
 			v, ok := yes[o[0]]
 			if !ok {
 				panic(op + o[0])

@@ -3,6 +3,7 @@ package vector
 import (
 	"math"
 	"slices"
+	"unsafe"
 
 	"cohort/kernels"
 )
@@ -39,6 +40,30 @@ func AddThreadSums(o Ops, dst, src []int64, fresh bool) {
 		copy(dst, src)
 	default:
 		o.AddSums(dst, src)
+	}
+}
+
+// SumUnits is what the length of the rows of AddThreadRows must be a multiple of.
+const SumUnits = 16
+
+// AddSumRowsArgs are the arguments of AddThreadRows: Dst += Src, for rows of int64.
+type AddSumRowsArgs struct {
+	Rows, Groups int // number of rows, and of groups of SumUnits entries in each; at least 1
+	Dst, Src     RowSet
+}
+
+// AddThreadRows is AddThreadSums for a batch of rows.
+func AddThreadRows(o Ops, p *AddSumRowsArgs) {
+	if FloatSums {
+		o = portable{}
+	}
+	o.addSumRows(p)
+}
+
+func (o portable) addSumRows(p *AddSumRowsArgs) {
+	n := p.Groups * SumUnits
+	for r := range p.Rows {
+		AddThreadSums(o, unsafe.Slice((*int64)(p.Dst.at(r)), n), unsafe.Slice((*int64)(p.Src.at(r)), n), false)
 	}
 }
 

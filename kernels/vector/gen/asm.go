@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -27,7 +28,6 @@ type assembler struct {
 	data   bytes.Buffer
 	names  map[uint32]string // of constants in memory, by their bits
 	longs  map[string]bool   // constants made of 8-byte words, by name
-	held   map[uint32]string // registers that hold constants, by their bits
 	pairs  bool              // products multiply pairs of bf16
 	decls  []decl
 	tables bytes.Buffer // Go source of the tables of kernels
@@ -72,7 +72,6 @@ func (a *assembler) function(name, args string) string {
 }
 
 func (a *assembler) end() {
-	clear(a.held)
 	a.op("VZEROUPPER")
 	a.op("RET")
 }
@@ -92,19 +91,12 @@ func (a *assembler) bytes() int { return 4 * a.floats }
 
 // spread broadcasts a constant into register y.
 func (a *assembler) spread(v float32, y string) {
-	if r, ok := a.held[math.Float32bits(v)]; ok {
-		a.op("VMOVAPS %s, %s", r, y)
-		return
-	}
 	a.op("VBROADCASTSS %s, %s", a.constant(v), y)
 }
 
-// get returns the constant as the first operand of an instruction: in memory for AVX2, else in the register that holds it
-// or in y, into which it is broadcast.
+// get returns the constant as the first operand of an instruction: in memory for AVX2, else in y, into which it is
+// broadcast.
 func (a *assembler) get(v float32, y string) string {
-	if r, ok := a.held[math.Float32bits(v)]; ok {
-		return r
-	}
 	if !a.wide() {
 		return a.vector(v)
 	}
@@ -117,19 +109,6 @@ func (a *assembler) vector(v float32) string {
 	bits := uint64(math.Float32bits(v))
 	twice := bits<<32 | bits
 	return a.long(fmt.Sprintf("all%08x", bits), twice, twice, twice, twice)
-}
-
-// hold keeps constants in the registers that only AVX-512 has.
-func (a *assembler) hold(constants ...float32) {
-	if !a.wide() {
-		return
-	}
-	for k, v := range constants {
-		a.spread(v, a.v(16+k))
-	}
-	for k, v := range constants {
-		a.held[math.Float32bits(v)] = a.v(16 + k)
-	}
 }
 
 func (a *assembler) constant(v float32) string {
@@ -163,14 +142,27 @@ func (a *assembler) long(name string, words ...uint64) string {
 
 // with computes c = c·y + constant.
 func (a *assembler) with(constant float32, y, c string) {
-	from := a.constant(constant)
-	switch r, ok := a.held[math.Float32bits(constant)]; {
-	case ok:
-		a.op("VFMADD213PS %s, %s, %s", r, y, c)
-	case a.wide():
-		a.op("VFMADD213PS.BCST %s, %s, %s", from, y, c)
-	default:
-		a.op("VFMADD213PS %s, %s, %s", a.vector(constant), y, c)
+	if a.wide() {
+		a.op("VFMADD213PS.BCST %s, %s, %s", a.constant(constant), y, c)
+		return
+	}
+	a.op("VFMADD213PS %s, %s, %s", a.vector(constant), y, c)
+}
+
+// eachUnrolled is like each, but body takes so many registers at a time as long as there are that many, and then one.
+func (a *assembler) eachUnrolled(name string, most int, body func(vectors int)) {
+	a.op("XORQ BX, BX")
+	for _, n := range slices.Compact([]int{most, 1}) {
+		loop := fmt.Sprint(name, n)
+		a.op("CMPQ CX, $%d", n)
+		a.op("JLT %sdone", loop)
+		a.label(loop)
+		body(n)
+		a.op("ADDQ $%d, BX", n*a.bytes())
+		a.op("SUBQ $%d, CX", n)
+		a.op("CMPQ CX, $%d", n)
+		a.op("JGE %s", loop)
+		a.label(loop + "done")
 	}
 }
 

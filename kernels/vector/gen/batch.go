@@ -54,7 +54,7 @@ func (a *assembler) rowOf(set int, register string) {
 }
 
 // rowsAhead is how many rows of a batch before their turn rows are prefetched.
-const rowsAhead = 12
+const rowsAhead = 20
 
 // prefetchRows prefetches, of each of the sets up to one without an Index, so many bytes of a row that comes soon. Rows of large tables
 // lie where the processor cannot guess.
@@ -262,4 +262,20 @@ func (a *assembler) convert(k, most int) {
 	a.op("VCVTPS2PD %s, %s", x, a.v(k))
 	a.op("VFMADD213PD %s, %s, %s", a.v(most-2), a.v(most-1), a.v(k))
 	a.op("VPSUBQ %s, %s, %s", a.v(most-2), a.v(k), a.v(k))
+}
+
+// addSumRows uses AddSumRowsArgs{Rows, Groups, Dst, Src}: Dst += Src, for groups of 16 int64. Both paths use it.
+func (a *assembler) addSumRows() {
+	if a.wide() {
+		return
+	}
+	a.batch("addSumRows", "AddSumRowsArgs", []string{"DI", "SI"}, func() {}, func() {}, func() {
+		for v := range a.vectors() {
+			a.op("VMOVDQU %d(SI), Y%d", 32*v, v)
+			a.op("VPADDQ %d(DI), Y%d, Y%[2]d", 32*v, v)
+			a.op("VMOVDQU Y%d, %d(DI)", v, 32*v)
+		}
+		a.skip("SI", "DI")
+	})
+	a.end()
 }

@@ -36,17 +36,20 @@ func writeFiles() error {
 
 // assembleKernels returns an assembler with every kernel of an instruction set.
 func assembleKernels(i isa) *assembler {
-	a := &assembler{isa: i, names: map[uint32]string{}, longs: map[string]bool{}, held: map[uint32]string{}}
+	a := &assembler{isa: i, names: map[uint32]string{}, longs: map[string]bool{}}
 	a.products()
 	if a.pairs = a.wide(); a.pairs {
 		a.products()
 	}
+	a.sparseProduct(3)
+	a.sparseProduct(4)
 	a.round()
 	a.pairUp()
 	a.packTiles()
 	a.packPanel()
 	a.transpose()
 	a.addSums()
+	a.addSumRows()
 	a.sumRows()
 	a.dropRows("dropRows", false)
 	a.dropRows("addRows", true)
@@ -61,6 +64,7 @@ func assembleKernels(i isa) *assembler {
 	a.add()
 	a.positive()
 	a.keep()
+	a.keepRows()
 	a.fixed()
 	a.mean()
 	a.dot()

@@ -2,28 +2,12 @@ package main
 
 import (
 	"bytes"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 
 	"cohort/kernels"
 )
-
-// scratch is the registers that sigmoid and tanh may overwrite: sigmoid only the first three, tanh the first five.
-type scratch struct {
-	t         [5]string
-	nan, less string // masks, of AVX-512
-}
-
-// scratch returns the registers from a number on. Functions that are merged have masks with numbers of their own.
-func (a *assembler) scratch(from, merged int) (s scratch) {
-	for k := range s.t {
-		s.t[k] = a.v(from + k)
-	}
-	s.nan, s.less = fmt.Sprintf("K%d", 1+2*merged), fmt.Sprintf("K%d", 2+2*merged)
-	return s
-}
 
 // merge generates what the functions generate, which must use different registers, in turns: then the processor, which
 // looks only so far ahead, finds more to do at once.
@@ -54,24 +38,94 @@ var (
 	magnitude = math.Float32frombits(0x7fffffff)
 )
 
-// holdMath keeps the constants of sigmoid and tanh in registers. 1 is the last of the polynomial.
-func (a *assembler) holdMath() {
+// scaleMagic rounds to an integer n as kernels.ExpMagic does, but leaves in the low bits the exponent field of 2^(n+1).
+// The offset is even, so ties round as in the contract.
+const scaleMagic = kernels.ExpMagic + 128
+
+// halfExpPoly returns the polynomial of exp32 divided by 2, which is exact in each step of Horner's rule.
+func halfExpPoly() []float32 {
 	poly := kernels.ExpPoly()
-	a.hold(append(poly[1:], kernels.ExpMagic, kernels.ExpLog2E, -kernels.ExpLn2Hi, -kernels.ExpLn2Lo,
-		kernels.SigmoidLimit, -kernels.SigmoidLimit, kernels.TanhLimit, sign, magnitude)...)
+	for k := range poly {
+		poly[k] /= 2
+	}
+	return poly[:]
 }
 
-// exp sets t[2] to e^t[0]. It overwrites t[0] and t[1].
-func (a *assembler) exp(t [5]string) {
-	a.spread(kernels.ExpMagic, t[1])
-	a.op("VFMADD231PS %s, %s, %s", a.get(kernels.ExpLog2E, t[2]), t[0], t[1]) // t = y·log2e + magic
-	a.op("VSUBPS %s, %s, %s", a.get(kernels.ExpMagic, t[2]), t[1], t[2])      // n
-	a.op("VFMADD231PS %s, %s, %s", a.get(-kernels.ExpLn2Hi, t[3]), t[2], t[0])
-	a.op("VFMADD231PS %s, %s, %s", a.get(-kernels.ExpLn2Lo, t[3]), t[2], t[0]) // r
-	a.op("VPSLLD $23, %s, %s", t[1], t[1])
-	poly := kernels.ExpPoly()
-	a.chain(poly[:], t[0], t[2])
-	a.op("VPADDD %s, %s, %s", t[1], t[2], t[2])
+// activation is a sigmoid or a tanh of register x, in place.
+type activation struct {
+	x    string
+	tanh bool
+
+	// Registers that it overwrites. A sigmoid has only the first three, and its argument is x.
+	argument, scale, exp, magnitude string
+}
+
+// sigmoidOf returns the sigmoid of register x that overwrites two registers from a number on.
+func (a *assembler) sigmoidOf(x, from int) activation {
+	return activation{x: a.v(x), argument: a.v(x), scale: a.v(from), exp: a.v(from + 1)}
+}
+
+// tanhOf returns the tanh of register x that overwrites four registers from a number on.
+func (a *assembler) tanhOf(x, from int) activation {
+	return activation{x: a.v(x), tanh: true, argument: a.v(from), scale: a.v(from + 1), exp: a.v(from + 2), magnitude: a.v(from + 3)}
+}
+
+// sharedRegisters returns the two registers that all activations overwrite: the last ones.
+func (a *assembler) sharedRegisters() (temp, constant string) {
+	return a.v(2*a.floats - 2), a.v(2*a.floats - 1)
+}
+
+// activations generates several activations in lockstep. Each is a long chain of dependent instructions, so the processor
+// needs several at hand. They also share the loads of their constants. A minimum or maximum is its first operand if that is NaN.
+func (a *assembler) activations(all ...activation) {
+	sigmoids := slices.DeleteFunc(slices.Clone(all), func(f activation) bool { return f.tanh })
+	tanhs := slices.DeleteFunc(slices.Clone(all), func(f activation) bool { return !f.tanh })
+	a.inStep(tanhs, magnitude, func(f activation, c string) { a.op("VANDPS %s, %s, %s", c, f.x, f.magnitude) })
+	a.inStep(tanhs, kernels.TanhLimit, func(f activation, c string) { a.op("VMINPS %s, %s, %[1]s", f.magnitude, c) })
+	a.inStep(tanhs, -2, func(f activation, c string) { a.op("VMULPS %s, %s, %s", c, f.magnitude, f.argument) })
+	a.inStep(sigmoids, -kernels.SigmoidLimit, func(f activation, c string) { a.op("VMAXPS %s, %s, %[1]s", f.x, c) })
+	a.inStep(sigmoids, kernels.SigmoidLimit, func(f activation, c string) { a.op("VMINPS %s, %s, %[1]s", f.x, c) })
+	a.expPlusOne(all)
+	for _, f := range tanhs {
+		a.endTanh(f)
+	}
+	a.inStep(sigmoids, 1, func(f activation, c string) { a.op("VDIVPS %s, %s, %s", f.exp, c, f.x) })
+}
+
+// inStep calls generate for each activation, with a register that has a constant.
+func (a *assembler) inStep(all []activation, constant float32, generate func(f activation, c string)) {
+	if len(all) == 0 {
+		return
+	}
+	_, c := a.sharedRegisters()
+	a.spread(constant, c)
+	for _, f := range all {
+		generate(f, c)
+	}
+}
+
+// expPlusOne sets exp of each activation to exp32(−argument) + 1. The contract adds n to the exponent of the polynomial. A
+// multiplication by a power of two gives the same bits, since the result is normal. It also fuses with the addition, and a
+// NaN passes through it.
+func (a *assembler) expPlusOne(all []activation) {
+	magic, _ := a.sharedRegisters()
+	a.spread(scaleMagic, magic)
+	a.inStep(all, -kernels.ExpLog2E, func(f activation, c string) {
+		a.op("VMOVAPS %s, %s", magic, f.scale)
+		a.op("VFMADD231PS %s, %s, %s", c, f.argument, f.scale)
+	})
+	for _, f := range all {
+		a.op("VSUBPS %s, %s, %s", magic, f.scale, f.exp) // n
+		a.op("VPSLLD $23, %s, %[1]s", f.scale)
+	}
+	a.inStep(all, -kernels.ExpLn2Hi, func(f activation, c string) { a.op("VFMSUB231PS %s, %s, %s", c, f.exp, f.argument) })
+	a.inStep(all, -kernels.ExpLn2Lo, func(f activation, c string) { a.op("VFMADD231PS %s, %s, %s", c, f.exp, f.argument) }) // r
+	poly := halfExpPoly()
+	a.inStep(all, poly[0], func(f activation, c string) { a.op("VMOVAPS %s, %s", c, f.exp) })
+	for _, k := range poly[1:] {
+		a.inStep(all, k, func(f activation, c string) { a.op("VFMADD213PS %s, %s, %s", c, f.argument, f.exp) })
+	}
+	a.inStep(all, 1, func(f activation, c string) { a.op("VFMADD213PS %s, %s, %s", c, f.scale, f.exp) })
 }
 
 // chain evaluates a polynomial, highest power first, at register v and writes the result to out.
@@ -82,62 +136,30 @@ func (a *assembler) chain(c []float32, v, out string) {
 	}
 }
 
-// keepNaN sets x to y, except where x is NaN. For AVX2, t may be overwritten.
-func (a *assembler) keepNaN(x, y, t, mask string) {
-	if a.wide() {
-		a.op("VCMPPS $7, %s, %s, %s", x, x, mask)
-		a.op("VMOVAPS %s, %s, %s", y, mask, x)
-		return
-	}
-	a.op("VCMPPS $3, %s, %s, %s", x, x, t)
-	a.op("VBLENDVPS %s, %s, %s, %s", t, x, y, x)
-}
-
-// sigmoid replaces register x by its sigmoid. Whatever it computes for a NaN, keepNaN drops.
-func (a *assembler) sigmoid(x string, s scratch) {
-	t := s.t
-	a.op("VMAXPS %s, %s, %s", a.get(-kernels.SigmoidLimit, t[0]), x, t[0])
-	a.op("VMINPS %s, %s, %s", a.get(kernels.SigmoidLimit, t[1]), t[0], t[0])
-	a.op("VXORPS %s, %s, %s", a.get(sign, t[1]), t[0], t[0])
-	a.exp(t)
-	a.op("VADDPS %s, %s, %s", a.get(1, t[1]), t[2], t[2])
-	a.spread(1, t[1])
-	a.op("VDIVPS %s, %s, %s", t[2], t[1], t[2])
-	a.keepNaN(x, t[2], t[1], s.nan)
-}
-
-// tanh replaces register x by its hyperbolic tangent. It computes numerators and denominators of
-// both formulas, chooses, and divides once.
-func (a *assembler) tanh(x string, s scratch) {
-	t := s.t
-	a.op("VANDPS %s, %s, %s", a.get(magnitude, t[0]), x, t[4])
-	a.op("VMINPS %s, %s, %s", a.get(kernels.TanhLimit, t[0]), t[4], t[4]) // a
-	a.op("VADDPS %s, %s, %s", t[4], t[4], t[0])
-	a.exp(t)
-	a.op("VADDPS %s, %s, %s", a.get(1, t[1]), t[2], t[2]) // e^2a + 1
-	a.op("VMULPS %s, %s, %s", t[4], t[4], t[0])           // a²
+// endTanh completes a tanh from e^2a + 1. It computes numerators and denominators of both formulas, chooses, and divides once.
+func (a *assembler) endTanh(f activation) {
+	t, above := f.argument, f.scale
+	below, _ := a.sharedRegisters()
 	odd, even := kernels.TanhOdd(), kernels.TanhEven()
-	a.chain(odd[:], t[0], t[1])
-	a.chain(even[:], t[0], t[3])
-	a.op("VMULPS %s, %s, %s", t[1], t[4], t[1])
-	a.spread(-2, t[0])
-	if a.wide() {
-		a.op("VCMPPS.BCST $1, %s, %s, %s", a.constant(kernels.TanhSplit), t[4], s.less)
-		a.op("VMOVAPS %s, %s, %s", t[1], s.less, t[0])
-		a.op("VMOVAPS %s, %s, %s", t[3], s.less, t[2])
+	a.op("VMULPS %s, %[1]s, %s", f.magnitude, t)
+	a.chain(odd[:], t, above)
+	a.chain(even[:], t, below)
+	a.op("VMULPS %s, %s, %[1]s", above, f.magnitude)
+	if a.spread(-2, t); a.wide() {
+		a.op("VCMPPS.BCST $5, %s, %s, K1", a.constant(kernels.TanhSplit), f.magnitude) // not less than
+		a.op("VMOVAPS %s, K1, %s", t, above)
+		a.op("VMOVAPS %s, K1, %s", f.exp, below)
+		a.op("VDIVPS %s, %s, %s", below, above, t)
+		a.op("VADDPS %s, %s, K1, %[2]s", a.get(1, above), t)
 	} else {
-		a.op("VCMPPS $1, %s, %s, %s", a.vector(kernels.TanhSplit), t[4], t[4])
-		a.op("VBLENDVPS %s, %s, %s, %s", t[4], t[1], t[0], t[0])
-		a.op("VBLENDVPS %s, %s, %s, %s", t[4], t[3], t[2], t[2])
+		near := f.magnitude
+		a.op("VCMPPS $1, %s, %s, %[2]s", a.vector(kernels.TanhSplit), near)
+		a.op("VBLENDVPS %s, %s, %s, %[2]s", near, above, t)
+		a.op("VBLENDVPS %s, %s, %s, %[2]s", near, below, f.exp)
+		a.op("VDIVPS %s, %s, %s", below, above, t)
+		a.op("VANDNPS %s, %s, %[2]s", a.vector(1), near)
+		a.op("VADDPS %s, %s, %[2]s", near, t)
 	}
-	a.op("VDIVPS %s, %s, %s", t[2], t[0], t[0])
-	if a.spread(1, t[1]); a.wide() { // 1 from the split on, 0 below
-		a.op("VPXORD %s, %s, %s, %s", t[1], t[1], s.less, t[1])
-	} else {
-		a.op("VANDNPS %s, %s, %s", t[1], t[4], t[1])
-	}
-	a.op("VADDPS %s, %s, %s", t[1], t[0], t[0])
-	a.op("VANDPS %s, %s, %s", a.get(sign, t[1]), x, t[1])
-	a.op("VORPS %s, %s, %s", t[1], t[0], t[0])
-	a.keepNaN(x, t[0], t[1], s.nan)
+	a.op("VANDPS %s, %s, %[2]s", a.get(sign, above), f.x)
+	a.op("VORPS %s, %s, %[2]s", t, f.x)
 }

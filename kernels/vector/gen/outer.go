@@ -14,25 +14,26 @@ const (
 	outerLengths
 	outerChains
 	outerTiles
+	outerLinkBytes
+	outerTileBytes
 	outerAhead
 	outerAheadAt
 	outerFetches
 	outerWorst
 )
 
-// packSlack is vector.packSlack: so many floats follow each tile of the left factor.
-const packSlack = 16
-
 // outer generates a kernel for outerArgs: for so many tiles, one below another, it computes each chain from +0 and adds it to
 // C in fixed point. It joins worst with the magnitudes of the chains, and returns the function's name.
 func (a *assembler) outer(t tile) string {
 	name := a.function(a.kernelName("Outer")+t.String(), "outerArgs")
-	a.op("MOVQ %d(AX), SI", outerA)
+	a.op("MOVQ %d(AX), R11", outerA)
+	a.op("MOVQ %d(AX), R13", outerLinkBytes)
 	a.op("MOVQ %d(AX), DX", outerC)
 	a.op("MOVQ %d(AX), R8", outerLengths)
 	a.op("MOVQ %d(AX), R10", outerAhead)
 	a.op("MOVQ %d(AX), R14", outerFetches)
 	a.label("tile")
+	a.op("MOVQ R11, SI")
 	a.op("MOVQ %d(AX), BX", outerB)
 	a.op("MOVQ %d(AX), R9", outerChains)
 	a.op("LEAQ %d(DX), DI", 4*t.rows*a.bytes())
@@ -40,12 +41,10 @@ func (a *assembler) outer(t tile) string {
 	a.clearTile(t)
 	a.op("MOVQ -8(R8)(R9*8), CX")
 	a.chains(t, operands{
-		left:  func(k, r int) (string, bool) { return fmt.Sprintf("%d(SI)", 4*(k*a.height+r)), r%2 == 0 },
-		right: func(k, v int) string { return fmt.Sprintf("%d(BX)", (2*k+v)*a.bytes()) },
-		advance: func(links int) {
-			a.op("ADDQ $%d, SI", 4*a.height*links)
-			a.op("ADDQ $%d, BX", 2*a.bytes()*links)
-		},
+		left:    func(_, r int) (string, bool) { return fmt.Sprintf("%d(SI)", 4*r), r%2 == 0 },
+		right:   func(k, v int) string { return fmt.Sprintf("%d(BX)", (2*k+v)*a.bytes()) },
+		next:    func() { a.op("ADDQ R13, SI") },
+		advance: func(links int) { a.op("ADDQ $%d, BX", 2*a.bytes()*links) },
 		prefetch: func() {
 			a.op("PREFETCHT1 (DI)") // the sums of the next tile
 			a.op("ADDQ $%d, DI", 4*a.floats)
@@ -63,7 +62,7 @@ func (a *assembler) outer(t tile) string {
 	a.op("DECQ R9")
 	a.op("JNZ chain")
 	a.op("ADDQ $%d, DX", 4*t.rows*a.bytes())
-	a.op("ADDQ $%d, SI", 4*packSlack)
+	a.op("ADDQ %d(AX), R11", outerTileBytes)
 	a.op("DECQ %d(AX)", outerTiles)
 	a.op("JNZ tile")
 	a.op("MOVQ R14, %d(AX)", outerFetches)

@@ -92,6 +92,7 @@ func (a *assembler) product(t tile) string {
 		right: func(k, v int) string {
 			return fmt.Sprintf("%d(BX)%s", k*step+v%2*a.bytes(), []string{"", "(R15*1)"}[v/2])
 		},
+		next: func() {},
 		advance: func(links int) {
 			for _, p := range pointers {
 				a.op("ADDQ $%d, %s", 4*links, p)
@@ -173,6 +174,7 @@ type operands struct {
 	// an instruction but costs a load, so it pays for some of the rows, and only where the address has no index.
 	left     func(k, r int) (address string, fused bool)
 	right    func(k, v int) string // address of vector v in the kth link from here
+	next     func()                // is done after each link
 	advance  func(links int)       // moves the pointers on
 	prefetch func()                // is done once for each iteration of the unrolled loop
 }
@@ -185,6 +187,7 @@ func (a *assembler) chains(t tile, of operands) {
 	of.prefetch()
 	for k := range unrolled {
 		a.link(t, of, k)
+		of.next()
 	}
 	of.advance(unrolled)
 	a.op("SUBQ $%d, CX", unrolled)
@@ -194,6 +197,7 @@ func (a *assembler) chains(t tile, of operands) {
 	a.op("JZ linked")
 	a.label("link")
 	a.link(t, of, 0)
+	of.next()
 	of.advance(1)
 	a.op("DECQ CX")
 	a.op("JNZ link")

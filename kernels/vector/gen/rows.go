@@ -13,49 +13,65 @@ func (a *assembler) gates() {
 	a.op("LEAQ (R9)(DX*1), R10")
 }
 
-// forward uses ForwardArgs{z, stride, n, gates, before, c, tc, h}. It computes the gates i, f and g with c first, then o
-// with what follows from c, in two short loops, whose iterations the processor can overlap.
+// forward uses ForwardArgs{z, stride, n, gates, before, c, tc, h}. It computes the gates and c of a row first, and then
+// what follows from c, each for as many units at once as the registers hold.
 func (a *assembler) forward() {
 	a.function("forward", "ForwardArgs")
-	a.holdMath()
 	a.label("row")
 	a.load("SI", "DX", "CX", "R14", "DI", "R11", "R12", "R13")
-	a.gates()
-	z := func(n int) string { return a.v(n) }
-	a.op("LEAQ (R14)(DX*1), AX")
-	a.op("LEAQ (R14)(DX*2), R15")
-	a.each("gates", func() {
-		for k, p := range gateRows()[:3] {
-			a.op("VMOVUPS (%s)(BX*1), %s", p, z(k))
-		}
-		a.merge(
-			func() { a.sigmoid(z(0), a.scratch(3, 0)) }, func() { a.sigmoid(z(1), a.scratch(6, 1)) },
-			func() { a.tanh(z(2), a.scratch(9, 2)) },
-		)
-		for k, p := range []string{"R14", "AX", "R15"} {
-			a.op("VMOVUPS %s, (%s)(BX*1)", z(k), p)
-		}
-		a.op("VMULPS %s, %s, %s", z(2), z(0), z(0))
-		a.op("TESTQ DI, DI")
-		a.op("JZ first")
-		a.op("VFMADD231PS (DI)(BX*1), %s, %s", z(1), z(0))
-		a.label("first")
-		a.op("VMOVUPS %s, (R11)(BX*1)", z(0))
-	})
-	a.op("MOVQ p+0(FP), CX")
-	a.op("MOVQ 16(CX), CX")
-	a.op("ADDQ DX, R15")
-	a.each("cells", func() {
-		a.op("VMOVUPS (R10)(BX*1), %s", z(0))
-		a.op("VMOVUPS (R11)(BX*1), %s", z(1))
-		a.merge(func() { a.sigmoid(z(0), a.scratch(2, 0)) }, func() { a.tanh(z(1), a.scratch(5, 1)) })
-		a.op("VMOVUPS %s, (R15)(BX*1)", z(0))
-		a.op("VMOVUPS %s, (R12)(BX*1)", z(1))
-		a.op("VMULPS %s, %s, %s", z(1), z(0), z(0))
-		a.op("VMOVUPS %s, (R13)(BX*1)", z(0))
-	})
+	a.op("LEAQ (DX)(DX*2), R10")
+	a.eachUnrolled("gates", a.floats/8, a.forwardGates)
+	a.op("MOVQ 16(AX), CX")
+	a.op("ADDQ R10, R14")
+	a.eachUnrolled("cells", 2, a.forwardCells)
 	a.more(8, []int{0, 3}, []int{4, 5, 6}, []int{7})
 	a.end()
+}
+
+// forwardGates computes the gates and c for so many registers of units at offset BX.
+func (a *assembler) forwardGates(vectors int) {
+	const each = 14 // registers: four gates and what their activations overwrite
+	gate := func(base string, v, g int) string {
+		return fmt.Sprintf("%d(%s)%s", v*a.bytes(), base, []string{"", "(DX*1)", "(DX*2)", "(R10*1)"}[g])
+	}
+	a.op("LEAQ (SI)(BX*1), R8")
+	a.op("LEAQ (R14)(BX*1), R9")
+	var all []activation
+	for v := range vectors {
+		r := each * v
+		for g := range 4 {
+			a.op("VMOVUPS %s, %s", gate("R8", v, g), a.v(r+g))
+		}
+		all = append(all, a.tanhOf(r+2, r+4), a.sigmoidOf(r, r+8), a.sigmoidOf(r+1, r+10), a.sigmoidOf(r+3, r+12))
+	}
+	a.activations(all...)
+	for v := range vectors {
+		r, first := each*v, fmt.Sprintf("first%dof%d", v, vectors)
+		for g := range 4 {
+			a.op("VMOVUPS %s, %s", a.v(r+g), gate("R9", v, g))
+		}
+		a.op("VMULPS %s, %s, %[2]s", a.v(r+2), a.v(r))
+		a.op("TESTQ DI, DI")
+		a.op("JZ %s", first)
+		a.op("VFMADD231PS %d(DI)(BX*1), %s, %s", v*a.bytes(), a.v(r+1), a.v(r))
+		a.label(first)
+		a.op("VMOVUPS %s, %d(R11)(BX*1)", a.v(r), v*a.bytes())
+	}
+}
+
+// forwardCells computes tanh c and h for so many registers of units at offset BX. R14 points to the gate o.
+func (a *assembler) forwardCells(vectors int) {
+	var all []activation
+	for v := range vectors {
+		a.op("VMOVUPS %d(R11)(BX*1), %s", v*a.bytes(), a.v(v))
+		all = append(all, a.tanhOf(v, vectors+4*v))
+	}
+	a.activations(all...)
+	for v := range vectors {
+		a.op("VMOVUPS %s, %d(R12)(BX*1)", a.v(v), v*a.bytes())
+		a.op("VMULPS %d(R14)(BX*1), %s, %[2]s", v*a.bytes(), a.v(v))
+		a.op("VMOVUPS %s, %d(R13)(BX*1)", a.v(v), v*a.bytes())
+	}
 }
 
 // more goes on with the next row if there are more: so many as the field with that number says. After it come the distances
@@ -138,15 +154,14 @@ func (a *assembler) backward() {
 func (a *assembler) activate() {
 	a.function("activate", "activateArgs")
 	a.load("SI", "CX", "DX")
-	spoilt := a.scratch(8, 0)
 	a.each("", func() {
 		a.op("VMOVUPS (SI)(BX*1), %s", a.v(0))
 		a.op("TESTQ DX, DX")
 		a.op("JNZ tanh")
-		a.sigmoid(a.v(0), spoilt)
+		a.activations(a.sigmoidOf(0, 1))
 		a.op("JMP put")
 		a.label("tanh")
-		a.tanh(a.v(0), spoilt)
+		a.activations(a.tanhOf(0, 1))
 		a.label("put")
 		a.op("VMOVUPS %s, (SI)(BX*1)", a.v(0))
 	})
@@ -306,14 +321,15 @@ func (a *assembler) adamScalars(at int) {
 
 // adamStep updates a register of parameters and their moments, at three addresses, by the gradient in Y0.
 func (a *assembler) adamStep(theta, m, v string) {
+	a.op("VMOVUPS %s, Y2", m) // all loads come first: the three addresses often have the same low bits
+	a.op("VMOVUPS %s, Y3", v)
+	a.op("VMOVUPS %s, Y4", theta)
 	a.op("VMULPS Y0, Y9, Y1")
-	a.op("VMOVUPS %s, Y2", m)
 	a.op("VFMADD231PS Y2, Y8, Y1") // m
 	a.flush("Y1", 0x1p-100, true)
 	a.op("VMOVUPS Y1, %s", m)
 	a.op("VMULPS Y0, Y11, Y2")
 	a.op("VMULPS Y0, Y2, Y2")
-	a.op("VMOVUPS %s, Y3", v)
 	a.op("VFMADD231PS Y3, Y10, Y2") // v
 	a.flush("Y2", 0x1p-120, false)
 	a.op("VMOVUPS Y2, %s", v)
@@ -321,9 +337,7 @@ func (a *assembler) adamStep(theta, m, v string) {
 	a.op("VMULPS Y13, Y2, Y2")
 	a.op("VADDPS Y14, Y2, Y2")
 	a.op("VDIVPS Y2, Y1, Y1")
-	a.op("VMOVUPS %s, Y3", theta)
-	a.op("VMOVAPS Y3, Y4")
-	a.op("VFMADD231PS Y3, Y15, Y4")
+	a.op("VFMADD231PS Y4, Y15, Y4")
 	a.op("VFMADD231PS Y1, Y12, Y4")
 	a.op("VMOVUPS Y4, %s", theta)
 }
@@ -332,13 +346,10 @@ func (a *assembler) adamStep(theta, m, v string) {
 func (a *assembler) flush(y string, least float32, signed bool) {
 	mag := y
 	if signed {
-		a.op("VPCMPEQD Y5, Y5, Y5")
-		a.op("VPSRLD $1, Y5, Y5")
-		a.op("VANDPS %s, Y5, Y5", y)
+		a.op("VANDPS %s, %s, Y5", a.vector(magnitude), y)
 		mag = "Y5"
 	}
-	a.spread(least, "Y6")
-	a.op("VCMPPS $5, Y6, %s, Y5", mag) // not less than
+	a.op("VCMPPS $5, %s, %s, Y5", a.vector(least), mag) // not less than
 	a.op("VANDPS %s, Y5, %s", y, y)
 }
 

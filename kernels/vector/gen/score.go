@@ -14,7 +14,7 @@ func (a *assembler) score() {
 	a.load("SI", "DI", "R8", "R9", "CX")
 	a.each("", func() {
 		a.op("VMOVUPS (SI)(BX*1), %s", a.v(0))
-		a.sigmoid(a.v(0), a.scratch(1, 0))
+		a.activations(a.sigmoidOf(0, 1))
 		a.op("VSUBPS (DI)(BX*1), %s, %s", a.v(0), a.v(0))
 		a.op("VMOVUPS %s, (R9)(BX*1)", a.v(0))
 		a.merge(func() { a.crossEntropy(0, 0) }, func() { a.crossEntropy(8, 1) })

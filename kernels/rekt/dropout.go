@@ -1,0 +1,67 @@
+package rekt
+
+import (
+	"unsafe"
+
+	"cohort/kernels"
+	"cohort/kernels/vector"
+)
+
+// Places of dropout: a unit's number in the random words is place·H + unit.
+const (
+	placeInput    = 0 // x into the LSTM of each stream
+	placeQuestion = 3
+	placeState    = 4 // h of each stream into the head
+	placeOutput   = 7
+	places        = 8
+)
+
+// wholeBlocks returns the room that vector.KeepRows needs for n rows.
+func wholeBlocks(n int) int { return n + vector.KeepBlock - 1 }
+
+// chooseSources makes the next draws those for the answers.
+func (t *thread) chooseSources(answers []int32) {
+	t.sources = resize(t.sources, wholeBlocks(len(answers)))[:len(answers)]
+	gather(t.sources, t.wave.source, answers)
+}
+
+// drawDropout draws the bits of a place, a row for each of the chosen sources. Only rows that are multiplied get bits.
+func (t *thread) drawDropout(place int) {
+	groups := t.x.width / vector.GroupUnits
+	keep := resize(t.keep[place], groups*wholeBlocks(len(t.sources)))
+	if t.keep[place] = keep; t.drop.Rate == 0 {
+		for k := range keep {
+			keep[k] = ^uint32(0)
+		}
+		return
+	}
+	for group := range groups {
+		t.draw(keep[group:], groups, kernels.PurposeDropout, (place*groups+group)*vector.GroupCounters, vector.GroupCounters, t.drop.DropThreshold())
+	}
+}
+
+// drawHidden returns a word for each of the chosen sources. Its bit 0 is clear if training hides the answer's item.
+func (t *thread) drawHidden() []uint32 {
+	t.kept = resize(t.kept, wholeBlocks(len(t.sources)))
+	t.draw(t.kept, 1, kernels.PurposeUnknown, 0, 1, hiddenBelow)
+	return t.kept
+}
+
+// draw sets to[k·stride] to the bits of so many counters of source k, see vector.KeepRowsArgs.
+func (t *thread) draw(to []uint32, stride int, purpose uint32, first, counters int, least uint32) {
+	if len(t.sources) == 0 {
+		return
+	}
+	p := &t.keeps
+	p.Rows, p.Sources, p.Dst, p.Stride, p.Counters = len(t.sources), &t.sources[0], &to[0], 4*stride, counters
+	p.Key0, p.Key1, p.C0, p.First, p.Least = t.drop.Seed, purpose, t.drop.Epoch, uint32(first), least
+	t.e.tiles.ops.KeepRows(p)
+}
+
+// keepBits returns the dropout bits of a place, in the order in which they were drawn.
+func (t *thread) keepBits(place int) vector.RowSet { return t.keepBitsBy(place, t.order) }
+
+// keepBitsBy returns the rows of the dropout bits of a place with these numbers.
+func (t *thread) keepBitsBy(place int, index []int32) vector.RowSet {
+	return vector.RowSet{Base: unsafe.Pointer(&t.keep[place][0]), Stride: t.x.width / 8, Index: &index[0]}
+}

@@ -1,0 +1,160 @@
+package rekt
+
+import "cohort/kernels"
+
+// asking says which answers of a sequence get a logit, and whether the head sees their items.
+type asking int
+
+const (
+	toLearn asking = iota // those that are asked; some items are hidden, see hiddenBelow
+	byItem                // all but the first
+	bySkill               // likewise, without their items
+)
+
+// hiddenBelow is floor(0.1·2^32): training hides an item from the head where its random word is below.
+const hiddenBelow = 429496729
+
+// questions are the asked answers of a wave, and what their heads read.
+type questions struct {
+	first []int // first head of each sequence; then the number of heads
+
+	// By head.
+	answer            []int32
+	known             []int32          // the answer in whose place it is asked: itself, unless others were given with it
+	via               [streams][]int32 // the answer that reads what the head reads
+	label             []float32        // in training, whether the answer is right
+	hidden            []int32          // -1 if the head does not know the item, else 0
+	skill, item       []int32          // rows of Es and Ei
+	read              [streams][]int32 // row of a step, or -1
+	skillGap, itemGap []int32
+	start             []int32          // row of weights.starts
+	rhythm, end       []int32          // rows of weights.rhythm and weights.ends
+	pause, forget     [streams][]int32 // rows of the tables of clocks; forget may be -1
+
+	// Few heads read the item's stream, so its terms are computed only for these.
+	repeats     []int32 // the heads
+	repeatReads []int32 // the steps that they read
+}
+
+// count returns the number of heads.
+func (d *questions) count() int { return len(d.answer) }
+
+// list sets the questions to those of the wave.
+func (d *questions) list(s kernels.Shape, w *wave, ask asking) {
+	d.first = append(d.first[:0], 0)
+	answer, label, n := resize(d.answer, len(w.skill)), resize(d.label, len(w.skill)), 0
+	for k := range w.seqs {
+		q, begin := &w.seqs[k], int32(w.first[k])
+		if q.First && ask == toLearn {
+			answer[n], label[n] = begin, float32(q.In[0]/int32(s.Skills))
+			n++
+		}
+		for step := range q.In {
+			answer[n] = begin + int32(step) + 1
+			if ask != toLearn {
+				n++
+			} else if right := q.Right[step]; right != kernels.Unasked {
+				label[n] = float32(right)
+				n++
+			}
+		}
+		d.first = append(d.first, n)
+	}
+	d.answer, d.label = answer[:n], label[:n]
+	for _, v := range []*[]int32{&d.known, &d.hidden, &d.skill, &d.item, &d.skillGap, &d.itemGap, &d.start, &d.rhythm, &d.end} {
+		*v = resize(*v, n)
+	}
+	for k := range streams {
+		d.via[k], d.read[k], d.pause[k], d.forget[k] = resize(d.via[k], n), resize(d.read[k], n), resize(d.pause[k], n), resize(d.forget[k], n)
+	}
+}
+
+// findVias sets known and via.
+func (d *questions) findVias(w *wave) {
+	for _, v := range [][]int32{d.known, d.via[student], d.via[skill], d.via[item]} {
+		copy(v, d.answer)
+	}
+	for k := range w.seqs {
+		visible, begin := w.seqs[k].Known, int32(w.first[k])
+		for n := d.first[k]; n < d.first[k+1] && visible != nil; n++ {
+			if a := d.answer[n]; a > begin {
+				known := begin + visible[a-begin-1]
+				d.known[n], d.via[student][n] = known, known
+				d.via[skill][n], d.via[item][n] = w.streams[skill].readerBefore(a, known), w.streams[item].readerBefore(a, known)
+			}
+		}
+	}
+}
+
+// hideItems sets hidden, and the rows of the embeddings. In training, bit 0 of kept says whether a head may know its item.
+func (d *questions) hideItems(w *wave, ask asking, kept []uint32) {
+	hidden, skills, items := d.hidden, d.skill, d.item
+	for n, a := range d.answer {
+		hide := (w.item[a] - 1) >> 31
+		switch ask {
+		case toLearn:
+			hide |= int32(kept[n]&1) - 1
+		case bySkill:
+			hide = -1
+		case byItem:
+		}
+		hidden[n], skills[n], items[n] = hide, w.skill[a], w.row[a]&^hide
+	}
+}
+
+// findReads sets the steps that the heads read, and the gaps to them.
+func (d *questions) findReads(w *wave) {
+	for k := range streams {
+		gather(d.read[k], w.streams[k].read, d.via[k])
+	}
+	findGaps(d.skillGap, w.streams[skill].before, d.via[skill], d.known)
+	findGaps(d.itemGap, w.streams[item].before, d.via[item], d.known)
+	repeats, reads, count := resize(d.repeats, d.count()), resize(d.repeatReads, d.count()), 0
+	read, itemGap := d.read[item], d.itemGap
+	for n, hide := range d.hidden {
+		row, gap := read[n]|hide, itemGap[n]&^hide|unknownItem&hide
+		read[n], itemGap[n], d.start[n] = row, gap, d.skillGap[n]*itemGaps+gap
+		repeats[count], reads[count] = int32(n), row
+		count += int(1 + row>>31)
+	}
+	d.repeats, d.repeatReads = repeats[:count], reads[:count]
+}
+
+// findGaps sets the row of a table of gaps for each head. before has the answer that each answer reads.
+func findGaps(rows, before, via, known []int32) {
+	table := gaps
+	for n, a := range via {
+		gap := (known[n] - before[a]) &^ (before[a] >> 31)
+		rows[n] = table[min(int(gap), len(table)-1)]
+	}
+}
+
+// findPauses sets the rows of the tables of clocks.
+func (d *questions) findPauses(clocks int, w *wave) {
+	if clocks == NoClock {
+		clear(d.end) // there is one row
+		return
+	}
+	for k := range w.seqs {
+		q, begin := &w.seqs[k], int32(w.first[k])
+		for n := d.first[k]; n < d.first[k+1]; n++ {
+			var lengths waits
+			for stream := range lengths {
+				if d.read[stream][n] >= 0 {
+					before := w.streams[stream].before[d.via[stream][n]]
+					lengths[stream] = pauseLength(clocks, q.Answered[before-begin], q.Asked[d.answer[n]-begin])
+				}
+				d.pause[stream][n], d.forget[stream][n] = int32(min(lengths[stream], longPause)), int32(max(-1, lengths[stream]-longPause-1))
+			}
+			d.rhythm[n], d.end[n] = int32(lengths.rhythm()), int32(lengths.forgotten())
+		}
+	}
+}
+
+// gather sets to[k] to from[index[k]].
+func gather[T any](to, from []T, index []int32) {
+	to = to[:len(index)]
+	for k, at := range index {
+		to[k] = from[at]
+	}
+}

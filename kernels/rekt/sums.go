@@ -1,0 +1,158 @@
+package rekt
+
+import (
+	"cmp"
+	"slices"
+
+	"cohort/kernels"
+	"cohort/kernels/vector"
+)
+
+// sums are the gradients of one thread. They are laid out like those of the step, with two differences. Only the skills and
+// items of the thread's own sequences have rows, and the matrices of the LSTMs and Wo are in panels, see panelsOf.
+type sums struct {
+	view[int64]
+	rows                StepRows
+	skillRows, itemRows []int32 // of each row, the row of the step's sums
+	data                []int64
+	dense               []int64 // what follows the rows of Es and Ei
+	counters            []int64
+}
+
+// reset lays the sums out for a thread's sequences of a step and sets them to zero. It returns the error of
+// StepRows.Covers.
+func (s *sums) reset(of *step, seqs []kernels.Sequence, memory *vector.Arena) error {
+	if s.rows.seen == nil {
+		s.rows = NewStepRows(of.shape)
+	}
+	s.rows.Assign(seqs)
+	s.skillRows, s.itemRows = findRows(s.skillRows, &of.skills, s.rows.skills.IDs), findRows(s.itemRows, &of.items, s.rows.items.IDs)
+	unlabelled := func(q kernels.Sequence) bool { return len(q.Right) != len(q.In) }
+	if slices.Contains(s.skillRows, -1) || slices.Contains(s.itemRows, -1) || slices.ContainsFunc(seqs, unlabelled) {
+		return cmp.Or(of.Covers(seqs), errNotBegun)
+	}
+	s.data = vector.Take[int64](memory, s.rows.Len())
+	clear(s.data)
+	s.view = viewRows(of.shape, len(s.skillRows), len(s.itemRows), s.data)
+	s.dense, s.counters = s.data[len(s.es)+len(s.ei):], s.data[len(s.data)-kernels.CountLen:]
+	return nil
+}
+
+// findRows returns the place of each id, in the memory of rows.
+func findRows(rows []int32, places *kernels.Places, ids []int32) []int32 {
+	rows = resize(rows, len(ids))
+	for k, id := range ids {
+		rows[k] = int32(places.Find(id))
+	}
+	return rows
+}
+
+// panels describes a matrix of a thread's sums that is laid out as vector.OuterSum needs it. Offsets count the entries
+// after the rows of Es and Ei.
+type panels struct {
+	at, columns int
+	rows        []int32 // ascending: the offset of each row in the step's sums
+}
+
+// panelsOf returns the matrices of a thread's sums that are in panels, in the order in which they lie. The rows of U of
+// the item's LSTM, and the rows of Wo that its h is multiplied by, come last in their tensors as matrices of their own.
+// Their factor is zero for most answers, which their chains leave out.
+func panelsOf(h int) (all []panels) {
+	at := 2 * h // after A
+	add := func(columns int, matrices ...[][2]int) {
+		tensor := at
+		for _, ranges := range matrices {
+			p := panels{at: at, columns: columns}
+			for _, r := range ranges {
+				for row := r[0]; row < r[1]; row++ {
+					p.rows = append(p.rows, int32(tensor+row*columns))
+				}
+			}
+			all, at = append(all, p), at+len(p.rows)*columns
+		}
+	}
+	add(4*h, [][2]int{{0, 2*h + 1}})
+	add(4*h, [][2]int{{0, 2*h + 1}})
+	add(4*h, [][2]int{{0, h}, {2 * h, 2*h + 1}}, [][2]int{{h, 2 * h}})
+	add(h, [][2]int{{0, 2 * h}, {3 * h, 4 * h}}, [][2]int{{2 * h, 3 * h}})
+	return all
+}
+
+// shareOf returns share k of n of so many things, from ≤ thing < end.
+func shareOf(things, k, n int) (from, end int) { return things * k / n, things * (k + 1) / n }
+
+// shares returns share k of n of the step's sums of Es, of Ei and of the other tensors, as ranges of entries. Each phase of
+// a step gives a thread the same share, so that it stays in the cache of one core.
+func (s *step) shares(k, n int) (ranges [3][2]int) {
+	h, at := s.shape.Hidden, 0
+	for part, size := range [][2]int{{len(s.skills.IDs), h}, {len(s.items.IDs), h}, {s.others - kernels.CountLen, 1}} {
+		from, end := shareOf(size[0], k, n)
+		ranges[part], at = [2]int{at + from*size[1], at + end*size[1]}, at+size[0]*size[1]
+	}
+	return ranges
+}
+
+// clearShare sets share k of n of the step's sums to zero.
+func (s *step) clearShare(k, n int) {
+	for _, r := range s.shares(k, n) {
+		clear(s.data[r[0]:r[1]])
+	}
+}
+
+// total adds the sums of all threads to share k of the step's sums.
+func (s *step) total(threads []*thread, k int) {
+	n, h, own := len(threads), s.shape.Hidden, threads[k]
+	dense, last := s.data[len(s.sums.es)+len(s.sums.ei):], s.panels[len(s.panels)-1]
+	rest, counters := last.at+len(last.rows)*last.columns, len(dense)-kernels.CountLen
+	if k == n-1 {
+		clear(dense[counters:])
+	}
+	for _, t := range threads {
+		from := &t.sums
+		own.addEmbeddings(s.sums.es, from.es, from.skillRows, k)
+		own.addEmbeddings(s.sums.ei, from.ei, from.itemRows, k)
+		for _, p := range s.panels {
+			own.addPanels(dense[:counters], from.dense, p, k)
+		}
+		if k == 0 {
+			vector.AddThreadSums(own.e.tiles.ops, dense[:2*h], from.dense, false)
+		}
+		if k == n-1 {
+			vector.AddThreadSums(own.e.tiles.ops, dense[rest:counters], from.dense[rest:], false)
+			own.e.tiles.ops.AddSums(dense[counters:], from.counters)
+		}
+	}
+}
+
+// rowsWithin returns the range of the ascending numbers that lie in share k of n of so many things.
+func rowsWithin(numbers []int32, things, k, n int) (from, end int) {
+	low, high := shareOf(things, k, n)
+	from, _ = slices.BinarySearch(numbers, int32(low))
+	end, _ = slices.BinarySearch(numbers, int32(high))
+	return from, end
+}
+
+// addEmbeddings adds a thread's rows of an embedding to share k of the step's rows. rows has the step's row for each.
+func (t *thread) addEmbeddings(to, from []int64, rows []int32, k int) {
+	h := t.x.width
+	if first, end := rowsWithin(rows, len(to)/h, k, len(t.e.threads)); first < end {
+		t.addSumRows(end-first, h, sumsOf(to, h, rows[first:]), from[first*h:end*h])
+	}
+}
+
+// addPanels adds the rows of a thread's matrix that begin in share k of the step's sums.
+func (t *thread) addPanels(to, from []int64, p panels, k int) {
+	first, end := rowsWithin(p.rows, len(to), k, len(t.e.threads))
+	for at, width := 0, t.e.tiles.columns; at < p.columns && first < end; at += width {
+		t.addSumRows(end-first, width, sumsOf(to[at:], 1, p.rows[first:]), from[p.at+at*len(p.rows):][first*width:end*width])
+	}
+}
+
+// addSumRows adds n consecutive rows of a thread's sums to rows of the step's sums.
+func (t *thread) addSumRows(n, width int, to vector.RowSet, from []int64) {
+	t.growOrder(n)
+	t.rowTotals = vector.AddSumRowsArgs{
+		Rows: n, Groups: width / vector.SumUnits, Dst: to, Src: sumsOf(from, width, t.order),
+	}
+	vector.AddThreadRows(t.e.tiles.ops, &t.rowTotals)
+}

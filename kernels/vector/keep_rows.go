@@ -1,0 +1,67 @@
+package vector
+
+import (
+	"unsafe"
+
+	"cohort/kernels"
+)
+
+const (
+	// KeepBlock is how many rows KeepRows draws at a time. It reads and writes whole blocks.
+	KeepBlock = 24
+	// GroupCounters is the number of Philox counters that a group of units needs.
+	GroupCounters = GroupUnits / 4
+)
+
+// KeepRowsArgs are the arguments of KeepRows, which draws up to 32 random bits for each of a list of rows. Bit 4n + w of a
+// row says whether word w of the Philox counter (C0, C1, C2, First + n) is at least Least. The remaining bits are set.
+// Sources and Dst must have room for Rows, rounded up to a multiple of KeepBlock.
+type KeepRowsArgs struct {
+	Rows     int     // at least 1
+	Sources  *uint64 // C1<<32 | C2 of each row
+	Dst      *uint32
+	Stride   int // bytes between the rows of Dst
+	Counters int // for each row, from 1 to GroupCounters
+
+	Key0, Key1, C0, First, Least uint32
+
+	// The assembly kernels read these, see prepare.
+	least   uint32                   // Least as a signed number
+	keys    [9][2]uint32             // of each round but the last
+	last    [2]uint64                // keys of the last round
+	firsts  [GroupCounters][2]uint32 // what each counter contributes to the first three rounds
+	scratch [16 * 64]byte            // 15 registers, at a multiple of 64 bytes
+}
+
+// prepare computes the part of Philox that is the same for all rows. Of the six products of the first three rounds, two do
+// not depend on the row and three do not depend on the counter's last word.
+func (p *KeepRowsArgs) prepare() {
+	const signs = 1<<63 | 1<<31 // AVX2 compares only signed numbers
+	k0, k1 := p.Key0, p.Key1
+	for round := range p.keys {
+		p.keys[round][0], p.keys[round][1] = k0, k1
+		k0, k1 = k0+kernels.PhiloxW0, k1+kernels.PhiloxW1
+	}
+	p.least, p.last[0], p.last[1] = p.Least^1<<31, uint64(k0)<<32^signs, uint64(k1)<<32^signs
+	first := uint64(p.C0) * kernels.PhiloxM0
+	p.keys[1][1] ^= uint32(first)
+	for n := range p.Counters {
+		second := uint64(uint32(first>>32)^(p.First+uint32(n))^p.Key1) * kernels.PhiloxM1
+		p.firsts[n][0], p.firsts[n][1] = uint32(second>>32)^p.keys[1][0], uint32(second)^p.keys[2][0]
+	}
+}
+
+func (portable) KeepRows(p *KeepRowsArgs) {
+	for r, source := range unsafe.Slice(p.Sources, p.Rows) {
+		bits := ^uint32(0)
+		for n := range p.Counters {
+			counter := [4]uint32{p.C0, uint32(source >> 32), uint32(source), p.First + uint32(n)}
+			for w, word := range kernels.Philox([2]uint32{p.Key0, p.Key1}, counter) {
+				if word < p.Least {
+					bits &^= 1 << (4*n + w)
+				}
+			}
+		}
+		*OffsetPointer(p.Dst, r*p.Stride) = bits
+	}
+}
