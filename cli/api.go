@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -62,7 +63,7 @@ func (p *program) actor() string {
 // A store is what files are uploaded to; nil: they are only named by hash.
 type store interface {
 	Has(ctx context.Context, hash string) (bool, error)
-	Put(ctx context.Context, r io.Reader) (hash string, size int64, err error)
+	PutHashed(ctx context.Context, hash string, size int64, r io.ReadSeeker) error
 }
 
 // upload stores a client file under its hash, unless the cluster has it. With pack, it stores the archive of packFolder.
@@ -79,29 +80,33 @@ func (p *program) upload(ctx context.Context, to store, path string, pack bool) 
 	if !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s is not a file", path)
 	}
-	sum := sha256.New()
-	if _, err := io.Copy(sum, stoppable{ctx, f}); err != nil {
+	hash, size, err := hashContent(ctx, f)
+	if err != nil {
 		return "", fmt.Errorf("read %s: %w", path, err)
 	}
-	hash = hex.EncodeToString(sum.Sum(nil))
 	if to == nil {
 		return hash, nil
 	}
 	if has, err := to.Has(ctx, hash); err != nil || has {
 		return hash, err
 	}
-	p.talk("uploading %s (%s)", filepath.Base(path), formatBytes(info.Size()))
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return "", fmt.Errorf("read %s: %w", path, err)
-	}
-	got, _, err := to.Put(ctx, f)
-	if err == nil && got != hash {
-		err = errors.New("the file changed while it was read")
-	}
-	if err != nil {
+	p.talk("uploading %s (%s)", filepath.Base(path), formatBytes(size))
+	if err := to.PutHashed(ctx, hash, size, f); err != nil {
+		if now, _, readErr := hashContent(ctx, f); readErr == nil && now != hash {
+			err = errFileChanged
+		}
 		return "", fmt.Errorf("upload %s: %w", path, err)
 	}
 	return hash, nil
+}
+
+var errFileChanged = errors.New("the file changed while it was read")
+
+// hashContent returns the hash and the size of a file's whole content.
+func hashContent(ctx context.Context, f *os.File) (hash string, size int64, err error) {
+	sum := sha256.New()
+	size, err = io.Copy(sum, stoppable{ctx, io.NewSectionReader(f, 0, math.MaxInt64)})
+	return hex.EncodeToString(sum.Sum(nil)), size, err
 }
 
 // openClientFile opens a file, or an archive of all files in a directory. With pack, it opens the archive of packFolder.

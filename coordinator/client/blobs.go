@@ -64,7 +64,17 @@ func (b *Blobs) put(ctx context.Context, r io.ReadSeeker) (string, int64, error)
 		return "", 0, fmt.Errorf("read upload: %w", err)
 	}
 	hash := hex.EncodeToString(h.Sum(nil))
-	return hash, size, b.send(ctx, hash, size, func() (io.ReadCloser, error) {
+	return hash, size, b.sendFrom(ctx, hash, size, r, start)
+}
+
+// PutHashed is Put for a caller that knows the hash and the size of all of r. The coordinator rejects content with another hash.
+func (b *Blobs) PutHashed(ctx context.Context, hash string, size int64, r io.ReadSeeker) error {
+	return b.sendFrom(ctx, hash, size, r, 0)
+}
+
+// sendFrom uploads the bytes of r from an offset on.
+func (b *Blobs) sendFrom(ctx context.Context, hash string, size int64, r io.ReadSeeker, start int64) error {
+	return b.send(ctx, hash, size, func() (io.ReadCloser, error) {
 		if _, err := r.Seek(start, io.SeekStart); err != nil {
 			return nil, fmt.Errorf("upload: %w", err)
 		}

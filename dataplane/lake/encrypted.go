@@ -22,7 +22,7 @@ func (f *Folder) WithKeys(keys *atrest.Keyring) *Folder {
 }
 
 // encrypt writes all that r has to a file, and returns the size of the content.
-func (f *Folder) encrypt(to *os.File, r io.Reader) (size int64, err error) {
+func (f *Folder) encrypt(to io.Writer, r io.Reader) (size int64, err error) {
 	w, err := f.keys.Keys().NewWriter(to)
 	if err != nil {
 		return 0, err

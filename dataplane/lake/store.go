@@ -83,7 +83,11 @@ func (f *Folder) write(r io.Reader, publish func(temp string) error) (size int64
 			_ = os.Remove(w.Name()) // the first error says more
 		}
 	}()
-	size, err = f.encrypt(w, r)
+	var to io.Writer = w
+	if f.durable {
+		to = durable.NewEagerWriter(w)
+	}
+	size, err = f.encrypt(to, r)
 	if err == nil && f.durable {
 		err = w.Sync()
 	}

@@ -27,6 +27,9 @@ func (a *api) serveBlobs(path string, store lake.Blobs) {
 	a.handle("PUT "+path+"/{hash}", func(w http.ResponseWriter, r *http.Request) error { return putBlob(store, w, r) })
 }
 
+// blobPiece is how many bytes of a blob are sent at a time. Each piece costs several system calls, and wakes the receiver.
+const blobPiece = 128 << 10
+
 func (a *api) getBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) error {
 	hash, err := blobHash(r)
 	if err != nil {
@@ -45,7 +48,7 @@ func (a *api) getBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) 
 	}
 	defer b.Close() //nolint:errcheck // read only
 	w.Header().Set("Content-Type", "application/octet-stream")
-	_, err = io.Copy(w, b)
+	_, err = io.CopyBuffer(struct{ io.Writer }{w}, b, make([]byte, blobPiece)) // the struct hides ReadFrom, which would ignore the buffer
 	if errors.Is(err, lake.ErrCorrupt) {
 		// All bytes were sent. Cutting the response off would look like a lost connection, which
 		// clients retry for ever; so they check the hash of what they get.

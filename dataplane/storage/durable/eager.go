@@ -1,0 +1,26 @@
+package durable
+
+import "os"
+
+// eagerBytes is how many bytes an EagerWriter passes to the disk at a time.
+const eagerBytes = 8 << 20
+
+// EagerWriter writes a new file from its start, and has the disk begin to store the bytes while later ones are still being
+// written. The file is durable only after its Sync, which then has little left to do.
+type EagerWriter struct {
+	file             *os.File
+	written, started int64 // bytes that were written, and that were passed to the disk
+}
+
+// NewEagerWriter returns an EagerWriter for an empty file.
+func NewEagerWriter(f *os.File) *EagerWriter { return &EagerWriter{file: f} }
+
+// Write implements io.Writer.
+func (w *EagerWriter) Write(p []byte) (int, error) {
+	n, err := w.file.Write(p)
+	if w.written += int64(n); w.written-w.started >= eagerBytes {
+		startWriteback(w.file, w.started, eagerBytes)
+		w.started += eagerBytes
+	}
+	return n, err
+}
