@@ -1,6 +1,7 @@
 package lake
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -85,8 +86,8 @@ type historyBuilder struct {
 	partNames
 	merger
 	multiSkill string
-	events     []dataplane.Event  // of the current student
 	columns    dataplane.Answered // memory of the history
+	history    dataplane.Answered // the columns that the last history has
 }
 
 // readHistories calls visit with the history of each student of part k, which is valid until visit returns. Its Skill and Item are
@@ -95,70 +96,112 @@ func (m *Manifest) readHistories(
 	ctx context.Context, b Blobs, k int, dataset, multiSkill string, cut *Cut, visit func(*dataplane.Answered) error,
 ) (partNames, error) {
 	a := historyBuilder{multiSkill: multiSkill}
-	err := m.readPart(ctx, b, k, func(e *dataplane.Event) (err error) {
-		if cut.Excludes(e.Time) {
+	err := m.readByStudent(ctx, b, k, func(events []dataplane.Event) error {
+		for len(events) > 0 && cut.Excludes(events[len(events)-1].Time) {
+			events = events[:len(events)-1]
+		}
+		if len(events) == 0 {
 			return nil
 		}
-		if len(a.events) > 0 && e.Student != a.events[0].Student {
-			err = visit(a.endStudent())
-		}
-		a.events = append(a.events, *e)
-		return err
+		return visit(a.build(events))
 	})
-	if err == nil && len(a.events) > 0 {
-		err = visit(a.endStudent())
-	}
 	if err != nil {
 		return partNames{}, fmt.Errorf("dataset %s, %w", dataset, err)
 	}
 	return a.partNames, nil
 }
 
-// endStudent converts the events of the current student to a history.
-func (a *historyBuilder) endStudent() *dataplane.Answered {
-	c := &a.columns
-	c.Student, c.Skill, c.Item, c.Correct, c.Elapsed = a.events[0].Student, c.Skill[:0], c.Item[:0], c.Correct[:0], c.Elapsed[:0]
-	c.Again, c.Together, c.Answered, c.Asked = c.Again[:0], c.Together[:0], c.Answered[:0], c.Asked[:0]
-	merged := a.merge(a.events)
-	for k := range merged {
-		of, first := &merged[k], len(c.Skill)
-		for n, skill := range of.steps(a.multiSkill) {
-			a.addStep(c, of.first, skill, min(n, 1))
+// readByStudent calls visit with the events of each student of part k, in canonical order. The slice is valid until visit returns.
+func (m *Manifest) readByStudent(ctx context.Context, b Blobs, k int, visit func([]dataplane.Event) error) error {
+	var begun []dataplane.Event // of the last student of a batch, who may continue in the next batch
+	err := m.readPart(ctx, b, k, func(batch []dataplane.Event) error {
+		for len(batch) > 0 {
+			student, n := batch[0].Student, 0
+			if len(begun) > 0 {
+				student = begun[0].Student
+			}
+			for n < len(batch) && batch[n].Student == student {
+				n++
+			}
+			events := batch[:n]
+			if batch = batch[n:]; len(begun) > 0 || len(batch) == 0 {
+				begun = append(begun, events...)
+				events = begun
+			}
+			if len(batch) == 0 {
+				break
+			}
+			if err := visit(events); err != nil {
+				return err
+			}
+			begun = begun[:0]
 		}
-		if k > 0 && of.first.Moment().Is(merged[k-1].first.Moment()) {
-			c.Together[first] = 1
+		return nil
+	})
+	if err == nil && len(begun) > 0 {
+		err = visit(begun)
+	}
+	return err
+}
+
+// build converts the events of a student to a history, which is valid until the next call.
+func (a *historyBuilder) build(events []dataplane.Event) *dataplane.Answered {
+	c, steps := &a.columns, 0
+	resizeHistory(c, len(events)) // an event becomes at most one step
+	merged := a.merge(events)
+	for k := range merged {
+		of := &merged[k]
+		together := k > 0 && of.first.Moment().Is(merged[k-1].first.Moment())
+		for n, skill := range of.steps(a.multiSkill) {
+			a.setStep(steps, of.first, skill)
+			c.Again[steps], c.Together[steps] = bit(n > 0), bit(n == 0 && together)
+			steps++
 		}
 	}
-	h := *c
+	resizeHistory(c, steps)
+	h := &a.history
+	*h, h.Student = *c, events[0].Student
 	if !slices.ContainsFunc(h.Answered, isTime) {
 		h.Answered, h.Asked = nil, nil
 	}
 	for _, marks := range []*[]uint8{&h.Again, &h.Together} {
-		if !slices.Contains(*marks, 1) {
+		if bytes.IndexByte(*marks, 1) < 0 {
 			*marks = nil
 		}
 	}
-	a.events = a.events[:0]
-	return &h
+	return h
 }
 
-// addStep appends one step to a history. again is 1 for a further skill of the step before.
-func (a *historyBuilder) addStep(h *dataplane.Answered, e *dataplane.Event, skill string, again int) {
-	right := uint8(0)
-	if e.Correct {
-		right = 1
-	}
+// resizeHistory sets the length of the columns that historyBuilder fills.
+func resizeHistory(h *dataplane.Answered, n int) {
+	h.Skill, h.Item, h.Elapsed = resized(h.Skill, n), resized(h.Item, n), resized(h.Elapsed, n)
+	h.Correct, h.Again, h.Together = resized(h.Correct, n), resized(h.Again, n), resized(h.Together, n)
+	h.Answered, h.Asked = resized(h.Answered, n), resized(h.Asked, n)
+}
+
+// resized returns a slice of length n. It reuses the memory and values of s if n is within its capacity.
+func resized[V any](s []V, n int) []V { return slices.Grow(s[:0], n)[:n] }
+
+// setStep sets the values that step k of the history takes from its event and skill.
+func (a *historyBuilder) setStep(k int, e *dataplane.Event, skill string) {
 	skillNumber, _ := a.skills.Add(skill)
 	itemNumber, _ := a.items.Add(e.Item)
-	h.Skill, h.Correct = append(h.Skill, int32(skillNumber)), append(h.Correct, right)
-	h.Item, h.Elapsed = append(h.Item, int32(itemNumber)), append(h.Elapsed, int32(e.Elapsed))
-	h.Again, h.Together = append(h.Again, uint8(again)), append(h.Together, 0)
+	c := &a.columns
+	c.Skill[k], c.Item[k], c.Correct[k], c.Elapsed[k] = int32(skillNumber), int32(itemNumber), bit(e.Correct), int32(e.Elapsed)
 	answered, asked := int64(0), int64(0)
 	if value.Clock(e.Time) {
 		answered = e.Time / 1000
 		asked = answered - e.Elapsed
 	}
-	h.Answered, h.Asked = append(h.Answered, answered), append(h.Asked, asked)
+	c.Answered[k], c.Asked[k] = answered, asked
+}
+
+// bit returns 1 for true and 0 for false. It compiles to no branch, which correctness would make unpredictable.
+func bit(b bool) uint8 {
+	if b {
+		return 1
+	}
+	return 0
 }
 
 func isTime(ms int64) bool { return ms != 0 }

@@ -20,7 +20,6 @@ const bucketBlock = 16 << 10
 type bucket struct {
 	recordLog
 	students []uint32 // their numbers in Events
-	events   int
 }
 
 // bucketOf returns the bucket of a student within the part: the value of the first hex digit. An id that sorts after another is
@@ -45,11 +44,8 @@ const (
 func appendEvent(to []byte, v *dataplane.Event, item, skill uint32, file int) []byte {
 	to = binary.LittleEndian.AppendUint64(to, uint64(v.Time))
 	flags := len(to)
-	to = binary.AppendUvarint(append(to, 0), uint64(item))
+	to = binary.AppendUvarint(append(to, bit(v.Correct)*isCorrect), uint64(item))
 	to = binary.AppendUvarint(binary.AppendUvarint(to, uint64(skill)), uint64(file))
-	if v.Correct {
-		to[flags] |= isCorrect
-	}
 	if v.Elapsed != 0 {
 		to[flags] |= hasElapsed
 		to = binary.AppendUvarint(to, uint64(v.Elapsed))
@@ -112,14 +108,13 @@ func (s *bucketSorter) eachStudent(k int, visit func([]arrivedEvent)) (err error
 
 // groupByStudent sets keys. Those of the student with index k are from starts[k] to starts[k+1].
 func (s *bucketSorter) groupByStudent(b *bucket) (starts []int) {
-	starts = make([]int, len(b.students)+2)
-	for r := (recordReader{data: s.records}); r.at < len(r.data); r.span() {
-		starts[r.uvarint()+2]++
+	starts = make([]int, len(b.students)+1)
+	events := 0
+	for index, student := range b.students {
+		starts[index+1] = events // the loop below advances it to the end of the student's keys
+		events += int(s.events.places[student].events)
 	}
-	for k := 1; k < len(starts); k++ {
-		starts[k] += starts[k-1]
-	}
-	s.keys = slices.Grow(s.keys[:0], b.events)[:b.events]
+	s.keys = resized(s.keys, events)
 	for r := (recordReader{data: s.records}); r.at < len(r.data); {
 		next := &starts[r.uvarint()+1]
 		from, _ := r.span()
@@ -131,12 +126,7 @@ func (s *bucketSorter) groupByStudent(b *bucket) (starts []int) {
 
 // sorted returns a student's events in canonical order.
 func (s *bucketSorter) sorted(student string, keys []eventKey) []arrivedEvent {
-	slices.SortFunc(keys, func(a, b eventKey) int {
-		if a.time != b.time {
-			return cmp.Compare(a.time, b.time)
-		}
-		return a.at - b.at
-	})
+	sortByTime(keys)
 	s.rows = slices.Grow(s.rows[:0], len(keys))[:len(keys)]
 	clear(s.rows)
 	for k, key := range keys {
@@ -146,6 +136,21 @@ func (s *bucketSorter) sorted(student string, keys []eventKey) []arrivedEvent {
 	}
 	sortEvents(s.rows)
 	return s.rows
+}
+
+// sortByTime sorts keys that are in order of arrival. Equal times keep that order. Most logs are sorted already.
+func sortByTime(keys []eventKey) {
+	for k := 1; k < len(keys); k++ {
+		if keys[k].time < keys[k-1].time {
+			slices.SortFunc(keys, func(a, b eventKey) int {
+				if a.time != b.time {
+					return cmp.Compare(a.time, b.time)
+				}
+				return a.at - b.at
+			})
+			return
+		}
+	}
 }
 
 // readEvent sets the fields that appendEvent has written after the time.

@@ -1,6 +1,10 @@
 package lake
 
-import "cohort/dataplane"
+import (
+	"slices"
+
+	"cohort/dataplane"
+)
 
 // eventColumns says which optional columns a Parquet file of a dataset has. The column elapsed
 // exists if any event of the dataset has a response time; the others exist if any event of the part has
@@ -42,40 +46,42 @@ func (c eventColumns) columns() []TableColumn {
 	return all
 }
 
-// decodeParquet calls visit for each event of a file, which must have as many as its manifest says. The event is valid until visit
-// returns.
-func decodeParquet(data []byte, rows int64, visit func(*dataplane.Event) error) error {
+// decodeParquet calls visit with consecutive batches of the events of a file, which must have as many as its manifest says. A batch
+// is valid until visit returns.
+func decodeParquet(data []byte, rows int64, visit func([]dataplane.Event) error) error {
 	const eventRows = 1 << 10 // decoded at a time, so that they stay in the cache
 	columns := func(has func(string) bool) []TableColumn {
 		return eventColumns{has("elapsed"), has("order"), has("rank"), has("together"), has("groups")}.columns()
 	}
-	var e dataplane.Event
-	numbers := map[string]*int64{"elapsed": &e.Elapsed, "order": &e.Order, "rank": &e.Rank}
-	texts := map[string]*string{"together": &e.Together, "groups": &e.Groups}
-	type field struct {
-		number *int64
-		text   *string
-	}
-	var fields []field // by optional column
+	var batch []dataplane.Event
 	return readParquet(data, rows, eventRows, columns, func(t *dataplane.Table) error {
-		c, optional := t.Columns, t.Columns[6:]
-		for _, more := range optional[len(fields):] {
-			fields = append(fields, field{numbers[more.Name], texts[more.Name]})
-		}
-		for row := range t.Rows() {
-			e.Student, e.Time, e.ID = c[0].Texts[row], c[1].Ints[row], c[2].Texts[row]
-			e.Item, e.Skill, e.Correct = c[3].Texts[row], c[4].Texts[row], c[5].Ints[row] != 0
-			for k, f := range fields {
-				if f.text != nil {
-					*f.text = optional[k].Texts[row]
-				} else {
-					*f.number = optional[k].Ints[row]
-				}
-			}
-			if err := visit(&e); err != nil {
-				return err
-			}
-		}
-		return nil
+		batch = slices.Grow(batch[:0], t.Rows())[:t.Rows()]
+		fillEvents(batch, t.Columns)
+		return visit(batch)
 	})
+}
+
+// fillEvents sets the fields of events for which a file has columns.
+func fillEvents(events []dataplane.Event, c []dataplane.Column) {
+	students, times, ids, items, skills, correct := c[0].Texts, c[1].Ints, c[2].Texts, c[3].Texts, c[4].Texts, c[5].Ints
+	for k := range events {
+		e := &events[k]
+		e.Student, e.Time, e.ID, e.Item, e.Skill, e.Correct = students[k], times[k], ids[k], items[k], skills[k], correct[k] != 0
+	}
+	for _, optional := range c[6:] {
+		for k := range events {
+			switch e := &events[k]; optional.Name {
+			case "elapsed":
+				e.Elapsed = optional.Ints[k]
+			case "order":
+				e.Order = optional.Ints[k]
+			case "rank":
+				e.Rank = optional.Ints[k]
+			case "together":
+				e.Together = optional.Texts[k]
+			case "groups":
+				e.Groups = optional.Texts[k]
+			}
+		}
+	}
 }

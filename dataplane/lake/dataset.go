@@ -41,17 +41,15 @@ func WriteDataset(ctx context.Context, b Blobs, ev *Events, mask string) (m *Man
 		Parts: make([]Part, dataplane.Parts), Groups: ev.Groups,
 	}
 	found := make([]Found, len(m.Parts))
-	err = inParallel(ctx, len(m.Parts), int64(ev.Len()), func() func(context.Context, int) error {
+	hashes, err := writeInParallel(ctx, b, len(m.Parts), int64(ev.Len()), func() func(int) ([]byte, error) {
 		w := newPartWriter(ev, items, skills)
-		return func(ctx context.Context, k int) (err error) {
-			m.Parts[k], found[k], err = w.write(ctx, b, k)
-			return err
-		}
+		return func(k int) ([]byte, error) { return w.encode(k, &m.Parts[k], &found[k]) }
 	})
 	if err != nil {
 		return nil, "", err
 	}
 	for k := range found {
+		m.Parts[k].Hash = hashes[k]
 		m.Events += m.Parts[k].Events
 		ev.found.add(found[k])
 	}
@@ -59,10 +57,21 @@ func WriteDataset(ctx context.Context, b Blobs, ev *Events, mask string) (m *Man
 	return m, id, err
 }
 
-// partWriter stores one part after another, in the same memory.
+// writePart stores only part k of events.
+func writePart(ctx context.Context, b Blobs, ev *Events, k int) (p Part, err error) {
+	items, skills := ev.names()
+	data, err := newPartWriter(ev, items, skills).encode(k, &p, &Found{})
+	if data != nil {
+		p.Hash, err = Write(ctx, b, data)
+	}
+	return p, err
+}
+
+// partWriter encodes one part after another, in the same memory.
 type partWriter struct {
 	bucketSorter
-	file *eventFile
+	file     *eventFile
+	lastSize int // of the previous file; the next one has about as many bytes
 }
 
 // newPartWriter returns a writer of the parts of events, which have the given names.
@@ -70,18 +79,19 @@ func newPartWriter(ev *Events, items, skills []string) *partWriter {
 	return &partWriter{bucketSorter: bucketSorter{events: ev, items: items, skills: skills}, file: newEventFile()}
 }
 
-// write stores the events of part k. It also returns what it has counted. After an error, w must not be used again.
-func (w *partWriter) write(ctx context.Context, b Blobs, k int) (p Part, found Found, err error) {
+// encode returns the file of part k, or nil if the part has no events. It sets the part's sizes and what it has counted. After an
+// error, w must not be used again.
+func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 	ev := w.events
-	merger, counted := recordMerger{Found: &found, once: ev.Once, unchanged: ev.Uncorrected}, Timeline{}
-	err = w.eachStudent(k, func(rows []arrivedEvent) {
+	merger, counted := recordMerger{Found: found, once: ev.Once, unchanged: ev.Uncorrected}, Timeline{}
+	err := w.eachStudent(k, func(rows []arrivedEvent) {
 		if len(ev.Groups) > 0 {
 			unifyGroups(rows, len(ev.Groups))
 		}
 		rows = merger.merge(rows)
+		counted.addStudent(rows)
 		for n := range rows {
 			e := &rows[n]
-			counted.Add(&e.Event)
 			if ev.Unplaced {
 				e.Order, e.Rank = 0, 0
 			}
@@ -89,16 +99,16 @@ func (w *partWriter) write(ctx context.Context, b Blobs, k int) (p Part, found F
 		}
 	})
 	if p.Events = int64(w.file.rows()); err != nil || p.Events == 0 {
-		return p, found, err
+		return nil, err
 	}
 	found.Counts = counted.Counts
 	var out fileBuffer
+	out.Grow(w.lastSize + w.lastSize/8)
 	if err := w.file.finish(&out, ev.hasElapsed); err != nil {
-		return p, found, err
+		return nil, err
 	}
-	p.Bytes = int64(out.Len())
-	p.Hash, err = Write(ctx, b, out.Bytes())
-	return p, found, err
+	p.Bytes, w.lastSize = int64(out.Len()), out.Len()
+	return out.Bytes(), nil
 }
 
 // ReadManifest reads a dataset's manifest by the dataset's ID.
@@ -124,11 +134,18 @@ func ReadEvents(ctx context.Context, b Blobs, id string, visit func(dataplane.Ev
 
 // ReadPart calls visit for each event of part k in canonical order.
 func (m *Manifest) ReadPart(ctx context.Context, b Blobs, k int, visit func(dataplane.Event) error) error {
-	return m.readPart(ctx, b, k, func(e *dataplane.Event) error { return visit(*e) })
+	return m.readPart(ctx, b, k, func(batch []dataplane.Event) error {
+		for n := range batch {
+			if err := visit(batch[n]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
-// readPart is ReadPart without a copy of each event, which is valid until visit returns.
-func (m *Manifest) readPart(ctx context.Context, b Blobs, k int, visit func(*dataplane.Event) error) error {
+// readPart is ReadPart for batches of events, see decodeParquet.
+func (m *Manifest) readPart(ctx context.Context, b Blobs, k int, visit func([]dataplane.Event) error) error {
 	if k >= len(m.Parts) || m.Parts[k].Hash == "" {
 		return nil
 	}

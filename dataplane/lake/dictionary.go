@@ -1,6 +1,7 @@
 package lake
 
 import (
+	"math"
 	"math/bits"
 	"slices"
 
@@ -17,19 +18,23 @@ const (
 
 // dictionaryColumn encodes a column of texts or of integers as a dictionary and pages of indices into it. The pages have the same
 // bytes as those of the Arrow library, which needs the whole column in memory and several times as long.
+//
+// Rows come in blocks, each of which ends with a call of check. The methods setInt and setText skip zeros and empty texts, so an unused
+// column costs no time per row.
 type dictionaryColumn struct {
 	isText bool
 	texts  intern.Texts
 	ints   intern.Ints
 	known  []uint32 // index plus one, by a number that the caller has for a text; 0: not known yet
 
-	lastText string
-	waiting  []int64  // integers that are not looked up yet
-	indices  []uint32 // of the rows since the last check
-	runs     parquet.RunWriter
-	rows     int // of the page that is being filled
-	buffer   []byte
-	pages    []indexPage
+	lastText  string
+	waiting   []int64  // integers that are not looked up yet
+	indices   []uint32 // of the rows since the last check
+	runs      parquet.RunWriter
+	rows      int   // of the page that is being filled
+	low, high int64 // of the integers of that page
+	buffer    []byte
+	pages     []indexPage
 }
 
 // indexPage is a finished page of a dictionaryColumn.
@@ -40,6 +45,40 @@ type indexPage struct {
 }
 
 func (c *dictionaryColumn) addInt(v int64) { c.waiting = append(c.waiting, v) }
+
+// setInt sets the integer of a row of the block. Rows must be set in ascending order.
+func (c *dictionaryColumn) setInt(row int, v int64) {
+	if v != 0 {
+		c.padAndAddInt(row, v)
+	}
+}
+
+func (c *dictionaryColumn) padAndAddInt(row int, v int64) {
+	c.pad(row)
+	c.addInt(v)
+}
+
+// setText is setInt for a text.
+func (c *dictionaryColumn) setText(row int, text string) {
+	if text != "" {
+		c.padAndAddText(row, text)
+	}
+}
+
+func (c *dictionaryColumn) padAndAddText(row int, text string) {
+	c.pad(row)
+	c.addText(text)
+}
+
+// pad adds zeros or empty texts until the block has so many rows.
+func (c *dictionaryColumn) pad(rows int) {
+	for c.isText && len(c.indices) < rows {
+		c.addText("")
+	}
+	for !c.isText && len(c.waiting) < rows {
+		c.addInt(0)
+	}
+}
 
 func (c *dictionaryColumn) addText(text string) {
 	if n := len(c.indices); n > 0 && text == c.lastText {
@@ -62,18 +101,32 @@ func (c *dictionaryColumn) addNumbered(text string, number uint32) {
 	c.indices = append(c.indices, c.known[number]-1)
 }
 
-// check must be called after every checkRows rows, and after the last one. It ends the page if that is full or the last.
-func (c *dictionaryColumn) check(last bool) {
-	for k, v := range c.waiting { // in a loop of their own, the misses of the cache overlap
-		if k > 0 && v == c.waiting[k-1] {
-			c.indices = append(c.indices, c.indices[k-1])
-		} else {
-			c.indices = append(c.indices, c.ints.Add(v))
+// encodeBlock encodes a block of at least one row.
+func (c *dictionaryColumn) encodeBlock(rows int) {
+	if len(c.indices)+len(c.waiting) > 0 {
+		c.pad(rows)
+	} else {
+		c.pad(1) // the other rows repeat it
+	}
+	if !c.isText {
+		if c.rows == 0 {
+			c.low, c.high = math.MaxInt64, math.MinInt64
 		}
+		c.low, c.high = min(c.low, slices.Min(c.waiting)), max(c.high, slices.Max(c.waiting))
+		c.indices = c.ints.AddAll(c.indices, c.waiting)
 	}
 	c.runs.Add(c.indices)
-	c.rows += len(c.indices)
+	c.runs.AddRepeated(c.indices[0], rows-len(c.indices))
+	c.rows += rows
 	c.waiting, c.indices = c.waiting[:0], c.indices[:0]
+}
+
+// check ends a block of so many rows. It must be called after every checkRows rows, and after the last one. It ends the page if that is
+// full or the last.
+func (c *dictionaryColumn) check(rows int, last bool) {
+	if rows > 0 {
+		c.encodeBlock(rows)
+	}
 	width := max(1, bits.Len(uint(c.entries()-1)))
 	if c.rows == 0 || !last && mostPageBytes(c.rows, width) < pageBytes {
 		return
@@ -93,6 +146,9 @@ func mostPageBytes(rows, width int) int {
 
 // extremes returns the indices of the smallest and the largest value of the page that is being filled.
 func (c *dictionaryColumn) extremes() (low, high uint32) {
+	if !c.isText {
+		return c.ints.Add(c.low), c.ints.Add(c.high)
+	}
 	occurs := make([]uint64, (c.entries()+63)/64)
 	for index := range c.runs.Values {
 		occurs[index/64] |= 1 << (index % 64)
@@ -101,21 +157,14 @@ func (c *dictionaryColumn) extremes() (low, high uint32) {
 	for k, word := range occurs {
 		for ; word != 0; word &= word - 1 {
 			switch index := uint32(64*k + bits.TrailingZeros64(word)); {
-			case c.less(index, low):
+			case c.texts.Text(index) < c.texts.Text(low):
 				low = index
-			case c.less(high, index):
+			case c.texts.Text(index) > c.texts.Text(high):
 				high = index
 			}
 		}
 	}
 	return low, high
-}
-
-func (c *dictionaryColumn) less(a, b uint32) bool {
-	if c.isText {
-		return c.texts.Text(a) < c.texts.Text(b)
-	}
-	return c.ints.Int(a) < c.ints.Int(b)
 }
 
 // entries returns how many values the dictionary has.

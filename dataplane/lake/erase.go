@@ -203,8 +203,7 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 				return "", err
 			}
 			events.hasElapsed = left.elapsed
-			items, skills := events.names()
-			if changed.Parts[k], _, err = newPartWriter(events, items, skills).write(ctx, e.blobs, k); err != nil {
+			if changed.Parts[k], err = writePart(ctx, e.blobs, events, k); err != nil {
 				return "", err
 			}
 		}

@@ -27,7 +27,8 @@ type eventFile struct {
 type eventGroup struct {
 	student, time, id, item, skill, elapsed, order, rank, together, groups dictionaryColumn
 
-	correct []bool
+	correct   []bool
+	unchecked int // rows since the last check
 }
 
 func newEventFile() *eventFile {
@@ -49,8 +50,9 @@ func (g *eventGroup) byName() map[string]*dictionaryColumn {
 
 func (g *eventGroup) check(last bool) {
 	for _, c := range []*dictionaryColumn{&g.student, &g.time, &g.id, &g.item, &g.skill, &g.elapsed, &g.order, &g.rank, &g.together, &g.groups} {
-		c.check(last)
+		c.check(g.unchecked, last)
 	}
+	g.unchecked = 0
 }
 
 // add adds an event. Events whose item or skill has the same number must have the same text for it.
@@ -59,18 +61,19 @@ func (f *eventFile) add(e *arrivedEvent) {
 		f.last.check(true)
 		f.groups, f.last = append(f.groups, f.last), newEventGroup()
 	}
-	g := f.last
+	g, row := f.last, f.last.unchecked
 	g.student.addText(e.Student)
 	g.time.addInt(e.Time)
-	g.id.addText(e.ID)
+	g.id.setText(row, e.ID)
 	g.item.addNumbered(e.Item, e.item)
 	g.skill.addNumbered(e.Skill, e.skill)
-	g.elapsed.addInt(e.Elapsed)
-	g.order.addInt(e.Order)
-	g.rank.addInt(e.Rank)
-	g.together.addText(e.Together)
-	g.groups.addText(e.Groups)
-	if g.correct = append(g.correct, e.Correct); len(g.correct)%checkRows == 0 {
+	g.elapsed.setInt(row, e.Elapsed)
+	g.order.setInt(row, e.Order)
+	g.rank.setInt(row, e.Rank)
+	g.together.setText(row, e.Together)
+	g.groups.setText(row, e.Groups)
+	g.correct = append(g.correct, e.Correct)
+	if g.unchecked++; g.unchecked == checkRows {
 		g.check(false)
 	}
 }

@@ -30,7 +30,7 @@ type Events struct {
 	students, items, skills intern.Texts
 	places                  []studentPlace // by student number
 	last                    uint32         // number of the last event's student
-	record                  []byte         // of the last event
+	lastStudent             string         // that student
 	files                   int            // that were begun
 	hasElapsed              bool           // at least one event has a response time
 	join                    joinedColumns
@@ -40,6 +40,7 @@ type Events struct {
 // studentPlace says where a student's events are.
 type studentPlace struct {
 	bucket, index uint32 // index: among the students of the bucket
+	events        uint32 // how many the student has
 }
 
 // NewEvents returns an empty collection in memory.
@@ -80,39 +81,41 @@ func (f *Found) add(o Found) {
 func (e *Events) BeginFile() { e.files++ }
 
 // Add adds an event. It copies the event's texts.
-func (e *Events) Add(v dataplane.Event) error {
+func (e *Events) Add(v dataplane.Event) error { return e.AddFrom(&v) }
+
+// AddFrom is Add for a pointer, which saves a copy of the event.
+func (e *Events) AddFrom(v *dataplane.Event) error {
 	if v.Student == "" || len(v.Student) > dataplane.MaxStudent {
 		return fmt.Errorf("a masked student id of %d bytes is empty or too long", len(v.Student))
 	}
 	if v.Elapsed < 0 || v.Elapsed > dataplane.MaxElapsed {
 		return fmt.Errorf("a response time of %d ms is out of range", v.Elapsed)
 	}
-	place := e.placeOf(v.Student)
+	if v.Student != e.lastStudent {
+		e.setStudent(v.Student)
+	}
+	place := &e.places[e.last]
+	place.events++
 	item, _ := e.items.Add(v.Item)
 	skill, _ := e.skills.Add(v.Skill)
-	e.record = appendEvent(e.record[:0], &v, item, skill, e.files)
 	b := &e.buckets[place.bucket]
-	b.tail = binary.AppendUvarint(b.tail, uint64(place.index))
-	b.tail = append(binary.AppendUvarint(b.tail, uint64(len(e.record))), e.record...)
-	b.events++
+	tail := append(binary.AppendUvarint(b.tail, uint64(place.index)), 0)
+	b.tail = setSize(appendEvent(tail, v, item, skill, e.files), len(tail))
 	e.n++
 	e.hasElapsed = e.hasElapsed || v.Elapsed > 0
 	return b.flush(e.spill, bucketBlock)
 }
 
-// placeOf returns where a student's events are.
-func (e *Events) placeOf(student string) studentPlace {
-	if e.n > 0 && student == e.students.Text(e.last) {
-		return e.places[e.last]
-	}
+// setStudent sets last and lastStudent. It gives a new student a place.
+func (e *Events) setStudent(student string) {
 	var isNew bool
 	if e.last, isNew = e.students.Add(student); isNew {
 		k := dataplane.StudentShard(student, dataplane.Parts)*partBuckets + bucketOf(student)
 		b := &e.buckets[k]
-		e.places = append(e.places, studentPlace{uint32(k), uint32(len(b.students))})
+		e.places = append(e.places, studentPlace{bucket: uint32(k), index: uint32(len(b.students))})
 		b.students = append(b.students, e.last)
 	}
-	return e.places[e.last]
+	e.lastStudent = e.students.Text(e.last)
 }
 
 // Len returns the number of events.

@@ -51,13 +51,12 @@ func (m *merger) joinEarlier(e *dataplane.Event) bool {
 // steps returns the skill of each step of a history that the answer becomes: one or, with Repeat, one for
 // each skill. The answer is not used afterwards.
 func (a *answer) steps(multiSkill string) []string {
-	switch multiSkill {
-	case First:
+	switch {
+	case len(a.skills) == 1:
+	case multiSkill == First:
 		return a.skills[:1]
-	case Combine:
-		if len(a.skills) > 1 {
-			return []string{dataplane.CombineSkills(a.skills)}
-		}
+	case multiSkill == Combine:
+		return []string{dataplane.CombineSkills(a.skills)}
 	}
 	return a.skills
 }

@@ -145,25 +145,26 @@ func (s *ShardSet) write(
 			return "", fmt.Errorf("store items: %w", err)
 		}
 	}
-	err = inParallel(ctx, len(s.Shards), events, func() func(context.Context, int) error {
+	hashes, err := writeInParallel(ctx, b, len(s.Shards), events, func() func(int) ([]byte, error) {
 		var encoder arrowipc.Encoder
-		return func(ctx context.Context, k int) (err error) {
-			s.Shards[k], err = writeShard(ctx, b, &encoder, func(add func(dataplane.History) error) error { return fill(k, add) })
-			return err
+		return func(k int) ([]byte, error) {
+			return encodeShard(&s.Shards[k], &encoder, func(add func(dataplane.History) error) error { return fill(k, add) })
 		}
 	})
 	if err != nil {
 		return "", err
 	}
-	for _, info := range s.Shards {
+	for k := range s.Shards {
+		info := &s.Shards[k]
+		info.Hash = hashes[k]
 		s.Students, s.Answers = s.Students+info.Students, s.Answers+info.Answers
 	}
 	return writeJSON(ctx, b, s)
 }
 
-// writeShard stores the histories that fill adds as one shard.
-func writeShard(ctx context.Context, b Blobs, encoder *arrowipc.Encoder, fill func(add func(dataplane.History) error) error) (ShardInfo, error) {
-	info := ShardInfo{Messages: []Message{}}
+// encodeShard returns the histories that fill adds as the blob of a shard, or nil if there are none. It sets all of info but the hash.
+func encodeShard(info *ShardInfo, encoder *arrowipc.Encoder, fill func(add func(dataplane.History) error) error) ([]byte, error) {
+	*info = ShardInfo{Messages: []Message{}}
 	err := fill(func(h dataplane.History) error {
 		info.Students, info.Answers = info.Students+1, info.Answers+int64(len(h.Skill))
 		if err := encoder.Add(h); err != nil {
@@ -172,17 +173,16 @@ func writeShard(ctx context.Context, b Blobs, encoder *arrowipc.Encoder, fill fu
 		return nil
 	})
 	if err != nil || info.Students == 0 {
-		return info, err
+		return nil, err
 	}
 	messages, err := encoder.Finish()
 	if err != nil {
-		return info, fmt.Errorf("encode shard: %w", err)
+		return nil, fmt.Errorf("encode shard: %w", err)
 	}
 	for _, data := range messages {
 		info.Messages = append(info.Messages, Message{Hash(data), int64(len(data))})
 	}
-	info.Hash, err = Write(ctx, b, slices.Concat(messages...))
-	return info, err
+	return slices.Concat(messages...), nil
 }
 
 // Cut divides the bytes of a shard's blob into its messages.

@@ -141,3 +141,14 @@ func (r *recordReader) span() (from, to int) {
 func appendText(to []byte, text string) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(text))), text...)
 }
+
+// setSize makes the end of a record, from an index on, readable by span. The byte before the index is reserved for the size.
+func setSize(record []byte, from int) []byte {
+	size := len(record) - from
+	if size < 0x80 {
+		record[from-1] = byte(size)
+		return record
+	}
+	var long [binary.MaxVarintLen64]byte
+	return slices.Replace(record, from-1, from, binary.AppendUvarint(long[:0], uint64(size))...)
+}

@@ -56,10 +56,7 @@ func (t *Timeline) Add(e *dataplane.Event) {
 		t.compareSimultaneous(e)
 	}
 	if isNext {
-		t.Answers++
-		if e.Correct {
-			t.Right++
-		}
+		t.countAnswer(e)
 		if together && (e.Together == "" || t.last.Together == "") {
 			t.Together++
 		}
@@ -73,6 +70,22 @@ func (t *Timeline) Add(e *dataplane.Event) {
 		t.lastUnordered = tied
 	}
 	t.last, t.hasLast = *e, true
+}
+
+// addStudent is Add for all events of a student. An event that shares its time with no other event needs no comparison.
+func (t *Timeline) addStudent(rows []arrivedEvent) {
+	for k := range rows {
+		if e := &rows[k].Event; k > 0 && rows[k-1].Time == e.Time || k+1 < len(rows) && rows[k+1].Time == e.Time {
+			t.Add(e)
+		} else {
+			t.countAnswer(e)
+		}
+	}
+}
+
+func (t *Timeline) countAnswer(e *dataplane.Event) {
+	t.Answers++
+	t.Right += int64(bit(e.Correct))
 }
 
 // compareSimultaneous compares an event without id and item with the earlier ones of the same
@@ -124,8 +137,10 @@ func (m *recordMerger) merge(rows []arrivedEvent) []arrivedEvent {
 	if m.unchanged && !m.once {
 		return rows
 	}
+	if m.sole.fill(len(rows), func(k int) *dataplane.Event { return &rows[k].Event }); m.sole.all {
+		return rows
+	}
 	m.kept, m.repeats, m.places = rows[:0], m.repeats[:0], dataplane.Emptied(m.places)
-	m.sole.fill(len(rows), func(k int) *dataplane.Event { return &rows[k].Event })
 	for k := range rows {
 		switch {
 		case !m.sole.isSole(k):

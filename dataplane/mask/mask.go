@@ -36,6 +36,7 @@ type Masker struct {
 	mac    hash.Hash // nil until it is needed
 	seen   intern.Texts
 	last   uint32   // number of the id that was masked last
+	lastID string   // that id
 	masked []string // by the number of an id in seen
 }
 
@@ -49,11 +50,12 @@ func (m *Masker) HasForgotten(masked string) bool {
 
 // Mask returns the masked form of a student id: 32 hex digits, or none if the student is forgotten.
 func (m *Masker) Mask(student string) string {
-	if len(m.masked) == 0 || student != m.seen.Text(m.last) {
+	if len(m.masked) == 0 || student != m.lastID {
 		var isNew bool
 		if m.last, isNew = m.seen.Add(student); isNew {
 			m.masked = append(m.masked, m.compute(student))
 		}
+		m.lastID = m.seen.Text(m.last)
 	}
 	return m.masked[m.last]
 }

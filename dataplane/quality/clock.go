@@ -24,7 +24,7 @@ type clockCount struct {
 	milli, kilo int64 // times that could be real dates if they were in a unit a thousand times finer, or coarser
 }
 
-func (c *clockCount) add(l limits, t int64) {
+func (c *clockCount) add(l *limits, t int64) {
 	c.all++
 	switch {
 	case l.isDate(t):
@@ -37,7 +37,7 @@ func (c *clockCount) add(l limits, t int64) {
 }
 
 // isDate reports whether t can be a real date.
-func (l limits) isDate(t int64) bool { return t >= l.early && t <= l.late }
+func (l *limits) isDate(t int64) bool { return t >= l.early && t <= l.late }
 
 // decide returns whether the event times are real dates, and why.
 func (c *clockCount) decide(l limits) Clock {

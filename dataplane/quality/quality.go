@@ -84,7 +84,7 @@ func (c *Check) Event(e dataplane.Event) error {
 	}
 	c.last = e
 	c.seen++
-	c.clock.add(c.limits, e.Time)
+	c.clock.add(&c.limits, e.Time)
 	skill := c.skills.number(e.Skill)
 	for as, cause := range c.quarantine.causes(first, &e) {
 		c.counts[as].add(first, &e, skill, cause)

@@ -70,17 +70,24 @@ func (j *quarantine) causes(first bool, e *dataplane.Event) (out [2]cause) {
 }
 
 // causeOf checks an event without regard to others.
-func (l limits) causeOf(way int, e *dataplane.Event) cause {
+func (l *limits) causeOf(way int, e *dataplane.Event) cause {
 	switch {
 	case e.Elapsed < 0 || e.Elapsed > dataplane.MaxElapsed:
 		return causeElapsed
 	case way != asClock:
 		return causeNone
-	case e.Time < l.early:
+	}
+	return l.causeOfDate(e.Time)
+}
+
+// causeOfDate returns why a time can't be right if times are real dates.
+func (l *limits) causeOfDate(t int64) cause {
+	switch {
+	case t < l.early:
 		return causeEarly
-	case l.maxSkew > 0 && e.Time > l.at+l.maxSkew && e.Time <= l.late:
+	case l.maxSkew > 0 && t > l.at+l.maxSkew && t <= l.late:
 		return causeSkew
-	case e.Time > l.late:
+	case t > l.late:
 		return causeLate
 	}
 	return causeNone

@@ -3,7 +3,6 @@ package quality
 import (
 	"fmt"
 
-	"cohort/dataplane"
 	"cohort/dataplane/settings"
 )
 
@@ -24,14 +23,10 @@ func NewTimeCheck(at int64) (*TimeCheck, error) {
 
 // Add adds the time of an event, in microseconds.
 func (c *TimeCheck) Add(time int64) {
-	c.clock.add(c.limits, time)
-	if c.causeOf(time) != causeNone {
+	c.clock.add(&c.limits, time)
+	if c.limits.causeOfDate(time) != causeNone {
 		c.wrong++
 	}
-}
-
-func (c *TimeCheck) causeOf(time int64) cause {
-	return c.limits.causeOf(asClock, &dataplane.Event{Time: time})
 }
 
 // HasWrong reports whether the time of any event can't be right.
@@ -39,7 +34,7 @@ func (c *TimeCheck) HasWrong() bool { return c.wrong > 0 && c.clock.decide(c.lim
 
 // Wrong says why a time can't be right; empty: it can.
 func (c *TimeCheck) Wrong(time int64) string {
-	switch cause := c.causeOf(time); {
+	switch cause := c.limits.causeOfDate(time); {
 	case cause == causeNone || !c.HasWrong():
 		return ""
 	case cause == causeSkew:

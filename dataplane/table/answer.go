@@ -13,7 +13,7 @@ import (
 // splitSkills sets the skills of a row.
 func (m *Mapper) splitSkills(text string) *Fault {
 	m.skills = m.skills[:0]
-	if m.c.SkillSeparator == "" && m.c.Missing == nil && isWhole(text) {
+	if m.c.SkillSeparator == "" && m.c.Missing == nil && (m.digits && text != "" || isWhole(text)) {
 		m.skills = append(m.skills, text)
 		return nil
 	}

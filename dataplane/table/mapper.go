@@ -79,9 +79,11 @@ type Mapper struct {
 	mask      *mask.Masker
 	bounds    Bounds
 	zone      *time.Location       // of times without a zone
+	event     dataplane.Event      // of the last row
 	skills    []string             // of the last row
 	kinds     [NumFields]byteKinds // of the values of the last row, as they came
 	markers   Values               // texts of the last row that stand for missing values
+	digits    bool                 // see expectDigits
 	groups    groupCells
 	unskilled []string // the same texts of skills, of all rows
 
@@ -196,24 +198,13 @@ func (m *Mapper) fault(f Field, format string, args ...any) *Fault {
 }
 
 // Event converts a row to an event under the first skill of the answer; Skills has all of them. The
-// event's texts are parts of v's, which are normalised. If the row is left out by a rule, left says
+// event is valid until the next call. Its texts are parts of v's, which are normalised. If the row is left out by a rule, left says
 // why. If it is not a valid event, fault says why.
-func (m *Mapper) Event(v *Values) (e dataplane.Event, left string, fault *Fault) {
-	if fault := m.normalise(v); fault != nil {
-		return e, "", fault
-	}
-	if v[FieldStudent] == "" {
-		return e, "", m.emptyFault(FieldStudent, "the student")
-	}
-	for _, f := range [...]Field{FieldStudent, FieldItem, FieldSkill, FieldID, FieldTogether} {
-		if m.kinds[f].isWord() {
-			continue
-		}
-		if text := m.idFault(f, v[f]); text != "" {
-			return e, "", m.fault(f, "%s", text)
-		}
-		if !m.BelowLevel10 {
-			v[f] = withoutExponent(v[f])
+func (m *Mapper) Event(v *Values) (e *dataplane.Event, left string, fault *Fault) {
+	e, m.event = &m.event, dataplane.Event{}
+	if !m.digits || v[FieldStudent] == "" {
+		if fault := m.checkValues(v); fault != nil {
+			return e, "", fault
 		}
 	}
 	if slices.Contains(m.c.Correct.Drop, v[FieldCorrect]) {
@@ -262,6 +253,36 @@ func (m *Mapper) Event(v *Values) (e dataplane.Event, left string, fault *Fault)
 		e.Groups = m.groupsOf(v)
 	}
 	return e, "", nil
+}
+
+// expectDigits says whether the values of the next rows have no bytes but digits, as in most logs with numeric IDs. checkValues neither
+// changes nor rejects such values, so Event skips it.
+func (m *Mapper) expectDigits(digits bool) {
+	if m.digits = digits && m.c.Missing == nil && m.Lookup == nil; m.digits {
+		m.kinds, m.markers = [NumFields]byteKinds{}, Values{}
+	}
+}
+
+// checkValues normalises the values of a row, and checks its IDs.
+func (m *Mapper) checkValues(v *Values) *Fault {
+	if fault := m.normalise(v); fault != nil {
+		return fault
+	}
+	if v[FieldStudent] == "" {
+		return m.emptyFault(FieldStudent, "the student")
+	}
+	for _, f := range [...]Field{FieldStudent, FieldItem, FieldSkill, FieldID, FieldTogether} {
+		if m.kinds[f].isWord() {
+			continue
+		}
+		if text := m.idFault(f, v[f]); text != "" {
+			return m.fault(f, "%s", text)
+		}
+		if !m.BelowLevel10 {
+			v[f] = withoutExponent(v[f])
+		}
+	}
+	return nil
 }
 
 // Skills returns the skills of the row that Event converted last. They are valid until its next call.

@@ -17,8 +17,9 @@ type Reader struct {
 	// were written; may be nil. For other sources, whose rows have no known order, it is not
 	// called.
 	BeginFile func()
-	// Placed is called with each event and its place in the source, instead of Emit; may be nil.
-	Placed func(e dataplane.Event, at func() string) error
+	// Placed is called with each event and its place in the source, instead of Emit; may be nil. It must neither change
+	// nor keep the event.
+	Placed func(e *dataplane.Event, at func() string) error
 	// Answer is called once for each row that is kept, before its events, with the row's unmasked values; may be nil.
 	Answer func(v *Values, e dataplane.Event)
 	// Again means that the plan has been read before, and is read again to find out what has
@@ -48,7 +49,7 @@ func (r *Reader) Row(at func() string, v *Values) error {
 	r.Stats.Kept++
 	r.surveyRow(v)
 	if r.Answer != nil {
-		r.Answer(v, e)
+		r.Answer(v, *e)
 	}
 	for _, e.Skill = range r.Skills() {
 		if err := r.emit(e, at); err != nil {
@@ -58,11 +59,11 @@ func (r *Reader) Row(at func() string, v *Values) error {
 	return nil
 }
 
-func (r *Reader) emit(e dataplane.Event, at func() string) error {
+func (r *Reader) emit(e *dataplane.Event, at func() string) error {
 	if r.Placed != nil {
 		return r.Placed(e, at)
 	}
-	return r.Emit(e)
+	return r.Emit(*e)
 }
 
 // Bad takes a row that could not be divided into values.

@@ -42,7 +42,7 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 	case t.questions != nil:
 		return t.addAnswers(t.rows.number(), row)
 	}
-	return t.addRow(row)
+	return t.addAnswer(row)
 }
 
 // layout says, for people, that a row is no answer.

@@ -20,11 +20,14 @@ type chunk struct {
 	err  error
 }
 
-// batchRows is how many rows are decoded at a time.
-const batchRows = 8 << 10
+// A batch ends after batchRows rows, or when its cells have batchBytes. It is small enough to stay in the CPU's cache until it is mapped.
+const (
+	batchRows  = 2 << 10
+	batchBytes = 1 << 20
+)
 
 // chunksAhead is how many chunks may wait for the mapper.
-const chunksAhead = 2
+const chunksAhead = 4
 
 // decodeAhead calls decode in a goroutine, and take with each batch that it sends.
 func decodeAhead(ctx context.Context, names [NumFields]string, take func(*rowBatch) error, decode func(*sender) error) error {
@@ -118,7 +121,7 @@ func (s *sender) batch() *rowBatch {
 	select {
 	case b := <-s.free:
 		b.numbers, b.faults, b.left, b.questions = b.numbers[:0], nil, nil, b.questions[:0]
-		b.again, b.form, b.semicolons, b.width = nil, "", false, 0
+		b.again, b.form, b.semicolons, b.width, b.digits = nil, "", false, 0, false
 		return b
 	default:
 		return &rowBatch{}
@@ -136,8 +139,9 @@ type rowBatch struct {
 	columns  [][]string
 	width    int                 // number of cells of a row in all; 0: the cells are in columns
 	all      string              // the cells, row by row
-	bounds   []int               // of the cells in all: 0, and the end of each
+	bounds   []uint32            // of the cells in all: 0, and the end of each
 	computed [NumFields][]string // by field, then row; see mapping.apply
+	digits   bool                // the values of all rows have no bytes but digits
 	faults   map[int]*Fault      // rows that could not be divided into values
 	left     map[int]string      // why rows are left out, whatever their values are
 	// questions has the name of each row's question, if a row of the file has the answers to several.
@@ -177,11 +181,16 @@ func (b *rowBatch) cell(k, cell int) string {
 // values sets v to the values of row k.
 func (b *rowBatch) values(k int, v *Values) {
 	*v = Values{}
-	for n := range b.mapping.fields {
-		if e := &b.mapping.fields[n]; e.cell >= 0 {
-			v[e.field] = b.cell(k, e.cell)
-		} else {
+	fields := b.mapping.fields
+	all, bounds := b.all, b.bounds[k*b.width:]
+	for n := range fields {
+		switch e := &fields[n]; {
+		case e.cell < 0:
 			v[e.field] = b.computed[e.field][k]
+		case b.width == 0:
+			v[e.field] = b.columns[e.cell][k]
+		default:
+			v[e.field] = all[bounds[e.cell]:bounds[e.cell+1]]
 		}
 	}
 }
@@ -194,6 +203,8 @@ func (r *Reader) takeBatch(b *rowBatch) error {
 		r.inFile = true
 	}
 	r.addForm(b.form)
+	r.expectDigits(b.digits)
+	defer r.expectDigits(false)
 	var v Values
 	k := 0
 	at := func() string { return b.place(k) }
@@ -277,15 +288,18 @@ func (w *batchBuilder) begin(number int64) *rowBatch {
 
 // addCells appends the mapped columns of a table's row to the row that was begun.
 func (w *batchBuilder) addCells(row [][]byte) {
+	arena, bounds := w.arena, w.b.bounds
 	for _, column := range w.mapping.columns {
-		w.addText(row[column])
+		arena = append(arena, row[column]...)
+		bounds = append(bounds, uint32(len(arena)))
 	}
+	w.arena, w.b.bounds = arena, bounds
 }
 
 // addText appends a cell to the row that was begun.
 func (w *batchBuilder) addText(text []byte) {
 	w.arena = append(w.arena, text...)
-	w.b.bounds = append(w.b.bounds, len(w.arena))
+	w.b.bounds = append(w.b.bounds, uint32(len(w.arena)))
 }
 
 // addFault adds a row that could not be divided into values.
@@ -318,7 +332,7 @@ func (w *batchBuilder) endEmpty() error {
 
 // end finishes a row. It sends the batch if it is full.
 func (w *batchBuilder) end() error {
-	if w.b.n < batchRows {
+	if w.b.n < batchRows && len(w.arena) < batchBytes {
 		return nil
 	}
 	return w.flush()
@@ -331,5 +345,8 @@ func (w *batchBuilder) flush() error {
 	}
 	b := w.b
 	b.all, w.b = string(w.arena), nil
+	b.digits = !slices.ContainsFunc(b.mapping.fields, isComputed) && hasOnlyDigits(w.arena)
 	return w.s.sendRows(b)
 }
+
+func isComputed(e expression) bool { return e.cell < 0 }

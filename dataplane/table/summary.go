@@ -62,6 +62,9 @@ func (t *tableDecoder) isSummary(row [][]byte) bool {
 	if len(at) != 1 {
 		return false
 	}
+	if t.students.seen && startsWithDigit(row[at[0]]) {
+		return false
+	}
 	student := bytes.TrimSpace(row[at[0]])
 	if len(student) == 0 {
 		return slices.ContainsFunc(row, func(cell []byte) bool { return namedBy(cell) != noSummary })

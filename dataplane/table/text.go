@@ -146,12 +146,12 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	for {
 		row, err := rows.next()
 		switch {
-		case errors.Is(err, io.EOF):
-			return t.w.finish(describe() + t.layout())
-		case err != nil && isRowError(err):
-			err = t.w.addFault(rows.number(), &Fault{Text: rowErrorText(err)})
 		case err == nil:
 			err = t.takeRow(row)
+		case errors.Is(err, io.EOF):
+			return t.w.finish(describe() + t.layout())
+		case isRowError(err):
+			err = t.w.addFault(rows.number(), &Fault{Text: rowErrorText(err)})
 		default:
 			if flushed := t.w.flush(); flushed != nil {
 				return flushed
@@ -185,6 +185,11 @@ func (t *tableDecoder) addRow(row [][]byte) error {
 	case len(row) != t.width:
 		return t.w.addFault(t.rows.number(), &Fault{Text: "the row has another number of fields than the header, which has " + strconv.Itoa(t.width)})
 	}
+	return t.addAnswer(row)
+}
+
+// addAnswer adds a row that has as many fields as the header.
+func (t *tableDecoder) addAnswer(row [][]byte) error {
 	t.w.begin(t.rows.number())
 	t.w.addCells(row)
 	return t.w.end()
@@ -201,9 +206,11 @@ func (t *tableDecoder) fit(row [][]byte) [][]byte {
 // isBlank reports whether no field of a row has a text.
 func isBlank(row [][]byte) bool {
 	for _, field := range row {
-		if len(bytes.TrimSpace(field)) > 0 {
+		if startsWithDigit(field) || len(bytes.TrimSpace(field)) > 0 {
 			return false
 		}
 	}
 	return true
 }
+
+func startsWithDigit(field []byte) bool { return len(field) > 0 && '0' <= field[0] && field[0] <= '9' }

@@ -1,5 +1,7 @@
 package table
 
+import "encoding/binary"
+
 // Most values are numbers or words such as p1234, and mean what they say. One look at their bytes spares them the rules for what
 // people and programs write.
 
@@ -55,6 +57,18 @@ func (k byteKinds) isWord() bool {
 
 // isWhole reports whether a text consists of digits.
 func isWhole(text string) bool { return kindsOf(text) == digitByte }
+
+// hasOnlyDigits reports whether a long text has no other bytes than digits. It looks at eight bytes at a time.
+func hasOnlyDigits(text []byte) bool {
+	const ones = 0x0101010101010101
+	for ; len(text) >= 8; text = text[8:] {
+		values := binary.LittleEndian.Uint64(text) ^ ones*'0'
+		if (values|(values+ones*6))&(ones*0xf0) != 0 { // only 0 to 9 are below 16, and stay so
+			return false
+		}
+	}
+	return kindsOf(string(text)).within(digitByte)
+}
 
 // wholeNumber parses a text that consists of at most 18 digits, which any int64 has room for.
 func wholeNumber(text string) (v int64, ok bool) {

@@ -104,8 +104,8 @@ func (x *extractor) locateFirst(
 	}
 	x.read = &table.Reader{
 		Mapper: x.read.Mapper, Again: true, Reject: func(lake.Reject) error { return nil },
-		Placed: func(e dataplane.Event, at func() string) error {
-			e = x.events.Joined(e)
+		Placed: func(read *dataplane.Event, at func() string) error {
+			e := x.events.Joined(*read)
 			e.Groups = ""
 			groups, ok := wanted[e]
 			if !ok {

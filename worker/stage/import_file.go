@@ -20,7 +20,7 @@ import (
 // readEvents reads all events of the client's file. If some have a time that can't be right, which only all
 // times together show, it reads the file once more without them. The caller closes the events.
 func (i *importer) readEvents(ctx context.Context) (*lake.Events, *table.Reader, error) {
-	events, read, err := i.collectEvents(ctx, func(e dataplane.Event, _ func() string) bool {
+	events, read, err := i.collectEvents(ctx, func(e *dataplane.Event, _ func() string) bool {
 		if !i.belowLevel10 {
 			i.times.Add(e.Time)
 		}
@@ -30,7 +30,7 @@ func (i *importer) readEvents(ctx context.Context) (*lake.Events, *table.Reader,
 		return events, read, err
 	}
 	events.Close()
-	return i.collectEvents(ctx, func(e dataplane.Event, at func() string) bool {
+	return i.collectEvents(ctx, func(e *dataplane.Event, at func() string) bool {
 		reason := i.times.Wrong(e.Time)
 		if reason != "" {
 			i.leaveOut(reason, at)
@@ -52,7 +52,7 @@ func (i *importer) leaveOut(reason string, at func() string) {
 
 // collectEvents reads the events of the client's file that keep returns true for. A student without a fold is an
 // error.
-func (i *importer) collectEvents(ctx context.Context, keep func(e dataplane.Event, at func() string) bool) (_ *lake.Events, _ *table.Reader, err error) {
+func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Event, at func() string) bool) (_ *lake.Events, _ *table.Reader, err error) {
 	events := lake.NewEvents()
 	events.SpillTo(i.env.TempDir)
 	defer func() {
@@ -64,7 +64,7 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e dataplane.Even
 	events.Groups = i.s.Columns.Groups
 	i.from, i.to = math.MaxInt64, math.MinInt64
 	missing := map[string]bool{}
-	read := &table.Reader{BeginFile: events.BeginFile, Placed: func(e dataplane.Event, at func() string) error {
+	read := &table.Reader{BeginFile: events.BeginFile, Placed: func(e *dataplane.Event, at func() string) error {
 		if !keep(e, at) {
 			return nil
 		}
@@ -77,7 +77,7 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e dataplane.Even
 			}
 		}
 		i.from, i.to = min(i.from, e.Time), max(i.to, e.Time)
-		return events.Add(e)
+		return events.AddFrom(e)
 	}}
 	switch err := i.scanFile(ctx, read); {
 	case err != nil:
@@ -145,8 +145,8 @@ var errFound = errors.New("found")
 // locate reads the file again, and returns the place of the first event for which is returns true; empty
 // if there is none.
 func (i *importer) locate(ctx context.Context, is func(dataplane.Event) bool) (place string, err error) {
-	err = i.scanFile(ctx, &table.Reader{Placed: func(e dataplane.Event, at func() string) error {
-		if !is(e) {
+	err = i.scanFile(ctx, &table.Reader{Placed: func(e *dataplane.Event, at func() string) error {
+		if !is(*e) {
 			return nil
 		}
 		place = at()

@@ -72,17 +72,7 @@ func readRows(rec arrow.Record) ([]dataplane.History, error) {
 		}
 		for i := range h {
 			from, to := list.ValueOffsets(i)
-			if field.Name == "skill" || field.Name == "item" {
-				column := map[string]*[]int32{"skill": &h[i].Skill, "item": &h[i].Item}[field.Name]
-				*column = slices.Clone(list.ListValues().(*array.Int32).Int32Values()[from:to])
-				continue
-			}
-			if times, ok := map[string]*[]int64{"answered": &h[i].Answered, "asked": &h[i].Asked}[field.Name]; ok {
-				*times = slices.Clone(list.ListValues().(*array.Int64).Int64Values()[from:to])
-				continue
-			}
-			column := map[string]*[]uint8{"correct": &h[i].Correct, "level": &h[i].Level, "pace": &h[i].Pace, "again": &h[i].Again, "together": &h[i].Together}[field.Name]
-			*column = slices.Clone(list.ListValues().(*array.Uint8).Uint8Values()[from:to])
+			setColumn(&h[i], field.Name, list.ListValues(), from, to)
 		}
 	}
 	for _, v := range h {
@@ -91,6 +81,30 @@ func readRows(rec arrow.Record) ([]dataplane.History, error) {
 		}
 	}
 	return h, nil
+}
+
+// setColumn sets a column of a history to a copy of the values from ≤ k < to.
+func setColumn(h *dataplane.History, name string, values arrow.Array, from, to int64) {
+	switch name {
+	case "skill":
+		h.Skill = slices.Clone(values.(*array.Int32).Int32Values()[from:to])
+	case "item":
+		h.Item = slices.Clone(values.(*array.Int32).Int32Values()[from:to])
+	case "answered":
+		h.Answered = slices.Clone(values.(*array.Int64).Int64Values()[from:to])
+	case "asked":
+		h.Asked = slices.Clone(values.(*array.Int64).Int64Values()[from:to])
+	case "correct":
+		h.Correct = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
+	case "level":
+		h.Level = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
+	case "pace":
+		h.Pace = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
+	case "again":
+		h.Again = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
+	case "together":
+		h.Together = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
+	}
 }
 
 // checkHistory checks that a history's columns are of equal length and their values in range.

@@ -156,6 +156,15 @@ func (c *Encoder) endMessage() error {
 }
 
 func fillBuilder(b *array.RecordBuilder, h []dataplane.History, e optionalColumns) {
+	answers := 0
+	for k := range h {
+		answers += len(h[k].Skill)
+	}
+	for _, column := range b.Fields()[1:] {
+		if answers > 0 { // otherwise the builder would write its spare capacity
+			column.(*array.ListBuilder).ValueBuilder().Resize(answers)
+		}
+	}
 	student := b.Field(0).(*array.StringBuilder)
 	skill := b.Field(1).(*array.ListBuilder)
 	correct := b.Field(2).(*array.ListBuilder)

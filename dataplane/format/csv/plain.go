@@ -9,30 +9,37 @@ import (
 // cutPlain takes the next row if it is a whole line of the buffer with several fields and no quote, as most are. It sets the same
 // fields as scan and cut, but looks at eight bytes at a time.
 func (r *Reader) cutPlain() bool {
-	end := bytes.IndexByte(r.buf, r.LineEnd)
-	if end < 0 || end >= r.longest || end+8 > len(r.buf) {
+	buf := r.buf
+	end := bytes.IndexByte(buf, r.LineEnd)
+	if end < 0 || end >= r.longest || end+8 > len(buf) || bytes.IndexByte(buf[:end], '"') >= 0 {
 		return false
 	}
-	const ones = 0x0101010101010101
 	fields, from := r.fields[:0], 0
-	for at := 0; at < end; at += 8 {
-		word, within := binary.LittleEndian.Uint64(r.buf[at:]), ^uint64(0)>>(8*max(at+8-end, 0))
-		if zeroBytes(word^ones*'"')&within != 0 {
-			return false
-		}
-		for found := zeroBytes(word^ones*uint64(r.Separator)) & within; found != 0; found &= found - 1 {
-			to := at + bits.TrailingZeros64(found)/8
-			fields, from = append(fields, r.buf[from:to:to]), to+1
+	for at := 0; at < end; at += 64 {
+		for found := positionsOf(r.Separator, buf[at:], min(end-at, 64)); found != 0; found &= found - 1 {
+			to := at + bits.TrailingZeros64(found)
+			fields, from = append(fields, buf[from:to:to]), to+1
 		}
 	}
 	if len(fields) == 0 {
 		return false
 	}
-	to := r.withoutReturn(r.buf, from, end)
-	r.fields = append(fields, r.buf[from:to:to])
-	r.buf, r.width = r.buf[end+1:], len(r.fields)
+	to := r.withoutReturn(buf, from, end)
+	fields = append(fields, buf[from:to:to])
+	r.fields, r.buf, r.width = fields, buf[end+1:], len(fields)
 	r.row++
 	return true
+}
+
+// positionsOf returns a mask whose bit k is set if data[k] is c, for the first n ≤ 64 bytes. It reads up to seven bytes after them.
+func positionsOf(c byte, data []byte, n int) (found uint64) {
+	const ones = 0x0101010101010101
+	const gather = 0x0102040810204080 // a product with it has the lowest bit of byte k in bit 56+k
+	pattern := ones * uint64(c)
+	for at := 0; at < n; at += 8 {
+		found |= (zeroBytes(binary.LittleEndian.Uint64(data[at:])^pattern) >> 7) * gather >> 56 << (at & 63)
+	}
+	return found & (1<<n - 1)
 }
 
 // zeroBytes returns the highest bit of each byte of a word that is 0.

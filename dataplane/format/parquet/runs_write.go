@@ -43,6 +43,17 @@ func (w *RunWriter) Add(values []uint32) {
 	}
 }
 
+// AddRepeated adds a value n times. Its time does not depend on n.
+func (w *RunWriter) AddRepeated(value uint32, n int) {
+	for ; n > 0; n-- {
+		if last := len(w.repeats) - 1; w.open && w.repeats[last].value == value {
+			w.repeats[last].count += n
+			return
+		}
+		w.Add([]uint32{value})
+	}
+}
+
 // repeatLast makes a run of repeats of the last n packed values, if they are equal.
 func (w *RunWriter) repeatLast(n int) {
 	from := len(w.packed) - n

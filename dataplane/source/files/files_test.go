@@ -298,8 +298,8 @@ func TestAPlanIsReadAgainOverWhatHasChanged(t *testing.T) {
 		got = nil
 		r := tabletest.Collect(&[]dataplane.Event{})
 		places := map[string]string{}
-		r.Again, r.Placed = true, func(e dataplane.Event, at func() string) error {
-			got = append(got, e)
+		r.Again, r.Placed = true, func(e *dataplane.Event, at func() string) error {
+			got = append(got, *e)
 			places[e.ID] = at()
 			return nil
 		}

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 	"math/bits"
+	"slices"
 	"unsafe"
 )
 
@@ -47,7 +48,7 @@ var seed = maphash.MakeSeed() //nolint:gochecknoglobals // made once, then only 
 // lengthBytes is the size of the length before each text.
 const lengthBytes = 4
 
-// Texts numbers texts. The zero value is empty. While none is added, many goroutines may use it.
+// Texts numbers texts. The zero value is empty. While Add is not called, many goroutines may use it.
 type Texts struct {
 	slots  slots // of texts that are not short
 	short  shortTable
@@ -61,11 +62,13 @@ func (t *Texts) Len() int { return len(t.starts) }
 // Add returns the number of a text, from 0 on. It copies a text that is new.
 func (t *Texts) Add(text string) (number uint32, isNew bool) {
 	if len(text) <= shortBytes {
-		slot := t.short.find(text)
-		if isNew = slot.number == 0; isNew {
-			slot.number = t.append(text) + 1
+		key := shortKey(text)
+		number, known := t.short.find(key)
+		if !known {
+			number = t.append(text)
+			t.short.insert(key, number)
 		}
-		return slot.number - 1, isNew
+		return number, !known
 	}
 	if t.slots.isFull(t.Len()) {
 		t.slots = t.slots.grown(t.Len(), func(number uint32) (uint64, bool) {
@@ -115,7 +118,7 @@ func (t *Texts) Bytes() []byte { return t.data }
 func (t *Texts) Reset() {
 	clear(t.slots)
 	clear(t.short.slots)
-	t.data, t.starts, t.short.used = t.data[:0], t.starts[:0], 0
+	t.data, t.starts, t.short = t.data[:0], t.starts[:0], shortTable{slots: t.short.slots}
 }
 
 // Ints numbers integers. The zero value is empty.
@@ -144,6 +147,24 @@ func (t *Ints) Add(v int64) uint32 {
 	t.data = binary.LittleEndian.AppendUint64(t.data, uint64(v))
 	t.slots[at] = tag | uint32(t.Len())
 	return uint32(t.Len() - 1)
+}
+
+// AddAll appends the result of Add for each integer to numbers. For a large table, it is faster than separate calls of Add.
+func (t *Ints) AddAll(numbers []uint32, values []int64) []uint32 {
+	from := len(numbers)
+	numbers = slices.Grow(numbers, len(values))[:from+len(values)]
+	added := numbers[from:]
+	if len(t.slots) > 0 {
+		// This loop only loads the slots into the cache. It has no branch that depends on them, so the cache misses overlap.
+		mask := t.slots.mask()
+		for k, v := range values {
+			added[k] = t.slots[uint32(hashInt(v)>>32)&mask]
+		}
+	}
+	for k, v := range values {
+		added[k] = t.Add(v)
+	}
+	return numbers
 }
 
 // intSeed is seed for integers, whose hash is a few instructions: the processor then looks for several at once.

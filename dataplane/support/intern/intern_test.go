@@ -52,3 +52,19 @@ func TestLargeTablesKeepTheirNumbers(t *testing.T) {
 		t.Errorf("%d integers after Reset and one more", ints.Len())
 	}
 }
+
+func TestInts_AddAllEqualsAdd(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var one, all intern.Ints
+		var want, got []uint32
+		for _, values := range rapid.SliceOf(rapid.SliceOf(rapid.Int64Range(-50, 50))).Draw(t, "batches") {
+			for _, v := range values {
+				want = append(want, one.Add(v))
+			}
+			got = all.AddAll(got, values)
+		}
+		if !slices.Equal(got, want) || !slices.Equal(all.Bytes(), one.Bytes()) {
+			t.Fatalf("numbers %v, want %v", got, want)
+		}
+	})
+}

@@ -8,15 +8,27 @@ const shortBytes = 7
 type shortTable struct {
 	slots []shortSlot // a power of two
 	used  int
+	last  shortSlot // that find has probed last: consecutive rows of a log often have the same skill
 }
 
 type shortSlot struct {
-	key    uint64 // a 1, and the bytes of the text; 0: the slot is empty
-	number uint32 // plus one
+	key    uint64 // see shortKey; 0: the slot is empty
+	number uint32
 }
 
-// find returns the slot of a text. Its number is 0 if the text is new.
-func (t *shortTable) find(text string) *shortSlot {
+// find returns the number of the text with a key, if the table has it.
+func (t *shortTable) find(key uint64) (number uint32, ok bool) {
+	if len(t.slots) == 0 {
+		return 0, false
+	}
+	if key != t.last.key {
+		t.last = *t.probe(key)
+	}
+	return t.last.number, t.last.key != 0
+}
+
+// insert adds the key of a new text.
+func (t *shortTable) insert(key uint64, number uint32) {
 	if 4*t.used >= 3*len(t.slots) {
 		old := t.slots
 		t.slots = make([]shortSlot, max(leastSlots, 2*len(old)))
@@ -26,16 +38,27 @@ func (t *shortTable) find(text string) *shortSlot {
 			}
 		}
 	}
-	key := uint64(1)
-	for k := range len(text) {
-		key = key<<8 | uint64(text[k])
+	*t.probe(key) = shortSlot{key, number}
+	t.used++
+}
+
+// shortKey returns the bytes of a short text as a little-endian number, with a 1 after them. It uses overlapping loads, because a
+// loop would end with a mispredicted branch.
+func shortKey(text string) uint64 {
+	n := len(text)
+	key := uint64(1) << (8 * n & 63)
+	switch {
+	case n >= 4:
+		return key | load32(text) | load32(text[n-4:])<<(8*(n-4)&63)
+	case n > 0:
+		return key | uint64(text[0]) | uint64(text[n/2])<<(8*(n/2)&63) | uint64(text[n-1])<<(8*(n-1)&63)
 	}
-	slot := t.probe(key)
-	if slot.key == 0 {
-		slot.key = key
-		t.used++
-	}
-	return slot
+	return key
+}
+
+func load32(text string) uint64 {
+	_ = text[3] // one bounds check
+	return uint64(uint32(text[0]) | uint32(text[1])<<8 | uint32(text[2])<<16 | uint32(text[3])<<24)
 }
 
 // probe returns the slot that has a key, or else the empty one where it belongs.
