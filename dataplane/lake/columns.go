@@ -61,6 +61,18 @@ func decodeParquet(data []byte, rows int64, visit func([]dataplane.Event) error)
 	})
 }
 
+// eachEvent returns a visitor of batches that calls visit for each event.
+func eachEvent(visit func(*dataplane.Event) error) func([]dataplane.Event) error {
+	return func(batch []dataplane.Event) error {
+		for k := range batch {
+			if err := visit(&batch[k]); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
 // fillEvents sets the fields of events for which a file has columns.
 func fillEvents(events []dataplane.Event, c []dataplane.Column) {
 	students, times, ids, items, skills, correct := c[0].Texts, c[1].Ints, c[2].Texts, c[3].Texts, c[4].Texts, c[5].Ints

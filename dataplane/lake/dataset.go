@@ -134,14 +134,7 @@ func ReadEvents(ctx context.Context, b Blobs, id string, visit func(dataplane.Ev
 
 // ReadPart calls visit for each event of part k in canonical order.
 func (m *Manifest) ReadPart(ctx context.Context, b Blobs, k int, visit func(dataplane.Event) error) error {
-	return m.readPart(ctx, b, k, func(batch []dataplane.Event) error {
-		for n := range batch {
-			if err := visit(batch[n]); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return m.readPart(ctx, b, k, eachEvent(func(e *dataplane.Event) error { return visit(*e) }))
 }
 
 // readPart is ReadPart for batches of events, see decodeParquet.

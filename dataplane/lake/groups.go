@@ -48,7 +48,7 @@ func ReadStudentGroups(ctx context.Context, b Blobs, dataset string, wanted func
 	}
 	var student string
 	var values []string // of student; nil if the student is not wanted
-	visit := func(e dataplane.Event) error {
+	visit := func(e *dataplane.Event) error {
 		if e.Student != student {
 			if student, values = strings.Clone(e.Student), nil; wanted(student) {
 				values = make([]string, len(m.Groups))
@@ -63,7 +63,7 @@ func ReadStudentGroups(ctx context.Context, b Blobs, dataset string, wanted func
 		return nil
 	}
 	for k := range m.Parts {
-		if err := m.ReadPart(ctx, b, k, visit); err != nil {
+		if err := m.readPart(ctx, b, k, eachEvent(visit)); err != nil {
 			return nil, fmt.Errorf("dataset %s, %w", dataset, err)
 		}
 	}
