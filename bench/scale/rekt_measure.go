@@ -79,7 +79,7 @@ func MeasureReKT(ctx context.Context, binary, dir string, logs io.Writer) (all [
 		if err != nil {
 			return nil, err
 		}
-		err = withTraining(ctx, binary, job, chaos.Layout{Workers: slices.Max(rektWorkers())}, logs, func(t training) (err error) {
+		err = withTraining(ctx, binary, job, chaos.Layout{Workers: slices.Max(rektWorkers()), Cores: 1}, logs, func(t training) (err error) {
 			s.Costs, err = t.sampleAll(ctx)
 			return err
 		})
@@ -124,6 +124,7 @@ func withTraining(ctx context.Context, binary, file string, l chaos.Layout, logs
 		return err
 	}
 	defer t.Close()
+	t.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", l.Cores)) // as on a machine with so many cores
 	if t.job, err = t.submit(ctx, file); err == nil {
 		err = f(t)
 	}

@@ -62,15 +62,20 @@ func (s Series) bytes(workers int) float64 {
 	return from.Bytes * others(workers) / others(from.Workers)
 }
 
-// Step returns the modelled time of a step with two-core workers. They share the measured time of a single worker. The other
-// terms get no benefit from the second core, and nothing overlaps with the transfer or with its two hops.
-func (s Series) Step(m CPUModel, at Setting) time.Duration {
+// gain returns the speedup of a single worker from its second core.
+func (s Series) gain(m CPUModel) float64 { return min(max(m.seconds(1)/s.TwoCores.Seconds(), 1), 2) }
+
+// Step returns the modelled time of a step with two-core workers, which share the measured time of a single worker. Nothing
+// overlaps with the transfer or with its two hops. The terms Own and Peer consist of serial work, such as sending, and of
+// parallel work, such as Adam, receiving and the Go runtime's threads. The measurements cannot separate these, so slow
+// assumes that the terms use one core, and fast that they gain as much from the second core as a whole step does.
+func (s Series) Step(m CPUModel, at Setting) (slow, fast time.Duration) {
 	if at.Workers == 1 {
-		return s.TwoCores
+		return s.TwoCores, s.TwoCores
 	}
-	m.Work = s.TwoCores.Seconds()
-	seconds := m.seconds(at.Workers) + 2*at.Latency.Seconds() + s.bytes(at.Workers)/float64(at.Rate)
-	return time.Duration(seconds * float64(time.Second))
+	overhead := CPUModel{Own: m.Own, Peer: m.Peer}.seconds(at.Workers)
+	rest := s.TwoCores.Seconds()/float64(at.Workers) + 2*at.Latency.Seconds() + s.bytes(at.Workers)/float64(at.Rate)
+	return time.Duration(1e9 * (rest + overhead)), time.Duration(1e9 * (rest + overhead/s.gain(m)))
 }
 
 // ReportReKT returns the measurements and the modelled speedups as Markdown.
@@ -87,13 +92,14 @@ func ReportReKT(all []Series) string {
 		}
 		terms := fmt.Sprintf("%.2f ms + %.3f ms·(W−1)", 1e3*m.Own, 1e3*m.Peer)
 		out("\nFitted: CPU time = %.1f ms/W + %s\n", 1e3*m.Work, terms)
-		out("Modelled for two-core workers: step = %s/W + %s + 2·0.1 ms latency + traffic/bandwidth\n\n", formatMilliseconds(s.TwoCores), terms)
+		out("Modelled for two-core workers: step = %s/W + (%s)/g + 2·0.1 ms latency + traffic/bandwidth\n", formatMilliseconds(s.TwoCores), terms)
+		out("Each range is from g = 1 to g = %.2f, the gain of a whole step from a second core.\n\n", s.gain(m))
 		out("| two-core workers | 10 Gbit/s, modelled | 1 Gbit/s, modelled |\n|---|---|---|\n")
 		for workers := 2; workers <= 64; workers *= 2 {
 			out("| %d |", workers)
 			for _, rate := range []int{1250e6, 125e6} {
-				step := s.Step(m, Setting{workers, 100 * time.Microsecond, rate})
-				out(" %s (%.1f×) |", formatMilliseconds(step), float64(s.TwoCores)/float64(step))
+				slow, fast := s.Step(m, Setting{workers, 100 * time.Microsecond, rate})
+				out(" %.1f–%s (%.1f–%.1f×) |", 1e3*slow.Seconds(), formatMilliseconds(fast), float64(s.TwoCores)/float64(slow), float64(s.TwoCores)/float64(fast))
 			}
 			out("\n")
 		}

@@ -34,11 +34,11 @@ func TestSeriesStep_AddsSharedWorkOverheadAndNetwork(t *testing.T) {
 		8:  (5000 + 1000 + 700 + 200 + 1750) * time.Microsecond,
 		20: (2000 + 1000 + 1900 + 200 + 1900) * time.Microsecond,
 	} {
-		if got := s.Step(m, Setting{workers, 100 * time.Microsecond, 1e9}).Round(time.Microsecond); got != want {
+		if got, _ := s.Step(m, Setting{workers, 100 * time.Microsecond, 1e9}); got.Round(time.Microsecond) != want {
 			t.Errorf("%d workers: got %v, want %v", workers, got, want)
 		}
 	}
-	if report := ReportReKT([]Series{s}); !strings.Contains(report, "| 8 | 8.3 ms (4.8×) |") {
+	if report := ReportReKT([]Series{s}); !strings.Contains(report, "(4.8–5.4×)") {
 		t.Errorf("got a report without the speedup of 8 workers:\n%s", report)
 	}
 }
