@@ -1,7 +1,7 @@
 package cpu
 
-// phase is a part of a step that all threads run at the same time. k is the index of the thread t.
-// The next phase begins when all threads have ended this one.
+// phase is a part of a step that the threads run in parallel, without waiting for each other.
+// k is the index of the thread t. The next phase begins when all threads have ended this one.
 type phase func(e *Engine, k int, t *thread) error
 
 // runPhase runs f on every thread.

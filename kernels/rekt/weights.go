@@ -53,7 +53,7 @@ func newWeights(s kernels.Shape) weights {
 	return w
 }
 
-// pack computes share k of n of what follows from the parameters. Share 0 is the head, which takes the least time.
+// pack computes share k of n of what follows from the parameters. Share 0 is the head, and the others divide the LSTMs.
 func (w *weights) pack(s tiles, shape kernels.Shape, k, n int) {
 	if k == 0 {
 		w.packHead(s, shape)

@@ -14,46 +14,69 @@ var ErrFloatMode = errors.New("cpu: this thread has the wrong floating-point mod
 // that live as long as the pool, so that a phase starts none and allocates nothing. Its methods are
 // for one goroutine at a time.
 type Pool struct {
-	phases  []chan func(thread int) error // one for each goroutine of the pool
-	errs    []error                       // of the last phase, by thread
-	running sync.WaitGroup                // goroutines that have not finished the phase
-	left    atomic.Int32                  // their number
+	phase   func(thread int) error
+	helpers []helper       // the goroutines of the pool, for the threads from 1 on
+	errs    []error        // of the last phase, by thread
+	running sync.WaitGroup // helpers' shares of the phase that are not finished
+	left    atomic.Int32   // their number
 	caller  spinner
 	exited  sync.WaitGroup // goroutines that have not ended
+}
+
+// helper is how the caller of Run reaches one goroutine of the pool.
+type helper struct {
+	wake    chan struct{}
+	pending atomic.Bool // its share of the phase has not begun; whoever clears the flag runs the share
 }
 
 // NewPool returns a pool of so many threads, at least one. Close must be called to end its
 // goroutines.
 func NewPool(threads int) *Pool {
-	p := &Pool{errs: make([]error, max(threads, 1))}
-	for k := 1; k < len(p.errs); k++ {
-		begin := make(chan func(int) error, 1)
-		p.phases = append(p.phases, begin)
+	p := &Pool{errs: make([]error, max(threads, 1)), helpers: make([]helper, max(threads, 1)-1)}
+	for k := range p.helpers {
+		h := &p.helpers[k]
+		h.wake = make(chan struct{}, 1)
 		p.exited.Go(func() {
 			var s spinner
-			for f := range begin {
-				p.errs[k] = runOnThread(k, f)
-				p.running.Done()
-				p.left.Add(-1)
-				s.await(func() bool { return len(begin) > 0 })
+			for range h.wake {
+				p.runPending(h, k+1)
+				s.await(func() bool { return len(h.wake) > 0 })
 			}
 		})
 	}
 	return p
 }
 
+// runPending runs a helper's share of the phase, unless it has begun.
+func (p *Pool) runPending(h *helper, thread int) {
+	if h.pending.CompareAndSwap(true, false) {
+		p.errs[thread] = runOnThread(thread, p.phase)
+		p.running.Done()
+		p.left.Add(-1)
+	}
+}
+
 // Threads returns the number of threads.
 func (p *Pool) Threads() int { return len(p.errs) }
 
-// Run calls f on every thread with the thread's number, from 0, waits for all, and returns the
-// error of the lowest thread that has one.
+// Run calls f once with each thread's number, from 0, waits for all calls, and returns the error of the lowest thread that has
+// one. The calls must not wait for each other: after its own share, the caller runs the shares that have not begun, because a
+// goroutine that sleeps or has no core can take longer to start than a short phase lasts.
 func (p *Pool) Run(f func(thread int) error) error {
-	p.running.Add(len(p.phases))
-	p.left.Add(int32(len(p.phases)))
-	for _, begin := range p.phases {
-		begin <- f
+	p.phase = f
+	p.running.Add(len(p.helpers))
+	p.left.Add(int32(len(p.helpers)))
+	for k := range p.helpers {
+		p.helpers[k].pending.Store(true)
+		select {
+		case p.helpers[k].wake <- struct{}{}:
+		default: // it has not received the signal of an earlier phase yet
+		}
 	}
 	p.errs[0] = runOnThread(0, f)
+	for k := range p.helpers {
+		p.runPending(&p.helpers[k], k+1)
+	}
 	p.caller.await(func() bool { return p.left.Load() == 0 })
 	p.running.Wait()
 	for _, err := range p.errs {
@@ -74,10 +97,10 @@ func runOnThread(k int, f func(int) error) error {
 
 // Close ends the goroutines and waits for them. No phase may be running.
 func (p *Pool) Close() {
-	for _, begin := range p.phases {
-		close(begin)
+	for k := range p.helpers {
+		close(p.helpers[k].wake)
 	}
-	p.phases = nil
+	p.helpers = nil
 	p.exited.Wait()
 }
 
