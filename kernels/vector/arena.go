@@ -20,10 +20,11 @@ func (a *Arena) Release(position int) {
 	if a.used = position; a.most <= len(a.block) {
 		return
 	}
-	const page = hugePage / 8
-	n := (a.most + a.most/8 + page - 1) / page * page
-	all := Allocate[int64](n + page)
-	a.block = all[-uintptr(unsafe.Pointer(&all[0]))%hugePage/8:][:n]
+	// Twice the size of a huge page is enough to contain one. The block begins at its boundary, or as close to it as fits.
+	need := a.most + a.most/8
+	all := Allocate[int64](max(need, 2*hugePage/8))
+	boundary := int(-uintptr(unsafe.Pointer(&all[0])) % hugePage / 8)
+	a.block = all[min(boundary, len(all)-need)&^(cacheLine/8-1):]
 }
 
 // Take returns n entries of undefined content that begin at a cache line. n is at least 1.
