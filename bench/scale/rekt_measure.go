@@ -44,7 +44,7 @@ type Cost struct {
 type Series struct {
 	Load
 	TwoCores time.Duration // the mean wall-clock time of a step of one two-core worker
-	Costs    []Cost        // by ascending number of workers
+	Costs    []Cost        // by ascending number of workers, from 1
 }
 
 // rektWorkers returns the numbers of workers whose costs are measured.

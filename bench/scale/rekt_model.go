@@ -16,14 +16,15 @@ func (m CPUModel) seconds(workers int) float64 {
 }
 
 // FitCPU returns the model of each series with the least squared relative errors. All share the term Peer, which is the cost
-// of messages regardless of their size: one series alone determines it poorly.
+// of messages regardless of their size: one series alone determines it poorly. The fit omits the single worker, which
+// exchanges nothing.
 func FitCPU(all []Series) (best []CPUModel) {
 	least := math.Inf(1)
 	for microseconds := range 2000 {
 		models, sum := make([]CPUModel, len(all)), 0.0
 		for k, s := range all {
-			models[k] = fitWithPeer(s.Costs, float64(microseconds)/1e6)
-			for _, c := range s.Costs {
+			models[k] = fitWithPeer(s.Costs[1:], float64(microseconds)/1e6)
+			for _, c := range s.Costs[1:] {
 				e := models[k].relativeError(c)
 				sum += e * e
 			}
@@ -63,7 +64,7 @@ func (s Series) bytes(workers int) float64 {
 }
 
 // gain returns the speedup of a single worker from its second core.
-func (s Series) gain(m CPUModel) float64 { return min(max(m.seconds(1)/s.TwoCores.Seconds(), 1), 2) }
+func (s Series) gain() float64 { return min(max(s.Costs[0].CPU.Seconds()/s.TwoCores.Seconds(), 1), 2) }
 
 // Step returns the modelled time of a step with two-core workers, which share the measured time of a single worker. Nothing
 // overlaps with the transfer or with its two hops. The terms Own and Peer consist of serial work, such as sending, and of
@@ -75,7 +76,7 @@ func (s Series) Step(m CPUModel, at Setting) (slow, fast time.Duration) {
 	}
 	overhead := CPUModel{Own: m.Own, Peer: m.Peer}.seconds(at.Workers)
 	rest := s.TwoCores.Seconds()/float64(at.Workers) + 2*at.Latency.Seconds() + s.bytes(at.Workers)/float64(at.Rate)
-	return time.Duration(1e9 * (rest + overhead)), time.Duration(1e9 * (rest + overhead/s.gain(m)))
+	return time.Duration(1e9 * (rest + overhead)), time.Duration(1e9 * (rest + overhead/s.gain()))
 }
 
 // ReportReKT returns the measurements and the modelled speedups as Markdown.
@@ -93,7 +94,7 @@ func ReportReKT(all []Series) string {
 		terms := fmt.Sprintf("%.2f ms + %.3f ms·(W−1)", 1e3*m.Own, 1e3*m.Peer)
 		out("\nFitted: CPU time = %.1f ms/W + %s\n", 1e3*m.Work, terms)
 		out("Modelled for two-core workers: step = %s/W + (%s)/g + 2·0.1 ms latency + traffic/bandwidth\n", formatMilliseconds(s.TwoCores), terms)
-		out("Each range is from g = 1 to g = %.2f, the gain of a whole step from a second core.\n\n", s.gain(m))
+		out("Each range is from g = 1 to g = %.2f, the gain of a whole step from a second core.\n\n", s.gain())
 		out("| two-core workers | 10 Gbit/s, modelled | 1 Gbit/s, modelled |\n|---|---|---|\n")
 		for workers := 2; workers <= 64; workers *= 2 {
 			out("| %d |", workers)
