@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"cohort/kernels"
 	"cohort/kernels/vector"
@@ -22,6 +23,7 @@ type Engine struct {
 	path    vector.Path
 	tiles   tiles
 	w       weights
+	packing atomic.Int32 // the next task of weights.pack, for whichever thread is free
 	pool    *vector.Pool
 	threads []*thread
 	dealer  kernels.Partitioner
@@ -80,12 +82,15 @@ func (e *Engine) load(p *kernels.Params, meanwhile func() error) error {
 	}
 	e.w.params = viewOf(p.Shape, p.Data)
 	e.w.loaded = true
-	return e.pool.Run(func(k int) error {
-		e.w.pack(e.tiles, e.shape, k, e.pool.Threads())
-		if k > 0 {
-			return nil
+	e.packing.Store(0)
+	return e.pool.Run(func(k int) (err error) {
+		if k == 0 {
+			err = meanwhile()
 		}
-		return meanwhile()
+		for task := e.packing.Add(1) - 1; task < packTasks; task = e.packing.Add(1) - 1 {
+			e.w.pack(e.tiles, e.shape, int(task))
+		}
+		return err
 	})
 }
 

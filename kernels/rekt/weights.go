@@ -53,22 +53,22 @@ func newWeights(s kernels.Shape) weights {
 	return w
 }
 
-// pack computes share k of n of what follows from the parameters. Share 0 is the head, and the others divide the LSTMs.
-func (w *weights) pack(s tiles, shape kernels.Shape, k, n int) {
-	if k == 0 {
+// packTasks is the number of tasks of pack: the head, and then Wx and U of each stream.
+const packTasks = 1 + 2*streams
+
+// pack computes one part of what follows from the parameters. Different tasks may run at the same time.
+func (w *weights) pack(s tiles, shape kernels.Shape, task int) {
+	if task == 0 {
 		w.packHead(s, shape)
+		return
 	}
-	h := w.starts.width
-	for stream := range streams {
-		if n > 1 && k != 1+stream%(n-1) {
-			continue
-		}
-		m, to := w.params.lstm[stream], &w.lstm[stream]
-		to.x.pack(s, m)
-		to.h.pack(s, m[4*h*h:])
-		to.xBack.packTransposed(s, m)
-		to.hBack.packTransposed(s, m[4*h*h:])
+	h, stream := w.starts.width, (task-1)/2
+	m, to, back := w.params.lstm[stream], w.lstm[stream].x, w.lstm[stream].xBack
+	if task%2 == 0 {
+		m, to, back = m[4*h*h:], w.lstm[stream].h, w.lstm[stream].hBack
 	}
+	to.pack(s, m)
+	back.packTransposed(s, m)
 }
 
 // packHead computes what follows from the parameters of the head.
