@@ -6,6 +6,7 @@ import (
 
 	"cohort/dkt/metric"
 	"cohort/kernels"
+	"cohort/kernels/vector"
 )
 
 // State is where a training stands after a whole step: everything that the next step depends on
@@ -34,10 +35,15 @@ type State struct {
 // NewState returns the state at the beginning of a training.
 func NewState(c Config) *State {
 	n := c.Shape.ParamCount()
-	return &State{
-		Params: kernels.InitParams(c.Shape, c.Seed), Moment1: make([]float32, n), Moment2: make([]float32, n),
-		Power1: 1, Power2: 1,
-	}
+	// Adam reads and then writes scattered rows. On small pages, that causes two page faults for each new page, and the
+	// second interrupts all threads.
+	const line = 16 // floats of a cache line
+	stride := (n + line - 1) / line * line
+	block := vector.AllocateHuge[float32](3 * stride)
+	part := func(k int) []float32 { return block[k*stride:][:n:n] }
+	p := &kernels.Params{Shape: c.Shape, Data: part(0)}
+	p.Init(c.Seed)
+	return &State{Params: p, Moment1: part(1), Moment2: part(2), Power1: 1, Power2: 1}
 }
 
 // Clone returns a copy that further steps do not change.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"sync"
 
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
@@ -270,8 +272,10 @@ func (st *State) recordValidation(valid metric.Binary, c Config) bool {
 	if st.Best != nil && (valid.AUC <= st.BestValid.AUC || !c.mayReplaceBest(st, valid.LogLoss)) {
 		return false
 	}
-	st.Best = &kernels.Params{Shape: st.Params.Shape, Data: append([]float32(nil), st.Params.Data...)}
-	st.BestHash = kernels.HashWeights(st.Best)
+	var copying sync.WaitGroup
+	copying.Go(func() { st.Best = &kernels.Params{Shape: st.Params.Shape, Data: slices.Clone(st.Params.Data)} })
+	st.BestHash = kernels.HashWeights(st.Params)
+	copying.Wait()
 	st.BestEpoch, st.BestValid = st.Epoch, valid
 	return true
 }

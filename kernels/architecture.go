@@ -68,9 +68,12 @@ func (s Shape) ParamCount() int {
 // InitParams draws the starting weights.
 func InitParams(s Shape, seed uint32) *Params {
 	p := NewParams(s)
-	architectures[s.Architecture].Init(p, seed)
+	p.Init(seed)
 	return p
 }
+
+// Init sets p, whose entries must all be zero, to the weights that InitParams returns.
+func (p *Params) Init(seed uint32) { architectures[p.Shape.Architecture].Init(p, seed) }
 
 // lstm is the architecture of DKT: an embedding, stacked LSTM layers and a head.
 type lstm struct{}

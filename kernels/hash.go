@@ -28,6 +28,15 @@ func HashFloats(sum hash.Hash, data []float32) {
 
 // AppendFloats appends the little-endian bits of data to b.
 func AppendFloats(b []byte, data []float32) []byte {
+	b = slices.Grow(b, 4*len(data))
+	for ; len(data) >= 4; data = data[4:] { // four at a time, so that SHA-256 does not wait for this loop
+		to := b[len(b) : len(b)+16]
+		binary.LittleEndian.PutUint32(to, math.Float32bits(data[0]))
+		binary.LittleEndian.PutUint32(to[4:], math.Float32bits(data[1]))
+		binary.LittleEndian.PutUint32(to[8:], math.Float32bits(data[2]))
+		binary.LittleEndian.PutUint32(to[12:], math.Float32bits(data[3]))
+		b = b[:len(b)+16]
+	}
 	for _, v := range data {
 		b = binary.LittleEndian.AppendUint32(b, math.Float32bits(v))
 	}

@@ -29,3 +29,12 @@ func TestArena_KeepsEarlierMemoryWhenItGrows(t *testing.T) {
 		t.Errorf("got %g allocations for a size that was taken before, want 0", got)
 	}
 }
+
+func TestAllocateHuge_BeginsAtAHugePage(t *testing.T) {
+	for n, boundary := range map[int]uintptr{5: cacheLine, hugePage/4 - 1: cacheLine, hugePage / 4: hugePage, hugePage/4 + 1: hugePage} {
+		v := AllocateHuge[float32](n)
+		if offset := uintptr(unsafe.Pointer(&v[0])) % boundary; len(v) != n || cap(v) != n || offset != 0 {
+			t.Errorf("got length %d, capacity %d and offset %d, want %d entries at a multiple of %d bytes", len(v), cap(v), offset, n, boundary)
+		}
+	}
+}

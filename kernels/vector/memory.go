@@ -20,6 +20,18 @@ func Allocate[T float32 | int64](n int) []T {
 	return all[before(cacheLine)/size:][:n:n]
 }
 
+// AllocateHuge is like Allocate, but all entries lie on huge pages if they fill at least one. This takes up to two huge pages
+// of additional memory.
+func AllocateHuge[T float32 | int64](n int) []T {
+	size := int(unsafe.Sizeof(T(0)))
+	page := hugePage / size
+	if n < page {
+		return Allocate[T](n)
+	}
+	all := Allocate[T]((n+page-1)/page*page + page)
+	return all[int(-uintptr(unsafe.Pointer(&all[0]))%hugePage)/size:][:n:n]
+}
+
 // Resize returns n entries of undefined content: in the memory of v if that is enough, else from Allocate, with room to grow.
 func Resize[T float32 | int64](v []T, n int) []T {
 	if n > cap(v) {
