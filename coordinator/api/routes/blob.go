@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 
 	"cohort/coordinator/wire"
@@ -56,7 +57,11 @@ func (a *api) getBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) 
 		return nil
 	}
 	if err != nil {
-		a.Logger.Warn("a blob transfer was interrupted", "hash", hash, "error", err)
+		level := slog.LevelWarn
+		if r.Context().Err() != nil { // the client has disconnected, as an import does after it has sampled a column
+			level = slog.LevelDebug
+		}
+		a.Logger.Log(r.Context(), level, "a blob transfer was interrupted", "hash", hash, "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the blob is incomplete
 	}
 	return nil
