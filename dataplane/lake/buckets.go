@@ -20,6 +20,7 @@ const bucketBlock = 16 << 10
 type bucket struct {
 	recordLog
 	students []uint32 // their numbers in Events
+	lastTime int64    // of the last record
 }
 
 // bucketOf returns the bucket of a student within the part: the value of the first hex digit. An id that sorts after another is
@@ -40,9 +41,10 @@ const (
 	hasGroups
 )
 
-// appendEvent appends an event without its student. item, skill and file are numbers of Events.
-func appendEvent(to []byte, v *dataplane.Event, item, skill uint32, file int) []byte {
-	to = binary.LittleEndian.AppendUint64(to, uint64(v.Time))
+// appendEvent appends an event without its student. item, skill and file are numbers of Events. The time is stored as the difference
+// from the bucket's previous record, which is small in a log that is sorted by time or by student. An overflow cancels out in the sum.
+func (b *bucket) appendEvent(to []byte, v *dataplane.Event, item, skill uint32, file int) []byte {
+	to, b.lastTime = binary.AppendVarint(to, v.Time-b.lastTime), v.Time
 	flags := len(to)
 	to = binary.AppendUvarint(append(to, bit(v.Correct)*isCorrect), uint64(item))
 	to = binary.AppendUvarint(binary.AppendUvarint(to, uint64(skill)), uint64(file))
@@ -72,15 +74,22 @@ type eventKey struct {
 	at   int
 }
 
+// studentKeys has the keys of a student's events, in order of arrival.
+type studentKeys struct {
+	student string
+	keys    []eventKey
+}
+
 // bucketSorter puts the events of one bucket after another into canonical order. It is for one goroutine.
 type bucketSorter struct {
 	events        *Events
 	items, skills []string // by number, after JoinNumbers
 
-	records []byte     // of the bucket
-	text    string     // a copy of records that ids are parts of; empty until one is needed
-	keys    []eventKey // student by student
-	rows    []arrivedEvent
+	records  []byte     // of the bucket
+	text     string     // a copy of records that ids are parts of; empty until one is needed
+	keys     []eventKey // student by student
+	students []studentKeys
+	rows     []arrivedEvent
 }
 
 // eachStudent calls visit with the events of each student of part k, by masked id and in canonical order. The slice is valid until
@@ -93,14 +102,13 @@ func (s *bucketSorter) eachStudent(k int, visit func([]arrivedEvent)) (err error
 		}
 		s.text = ""
 		starts := s.groupByStudent(b)
-		name := func(index int) string { return s.events.students.Text(b.students[index]) }
-		order := make([]int, len(b.students))
-		for index := range order {
-			order[index] = index
+		s.students = resized(s.students, len(b.students))
+		for index, number := range b.students {
+			s.students[index] = studentKeys{s.events.students.Text(number), s.keys[starts[index]:starts[index+1]]}
 		}
-		slices.SortFunc(order, func(a, b int) int { return strings.Compare(name(a), name(b)) })
-		for _, index := range order {
-			visit(s.sorted(name(index), s.keys[starts[index]:starts[index+1]]))
+		slices.SortFunc(s.students, func(a, b studentKeys) int { return strings.Compare(a.student, b.student) })
+		for _, of := range s.students {
+			visit(s.sorted(of.student, of.keys))
 		}
 	}
 	return nil
@@ -115,10 +123,13 @@ func (s *bucketSorter) groupByStudent(b *bucket) (starts []int) {
 		events += int(s.events.places[student].events)
 	}
 	s.keys = resized(s.keys, events)
-	for r := (recordReader{data: s.records}); r.at < len(r.data); {
+	r, time := recordReader{data: s.records}, int64(0)
+	for r.at < len(r.data) {
 		next := &starts[r.uvarint()+1]
-		from, _ := r.span()
-		s.keys[*next] = eventKey{int64(binary.LittleEndian.Uint64(r.data[from:])), from + 8}
+		from, to := r.span()
+		r.at = from
+		time += r.varint()
+		s.keys[*next], r.at = eventKey{time, r.at}, to
 		*next++
 	}
 	return starts

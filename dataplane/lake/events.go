@@ -9,7 +9,7 @@ import (
 	"cohort/dataplane/support/intern"
 )
 
-// Events collects events, in buckets by student. An event takes about 16 bytes and its ID, in memory or, after SpillTo, in a
+// Events collects events, in buckets by student. An event takes 8 to 16 bytes and its ID, in memory or, after SpillTo, in a
 // temporary file. The names of students, items and skills are in memory, once each. Events is for one goroutine.
 type Events struct {
 	// Once makes WriteDataset keep one record if an answer and skill are recorded several times: it has the place
@@ -46,7 +46,7 @@ type studentPlace struct {
 // NewEvents returns an empty collection in memory.
 func NewEvents() *Events { return &Events{spill: &spill{room: math.MaxInt}} }
 
-// SpillTo has all but the first million or so of the events wait in an encrypted temporary file, in the folder dir or, if that is
+// SpillTo has all but the first 8 MiB of the events wait in an encrypted temporary file, in the folder dir or, if that is
 // empty, in the system's. It is called before the first event is added. The caller must call Close.
 func (e *Events) SpillTo(dir string) { e.spill = &spill{dir: dir, room: heldBytes} }
 
@@ -100,7 +100,7 @@ func (e *Events) AddFrom(v *dataplane.Event) error {
 	skill, _ := e.skills.Add(v.Skill)
 	b := &e.buckets[place.bucket]
 	tail := append(binary.AppendUvarint(b.tail, uint64(place.index)), 0)
-	b.tail = setSize(appendEvent(tail, v, item, skill, e.files), len(tail))
+	b.tail = setSize(b.appendEvent(tail, v, item, skill, e.files), len(tail))
 	e.n++
 	e.hasElapsed = e.hasElapsed || v.Elapsed > 0
 	return b.flush(e.spill, bucketBlock)

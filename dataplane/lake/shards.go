@@ -197,6 +197,19 @@ func (s ShardInfo) Cut(all []byte) ([][]byte, error) {
 	return messages, nil
 }
 
+// ReadMessages reads the blob of a shard that has students, and returns its messages.
+func (s ShardInfo) ReadMessages(ctx context.Context, b Blobs) ([][]byte, error) {
+	size := int64(0)
+	for _, m := range s.Messages {
+		size += m.Bytes
+	}
+	all, err := readSized(ctx, b, s.Hash, size)
+	if err != nil {
+		return nil, err
+	}
+	return s.Cut(all)
+}
+
 // ReadShardSet reads the manifest of a shard set by its ID.
 func ReadShardSet(ctx context.Context, b Blobs, id string) (*ShardSet, error) {
 	return readJSON(ctx, b, "shard set", id, func(s *ShardSet) int { return s.Version })

@@ -12,7 +12,7 @@ import (
 )
 
 // heldBytes is how much of its records a spill keeps in memory, so that a small log needs no disk.
-const heldBytes = 16 << 20
+const heldBytes = 8 << 20
 
 // spill stores blocks of records that are written once and read later: the first ones in memory, the others in a temporary
 // file. The file is encrypted and has no name, see atrest.Scratch. Many goroutines may use a spill.

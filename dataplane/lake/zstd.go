@@ -2,20 +2,31 @@ package lake
 
 import (
 	"github.com/apache/arrow/go/v17/parquet/compress"
+	"github.com/klauspost/compress/zstd"
 )
 
 // sharedEncoder is the Parquet library's zstd codec with a single encoder for all pages of the
 // level that is used here. The library creates an encoder for each page, which takes a megabyte or
 // two of memory, and more time than compressing the small columns of a feature table. The
 // compressed bytes are the same.
-type sharedEncoder struct{ compress.Codec }
+type sharedEncoder struct {
+	compress.Codec
+	small *zstd.Encoder // for pages that fit into zstdWindow
+}
+
+// zstdWindow is the window size of zstdLevel. For each core, the library's encoder keeps a buffer of two windows, and the small encoder
+// a buffer of one. The small encoder would be slow for a larger page, because it would move its buffer after each block.
+const zstdWindow = 8 << 20
 
 // EncodeLevel compresses one page.
 func (s sharedEncoder) EncodeLevel(dst, src []byte, level int) []byte {
-	if level == zstdLevel {
+	switch {
+	case level != zstdLevel:
+		return s.Codec.EncodeLevel(dst, src, level)
+	case len(src) > zstdWindow:
 		return s.Encode(dst, src) // the library's default level is zstdLevel
 	}
-	return s.Codec.EncodeLevel(dst, src, level)
+	return s.small.EncodeAll(src, dst[:0])
 }
 
 // compressPage compresses a page as the library does.
@@ -25,7 +36,7 @@ func compressPage(page []byte) []byte {
 }
 
 // The library asks for codecs to be registered in an init function, before any goroutine reads its
-// table of codecs. The encoder and decoder are also created here, by a first use. They contain
+// table of codecs. The encoders and the decoder are also created here, by a first use. They contain
 // channels, which would otherwise belong to the testing/synctest bubble that uses them first.
 func init() { //nolint:gochecknoinits // see above
 	theirs, err := compress.GetCodec(compress.Codecs.Zstd)
@@ -33,5 +44,10 @@ func init() { //nolint:gochecknoinits // see above
 		panic(err) // every version of the library has this codec
 	}
 	theirs.Decode(nil, theirs.Encode(nil, []byte{0}))
-	compress.RegisterCodec(compress.Codecs.Zstd, sharedEncoder{theirs})
+	small, err := zstd.NewWriter(nil, zstd.WithZeroFrames(true), zstd.WithLowerEncoderMem(true))
+	if err != nil {
+		panic(err) // the options are valid
+	}
+	small.EncodeAll([]byte{0}, nil)
+	compress.RegisterCodec(compress.Codecs.Zstd, sharedEncoder{theirs, small})
 }

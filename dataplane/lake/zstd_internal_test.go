@@ -19,7 +19,7 @@ func TestTheSharedEncoderWritesTheLibrarysBytes(t *testing.T) {
 		t.Fatalf("pages are packed by a %T", codec)
 	}
 	r := rand.New(rand.NewPCG(1, 1))
-	for _, size := range []int{0, 1, 100, 5_000, 300_000} {
+	for _, size := range []int{0, 1, 100, 5_000, 300_000, zstdWindow} {
 		page := make([]byte, size)
 		for k := range page {
 			page[k] = byte(r.IntN(1 + k%7))

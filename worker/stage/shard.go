@@ -9,10 +9,15 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // publishWait bounds the time for publishing: the stream is only a faster way than the lake.
 const publishWait = 20 * time.Second
+
+// publishAtOnce is how many shards are published concurrently. Publishing a shard mostly waits for the stream's acknowledgements.
+const publishAtOnce = 4
 
 // sharded is the result of a shard stage, as JSON.
 type sharded struct {
@@ -115,28 +120,25 @@ func publishShards(ctx context.Context, env Env, set *lake.ShardSet, id string) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, publishWait)
 	defer cancel()
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(publishAtOnce)
 	for k, shard := range set.Shards {
+		if ctx.Err() == nil {
+			env.Progress(wire.Progress{Message: "publishing shards", Done: int64(k), Total: int64(len(set.Shards))})
+		}
 		if shard.Hash == "" {
 			continue
 		}
-		if has, err := conn.HasShard(ctx, id, k, len(shard.Messages)); err != nil || has {
-			if err != nil {
+		group.Go(func() error {
+			if has, err := conn.HasShard(ctx, id, k, len(shard.Messages)); err != nil || has {
 				return err
 			}
-			continue
-		}
-		all, err := lake.Read(ctx, env.Blobs, shard.Hash)
-		if err != nil {
-			return err
-		}
-		messages, err := shard.Cut(all)
-		if err != nil {
-			return fmt.Errorf("shard %d: %w", k, err)
-		}
-		if err := conn.PublishShard(ctx, id, k, messages); err != nil {
-			return err
-		}
-		env.Progress(wire.Progress{Message: "publishing shards", Done: int64(k + 1), Total: int64(len(set.Shards))})
+			messages, err := shard.ReadMessages(ctx, env.Blobs)
+			if err != nil {
+				return fmt.Errorf("shard %d: %w", k, err)
+			}
+			return conn.PublishShard(ctx, id, k, messages)
+		})
 	}
-	return nil
+	return group.Wait()
 }

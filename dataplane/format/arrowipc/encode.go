@@ -30,11 +30,12 @@ func EncodeHistories(h []dataplane.History) ([][]byte, error) {
 // Encoder is EncodeHistories for histories that come one by one. It holds only those of one message. The zero value is ready for
 // use, and it is so again after Finish, but not after an error.
 type Encoder struct {
-	columns  optionalColumns
-	started  bool                // a history was added since Finish
-	group    []dataplane.History // of the next message
-	used     int                 // about its bytes before compression
-	messages [][]byte
+	columns   optionalColumns
+	perAnswer int                 // see answerBytes
+	started   bool                // a history was added since Finish
+	group     []dataplane.History // of the next message
+	used      int                 // about its bytes before compression
+	messages  [][]byte
 
 	// All messages are written as one stream, since each new one would allocate megabytes for a compressor.
 	stream *ipc.Writer
@@ -45,16 +46,17 @@ type Encoder struct {
 // Add adds a history, whose memory the caller must not change before Finish.
 func (c *Encoder) Add(v dataplane.History) error {
 	e := optionalColumnsOf(v)
-	if !c.started && e != c.columns {
-		c.columns, c.stream = e, nil
+	if !c.started {
+		if e != c.columns {
+			c.columns, c.stream = e, nil
+		}
+		c.started, c.perAnswer = true, e.answerBytes()
 	}
-	c.started = true
 	if err := c.columns.check(&v); err != nil {
 		return err
 	}
-	perAnswer := e.answerBytes()
 	for {
-		fits := (rawLimit - c.used - rowBytes - len(v.Student)) / perAnswer
+		fits := (rawLimit - c.used - rowBytes - len(v.Student)) / c.perAnswer
 		if fits >= len(v.Skill) {
 			break
 		}
@@ -66,7 +68,7 @@ func (c *Encoder) Add(v dataplane.History) error {
 		}
 	}
 	c.group = append(c.group, v)
-	c.used += rowBytes + len(v.Student) + perAnswer*len(v.Skill)
+	c.used += rowBytes + len(v.Student) + c.perAnswer*len(v.Skill)
 	return nil
 }
 
@@ -172,12 +174,13 @@ func fillBuilder(b *array.RecordBuilder, h []dataplane.History, e optionalColumn
 		column.Append(true)
 		column.ValueBuilder().(*array.Int32Builder).AppendValues(values, nil)
 	}
-	for _, v := range h {
+	for n := range h {
+		v := &h[n]
 		student.Append(v.Student)
 		appendNumbers(skill, v.Skill)
 		correct.Append(true)
 		correct.ValueBuilder().(*array.Uint8Builder).AppendValues(v.Correct, nil)
-		for k, extra := range e.pointers(&v) {
+		for k, extra := range e.pointers(v) {
 			column := b.Field(3 + k).(*array.ListBuilder)
 			column.Append(true)
 			column.ValueBuilder().(*array.Uint8Builder).AppendValues(*extra, nil)
@@ -185,8 +188,8 @@ func fillBuilder(b *array.RecordBuilder, h []dataplane.History, e optionalColumn
 		if e.item {
 			appendNumbers(b.Field(3+len(e.names())).(*array.ListBuilder), v.Item)
 		}
-		first := b.Schema().NumFields() - len(e.times(&v))
-		for k, times := range e.times(&v) {
+		first := b.Schema().NumFields() - len(e.times(v))
+		for k, times := range e.times(v) {
 			column := b.Field(first + k).(*array.ListBuilder)
 			column.Append(true)
 			column.ValueBuilder().(*array.Int64Builder).AppendValues(*times, nil)
