@@ -369,17 +369,12 @@ func (s *Set) Right() []uint8 {
 // random key drawn from (epoch, student, window), then by student and window.
 func (s *Set) Order(seed, epoch uint32) []int32 {
 	draws := make([]uint64, len(s.Seqs))
-	order := make([]int32, len(s.Seqs))
 	for k, v := range s.keys {
-		order[k] = int32(k)
 		ctr := [4]uint32{epoch, uint32(v.hash), uint32(v.hash >> 32), v.window}
 		w := kernels.Philox([2]uint32{seed, kernels.PurposeOrder}, ctr)
 		draws[k] = uint64(w[0]) | uint64(w[1])<<32
 	}
-	slices.SortFunc(order, func(a, b int32) int {
-		return cmp.Or(cmp.Compare(draws[a], draws[b]), cmp.Compare(a, b)) // a < b is (student, window)
-	})
-	return order
+	return sortedIndices(draws) // ascending indices are in the order of (student, window)
 }
 
 // StudentHash returns the first 8 bytes, little-endian, of the SHA-256 of a masked student id.
