@@ -28,6 +28,9 @@ type Group struct {
 	started   atomic.Uint32 // calls of Reduce and HandOver that have begun
 	completed atomic.Uint32 // calls that have succeeded
 
+	unfilled [phaseGather + 1]atomic.Int32 // by phase: the targets of all peers that are not full
+	filled   chan struct{}                 // gets a token when a count in unfilled reaches 0; the token may be stale
+
 	wg       sync.WaitGroup
 	failed   chan struct{} // closed at the first failure
 	closing  chan struct{} // closed by Close
@@ -141,13 +144,13 @@ func (g *Group) reduce(ctx context.Context, h header, v []int64) error {
 			return err
 		}
 	}
-	if err := g.awaitReceived(ctx, phaseScatter, g.peers...); err != nil {
+	if err := g.awaitReceived(ctx, phaseScatter); err != nil {
 		return err
 	}
 	if err := g.sendValues(gather, own, at, g.peers...); err != nil {
 		return err
 	}
-	return g.awaitReceived(ctx, phaseGather, g.peers...)
+	return g.awaitReceived(ctx, phaseGather)
 }
 
 // sendValues sends s, whose first value has the offset at, to some peers.
@@ -171,12 +174,12 @@ func (g *Group) sendValues(h header, s span, at int, to ...*peer) error {
 	return nil
 }
 
-// awaitReceived waits until everything that receiveInto expects in a phase has arrived from each of
-// the peers.
-func (g *Group) awaitReceived(ctx context.Context, ph phase, from ...*peer) error {
-	for _, p := range from {
+// awaitReceived waits until everything that receiveInto expects in a phase has arrived. Only the last
+// peer's data wakes the caller.
+func (g *Group) awaitReceived(ctx context.Context, ph phase) error {
+	for g.unfilled[ph].Load() > 0 {
 		select {
-		case <-p.received[ph]:
+		case <-g.filled:
 		case <-g.failed:
 			return g.endError()
 		case <-g.closing:

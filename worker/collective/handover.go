@@ -33,7 +33,7 @@ func (g *Group) handOver(ctx context.Context, h header, from int, to []int, v []
 		if err := g.receiveInto(g.peers[at], h, contiguous(v), 0); err != nil {
 			return err
 		}
-		return g.awaitReceived(ctx, h.phase, g.peers[at])
+		return g.awaitReceived(ctx, h.phase)
 	}
 	if g.rank != from {
 		return nil

@@ -19,20 +19,16 @@ type peer struct {
 	leftAfter atomic.Int64  // reductions that the peer completed before its bye, plus one; 0 while it is there
 
 	// Guarded by Group.vectorMu. Either targets or earlyChunks is empty.
-	targets     []target                       // where the peer's next data goes: a scatter's first, then a gather's
-	earlyChunks []earlyChunk                   // data that came before there was a target for it
-	freeBufs    [][]byte                       // buffers for reuse, of frameLen bytes
-	received    [phaseGather + 1]chan struct{} // by phase: gets a token when a target is full
+	targets     []target     // where the peer's next data goes: a scatter's first, then a gather's
+	earlyChunks []earlyChunk // data that came before there was a target for it
+	freeBufs    [][]byte     // buffers for reuse, of frameLen bytes
 
 	mu     sync.Mutex // guards below, and the setting of deadlines
 	ending bool
 }
 
 func newPeer(rank int, task string, conn net.Conn) *peer {
-	return &peer{
-		rank: rank, task: task, conn: conn, writing: make(chan struct{}, 1), stopped: make(chan struct{}),
-		received: [...]chan struct{}{phaseScatter: make(chan struct{}, 1), phaseGather: make(chan struct{}, 1)},
-	}
+	return &peer{rank: rank, task: task, conn: conn, writing: make(chan struct{}, 1), stopped: make(chan struct{})}
 }
 
 // lostError returns the error that names this peer as lost.

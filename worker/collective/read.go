@@ -23,12 +23,12 @@ type earlyChunk struct {
 // describes the expected data; at is the offset of the first value of s.
 func (g *Group) receiveInto(p *peer, h header, s span, at int) error {
 	if s.n == 0 {
-		p.received[h.phase] <- struct{}{}
 		return nil
 	}
 	g.vectorMu.Lock()
 	defer g.vectorMu.Unlock()
 	p.targets = append(p.targets, target{h, s, at})
+	g.unfilled[h.phase].Add(1)
 	for len(p.earlyChunks) > 0 && len(p.targets) > 0 {
 		c := p.earlyChunks[0]
 		if err := g.fillTarget(p, &c.h, c.b); err != nil {
@@ -111,9 +111,20 @@ func (g *Group) fillTarget(p *peer, h *header, b []byte) error {
 	}
 	if t.span, t.at = t.span.skip(n), t.at+n; t.span.n == 0 {
 		p.targets = slices.Delete(p.targets, 0, 1)
-		p.received[h.phase] <- struct{}{}
+		g.countFilled(h.phase)
 	}
 	return nil
+}
+
+// countFilled records that a target is full, and wakes awaitReceived if it was the last target of its phase.
+func (g *Group) countFilled(ph phase) {
+	if g.unfilled[ph].Add(-1) > 0 {
+		return
+	}
+	select {
+	case g.filled <- struct{}{}:
+	default: // an earlier token wakes it
+	}
 }
 
 // handleControl handles a frame without payload. It returns true for a bye, after which the peer
