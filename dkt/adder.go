@@ -9,6 +9,7 @@ import (
 // meanwhile. It reduces one vector after another in the order of add, which must be the same on
 // every member. Its methods are for a single goroutine.
 type reduceQueue struct {
+	reduce  func(summand) error
 	vectors chan summand // to be reduced
 	errs    chan error   // result of each reduction, in order
 	worker  sync.WaitGroup
@@ -27,9 +28,10 @@ const maxPending = 3
 // newReduceQueue starts the goroutine that calls r. close ends it.
 func newReduceQueue(ctx context.Context, r Reducer) *reduceQueue {
 	a := &reduceQueue{vectors: make(chan summand, maxPending), errs: make(chan error, maxPending)}
+	a.reduce = func(s summand) error { return r.Reduce(ctx, s.epoch, s.step, s.v) }
 	a.worker.Go(func() {
 		for s := range a.vectors {
-			a.errs <- r.Reduce(ctx, s.epoch, s.step, s.v)
+			a.errs <- a.reduce(s)
 		}
 	})
 	return a
@@ -42,6 +44,11 @@ func (a *reduceQueue) add(epoch, step int, v []int64) {
 
 // await waits for the oldest vector that has not been awaited, and returns its error.
 func (a *reduceQueue) await() error { return <-a.errs }
+
+// reduceNow reduces a vector on the caller's goroutine. All queued vectors must have been awaited.
+func (a *reduceQueue) reduceNow(epoch, step int, v []int64) error {
+	return a.reduce(summand{uint32(epoch), uint32(step), v})
+}
 
 // close waits for the goroutine to end. If a reduction is under way, cancel its context first.
 func (a *reduceQueue) close() {

@@ -183,6 +183,9 @@ func (t *trainer) Start(v []int64) { t.queue.add(t.st.Epoch, t.st.Step, v) }
 // Wait implements kernels.Reduction.
 func (t *trainer) Wait() error { return t.queue.await() }
 
+// Sum is Start followed by Wait, but wakes no other thread. No other vector may be pending.
+func (t *trainer) Sum(v []int64) error { return t.queue.reduceNow(t.st.Epoch, t.st.Step, v) }
+
 // fixedMean returns the mean over n of a fixed-point sum, as a float64.
 func fixedMean(sum, n int64) float64 { return float64(sum) / kernels.FixedOne / float64(n) }
 

@@ -19,6 +19,8 @@ type step struct {
 	order     []int32   // 0, 1, 2 …
 	gradient  view[float32]
 	panels    []panels // of the threads' sums
+
+	prefetched int32 // keeps the compiler from removing the loads of prefetch
 }
 
 func newStep(s kernels.Shape) step {
@@ -51,6 +53,7 @@ func (s *step) viewOf(data []int64) view[int64] {
 // for other architectures.
 func (e *Engine) Begin(p *kernels.Params, _, _ []float32, seqs []kernels.Sequence) error {
 	return e.load(p, func() error {
+		e.step.prefetched = prefetch(seqs)
 		if err := e.step.Check(seqs); err != nil {
 			return err
 		}
@@ -59,13 +62,36 @@ func (e *Engine) Begin(p *kernels.Params, _, _ []float32, seqs []kernels.Sequenc
 	})
 }
 
+// prefetch reads an id from each cache line of the sequences, and returns their sum. A step's sequences are scattered in
+// memory. These loads overlap, whereas the loops of Check would wait for one cache miss after another.
+func prefetch(seqs []kernels.Sequence) (sum int32) {
+	const idsPerLine = 16
+	for k := range seqs {
+		q := &seqs[k]
+		n := min(len(q.In), len(q.Ask), len(q.Items))
+		for t := 0; t < n; t += idsPerLine {
+			sum += q.In[t] + q.Ask[t] + q.Items[t]
+		}
+	}
+	return sum
+}
+
 // Counters returns the counters: this member's after Gradients, those of all members after Reduce.
 func (e *Engine) Counters() []int64 { return e.step.data[len(e.step.data)-kernels.CountLen:] }
 
+// sumOverMembers reduces v. The engine has nothing to compute meanwhile, so it prefers a method Sum, which needs no
+// background goroutine.
+func sumOverMembers(r kernels.Reduction, v []int64) error {
+	if direct, ok := r.(interface{ Sum(v []int64) error }); ok {
+		return direct.Sum(v)
+	}
+	r.Start(v)
+	return r.Wait()
+}
+
 // Reduce adds the members' sums up and computes the mean gradient.
 func (e *Engine) Reduce(r kernels.Reduction) error {
-	r.Start(e.step.data)
-	if err := r.Wait(); err != nil {
+	if err := sumOverMembers(r, e.step.data); err != nil {
 		return err
 	}
 	answers := e.Counters()[kernels.CountAnswers]
