@@ -18,7 +18,7 @@ type Pool struct {
 	helpers []helper       // the goroutines of the pool, for the threads from 1 on
 	errs    []error        // of the last phase, by thread
 	running sync.WaitGroup // helpers' shares of the phase that are not finished
-	left    atomic.Int32   // shares of the phase that are not finished, with the caller's
+	left    atomic.Int32   // their number
 	caller  spinner
 	exited  sync.WaitGroup // goroutines that have not ended
 }
@@ -37,11 +37,10 @@ func NewPool(threads int) *Pool {
 		h := &p.helpers[k]
 		h.wake = make(chan struct{}, 1)
 		p.exited.Go(func() {
-			var within, between spinner
+			var s spinner
 			for range h.wake {
 				p.runPending(h, k+1)
-				within.await(roundsWithin, func() bool { return p.left.Load() == 0 || len(h.wake) > 0 })
-				between.await(roundsBetween, func() bool { return len(h.wake) > 0 })
+				s.await(func() bool { return len(h.wake) > 0 })
 			}
 		})
 	}
@@ -66,7 +65,7 @@ func (p *Pool) Threads() int { return len(p.errs) }
 func (p *Pool) Run(f func(thread int) error) error {
 	p.phase = f
 	p.running.Add(len(p.helpers))
-	p.left.Add(int32(p.Threads()))
+	p.left.Add(int32(len(p.helpers)))
 	for k := range p.helpers {
 		p.helpers[k].pending.Store(true)
 		select {
@@ -75,11 +74,10 @@ func (p *Pool) Run(f func(thread int) error) error {
 		}
 	}
 	p.errs[0] = runOnThread(0, f)
-	p.left.Add(-1)
 	for k := range p.helpers {
 		p.runPending(&p.helpers[k], k+1)
 	}
-	p.caller.await(roundsWithin, func() bool { return p.left.Load() == 0 })
+	p.caller.await(func() bool { return p.left.Load() == 0 })
 	p.running.Wait()
 	for _, err := range p.errs {
 		if err != nil {
@@ -110,18 +108,15 @@ func (p *Pool) Close() {
 // model's step do. It polls the less, the more often that was in vain, as it is where threads share cores.
 type spinner struct{ misses int }
 
-// A thread that waits for another share of the same phase polls longer, because the shares of a long phase differ by more than
-// roundsBetween lasts. Between phases the caller may be waiting for the network, and other processes may need the core.
 const (
-	roundsWithin  = 1024 // maximum within a phase, about 0.8 ms
-	roundsBetween = 256  // maximum between phases, about 0.2 ms
-	spinPolls     = 256  // of a round; between rounds other goroutines may run
-	spinMisses    = 6    // at most; each halves the rounds
+	spinRounds = 256 // at most, which is about 0.2 ms
+	spinPolls  = 256 // of a round; between rounds other goroutines may run
+	spinMisses = 6   // at most; each halves the rounds
 )
 
-// await returns as soon as ready returns true, or gives up after at most so many rounds.
-func (s *spinner) await(rounds int, ready func() bool) {
-	for range rounds >> s.misses {
+// await returns as soon as ready returns true, or gives up.
+func (s *spinner) await(ready func() bool) {
+	for range spinRounds >> s.misses {
 		for range spinPolls {
 			if ready() {
 				s.misses = max(s.misses-2, 0)
