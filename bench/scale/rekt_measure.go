@@ -28,7 +28,7 @@ type Load struct {
 // second has about as many items as ASSISTments 2009. The third has the batch size of smaller logs.
 func Loads() []Load {
 	const answers, sequences, window = 6_000_000, 102_000, 200 // in the training part
-	large, _ := train.BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingAuto}, train.Size{Answers: answers, Sequences: sequences}, window)
+	large, _ := train.BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingAuto, Epochs: 6}, train.Size{Answers: answers, Sequences: sequences}, window)
 	skills := simulate.DefaultConfig().Skills
 	return []Load{{large, skills}, {large, 400}, {32, skills}}
 }

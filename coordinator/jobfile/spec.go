@@ -223,8 +223,8 @@ type TrainSpec struct {
 	// Empty means LengthFixed in a stored job or model.
 	Length string `yaml:"length,omitempty" json:"length,omitempty"`
 	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `auto` uses up to 64 sequences for each
-	// full million training answers, at most 320, but keeps 300 steps per epoch. The default learning rate grows with the
-	// square root of the batch size, up to 0.02. `fixed` uses at most 32 sequences. Default: `auto`.
+	// full million training answers, at most 320, but keeps 1,800 steps in the first six epochs. The default learning rate
+	// grows with the square root of the batch size, up to 0.02. `fixed` uses at most 32 sequences. Default: `auto`.
 	//
 	// Empty means BatchScalingFixed in a stored job or model.
 	BatchScaling string `yaml:"batch_scaling,omitempty" json:"batch_scaling,omitempty"`

@@ -20,7 +20,10 @@ const (
 
 	sequencesPerMillion = 64  // of a step, for each full million training answers
 	maxStepSequences    = 320 // with the default window, this is just below the limit of a step's fixed-point sums
-	minStepsPerEpoch    = 300 // a larger batch loses accuracy if it leaves fewer steps
+
+	// A larger batch loses accuracy if it leaves fewer than minSteps steps in the first countedEpochs epochs.
+	minSteps      = 1800
+	countedEpochs = 6
 )
 
 // Size is the size of the training part of a dataset.
@@ -30,7 +33,7 @@ type Size struct {
 }
 
 // BatchAndRate returns the batch size and the initial learning rate of rekt with the schedule jobfile.Falling. Values that t
-// does not set follow from the size of the data and the window. They never depend on the number of workers.
+// does not set follow from the size of the data, the epochs and the window. They never depend on the number of workers.
 func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate float64) {
 	batch, rate = baseBatch, baseRate
 	switch {
@@ -38,7 +41,7 @@ func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate f
 		batch, rate = baseBatch/2, maxRate
 	case t.BatchScaling == jobfile.BatchScalingAuto && t.Batch == 0:
 		exact := jobfile.ModelSpec{Kind: jobfile.ReKT}.MaxAnswers() / window
-		step := min(int(data.Answers/1_000_000)*sequencesPerMillion, data.Sequences/minStepsPerEpoch, exact, maxStepSequences)
+		step := min(int(data.Answers/1_000_000)*sequencesPerMillion, data.Sequences*min(t.Epochs, countedEpochs)/minSteps, exact, maxStepSequences)
 		batch = max(step/max(t.Accumulate, 1)/baseBatch, 1) * baseBatch
 		rate = min(scaledRate(batch), maxRate)
 	}

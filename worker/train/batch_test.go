@@ -1,6 +1,7 @@
 package train
 
 import (
+	"cmp"
 	"errors"
 	"testing"
 
@@ -24,6 +25,9 @@ func TestBatchAndRate_FollowsTheSizeOfTheData(t *testing.T) {
 		{jobfile.TrainSpec{BatchScaling: auto}, Size{1_000_000, 6_000}, 200, 32, 0.01},
 		{jobfile.TrainSpec{BatchScaling: auto}, Size{6_000_000, 40_000}, 200, 128, 0.02},
 		{jobfile.TrainSpec{BatchScaling: auto}, large, 200, 320, 0.02},
+		{jobfile.TrainSpec{BatchScaling: auto, Epochs: 1}, large, 200, 32, 0.01},
+		{jobfile.TrainSpec{BatchScaling: auto, Epochs: 2}, large, 200, 96, 0.017},
+		{jobfile.TrainSpec{BatchScaling: auto, Epochs: 50}, Size{6_000_000, 40_000}, 200, 128, 0.02},
 		{jobfile.TrainSpec{BatchScaling: auto}, large, 50, 320, 0.02},
 		{jobfile.TrainSpec{BatchScaling: auto}, large, 500, 128, 0.02},
 		{jobfile.TrainSpec{BatchScaling: auto, Accumulate: 5}, large, 200, 64, 0.014},
@@ -32,6 +36,7 @@ func TestBatchAndRate_FollowsTheSizeOfTheData(t *testing.T) {
 		{jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingFixed}, large, 200, 32, 0.01},
 		{jobfile.TrainSpec{}, large, 200, 32, 0.01}, // a job from before the rule
 	} {
+		c.train.Epochs = cmp.Or(c.train.Epochs, 6)
 		if batch, rate := BatchAndRate(c.train, c.data, c.window); batch != c.batch || rate != c.rate {
 			t.Errorf("%+v: got batch %d and rate %v", c, batch, rate)
 		}
@@ -43,7 +48,7 @@ func TestBatchAndRate_NeverGrowsBeyondTheFixedPointLimit(t *testing.T) {
 	limit := jobfile.ModelSpec{Kind: jobfile.ReKT}.MaxAnswers()
 	for window := 2; window <= 4096; window++ {
 		for accumulate := 1; accumulate <= 12; accumulate++ {
-			batch, _ := BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingAuto, Accumulate: accumulate}, Size{1 << 40, 1 << 30}, window)
+			batch, _ := BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingAuto, Epochs: 6, Accumulate: accumulate}, Size{1 << 40, 1 << 30}, window)
 			if n := batch * accumulate * (window - 1); batch > baseBatch && n > limit {
 				t.Fatalf("window %d, accumulate %d: a step has up to %d answers, want at most %d", window, accumulate, n, limit)
 			}
