@@ -127,6 +127,9 @@ func serveFile(w http.ResponseWriter, r *http.Request, at string, content io.Rea
 	if slices.Contains([]string{"mlmodel", "mlproject", ".txt", ".yaml", ".py"}, strings.ToLower(cmp.Or(path.Ext(name), name))) {
 		kind = "text/plain"
 	}
+	if strings.HasSuffix(kind, "script") { // the web UI's policy trusts every script of this origin
+		kind = "text/plain"
+	}
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
 	w.Header().Set("X-Content-Type-Options", "nosniff")

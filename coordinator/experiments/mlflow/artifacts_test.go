@@ -2,6 +2,7 @@ package mlflow_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -76,4 +77,39 @@ func TestAnUploadIsASignOfItsRunsLife(t *testing.T) {
 	c.clock.Store(7_000_000)
 	c.expect("PUT"+files+"/0/"+run+"/artifacts/a", "x", "200")
 	c.expect("GET runs/get?run_id="+run, "", `200 "last_logged_time":70000`)
+}
+
+func TestDownloadArtifact_NeverRunsInBrowser(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	run, model := c.create("runs/create", "{}"), c.create("logged-models", `{"experiment_id": "0", "name": "m"}`)
+	c.expect("POST registered-models/create", `{"name": "m"}`, "200")
+	c.expect("POST model-versions/create", `{"name": "m", "source": "models:/`+model+`"}`, "200")
+	const content = "<script>alert(1)</script>"
+	for _, name := range []string{"a.html", "a.svg", "a.xhtml", "a.xml", "a.js", "a.mjs", "bare", "%C3%A4%22.html"} {
+		direct := files + "/0/" + run + "/artifacts/" + name
+		c.expect("PUT"+direct, content, "200")
+		c.expect("PUT"+files+"/0/models/"+model+"/artifacts/"+name, content, "200")
+		ofModel := "/2.0/mlflow/logged-models/" + model + "/artifacts/files?artifact_file_path=" + name
+		for _, route := range []string{
+			direct[1:], "/get-artifact?run_id=" + run + "&path=" + name, "/model-versions/get-artifact?name=m&version=1&path=" + name,
+			"/api" + ofModel, "/ajax-api" + ofModel,
+		} {
+			if redirect := c.send("GET "+route, "").Header().Get("Location"); redirect != "" {
+				route = redirect
+			}
+			for _, ranges := range []string{"", "bytes=0-99", "bytes=0-1,3-4"} {
+				w := c.send("GET "+route, "", "Range", ranges)
+				if h := w.Header(); w.Body.String() != content || !isInert(h) {
+					t.Errorf("GET %s, range %q: got %q with %v, want the file as a sandboxed attachment", route, ranges, w.Body, h)
+				}
+			}
+		}
+	}
+}
+
+// isInert reports whether a browser neither renders a response in the coordinator's origin nor accepts it as a script.
+func isInert(h http.Header) bool {
+	return strings.HasPrefix(h.Get("Content-Disposition"), "attachment;") && h.Get("Content-Security-Policy") == "sandbox" &&
+		h.Get("X-Content-Type-Options") == "nosniff" && h.Get("Content-Type") != "" && !strings.Contains(h.Get("Content-Type"), "script")
 }

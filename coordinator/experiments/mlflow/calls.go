@@ -64,6 +64,7 @@ func (s *server) trackingCalls() map[string]handler {
 
 		"GET" + api + "metrics/get-history-bulk":          s.call(s.getHistories),
 		"GET" + api + "metrics/get-history-bulk-interval": s.call(s.sampleHistories),
+		"GET" + api + "metrics/get-curves":                s.call(s.getCurves),
 		"POST" + experiments + "search-datasets":          s.call(s.searchDatasets),
 
 		"GET /api/3.0/mlflow/server-info": s.call(getServerInfo),

@@ -138,11 +138,11 @@ func (s *server) getMetricHistory(q *request) (any, error) {
 	return listReply("metrics", page, next), err
 }
 
-// readHistory returns all points of a run's metric.
+// readHistory returns all points of a run's metric, or of all its metrics if key is empty.
 func (s *server) readHistory(ctx context.Context, v *state.View, id, key string) ([]tracking.Point, error) {
 	if j := findTraining(v, id); j != nil {
 		compared, result := runs.Of(v, nil, j)
-		return slices.DeleteFunc(pointsOf(j, compared, result), func(p tracking.Point) bool { return p.Key != key }), nil
+		return slices.DeleteFunc(pointsOf(j, compared, result), func(p tracking.Point) bool { return key != "" && p.Key != key }), nil
 	}
 	if _, err := s.findRun(ctx, v, id); err != nil {
 		return nil, err
