@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
@@ -58,6 +59,7 @@ func (a *api) getDeployment(w http.ResponseWriter, r *http.Request) error {
 // deploymentView adds the live statistics to the state's view.
 func (a *api) deploymentView(v *state.View, on *state.Watch, d *wire.Deployment) wire.DeploymentView {
 	view := state.DeploymentView(v, on, d)
+	view.Forced, _ = splitForcedBy(view.Forced)
 	if a.Live == nil {
 		return view
 	}
@@ -108,6 +110,9 @@ func (a *api) startDeployment(w http.ResponseWriter, r *http.Request) error {
 	}
 	if c.Admin, err = a.isAdmin(r); err != nil {
 		return err
+	}
+	if c.Force {
+		c.Reason = joinForcedBy(c.Reason, access.Of(r.Context()).Name)
 	}
 	if c.Job, c.Stages, err = placement.Serve(version, public, q.Spec, a.newJobID(wire.ServeName(model, version.Version))); err != nil {
 		return err

@@ -30,6 +30,8 @@ func (a *api) getOverview(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
+// productionModels returns the models that are deployed, or have a version in production and were never deployed. A model whose
+// deployment has ended is omitted, although its version keeps the production stage.
 func (a *api) productionModels(v *state.View, on *state.Watch) []wire.ProductionModel {
 	all := []wire.ProductionModel{}
 	for _, m := range v.Models(on) {
@@ -37,7 +39,10 @@ func (a *api) productionModels(v *state.View, on *state.Watch) []wire.Production
 		if version, ok := v.Version(on, m.Name, m.Production); ok {
 			p.AUC = version.AUC
 		}
-		if d, ok := v.Deployment(on, m.Name); ok && d.Status != wire.Ended {
+		if d, ok := v.Deployment(on, m.Name); ok {
+			if d.Status == wire.Ended {
+				continue
+			}
 			p.Deployment = new(a.deploymentView(v, on, d))
 		}
 		if m.Production > 0 || p.Deployment != nil {

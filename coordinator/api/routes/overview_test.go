@@ -74,3 +74,26 @@ func TestARateThatTheTrainingChoosesIsComparedAsNone(t *testing.T) {
 		t.Errorf("%s, %v", got, err)
 	}
 }
+
+func TestOverview_OmitsStoppedModel(t *testing.T) {
+	b := newBench(t)
+	b.ready()
+	b.make("j1", "w1", 0.1)
+	expectModels := func(when string, want int) {
+		t.Helper()
+		var o wire.Overview
+		if b.get("/v1/overview", &o); len(o.Production) != want {
+			t.Errorf("%s: got %+v, want %d models", when, o.Production, want)
+		}
+	}
+	b.must(wire.CmdPromote, wire.Promote{Model: "rasch", Version: 1, Stage: wire.Production})
+	expectModels("promoted", 1)
+	for range 2 {
+		if _, err := b.api.StartDeployment(t.Context(), "rasch", wire.DeployRequest{Auto: true}); err != nil {
+			t.Fatal(err)
+		}
+		expectModels("deployed", 1)
+		b.must(wire.CmdStopDeployment, wire.StopDeployment{Model: "rasch"})
+		expectModels("stopped", 0)
+	}
+}

@@ -99,3 +99,9 @@ test('a person sees why the weekly model was not promoted, and promotes it', asy
   await needs().getByText('Nothing needs attention.').waitFor()
   expect(cluster.run('model', 'history', model)).toContain('it knows the new chapter')
 })
+
+test('a stopped model leaves the overview', async () => {
+  cluster.run('deploy', 'stop', model)
+  await page.getByRole('heading', { name: 'No model is in production' }).waitFor()
+  await expect.poll(() => production().count()).toBe(0)
+})

@@ -24,8 +24,9 @@ export function Production({ models }: { models: ProductionModel[] }) {
     <section>
       <h2>No model is in production</h2>
       <p class="dim">
-        A pipeline with <code>{'register: {model: NAME, promote: true}'}</code> promotes its model to
-        production if the gates pass. For a template, run <code>cohort job init pipeline</code>
+        Models whose deployment was stopped are not listed here. A pipeline with{' '}
+        <code>{'register: {model: NAME, promote: true}'}</code> promotes its model to production if the gates
+        pass. For a template, run <code>cohort job init pipeline</code>
       </p>
     </section>
   )
