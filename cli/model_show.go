@@ -184,6 +184,10 @@ func networkLine(m wire.ModelManifest) string {
 
 // printEvaluation shows measures beside the baseline's, and what the gates say.
 func (p *program) printEvaluation(e wire.Evaluation) error {
+	if l := e.Logistic; l != nil && l.AUC > 0 {
+		p.printf("AUC %.4f, %+.2f %% against the logistic regression on items, skills and counts of answers (AUC %.4f)\n\n",
+			e.Of.AUC, 100*(e.Of.AUC/l.AUC-1), l.AUC)
+	}
 	name := "all"
 	if e.Overlap != nil {
 		p.printf("AUC %.4f on all test students; %s\n\n", e.Of.AUC, e.Overlap)
@@ -202,10 +206,7 @@ func (p *program) printEvaluation(e wire.Evaluation) error {
 	if err := p.printTable("ANSWERS | MEASURE | THIS VERSION | "+baselineHeader(e), rows); err != nil {
 		return err
 	}
-	p.printf("\nAUC %+.2f %% (95 %%: %+.2f to %+.2f %%)\n", 100*e.Gain, 100*e.GainLow, 100*e.GainHigh)
-	if e.Logistic != nil {
-		p.printf("A logistic regression on items, skills and counts of answers: AUC %.4f\n", e.Logistic.AUC)
-	}
+	p.printf("\nAUC %+.2f %% (95 %%: %+.2f to %+.2f %%) against %s\n", 100*e.Gain, 100*e.GainLow, 100*e.GainHigh, baselineName(e))
 	if len(e.Gates) == 0 {
 		return nil
 	}
@@ -219,10 +220,15 @@ func (p *program) printEvaluation(e wire.Evaluation) error {
 
 // baselineHeader is the head of a column about what a version was compared with.
 func baselineHeader(e wire.Evaluation) string {
+	return strings.ToUpper(strings.TrimPrefix(baselineName(e), "the "))
+}
+
+// baselineName names what the gates compared a version with.
+func baselineName(e wire.Evaluation) string {
 	if e.Baseline == 0 || e.Incomparable() {
-		return "PER-SKILL MEAN"
+		return "the per-skill mean"
 	}
-	return fmt.Sprintf("VERSION %d", e.Baseline)
+	return fmt.Sprintf("version %d", e.Baseline)
 }
 
 func yesOrNo(ok bool) string {

@@ -161,18 +161,18 @@ func (p *program) printLife(l modelOutcome) {
 	p.printf("\n")
 }
 
-// gainsOf compares a model with the one in production, and with the logistic regression. The skill mean, which nearly any
-// model beats by far, stands in only where there is neither.
+// gainsOf compares a model with the logistic regression, and then with production, as the web UI does.
+// The skill mean, which nearly any model beats by far, stands in only where there is neither.
 func gainsOf(e *wire.Evaluation) string {
 	var gains []string
 	withInterval := func(against string) string {
 		return fmt.Sprintf("%+.2f %% against %s (95 %%: %+.2f to %+.2f %%)", 100*e.Gain, against, 100*e.GainLow, 100*e.GainHigh)
 	}
-	if e.BaselineWeights != "" && !e.Incomparable() {
-		gains = append(gains, withInterval("the production version"))
-	}
 	if e.Logistic != nil && e.Logistic.AUC > 0 {
 		gains = append(gains, fmt.Sprintf("%+.2f %% against the logistic regression", 100*(e.Of.AUC/e.Logistic.AUC-1)))
+	}
+	if e.BaselineWeights != "" && !e.Incomparable() {
+		gains = append(gains, withInterval("the production version"))
 	}
 	return cmp.Or(strings.Join(gains, ", "), withInterval("the skill mean"))
 }

@@ -73,6 +73,11 @@ test('a version that was compared with another one is refused, and production is
   await page.getByText('complaints').waitFor()
 })
 
+test('the CLI leads with the logistic regression', () => {
+  const baselines = /logistic regression|per-skill mean/i
+  expect(baselines.exec(cluster.run('model', 'show', 'dkt@1'))?.[0]).toBe('logistic regression')
+})
+
 test.each([
   [360, 'dark'],
   [1440, 'light'],
@@ -87,6 +92,8 @@ test.each([
     .getByRole('img', { name: /^ROC\. Version 2: \d+ % true positives at 10 % false positives/ })
     .waitFor()
   await page.getByRole('img', { name: /^Calibration/ }).waitFor()
+  const models = page.getByRole('table', { name: 'Models on the same students' }).getByRole('rowheader')
+  await expect.poll(() => models.nth(1).textContent()).toBe('Logistic regression')
   const groups = page.getByRole('table', { name: 'Test answers by earlier answers' })
   await groups.getByRole('row', { name: /^more [\d,]+ 0\.\d{3} 0\.\d{3}$/ }).waitFor()
   const rows = page.getByRole('table', { name: 'Both models by skill' }).locator('tbody tr')

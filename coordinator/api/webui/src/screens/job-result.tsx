@@ -1,7 +1,8 @@
 import { download, path } from '../lib/api'
+import { gainsOf } from '../lib/baselines'
 import { textOf } from '../lib/compare'
 import type { JobReport, TestedSkill } from '../lib/findings'
-import { count, decimal, percent, plural, signed } from '../lib/format'
+import { count, decimal, percent, plural } from '../lib/format'
 import { useOnce } from '../lib/live'
 import { link } from '../lib/route'
 import { save } from '../lib/save'
@@ -46,15 +47,13 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
 
 function Facts({ of: r }: { of: JobResult }) {
   const { evaluation: e, tune, cross } = r
-  const gain = (share: number) => `${signed(100 * share, 2)} %`
   const facts = {
     Model: r.model && r.version && (
       <>
         <a href={link(['models', r.model, r.version])}>
           {r.model}@{r.version}
         </a>
-        {e &&
-          `, AUC ${gain(e.gain)} against ${e.baseline_weights && e.overlap?.compared !== 0 ? 'production' : 'the per-skill mean'} (95 % CI: ${gain(e.gain_low)} to ${gain(e.gain_high)})`}
+        {e && `, AUC ${gainsOf(e)}`}
       </>
     ),
     'Hyperparameter search':

@@ -80,9 +80,9 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
           caption="Models on the same students"
           rows={[
             { name: names[0], of: e.of },
+            ...(e.logistic ? [{ name: 'Logistic regression', of: e.logistic }] : []),
             ...(e.overlap?.of ? [{ name: `${names[0]}, compared students`, of: e.overlap.of }] : []),
             { name: e.overlap?.of ? `${names[1]}, compared students` : names[1], of: e.against },
-            ...(e.logistic ? [{ name: 'Logistic regression', of: e.logistic }] : []),
             ...(bySkill ? [{ name: `${names[0]}, given only the skill`, of: bySkill }] : []),
             ...(e.segments ?? []).flatMap((s) => [
               { name: `${names[0]}, ${s.name}`, of: s.candidate, note: s.note },

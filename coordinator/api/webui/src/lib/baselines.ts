@@ -1,0 +1,15 @@
+import { signed } from './format'
+import type { Evaluation } from './types'
+
+// gainsOf compares a model with the logistic regression, and then with production, as the CLI does. Nearly any model
+// beats the per-skill mean by far, so that baseline is named only if there is no other.
+export function gainsOf(e: Evaluation): string {
+  const gain = (fraction: number) => `${signed(100 * fraction, 2)} %`
+  const withInterval = (against: string) =>
+    `${gain(e.gain)} against ${against} (95 % CI: ${gain(e.gain_low)} to ${gain(e.gain_high)})`
+  const gains = [
+    e.logistic?.auc && `${gain(e.of.auc / e.logistic.auc - 1)} against the logistic regression`,
+    e.baseline_weights && e.overlap?.compared !== 0 && withInterval('production'),
+  ]
+  return gains.filter(Boolean).join(', ') || withInterval('the per-skill mean')
+}
