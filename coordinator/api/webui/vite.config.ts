@@ -21,5 +21,5 @@ export default defineConfig({
   // The default deadline of one second is too short for a browser on a busy machine.
   test: { expect: { poll: { timeout: 30_000 } } },
   // "COHORT_ADDR=http://HOST:PORT npm run dev" shows the sources with the data of that coordinator.
-  server: { proxy: process.env.COHORT_ADDR ? { '/v1': process.env.COHORT_ADDR } : {} },
+  server: { proxy: process.env.COHORT_ADDR ? { '^/(v1/|api/|get-artifact)': process.env.COHORT_ADDR } : {} },
 })

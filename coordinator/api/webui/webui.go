@@ -20,8 +20,9 @@ import (
 //go:embed dist
 var dist embed.FS
 
-// policy lets the page load and ask nothing but its own coordinator, and run no script within its text.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+// policy lets the page load and ask nothing but its own coordinator, and run no script within its text. Previews of
+// artifacts are data: images. Unlike a blob: URL, a data: URL does not have the page's origin.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 // file is a built file as it is sent.

@@ -69,7 +69,7 @@ func TestThePageAsksNobodyElse(t *testing.T) {
 	policy := get(t, newPage(t), "/").Header.Get("Content-Security-Policy")
 	for part := range strings.SplitSeq(policy, "; ") {
 		name, sources, _ := strings.Cut(part, " ")
-		if sources != "'none'" && sources != "'self'" {
+		if sources != "'none'" && sources != "'self'" && part != "img-src 'self' data:" {
 			t.Errorf("%s allows %s", name, sources)
 		}
 	}

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { awaitScreen, launch } from './browser'
@@ -41,6 +42,44 @@ test('a viewer is offered nothing that the role may not do', async () => {
   const operator = await logIn(cluster.run('token', 'create', 'ben', '--role', 'operator', '-q'))
   await operator.getByRole('link', { name: job }).first().click()
   await operator.getByRole('button', { name: `Stop ${job}` }).waitFor()
+})
+
+test('a viewer previews and downloads an artifact with a token', async () => {
+  const headers = {
+    Authorization: `Bearer ${cluster.run('token', 'create', 'uploader', '--role', 'operator', '-q')}`,
+  }
+  const viewer = await logIn(cluster.run('token', 'create', 'reader', '--role', 'viewer', '-q'))
+  await viewer.getByRole('heading', { name: 'Overview' }).waitFor()
+  const api = `${cluster.url}/api/2.0`
+  const created = await viewer.request.post(`${api}/mlflow/runs/create`, {
+    headers,
+    data: { experiment_id: '0' },
+  })
+  const id = (await created.json()).run.info.run_id
+  const svg = '<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>'
+  await viewer.request.put(`${api}/mlflow-artifacts/artifacts/0/${id}/artifacts/roc.svg`, {
+    headers,
+    data: svg,
+  })
+  // A blob: URL has the origin of the page, so its blob must not have a type that the browser renders.
+  await viewer.evaluate(`{
+    const create = URL.createObjectURL
+    window.blobTypes = []
+    URL.createObjectURL = (blob) => (blobTypes.push(blob.type), create(blob))
+  }`)
+  await viewer.goto(`${cluster.url}/#/runs/${id}?file=roc.svg`)
+  const image = viewer.getByRole('img', { name: 'roc.svg' })
+  await expect.poll(() => image.evaluate((e: HTMLImageElement) => e.naturalWidth)).toBe(7)
+  const [download] = await Promise.all([
+    viewer.waitForEvent('download'),
+    viewer.getByRole('button', { name: 'Download' }).click(),
+  ])
+  expect([download.suggestedFilename(), readFileSync(await download.path(), 'utf8')]).toEqual([
+    'roc.svg',
+    svg,
+  ])
+  expect(await viewer.evaluate('blobTypes')).toEqual(['application/octet-stream'])
+  await viewer.close()
 })
 
 test('only an operator is offered to mark a silent run as killed', async () => {

@@ -90,7 +90,6 @@ test('an external version links to its run, which shows what it has logged', asy
   }
   expect(await page.getByRole('button', { name: 'Mark as killed' }).count()).toBe(0)
   await page.getByRole('img', { name: 'loss: 99 values from 1.200 to 0.207' }).waitFor()
-  await page.getByLabel('Metric').selectOption('valid_auc')
   await page.getByRole('img', { name: 'valid_auc: 2 values' }).waitFor()
   await post(cluster, 'runs/log-metric', {
     run_id: churn.run,

@@ -76,6 +76,11 @@ export async function download(path: string): Promise<Blob> {
   return (await send(path, {})).blob()
 }
 
+// readPrefix reads at most size bytes from the start of a file.
+export async function readPrefix(path: string, size: number, signal: AbortSignal): Promise<Blob> {
+  return (await send(path, { headers: { Range: `bytes=0-${size - 1}` }, signal })).blob()
+}
+
 // writeTime is how long a write is retried while there is no leader or the cluster is overloaded.
 const writeTime = 10_000
 

@@ -1,23 +1,14 @@
-import type { ComponentChildren } from 'preact'
 import { write } from '../lib/api'
-import { count, duration, fileSize, moment, significant } from '../lib/format'
+import { count, duration, moment } from '../lib/format'
 import { useNow, useOnce, usePolled } from '../lib/live'
-import {
-  type Artifact,
-  callPath,
-  isSilent,
-  type LoggedRun,
-  type Metric,
-  metricsOf,
-  type Pair,
-  type RunInfo,
-  runTime,
-} from '../lib/mlflow'
-import { link, type Route, setQuery } from '../lib/route'
+import { callPath, isSilent, type LoggedRun, type Pair, type RunInfo, runTime } from '../lib/mlflow'
+import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import { Ask } from '../ui/ask'
-import { Curve } from '../ui/curve'
 import { Loaded } from '../ui/hint'
+import { Artifacts } from './run-artifacts'
+import { Metrics } from './run-metrics'
+import { LoggedModels } from './run-models'
 import { RunState } from './run-state'
 import { useExperiments } from './runs'
 
@@ -27,21 +18,22 @@ export function RunScreen({ route: { parts, query } }: { route: Route }) {
     <Loaded live={live}>
       {({ run }) => (
         <>
-          <Head info={run.info} />
-          <Metrics run={run} asked={query.get('metric')} />
+          <Head info={run.info} parent={run.data.tags?.find((t) => t.key === 'mlflow.parentRunId')?.value} />
+          <Metrics run={run} filter={query.get('metric') ?? ''} />
+          <LoggedModels run={run} query={query} />
+          <Artifacts run={run.info.run_id} query={query} />
           <div class="halves">
             <Pairs title="Parameters" pairs={run.data.params} />
             <Pairs title="Tags" pairs={run.data.tags} />
-            <Pairs title="Datasets" pairs={datasetsOf(run)} />
-            <Artifacts id={run.info.run_id} query={query} />
           </div>
+          <Pairs title="Datasets" pairs={datasetsOf(run)} />
         </>
       )}
     </Loaded>
   )
 }
 
-function Head({ info: r }: { info: RunInfo }) {
+function Head({ info: r, parent }: { info: RunInfo; parent: string | undefined }) {
   const now = useNow()
   const operator = useMay('operator')
   const experiment = useExperiments().value?.experiments.find((e) => e.experiment_id === r.experiment_id)
@@ -71,52 +63,18 @@ function Head({ info: r }: { info: RunInfo }) {
         <a href={link(['runs'], { experiment: r.experiment_id })}>{experiment?.name ?? r.experiment_id}</a>.
         Duration: {duration(runTime(r, now))}
       </p>
+      {parent && <Parent id={parent} />}
       {deleted && <p class="note wait">This run has been deleted.</p>}
     </>
   )
 }
 
-function Metrics({ run, asked }: { run: LoggedRun; asked: string | null }) {
-  const latest = metricsOf(run)
-  const key = (latest.find((m) => m.key === asked) ?? latest[0])?.key
-  const fields = { run_ids: run.info.run_id, metric_key: key ?? '', max_results: '500' }
-  // A history may be long, so it is read again only when the run has logged.
-  const history = useOnce<{ metrics: Metric[] }>(
-    key && callPath('metrics/get-history-bulk-interval', fields),
-    run.info.last_logged_time,
-  )
-  if (!key) return <Pairs title="Metrics" pairs={[]} />
+function Parent({ id }: { id: string }) {
+  const parent = useOnce<{ run: LoggedRun }>(callPath('runs/get', { run_id: id }))
   return (
-    <section>
-      <div class="title of-runs">
-        <h2>Metrics</h2>
-        <select aria-label="Metric" value={key} onChange={(e) => setQuery('metric', e.currentTarget.value)}>
-          {latest.map((m) => (
-            <option key={m.key} value={m.key}>
-              {m.key}: {significant(m.value)}
-            </option>
-          ))}
-        </select>
-      </div>
-      <Loaded live={history}>
-        {({ metrics: points }) => {
-          // A client that gives no steps logs each value at step 0.
-          const stepless = points.length > 1 && points[0]?.step === points.at(-1)?.step
-          return (
-            <Curve
-              key={stepless}
-              title={key}
-              xLabel={stepless ? 'Point' : 'Step'}
-              x={points.map((p, k) => (stepless ? k + 1 : p.step))}
-              lines={[
-                { label: key, points: points.map((p) => (typeof p.value === 'number' ? p.value : null)) },
-              ]}
-              text={significant}
-            />
-          )
-        }}
-      </Loaded>
-    </section>
+    <p class="dim">
+      Parent run: <a href={link(['runs', id])}>{parent.value?.run.info.run_name || id}</a>
+    </p>
   )
 }
 
@@ -138,7 +96,7 @@ function Pairs({ title, pairs = [] }: { title: string; pairs: Pair[] | undefined
 
 const mostRows = 500
 
-function List({ rows }: { rows: [name: ComponentChildren, value: string][] }) {
+function List({ rows }: { rows: [name: string, value: string][] }) {
   if (rows.length === 0) return <p class="dim">None</p>
   return (
     <>
@@ -149,32 +107,5 @@ function List({ rows }: { rows: [name: ComponentChildren, value: string][] }) {
       </dl>
       {rows.length > mostRows && <p class="dim">and {count(rows.length - mostRows)} more</p>}
     </>
-  )
-}
-
-// Artifacts lists the folder that the address names.
-function Artifacts({ id, query }: { id: string; query: URLSearchParams }) {
-  const folder = query.get('folder') ?? ''
-  const list = usePolled<{ files: Artifact[] }>(callPath('artifacts/list', { run_id: id, path: folder }))
-  const folderLink = (to: string, text: string) => (
-    <a href={link(['runs', id], { ...Object.fromEntries(query), folder: to })}>{text}</a>
-  )
-  return (
-    <section>
-      <div class="title">
-        <h2>Artifacts{folder && ` in ${folder}`}</h2>
-        {folder && folderLink(folder.replace(/\/?[^/]*$/, ''), 'Parent directory')}
-      </div>
-      <Loaded live={list}>
-        {({ files }) => (
-          <List
-            rows={files.map((f) => {
-              const name = f.path.replace(/.*\//, '')
-              return f.is_dir ? [folderLink(f.path, `${name}/`), 'directory'] : [name, fileSize(f.file_size)]
-            })}
-          />
-        )}
-      </Loaded>
-    </section>
   )
 }

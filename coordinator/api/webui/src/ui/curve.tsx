@@ -20,6 +20,7 @@ interface Props {
   xLabel?: string
   yLabel?: string // without one the title says it
   days?: boolean // x counts days since 1970
+  marks?: number[] // values of x that get a vertical line, such as those where a metric is NaN
   steps?: boolean // a value holds until the next one
   shares?: boolean // the values are between 0 and 1, and are shown in per cent
   text?: (value: number) => string // writes values for which four decimals do not do
@@ -103,7 +104,7 @@ function options(props: { current: Props }, width: number): uPlot.Options {
     cursor: { y: false, focus: { prox: 24 }, drag: { x: false }, points: { one: true } },
     focus: { alpha: 1 },
     plugins: [pointing(props, place, (v) => text(v, 4))],
-    hooks: { setCursor: [showLast] },
+    hooks: { setCursor: [showLast], draw: [(u) => drawMarks(u, props.current.marks ?? [])] },
     axes: [
       {
         ...axis,
@@ -140,6 +141,23 @@ function options(props: { current: Props }, width: number): uPlot.Options {
       })),
     ],
   }
+}
+
+function drawMarks(u: uPlot, marks: number[]) {
+  if (marks.length === 0) return
+  const { ctx, bbox } = u
+  ctx.save()
+  ctx.strokeStyle = styleOf('--wait')
+  ctx.lineWidth = devicePixelRatio
+  ctx.setLineDash([3 * devicePixelRatio, 3 * devicePixelRatio])
+  ctx.beginPath()
+  for (const mark of marks) {
+    const x = u.valToPos(mark, 'x', true)
+    ctx.moveTo(x, bbox.top)
+    ctx.lineTo(x, bbox.top + bbox.height)
+  }
+  ctx.stroke()
+  ctx.restore()
 }
 
 // showLast lets the legend have the last values while the mouse points at none.
