@@ -76,8 +76,11 @@ export function runTime(r: RunInfo, now: number): number | undefined {
   return end && r.start_time ? end - r.start_time : undefined
 }
 
+// byName orders names with their numbers by value, so that layer2 comes before layer10.
+export const byName = new Intl.Collator('en', { numeric: true }).compare
+
 // metricsOf returns the latest value of each metric, those of the client's machine last.
 export function metricsOf(run: LoggedRun): Metric[] {
   const rank = (m: Metric) => Number(m.key.startsWith('system/'))
-  return (run.data.metrics ?? []).toSorted((a, b) => rank(a) - rank(b))
+  return (run.data.metrics ?? []).toSorted((a, b) => rank(a) - rank(b) || byName(a.key, b.key))
 }

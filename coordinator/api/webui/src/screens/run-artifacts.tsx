@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { baseName, modelRoot, parentOf, runRoot } from '../lib/artifacts'
 import { count, fileSize } from '../lib/format'
 import { useOnce, usePolled } from '../lib/live'
-import { type Artifact, callPath } from '../lib/mlflow'
+import { type Artifact, byName, callPath } from '../lib/mlflow'
 import { link } from '../lib/route'
 import { Loaded } from '../ui/hint'
 import { FilePreview } from './run-preview'
@@ -76,8 +76,6 @@ function useFocusOnMove(directory: string) {
 }
 
 const filesPerPage = 500
-
-const byName = new Intl.Collator('en', { numeric: true }).compare // epoch-2 comes before epoch-10
 
 function Files({ files, selected, to }: { files: Artifact[]; selected: string; to: (p: Place) => string }) {
   const [shown, setShown] = useState(filesPerPage)

@@ -18,7 +18,7 @@ interface MetricCurve {
   non_finite?: { value: string; count: number; first: number }[]
 }
 
-const curvesPerPage = 24
+const curvesPerPage = 12
 
 // Metrics shows all metrics of a run. One request reads all histories, however many metrics the run has.
 export function Metrics({ run, filter }: { run: LoggedRun; filter: string }) {
@@ -110,7 +110,7 @@ function Curves({ metrics, curves }: { metrics: Metric[]; curves: MetricCurve[] 
       </div>
       {drawn.length > shown && (
         <p>
-          <button type="button" onClick={() => setShown(shown + 4 * curvesPerPage)}>
+          <button type="button" onClick={() => setShown(shown + 8 * curvesPerPage)}>
             Show more curves ({count(drawn.length - shown)} left)
           </button>
         </p>
