@@ -51,6 +51,7 @@ type request struct {
 	RunViewType string      `json:"run_view_type"`
 	MaxResults  json.Number `json:"max_results"` // protobuf writes some numbers as texts
 	PageToken   string      `json:"page_token"`
+	TableView   string      `json:"table_view"` // cohort's extension for the web UI: listView or treeView
 }
 
 // readRequest reads the fields of a call from the query of a GET, and else from its JSON body.

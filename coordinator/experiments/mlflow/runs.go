@@ -23,6 +23,7 @@ type runInfo struct {
 	ArtifactURI string `json:"artifact_uri"`
 	Lifecycle   string `json:"lifecycle_stage"`
 	Logged      int64  `json:"last_logged_time,omitempty"` // cohort's own, for its page: clients skip what they do not know
+	Children    int    `json:"child_runs,omitempty"`       // only in a search with a table_view
 }
 
 func describeRunInfo(r *tracking.Run) runInfo {
@@ -83,6 +84,9 @@ func (s *server) searchRuns(q *request) (any, error) {
 	all, err := s.listRuns(q)
 	if err != nil {
 		return nil, err
+	}
+	if q.TableView != "" {
+		return searchRunTable(q, schema, all)
 	}
 	page, next, err := searchPage(q, schema, all)
 	return listReply("runs", mapEach(page, func(r search.Record) runReply { return describeRun(runOf(r)) }), next), err
