@@ -2,8 +2,9 @@ import { readFileSync } from 'node:fs'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { awaitScreen, expectAccessible, launch } from './browser'
+import { createRun, post } from './client'
 import { Cluster } from './cluster'
-import { runGrid, simulateEvents } from './showcase'
+import { runGrid, searchJob, simulateEvents } from './showcase'
 
 let cluster: Cluster
 let browser: Browser
@@ -136,4 +137,37 @@ test.each([
   }
   const setting = await page.getByRole('columnheader', { name: 'train.batch' }).boundingBox()
   expect((setting?.x ?? width) + (setting?.width ?? 0)).toBeLessThan(width)
+})
+
+test("a job's trials are a table, and its gates do not push the AUCs off the screen", async () => {
+  const job = cluster.submit(searchJob)
+  cluster.run('job', 'wait', job)
+  await page.goto(`${cluster.url}/#/runs?experiment=0`)
+  await page.getByRole('link', { name: '2 trials' }).click()
+  const trials: { value: number }[] = JSON.parse(cluster.run('tune', 'trials', '-o', 'json', job))
+  const aucs = trials
+    .map((t) => t.value.toFixed(4))
+    .sort()
+    .reverse()
+  const cells = page.getByRole('table', { name: 'Trials' }).locator('[data-head="Validation AUC"]')
+  await expect.poll(() => cells.allTextContents()).toEqual(aucs)
+  await expectAccessible(page)
+
+  await page.goto(`${cluster.url}/#/compare?run=${job}&run=${ranked[0]?.id}`)
+  await page.getByRole('columnheader', { name: 'gates.auc' }).waitFor()
+  await page.getByRole('heading', { name: 'Effect of each setting' }).waitFor()
+  expect(await page.getByRole('region', { name: 'Best run' }).textContent()).not.toContain('gates.')
+  const auc = await page.getByRole('columnheader', { name: /^Test AUC vs/ }).boundingBox()
+  expect((auc?.x ?? 1440) + (auc?.width ?? 0)).toBeLessThan(1440)
+})
+
+test("a job is compared with a client's run", async () => {
+  const run = await createRun(cluster, '0', 'notebook', 1)
+  const metrics = [1, 3].map((step) => ({ key: 'valid_auc', value: 0.6 + step / 100, step, timestamp: 1 }))
+  await post(cluster, 'runs/log-batch', { run_id: run, metrics })
+  await page.goto(`${cluster.url}/#/compare?run=${run}&run=${ranked[1]?.id}&run=gone&metric=valid_auc`)
+  await page
+    .getByRole('img', { name: new RegExp(`notebook: 2 values .*; ${nickname(1)}: 4 values`) })
+    .waitFor()
+  await page.getByText('do not exist: gone').waitFor()
 })

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { awaitScreen, expectAccessible, launch } from './browser'
 import { createExperiment, createRun, logChurn, post } from './client'
 import { Cluster } from './cluster'
+import { logSearch } from './search'
 
 let cluster: Cluster
 let browser: Browser
@@ -20,7 +21,7 @@ afterAll(async () => {
   await cluster?.close()
 })
 
-const names = () => page.locator('tbody th a').allTextContents()
+const names = () => page.locator('tbody .run-link').allTextContents()
 const expectNames = (...wanted: string[]) => expect.poll(names).toEqual(wanted)
 
 async function readTimes(): Promise<{ last_logged_time: number; end_time?: number }> {
@@ -31,9 +32,7 @@ test("the newest experiment's runs are listed, and filtered", async () => {
   await page.goto(`${cluster.url}/#/runs`)
   await expectNames('deeper', 'wider', 'baseline')
   expect(page.url()).toContain(`experiment=${churn.experiment}`)
-  await page
-    .getByRole('row', { name: /^deeper loss 0.2071 · rate 3e-7 · valid_auc \S+ running last logged/ })
-    .waitFor()
+  await page.getByRole('row', { name: /deeper \S+ 0.2071 3e-7 0.05 .* running last logged/ }).waitFor()
 
   const filter = page.getByLabel('Filter')
   await filter.fill('colour.red > 1')
@@ -72,6 +71,87 @@ test('a training of cohort links to its job', async () => {
   await page.locator('tbody th a').click()
   await awaitScreen(page, job)
 })
+
+const column = (name: string) => page.getByRole('columnheader').getByRole('button', { name, exact: true })
+const firstNames = (n: number) => async () => (await names()).slice(0, n)
+let search: Awaited<ReturnType<typeof logSearch>>
+
+test('200 runs are sorted by a metric, the best three are compared, and a logged figure is opened', async () => {
+  search = await logSearch(cluster)
+  await page.goto(`${cluster.url}/#/runs?experiment=${search.experiment}`)
+  await expectNames('search', 'baseline')
+  await page.getByText('202 runs').waitFor()
+  await column('val_auc').press('Enter')
+  await expect.poll(firstNames(50)).toEqual(search.ranked.slice(0, 50))
+  await page.keyboard.press('Enter') // the header has kept the focus
+  await expect.poll(firstNames(2)).toEqual(['baseline', search.ranked.at(-1)])
+  await page.keyboard.press('Enter')
+  await expect.poll(firstNames(50)).toEqual(search.ranked.slice(0, 50))
+  await page.getByRole('link', { name: 'Next page' }).click()
+  await expectNames(...search.ranked.slice(50, 100))
+  await page.goBack()
+
+  const best = search.ranked.slice(0, 3)
+  for (const [k, name] of best.entries()) {
+    await page.getByRole('checkbox', { name: `Select ${name}`, exact: true }).press('Space')
+    await page.getByRole('link', { name: `Compare ${k + 1} run` }).waitFor()
+  }
+  await page.getByRole('link', { name: 'Compare 3 runs' }).click()
+  const differing = page.getByRole('table', { name: 'Parameters that differ' })
+  await expect
+    .poll(() => differing.getByRole('columnheader').allTextContents())
+    .toEqual(['Parameter', ...best])
+  await expect.poll(() => differing.getByRole('rowheader').allTextContents()).toEqual(['hidden', 'lr'])
+  await page.getByText('1 identical parameter').waitFor()
+  await page.getByRole('img', { name: /^val_auc by lr: 3 runs/ }).waitFor()
+  const curves = best.map((name) => `${name}: 10 values`).join('.*')
+  await page.getByRole('img', { name: new RegExp(`^val_auc\\. ${curves}`) }).waitFor()
+  await page.getByRole('img', { name: new RegExp(`^loss\\. ${curves}`) }).waitFor()
+  await expectAccessible(page)
+
+  await page.getByRole('link', { name: best[0] ?? '', exact: true }).click()
+  await awaitScreen(page, best[0])
+  await page.getByRole('link', { name: 'roc.png', exact: true }).click()
+  const figure = page.getByRole('img', { name: 'roc.png', exact: true })
+  await expect.poll(() => figure.evaluate((img) => Reflect.get(img, 'naturalWidth'))).toBe(1)
+})
+
+test('chosen columns and their order are kept in the URL, and parameters are sorted as numbers', async () => {
+  await page.goto(`${cluster.url}/#/runs?experiment=${search.experiment}&parent=${search.parent}`)
+  await page.getByRole('button', { name: 'Columns', exact: true }).click()
+  await page.getByRole('checkbox', { name: 'optimizer' }).click()
+  await column('optimizer').waitFor()
+  await page.getByRole('checkbox', { name: 'loss' }).click()
+  await column('loss').waitFor({ state: 'detached' })
+  await column('hidden').click()
+  await page.waitForURL(/sort=params.hidden/)
+  await page.reload()
+  await expect
+    .poll(() => page.locator('thead button').allTextContents())
+    .toEqual(['Run', 'val_auc', 'hidden', 'lr', 'optimizer', 'Started', 'State'])
+  await expect.poll(() => page.locator('[data-head="hidden"]').first().textContent()).toBe('32')
+})
+
+test.each([
+  [390, 'dark'],
+  [1440, 'light'],
+] as const)(
+  'nested runs are a tree, and child runs are a table, at %i px, %s',
+  async (width, colorScheme) => {
+    await page.setViewportSize({ width, height: 900 })
+    await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
+    await page.goto(`${cluster.url}/#/runs?experiment=${search.experiment}`)
+    await page.getByRole('button', { name: 'Child runs of search', expanded: false }).press('Enter')
+    const trials = Array.from({ length: 50 }, (_, k) => `trial-${199 - k}`)
+    await expectNames('search', ...trials.slice(0, 20), 'baseline')
+    await page.getByRole('button', { name: 'Columns', exact: true }).click()
+    await page.getByRole('group', { name: 'Metrics' }).waitFor()
+    await expectAccessible(page)
+    await page.getByRole('link', { name: '200 child runs' }).click()
+    await page.getByRole('heading', { name: 'Child runs of search' }).waitFor()
+    await expectNames(...trials)
+  },
+)
 
 test('an external version links to its run, which shows what it has logged', async () => {
   await post(cluster, 'registered-models/create', { name: 'churn' })

@@ -42,6 +42,13 @@ ${more}
 `
 }
 
+// searchJob is a pipeline with a hyperparameter search of two trials.
+export const searchJob = version(
+  'tuned',
+  1,
+  'register: {model: tuned}\ntune: {trials: 2, epochs: 1, sampler: grid, space: {train.lr: {values: [0.001, 0.01]}}}',
+)
+
 // runGrid trains 20 runs of a name, of which those with a low learning rate learn little, and returns their ids.
 export function runGrid(cluster: Cluster, name: string): string[] {
   const ids = [0.0001, 0.0005, 0.002, 0.005, 0.01].flatMap((lr) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { csvOf, effectsOf, order, pointsOf, quote, textOf } from './compare'
+import { arrangeSettings, csvOf, effectsOf, order, pointsOf, quote, textOf } from './compare'
 import type { ComparedRun, Epoch } from './types'
 
 function epoch(n: number, auc: number): Epoch {
@@ -68,4 +68,18 @@ test('the setting whose values lead to the most different runs comes first, and 
     'lr 0.25: 0.01,0.75 0.001,0.5',
     'hidden 0.125: 64,0.75 32,0.625',
   ])
+})
+
+test('gates have no effect, and only the two settings with the largest effect precede the AUCs', () => {
+  const runs = [run('a', 0.5), run('b', 0.75), run('c', 0.625)]
+  const settings = [
+    { key: 'gates.auc', values: [0.5, 0.6, 0.7] },
+    { key: 'model.embed', values: [8, 8, 16] },
+    { key: 'model.hidden', values: [8, 16, 32] },
+    { key: 'train.lr', values: [1, 2, 2] },
+  ]
+  expect(effectsOf({ runs, settings }).map((e) => e.key)).toEqual(['model.hidden', 'train.lr', 'model.embed'])
+  const { leading, trailing } = arrangeSettings({ runs, settings })
+  expect(leading.map((s) => s.key)).toEqual(['model.hidden', 'train.lr'])
+  expect(trailing.map((s) => s.key)).toEqual(['model.embed', 'gates.auc'])
 })

@@ -51,6 +51,30 @@ export interface Effect {
   spread: number // between the highest and the lowest
 }
 
+// affectsModel reports whether a setting can change the trained model or its AUC. Gates, for example, only judge it.
+function affectsModel(key: string): boolean {
+  return !/^(gates|register|deploy|schedule|cross_validate|mastered|priority|fresh|kind)(\.|$)/.test(key)
+}
+
+// ArrangedSettings are the columns of settings before and after the AUCs in the table of runs.
+export interface ArrangedSettings {
+  leading: Comparison['settings']
+  trailing: Comparison['settings']
+}
+
+// arrangeSettings puts only the two settings with the largest effect before the AUCs, so that the AUCs stay on the screen.
+export function arrangeSettings(c: Comparison): ArrangedSettings {
+  const relevant = c.settings.filter((s) => affectsModel(s.key))
+  const keys = [...new Set([...effectsOf(c), ...relevant].map((s) => s.key))].slice(0, 2)
+  return {
+    leading: relevant.filter((s) => keys.includes(s.key)),
+    trailing: [
+      ...relevant.filter((s) => !keys.includes(s.key)),
+      ...c.settings.filter((s) => !affectsModel(s.key)),
+    ],
+  }
+}
+
 // effectsOf returns the settings that differ between finished runs, those first whose values lead to the most different AUCs.
 export function effectsOf({ runs, settings }: Comparison): Effect[] {
   const ranked = order(runs).filter((k) => isFinished(runs[k]) && runs[k]?.best)
@@ -61,7 +85,7 @@ export function effectsOf({ runs, settings }: Comparison): Effect[] {
     }
     return { key, values: [...best], spread: Math.max(...best.values()) - Math.min(...best.values()) }
   })
-  return effects.filter((e) => e.values.length > 1).sort((a, b) => b.spread - a.spread)
+  return effects.filter((e) => affectsModel(e.key) && e.values.length > 1).sort((a, b) => b.spread - a.spread)
 }
 
 // order returns the positions of the runs, the best first: by the AUC on validation students, and those that have a

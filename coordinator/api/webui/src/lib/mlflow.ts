@@ -28,6 +28,7 @@ export interface RunInfo {
   end_time?: number
   lifecycle_stage: 'active' | 'deleted'
   last_logged_time?: number // absent: the run is a training of cohort, and its id is that of the job
+  child_runs?: number // only in the searches of the runs table
 }
 
 export interface LoggedRun {
@@ -51,17 +52,6 @@ export function callPath(call: string, fields?: Record<string, string>): string 
 
 // experimentsPath reads the newest 1,000 experiments.
 export const experimentsPath = withBody(callPath('experiments/search'), {})
-
-// runsPath reads the page of runs that an address asks for, newest first.
-export function runsPath(query: URLSearchParams): string {
-  const clauses = [query.get('filter')?.trim(), query.get('running') && "attributes.status = 'RUNNING'"]
-  return withBody(callPath('runs/search'), {
-    experiment_ids: [query.get('experiment')],
-    filter: clauses.filter(Boolean).join(' AND '), // the language has no OR
-    max_results: 50,
-    page_token: query.get('page') ?? '',
-  })
-}
 
 const longSilence = 600_000
 

@@ -52,7 +52,7 @@ export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
 
 function Effects({ of: effects }: { of: Effect[] }) {
   const [first] = effects
-  if (!first) return <p class="dim">All finished runs have the same settings.</p>
+  if (!first) return <p class="dim">All finished runs were trained with the same settings.</p>
   const lowest = first.values.at(-1)?.[1] ?? 0
   return (
     <>

@@ -1,4 +1,4 @@
-import { isFinished, sortableOf, textOf, verdictOf } from '../lib/compare'
+import { type ArrangedSettings, isFinished, sortableOf, textOf, verdictOf } from '../lib/compare'
 import type { Interval, TestDifference } from '../lib/findings'
 import { decimal, signed } from '../lib/format'
 import { link } from '../lib/route'
@@ -18,7 +18,7 @@ export interface Row {
 }
 
 interface Props {
-  settings: Comparison['settings']
+  settings: ArrangedSettings
   rows: Row[] // the best first
   lit: string | undefined
   light: (id: string | undefined) => void
@@ -40,12 +40,7 @@ export function RunTable({ settings, rows, lit, light }: Props) {
   })
   const columns: Column<Row>[] = [
     { head: 'Run', main: true, cell: (r) => <Name row={r} light={light} />, sort: (r) => nicknameOf(r.run) },
-    ...settings.map((s) => ({
-      head: s.key,
-      num: true,
-      cell: (r: Row) => <Setting text={textOf(s.values[r.k])} />,
-      sort: (r: Row) => sortableOf(s.values[r.k]),
-    })),
+    ...settings.leading.map(settingColumn),
     measure('Validation AUC', (run) => run.best?.valid_auc),
     measure('Test AUC', (run) => run.test?.auc),
     {
@@ -55,6 +50,7 @@ export function RunTable({ settings, rows, lit, light }: Props) {
       sort: (r) => (r === rows[0] ? 0 : r.difference?.interval?.difference),
     },
     measure('Best epoch', (run) => run.best?.epoch, 0),
+    ...settings.trailing.map(settingColumn),
   ]
   if (useMay('operator')) columns.push({ head: 'Note', cell: (r) => <EditMarks run={r.run} /> })
   return (
@@ -69,6 +65,15 @@ export function RunTable({ settings, rows, lit, light }: Props) {
       />
     </Scroll>
   )
+}
+
+function settingColumn({ key, values }: Comparison['settings'][number]): Column<Row> {
+  return {
+    head: key,
+    num: true,
+    cell: (r) => <Setting text={textOf(values[r.k])} />,
+    sort: (r) => sortableOf(values[r.k]),
+  }
 }
 
 function Name({ row: { run, color }, light }: { row: Row; light: Props['light'] }) {

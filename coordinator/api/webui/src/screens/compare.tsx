@@ -1,30 +1,85 @@
 import { useMemo, useState } from 'preact/hooks'
-import { csvOf, isFinished, type Metric, metrics, order, pointsOf } from '../lib/compare'
+import { withBody } from '../lib/api'
+import { arrangeSettings, csvOf, isFinished, type Metric, metrics, order, pointsOf } from '../lib/compare'
+import { maxComparedRuns } from '../lib/compare-logged'
 import type { TestDifference } from '../lib/findings'
 import { plural } from '../lib/format'
-import { type Live, useLive, useOnce } from '../lib/live'
+import { type Live, useLive, useOnce, usePolled } from '../lib/live'
+import { callPath } from '../lib/mlflow'
 import { link, type Route, setQuery } from '../lib/route'
+import { isJob, type RunPage } from '../lib/run-table'
 import { save } from '../lib/save'
 import type { ComparedRun, Comparison, Job } from '../lib/types'
 import { Curve, lineColor, lineColors } from '../ui/curve'
 import { Copy, Hint, Loaded } from '../ui/hint'
 import { Best } from './compare-best'
+import { LoggedComparison } from './compare-logged'
 import { type Row, RunTable } from './compare-table'
 import { nicknameOf } from './marks'
+import { useExperiments } from './runs'
 
-// Compare shows runs side by side: those of the address, "?job=A&job=B", or all of "?name=NAME".
+// Compare shows runs side by side. The URL names jobs ("?job=A&job=B"), all jobs with a name ("?name=NAME"), or
+// MLflow runs ("?run=A&run=B").
 export function Compare({ route }: { route: Route }) {
   const name = route.query.get('name')
   const chosen = route.query.getAll('job')
+  const logged = [...new Set(route.query.getAll('run'))]
   return (
     <>
       <h1>Compare</h1>
-      {!name && chosen.length === 0 ? (
+      {logged.length > 0 ? (
+        <Selected ids={logged} query={route.query} />
+      ) : !name && chosen.length === 0 ? (
         <Choose />
       ) : (
         <Runs of={name ? [['name', name]] : chosen.map((id) => ['job', id])} query={route.query} />
       )}
     </>
+  )
+}
+
+interface Selection {
+  ids: string[]
+  query: URLSearchParams
+}
+
+// Selected compares the runs that were selected on the Runs screen, which may belong to several experiments.
+function Selected({ ids, query }: Selection) {
+  const live = useExperiments()
+  if (ids.length > maxComparedRuns) {
+    return <Hint title="Too many runs">Select at most {maxComparedRuns} runs to compare.</Hint>
+  }
+  return (
+    <Loaded live={live}>
+      {(all) => <Found ids={ids} query={query} experiments={all.experiments.map((e) => e.experiment_id)} />}
+    </Loaded>
+  )
+}
+
+// Found reads the selected runs. If all are cohort jobs, it shows the comparison of jobs, which has confidence intervals.
+function Found({ ids, query, experiments }: Selection & { experiments: string[] }) {
+  const filter = `attributes.run_id IN (${ids.map((id) => `'${id}'`).join(', ')})`
+  const live = usePolled<RunPage>(withBody(callPath('runs/search'), { experiment_ids: experiments, filter }))
+  return (
+    <Loaded live={live}>
+      {(found) => {
+        const runs = ids.flatMap((id) => found.runs.find((r) => r.info.run_id === id) ?? [])
+        const missing = ids.filter((id) => !runs.some((r) => r.info.run_id === id))
+        const jobs = runs.filter(isJob).map((r) => ['job', r.info.run_id])
+        return (
+          <>
+            {missing.length > 0 && (
+              <p class="note wait">These runs were deleted or do not exist: {missing.join(', ')}</p>
+            )}
+            {jobs.length < runs.length ? (
+              <LoggedComparison runs={runs} query={query} />
+            ) : (
+              jobs.length > 0 && <Runs of={jobs} query={query} />
+            )}
+          </>
+        )
+      }}
+    </Loaded>
   )
 }
 
@@ -39,7 +94,8 @@ function Choose() {
         if (names.size === 0) {
           return (
             <Hint title="No runs to compare yet" command="cohort job run train.yaml --set train.lr=0.01">
-              Run a job twice with different settings.
+              Run a job twice with different settings, or select MLflow runs on the <a href="#/runs">Runs</a>{' '}
+              page.
             </Hint>
           )
         }
@@ -47,7 +103,7 @@ function Choose() {
           <>
             <p>
               Choose a job name to compare all of its runs, or select individual runs on the{' '}
-              <a href="#/jobs">Jobs</a> page.
+              <a href="#/jobs">Jobs</a> or <a href="#/runs">Runs</a> page.
             </p>
             <ul class="choices">
               {[...names].map(([name, n]) => (
@@ -115,7 +171,7 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
         {differences.error && differences.error.code !== 'not_found' && (
           <p class="fault">{differences.error.message}</p>
         )}
-        <RunTable settings={c.settings} rows={rows} lit={lit} light={setLit} />
+        <RunTable settings={arrangeSettings(c)} rows={rows} lit={lit} light={setLit} />
         <p class="dim">
           The best run is chosen on the validation set, so the test AUC remains unbiased. The confidence
           intervals (CI) cover the sampling of held-out students, but not the variation between training

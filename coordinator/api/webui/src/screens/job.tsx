@@ -15,12 +15,14 @@ import { JobData } from './job-data'
 import { Logs } from './job-logs'
 import { Groups, Result, TestedSkills } from './job-result'
 import { Members, Stages } from './job-stages'
+import { Trials } from './job-trials'
 import { EditMarks, Star } from './marks'
 import { StageGraph } from './stage-graph'
 import { StudentGroupTables } from './student-groups'
 
 const views: [name: string, title: string][] = [
   ['', 'Overview'],
+  ['trials', 'Trials'],
   ['logs', 'Logs'],
   ['file', 'Job file'],
 ]
@@ -34,16 +36,19 @@ export function JobScreen({ route }: { route: Route }) {
         <>
           <Head job={j} />
           <nav class="views" aria-label="Job tabs">
-            {views.map(([name, title]) => (
-              <a
-                key={name}
-                href={link(['jobs', id, name].filter(Boolean))}
-                aria-current={name === view ? 'page' : undefined}
-              >
-                {title}
-              </a>
-            ))}
+            {views
+              .filter(([name]) => name !== 'trials' || j.stages?.some((s) => s.kind === 'tune'))
+              .map(([name, title]) => (
+                <a
+                  key={name}
+                  href={link(['jobs', id, name].filter(Boolean))}
+                  aria-current={name === view ? 'page' : undefined}
+                >
+                  {title}
+                </a>
+              ))}
           </nav>
+          {view === 'trials' && <Trials job={j.id} />}
           {view === 'logs' && <Logs job={j} />}
           {view === 'file' && <File text={j.spec} />}
           {view === '' && <Overview job={j} />}

@@ -8,6 +8,7 @@ export interface Line {
   points: (number | null)[] // one for each x
   color?: string // a colour of the style sheet, "--line-1"; without one the next
   dashed?: boolean
+  sparse?: boolean // the line continues across null points
   faint?: boolean // it stands behind the others
 }
 
@@ -134,6 +135,7 @@ function options(props: { current: Props }, width: number): uPlot.Options {
         label: l.label,
         stroke: strokeOf(l, k, props),
         width: 2,
+        spanGaps: l.sparse ?? false,
         points: { show: p.x.length < 3 },
         ...(p.steps && uPlot.paths.stepped ? { paths: uPlot.paths.stepped({ align: 1 }) } : {}),
         ...(l.dashed ? { dash: [5, 4] } : {}),

@@ -4,11 +4,14 @@ import { type Sortable, sortRows } from '../lib/sort'
 
 export interface Column<T> {
   head: string
+  id?: string // identifies the column if heads can repeat
+  group?: string | undefined // a small label above the head of a sortable column
   cell: (row: T) => ComponentChildren
   num?: boolean // aligned to the right
   wide?: boolean // left out on narrow screens
   main?: boolean // names the row
   sort?: (row: T) => Sortable // people may sort the rows by it
+  fallsFirst?: boolean // the direction of the first sort; in a presorted table, it makes the column sortable
 }
 
 interface Props<T> {
@@ -20,15 +23,20 @@ interface Props<T> {
   cards?: boolean // narrow screens show each row as a card with all that it has
   hover?: (row: T | undefined) => void // the row that the mouse is over
   marked?: string | undefined // the id of a row that stands out
+  presorted?: { by: Sorted; change: (to: Sorted) => void } // the caller sorts the rows
+}
+
+function idOf(c: { id?: string; head: string }): string {
+  return c.id ?? c.head
 }
 
 function kind(c: { num?: boolean; wide?: boolean; main?: boolean }): string {
   return [c.num && 'num', c.wide && 'wide', c.main && 'named'].filter(Boolean).join(' ')
 }
 
-export function Table<T>({ caption, columns, rows, id, shown, cards, hover, marked }: Props<T>) {
+export function Table<T>({ caption, columns, rows, id, shown, cards, hover, marked, presorted }: Props<T>) {
   const [sorted, setSorted] = useState<Sorted>()
-  const value = columns.find((c) => c.head === sorted?.head)?.sort
+  const value = columns.find((c) => idOf(c) === sorted?.id)?.sort
   const shownRows = sorted && value ? sortRows(rows, value, sorted.falling) : rows
   return (
     <table class={cards ? 'cards' : ''}>
@@ -36,10 +44,15 @@ export function Table<T>({ caption, columns, rows, id, shown, cards, hover, mark
       <thead>
         <tr>
           {columns.map((c) =>
-            c.sort ? (
-              <SortingHead key={c.head} column={c} sorted={sorted} sort={setSorted} />
+            c.sort || c.fallsFirst !== undefined ? (
+              <SortingHead
+                key={idOf(c)}
+                column={c}
+                sorted={presorted?.by ?? sorted}
+                sort={presorted?.change ?? setSorted}
+              />
             ) : (
-              <th key={c.head} scope="col" class={kind(c)}>
+              <th key={idOf(c)} scope="col" class={kind(c)}>
                 {c.head}
               </th>
             ),
@@ -56,11 +69,11 @@ export function Table<T>({ caption, columns, rows, id, shown, cards, hover, mark
           >
             {columns.map((c) =>
               c.main ? (
-                <th key={c.head} scope="row" class={kind(c)}>
+                <th key={idOf(c)} scope="row" class={kind(c)}>
                   {c.cell(row)}
                 </th>
               ) : (
-                <td key={c.head} class={kind(c)} data-head={c.head}>
+                <td key={idOf(c)} class={kind(c)} data-head={c.head}>
                   {c.cell(row)}
                 </td>
               ),
@@ -72,8 +85,8 @@ export function Table<T>({ caption, columns, rows, id, shown, cards, hover, mark
   )
 }
 
-interface Sorted {
-  head: string
+export interface Sorted {
+  id: string // of the column
   falling: boolean
 }
 
@@ -86,11 +99,13 @@ interface HeadProps<T> {
 // SortingHead is the head of a column that sorts the rows when it is pressed: numbers with the greatest first, and the
 // other way round the next time.
 function SortingHead<T>({ column: c, sorted, sort }: HeadProps<T>) {
-  const falling = sorted?.head === c.head ? sorted.falling : undefined
+  const falling = sorted?.id === idOf(c) ? sorted.falling : undefined
   const order = falling === undefined ? 'none' : falling ? 'descending' : 'ascending'
-  const press = () => sort({ head: c.head, falling: falling === undefined ? c.num === true : !falling })
+  const press = () =>
+    sort({ id: idOf(c), falling: falling === undefined ? (c.fallsFirst ?? c.num === true) : !falling })
   return (
     <th scope="col" class={kind(c)} aria-sort={order}>
+      {c.group && <small>{c.group}</small>}
       <button type="button" class="sort" onClick={press}>
         {c.head}
       </button>

@@ -1,0 +1,169 @@
+import { duration, fromNow, moment, plural, significant } from '../lib/format'
+import { useNow } from '../lib/live'
+import { type LoggedRun, runTime } from '../lib/mlflow'
+import { link } from '../lib/route'
+import {
+  changedLink,
+  changeView,
+  type Field,
+  fieldValue,
+  isJob,
+  isTree,
+  orderOf,
+  parentOf,
+  runLink,
+  sortsDescendingFirst,
+  splitField,
+  startTime,
+  type TreeRow,
+  toggleInView,
+} from '../lib/run-table'
+import { Scroll } from '../ui/scroll'
+import { type Column, type Sorted, Table } from '../ui/table'
+import { RunState } from './run-state'
+
+// attributeNames has the attributes that can be chosen as columns.
+export const attributeNames = new Map([
+  [startTime, 'Started'],
+  ['attributes.duration', 'Duration'],
+  ['attributes.user_id', 'User'],
+])
+
+const kindNames = new Map([
+  ['metrics', 'metric'],
+  ['params', 'parameter'],
+  ['tags', 'tag'],
+])
+
+// padded keeps the trailing zeros of a fraction, so that the digits of a column line up.
+function padded(value: number | string): string {
+  const text = significant(value)
+  return typeof value === 'number' && /^-?\d+\.\d+$/.test(text) ? value.toPrecision(4) : text
+}
+
+// FieldValue shows a run's metric, parameter or tag. The tooltip has the unabridged value.
+function FieldValue({ run, field }: { run: LoggedRun; field: Field }) {
+  const value = fieldValue(run, field)
+  if (value === undefined) return <span class="dim">–</span>
+  return (
+    <span class="setting" title={String(value)}>
+      {padded(value)}
+    </span>
+  )
+}
+
+// cellOf returns the content of a run's cell for any field.
+export function cellOf(run: LoggedRun, field: Field, now: number) {
+  const { start_time: ms, user_id: user } = run.info
+  switch (field) {
+    case startTime:
+      return <time title={moment(ms)}>{fromNow(ms, Math.max(ms, now))}</time>
+    case 'attributes.duration':
+      return duration(runTime(run.info, now))
+    case 'attributes.user_id':
+      return <span class="user">{user ?? '–'}</span>
+    default:
+      return <FieldValue run={run} field={field} />
+  }
+}
+
+function columnOf(field: Field, now: number): Column<TreeRow> {
+  const [kind, key] = splitField(field)
+  return {
+    id: field,
+    head: attributeNames.get(field) ?? key,
+    group: kindNames.get(kind),
+    num: kind !== 'tags' && field !== 'attributes.user_id',
+    cell: (r) => cellOf(r.run, field, now),
+    ...(field !== 'attributes.duration' && { fallsFirst: sortsDescendingFirst(field) }),
+  }
+}
+
+function sortBy({ id, falling }: Sorted): void {
+  changeView({ page: [], sort: id === startTime && falling ? [] : [`${falling ? '-' : ''}${id}`] })
+}
+
+interface Props {
+  rows: TreeRow[]
+  fields: Field[]
+  query: URLSearchParams
+}
+
+// RunsTable lists runs in the order that the coordinator returned them.
+export function RunsTable({ rows, fields, query }: Props) {
+  const now = useNow()
+  const order = orderOf(query)
+  const columns: Column<TreeRow>[] = [
+    {
+      id: 'attributes.run_name',
+      head: 'Run',
+      main: true,
+      fallsFirst: false,
+      cell: (r) => <Name row={r} query={query} />,
+    },
+    ...fields.map((field) => columnOf(field, now)),
+    {
+      id: 'attributes.status',
+      head: 'State',
+      fallsFirst: false,
+      cell: (r) => <RunState info={r.run.info} now={now} />,
+    },
+  ]
+  return (
+    <Scroll label="Runs">
+      <Table
+        caption="Runs"
+        id={(r) => r.run.info.run_id}
+        rows={rows}
+        columns={columns}
+        presorted={{ by: { id: order.field, falling: order.descending }, change: sortBy }}
+      />
+    </Scroll>
+  )
+}
+
+function Name({ row: { run, depth }, query }: { row: TreeRow; query: URLSearchParams }) {
+  const { run_id: id, run_name: name, child_runs: children } = run.info
+  const open = query.getAll('open').includes(id)
+  const parent = depth === 0 && !isTree(query) && !query.get('parent') && parentOf(run)
+  const trials = isJob(run) ? Number(fieldValue(run, 'params.tune.trials') ?? 0) : 0
+  return (
+    <div class="run-name" style={{ '--depth': depth }}>
+      <input
+        type="checkbox"
+        aria-label={`Select ${name}`}
+        checked={query.getAll('run').includes(id)}
+        onChange={() => toggleInView('run', id)}
+      />
+      {children && isTree(query) && (
+        <button
+          type="button"
+          aria-label={`Child runs of ${name}`}
+          aria-expanded={open}
+          onClick={() => toggleInView('open', id)}
+        >
+          {open ? '▾' : '▸'}
+        </button>
+      )}
+      <span>
+        {depth > 0 && <span class="unseen">Level {depth + 1}: </span>}
+        <a class="run-link" href={runLink(run)}>
+          {name}
+        </a>{' '}
+        <small>
+          {children && (
+            <a href={changedLink(query, { parent: [id], page: [], open: [], filter: [], running: [] })}>
+              {plural(children, 'child run')}
+            </a>
+          )}{' '}
+          {trials > 0 && <a href={link(['jobs', id, 'trials'])}>{plural(trials, 'trial')}</a>}
+          {parent && (
+            <a class="wide" href={link(['runs', parent])}>
+              parent run
+            </a>
+          )}
+        </small>
+      </span>
+    </div>
+  )
+}
