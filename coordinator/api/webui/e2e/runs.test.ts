@@ -32,7 +32,7 @@ test("the newest experiment's runs are listed, and filtered", async () => {
   await page.goto(`${cluster.url}/#/runs`)
   await expectNames('deeper', 'wider', 'baseline')
   expect(page.url()).toContain(`experiment=${churn.experiment}`)
-  await page.getByRole('row', { name: /deeper \S+ 0.2071 3e-7 0.05 .* running last logged/ }).waitFor()
+  await page.getByRole('row', { name: /deeper running last logged .* 0.2071 3e-7 0.05 / }).waitFor()
 
   const filter = page.getByLabel('Filter')
   await filter.fill('colour.red > 1')
@@ -128,7 +128,7 @@ test('chosen columns and their order are kept in the URL, and parameters are sor
   await page.reload()
   await expect
     .poll(() => page.locator('thead button').allTextContents())
-    .toEqual(['Run', 'val_auc', 'hidden', 'lr', 'optimizer', 'Started', 'State'])
+    .toEqual(['Run', 'val_auc', 'hidden', 'lr', 'optimizer', 'Started'])
   await expect.poll(() => page.locator('[data-head="hidden"]').first().textContent()).toBe('32')
 })
 

@@ -85,7 +85,11 @@ export function effectsOf({ runs, settings }: Comparison): Effect[] {
     }
     return { key, values: [...best], spread: Math.max(...best.values()) - Math.min(...best.values()) }
   })
-  return effects.filter((e) => affectsModel(e.key) && e.values.length > 1).sort((a, b) => b.spread - a.spread)
+  // Among equal effects the model's kind comes first, because the defaults of other settings follow from it.
+  const isKind = (e: Effect) => Number(e.key === 'model.kind')
+  return effects
+    .filter((e) => affectsModel(e.key) && e.values.length > 1)
+    .sort((a, b) => b.spread - a.spread || isKind(b) - isKind(a))
 }
 
 // order returns the positions of the runs, the best first: by the AUC on validation students, and those that have a

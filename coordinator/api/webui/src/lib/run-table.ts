@@ -85,7 +85,8 @@ export function defaultColumns(runs: LoggedRun[]): Field[] {
   const metrics = fieldsOf(runs, 'metrics')
     .filter((m) => !m.field.startsWith('metrics.system/'))
     .sort((a, b) => metricRank(a.field) - metricRank(b.field) || b.runs - a.runs)
-  const hyperparameter = (p: FieldUse) => Number(/^params\.(model|train)\./.test(p.field))
+  const hyperparameter = (p: FieldUse) =>
+    p.field === 'params.model.kind' ? 2 : Number(/^params\.(model|train)\./.test(p.field))
   const params = fieldsOf(runs, 'params')
     .filter((p) => p.values > 1)
     .sort((a, b) => hyperparameter(b) - hyperparameter(a) || b.runs - a.runs)
@@ -104,7 +105,7 @@ export function orderOf(query: URLSearchParams): Order {
 export function columnsOf(query: URLSearchParams, runs: LoggedRun[]): Field[] {
   const columns = query.has('column') ? query.getAll('column').filter(Boolean) : defaultColumns(runs)
   const { field } = orderOf(query)
-  const fixed = [startTime, 'attributes.run_name', 'attributes.status'].includes(field)
+  const fixed = [startTime, 'attributes.run_name'].includes(field)
   return [...new Set(fixed || columns.includes(field) ? columns : [field, ...columns])]
 }
 

@@ -5,7 +5,7 @@ import { callPath, isSilent, type LoggedRun, type Pair, type RunInfo, runTime } 
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import { Ask } from '../ui/ask'
-import { Loaded } from '../ui/hint'
+import { Copy, Loaded } from '../ui/hint'
 import { Artifacts } from './run-artifacts'
 import { Metrics } from './run-metrics'
 import { LoggedModels } from './run-models'
@@ -62,6 +62,9 @@ function Head({ info: r, parent }: { info: RunInfo; parent: string | undefined }
         {r.user_id && ` by ${r.user_id}`} in the experiment{' '}
         <a href={link(['runs'], { experiment: r.experiment_id })}>{experiment?.name ?? r.experiment_id}</a>.
         Duration: {duration(runTime(r, now))}
+      </p>
+      <p class="dim">
+        Run ID: <code>{r.run_id}</code> <Copy text={r.run_id} label="Copy run ID" />
       </p>
       {parent && <Parent id={parent} />}
       {deleted && <p class="note wait">This run has been deleted.</p>}

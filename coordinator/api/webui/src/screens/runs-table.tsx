@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { duration, fromNow, moment, plural, significant } from '../lib/format'
 import { useNow } from '../lib/live'
 import { type LoggedRun, runTime } from '../lib/mlflow'
@@ -27,6 +28,7 @@ export const attributeNames = new Map([
   [startTime, 'Started'],
   ['attributes.duration', 'Duration'],
   ['attributes.user_id', 'User'],
+  ['attributes.status', 'State'],
 ])
 
 const kindNames = new Map([
@@ -62,6 +64,8 @@ export function cellOf(run: LoggedRun, field: Field, now: number) {
       return duration(runTime(run.info, now))
     case 'attributes.user_id':
       return <span class="user">{user ?? '–'}</span>
+    case 'attributes.status':
+      return <RunState info={run.info} now={now} />
     default:
       return <FieldValue run={run} field={field} />
   }
@@ -73,7 +77,7 @@ function columnOf(field: Field, now: number): Column<TreeRow> {
     id: field,
     head: attributeNames.get(field) ?? key,
     group: kindNames.get(kind),
-    num: kind !== 'tags' && field !== 'attributes.user_id',
+    num: kind !== 'tags' && field !== 'attributes.user_id' && field !== 'attributes.status',
     cell: (r) => cellOf(r.run, field, now),
     ...(field !== 'attributes.duration' && { fallsFirst: sortsDescendingFirst(field) }),
   }
@@ -99,15 +103,16 @@ export function RunsTable({ rows, fields, query }: Props) {
       head: 'Run',
       main: true,
       fallsFirst: false,
-      cell: (r) => <Name row={r} query={query} />,
+      // The state of an unfinished or failed run must not scroll out of view.
+      cell: (r) => (
+        <Name row={r} query={query}>
+          {r.run.info.status !== 'FINISHED' && !fields.includes('attributes.status') && (
+            <RunState info={r.run.info} now={now} />
+          )}
+        </Name>
+      ),
     },
     ...fields.map((field) => columnOf(field, now)),
-    {
-      id: 'attributes.status',
-      head: 'State',
-      fallsFirst: false,
-      cell: (r) => <RunState info={r.run.info} now={now} />,
-    },
   ]
   return (
     <Scroll label="Runs">
@@ -122,7 +127,13 @@ export function RunsTable({ rows, fields, query }: Props) {
   )
 }
 
-function Name({ row: { run, depth }, query }: { row: TreeRow; query: URLSearchParams }) {
+interface NameProps {
+  row: TreeRow
+  query: URLSearchParams
+  children: ComponentChildren
+}
+
+function Name({ row: { run, depth }, query, children: state }: NameProps) {
   const { run_id: id, run_name: name, child_runs: children } = run.info
   const open = query.getAll('open').includes(id)
   const parent = depth === 0 && !isTree(query) && !query.get('parent') && parentOf(run)
@@ -162,7 +173,8 @@ function Name({ row: { run, depth }, query }: { row: TreeRow; query: URLSearchPa
               parent run
             </a>
           )}
-        </small>
+        </small>{' '}
+        {state}
       </span>
     </div>
   )
