@@ -91,6 +91,7 @@ func (p *program) commands() []*cli.Command {
 	return []*cli.Command{
 		p.demoCommand(), p.devCommand(), p.coordinatorCommand(), p.workerCommand(),
 		p.jobCommand(), p.tuneCommand(), p.scheduleCommand(), p.nodeCommand(), p.dataCommand(), p.featureCommand(), p.modelCommand(),
+		p.mlflowCommand(),
 		p.deployCommand(), p.alertCommand(), p.auditCommand(), p.studentCommand(), p.operatorCommand(), p.tokenCommand(), p.loginCommand(), p.benchCommand(),
 		p.applyCommand(), p.docsCommand(), p.doctorCommand(), p.completionCommand(), p.versionCommand(),
 	}

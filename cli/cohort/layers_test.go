@@ -25,7 +25,7 @@ var layers = []string{
 	"dataplane/storage/archive coordinator/experiments/mlflow/artifact coordinator/serving/attempts coordinator/cluster/blobs coordinator/ops/blobrefs coordinator/api/service coordinator/experiments/runs dkt/graph dkt/checkpoint dkt/feature dataplane/table dataplane/stream/fetch dataplane/quality coordinator/ops/alert/notify coordinator/ops/metrics coordinator/auth/oidc coordinator/auth/oidc/oidctest",
 	"dkt/onnx coordinator/cluster/journal dataplane/source/files dataplane/source/kafka dataplane/source/postgres dataplane/table/tabletest coordinator/ops/alert/watch coordinator/ops/audit coordinator/experiments/datasets coordinator/cluster/rejoin coordinator/ops/retention coordinator/ops/scrub coordinator/serving/history",
 	"dataplane/source coordinator/ops/erasure coordinator/ops/writeoff coordinator/experiments/mlflow/tracking dataplane/source/kafka/kafkatest coordinator/api/routes worker/train worker/train/traintest",
-	"worker/stage worker/serve",
+	"worker/stage worker/serve coordinator/experiments/mlflow/importer",
 	"coordinator/ops/backup coordinator/serving/gateway coordinator/scheduler/leader coordinator/cluster/membership coordinator/experiments/mlflow coordinator/serving/monitor coordinator/experiments/reports coordinator/auth/keys coordinator/cluster/joblogs worker/evaluate worker/score cli/signin cli/apply cli/bundle",
 	"coordinator worker",
 	"cli/node",

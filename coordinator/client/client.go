@@ -235,6 +235,11 @@ func statusError(k call, r *http.Response, text []byte) *wire.Error {
 		code = wire.CodeNoLeader
 	}
 	message := r.Header.Get(wire.HeaderError)
+	if mlflow, ok := parseMLflowError(text); ok {
+		if message = mlflow; r.StatusCode == http.StatusBadRequest {
+			code = wire.CodeInvalid
+		}
+	}
 	if message == "" {
 		message = fmt.Sprintf("%s %s: %s %s", k.method, k.path, http.StatusText(r.StatusCode), bytes.TrimSpace(text))
 	}

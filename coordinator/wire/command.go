@@ -11,7 +11,7 @@ import (
 // leader proposes no command above the level that the state holds, and what a release
 // before could not read is written only where View.Level() is at least the level that it
 // came with (coordinator/cluster/state/DESIGN.md, "A new feature level").
-const FeatureLevel = 20
+const FeatureLevel = 21
 
 // LevelVersions is the feature level from which on workers report the versions of stages
 // that they run.

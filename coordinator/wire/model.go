@@ -110,6 +110,8 @@ type ModelChange struct {
 	Passed string `json:"passed_over,omitempty"` // gates that an admin overrode
 	// External says that Version is an external one.
 	External bool `json:"external,omitempty"`
+	// Imported is set if the change copied the version, or the model if version is 0, from an MLflow server.
+	Imported *SourceTimes `json:"imported,omitempty"`
 }
 
 // What changes a model.
@@ -122,6 +124,7 @@ const (
 	ChangeDeleted    = "deleted"
 	ChangeAlias      = "alias"
 	ChangeNote       = "note"
+	ChangeImported   = "imported" // updated from an MLflow server; Version is 0 for the model itself
 
 	// These are changes of the model itself; their Version is 0.
 	ChangeCreated   = "created"

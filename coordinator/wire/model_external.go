@@ -84,6 +84,31 @@ type AddVersion struct {
 	Tags     map[string]string `json:"tags,omitempty"`
 }
 
+// SourceTimes are the timestamps of a model or version on the MLflow server that it was imported from.
+type SourceTimes struct {
+	Created int64 `json:"created_ms"`
+	Updated int64 `json:"updated_ms"`
+}
+
+// ImportModel creates a model, or replaces its description, tags and aliases. It is refused once a pipeline has
+// registered into the model.
+type ImportModel struct {
+	CreateModel
+	Aliases    map[string]int `json:"aliases,omitempty"`
+	Times      SourceTimes    `json:"times"`
+	CheckIndex uint64         `json:"check_index,omitempty"` // the model's ModifyIndex; 0: the model must not exist
+}
+
+// ImportVersion creates or replaces an external version with a given number. It is refused for the number of a deleted
+// version, and once a pipeline has registered into the model.
+type ImportVersion struct {
+	AddVersion
+	Version    int         `json:"version"`
+	Stage      ModelStage  `json:"stage"`
+	Times      SourceTimes `json:"times"`
+	CheckIndex uint64      `json:"check_index,omitempty"` // the version's ModifyIndex; 0: the version must not exist
+}
+
 // Level is the feature level that the command's fields need.
 func (c Promote) Level() int { return levelIf(c.ArchiveExternal, LevelExternal) }
 

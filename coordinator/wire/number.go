@@ -87,6 +87,8 @@ const (
 	CmdDeleteModel   Number = 143
 	CmdTagModel      Number = 144
 	CmdAddVersion    Number = 145
+	CmdImportModel   Number = 146
+	CmdImportVersion Number = 147
 
 	CmdWriteOffBlob  Number = 165
 	CmdReinstateBlob Number = 166
@@ -176,6 +178,8 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // only read
 	CmdDeleteModel:   {14, "delete_model", "$model"},
 	CmdTagModel:      {14, "tag_model", "$model@$version $key"},
 	CmdAddVersion:    {14, "add_version", "$model"},
+	CmdImportModel:   {21, "import_model", "$model"},
+	CmdImportVersion: {21, "import_version", "$model@$version"},
 
 	CmdWriteOffBlob:  {15, "write_off_blob", "$hash, because: $reason"},
 	CmdReinstateBlob: {15, "reinstate_blob", "$hash"},

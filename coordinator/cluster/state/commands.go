@@ -81,6 +81,8 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdDeleteModel:   applyBody((*tx).deleteModel),
 	wire.CmdTagModel:      applyBody((*tx).tagModel),
 	wire.CmdAddVersion:    applyBody((*tx).addVersion),
+	wire.CmdImportModel:   applyBody((*tx).importModel),
+	wire.CmdImportVersion: applyBody((*tx).importVersion),
 
 	wire.CmdWriteOffBlob:  applyBody((*tx).writeOffBlob),
 	wire.CmdReinstateBlob: applyBody((*tx).reinstateBlob),

@@ -175,11 +175,10 @@ func (s *server) uploadArtifact(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	began := time.Now()
-	parts, err := artifact.Write(r.Context(), s.Blobs, requestBody{r.Body})
-	if err == nil && time.Since(began) > wire.LeastGrace/2 { // what nothing names is removed after a time of grace
-		err = s.checkParts(r.Context(), parts)
+	if r.URL.Query().Has("import_owner") {
+		return s.importArtifact(w, r, at)
 	}
+	parts, err := s.writeParts(r)
 	if err == nil {
 		_, err = commitChange[any](r.Context(), s, tracking.Change{PutFile: &tracking.File{Path: at, Parts: parts}}, "")
 	}
@@ -187,6 +186,16 @@ func (s *server) uploadArtifact(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	return service.WriteJSON(w, struct{}{})
+}
+
+// writeParts stores the body of a request as blobs.
+func (s *server) writeParts(r *http.Request) ([]artifact.Part, error) {
+	began := time.Now()
+	parts, err := artifact.Write(r.Context(), s.Blobs, requestBody{r.Body})
+	if err == nil && time.Since(began) > wire.LeastGrace/2 { // what nothing names is removed after a time of grace
+		err = s.checkParts(r.Context(), parts)
+	}
+	return parts, err
 }
 
 // checkParts makes sure that a majority has each part, which also counts as its use.

@@ -67,6 +67,12 @@ func describeModel(v *state.View, m *wire.Model) *registeredModel {
 		if c.What == wire.ChangeAlias {
 			continue
 		}
+		if c.Imported != nil {
+			if model.changed[c.Version] = c.Imported.Updated; c.Version == 0 {
+				model.Created, model.Updated = c.Imported.Created, max(model.Updated, c.Imported.Updated)
+			}
+			continue
+		}
 		model.changed[c.Version], model.changed[c.Before] = c.Time, c.Time
 		if c.What != wire.ChangeNote {
 			model.Created, model.Updated = cmp.Or(model.Created, c.Time), c.Time

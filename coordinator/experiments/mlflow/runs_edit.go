@@ -86,16 +86,19 @@ func (s *server) logToRun(ctx context.Context, c tracking.EditRun, fault error) 
 	return struct{}{}, err
 }
 
+func checkRunStatus(status string) error {
+	if known := []string{"RUNNING", "SCHEDULED", "FINISHED", "FAILED", "KILLED"}; status != "" && !slices.Contains(known, status) {
+		return service.Invalid("Invalid value %.40q for parameter 'status' supplied: it must be one of %v", status, known)
+	}
+	return nil
+}
+
 func (s *server) updateRun(ctx context.Context, q *runChange) (any, error) {
 	c := tracking.EditRun{ID: q.id(), Status: q.Status, End: (*int64)(q.End)}
 	if q.Name != "" {
 		c.Tags = tracking.Pairs{{Key: tracking.NameTag, Value: q.Name}}
 	}
-	var fault error
-	if known := []string{"RUNNING", "SCHEDULED", "FINISHED", "FAILED", "KILLED"}; q.Status != "" && !slices.Contains(known, q.Status) {
-		fault = service.Invalid("Invalid value %.40q for parameter 'status' supplied: it must be one of %v", q.Status, known)
-	}
-	r, err := s.editRun(ctx, c, nil, fault)
+	r, err := s.editRun(ctx, c, nil, checkRunStatus(q.Status))
 	if err != nil {
 		return nil, err
 	}
@@ -213,13 +216,17 @@ func (q *logUses) parseModels() (uses []tracking.ModelUse, fault error) {
 
 func (s *server) logInputs(ctx context.Context, q *logUses) (any, error) {
 	models, fault := q.parseModels()
-	for k, in := range q.Datasets {
+	return s.logToRun(ctx, tracking.EditRun{ID: q.id(), Datasets: q.Datasets, Inputs: models}, cmp.Or(fault, checkDatasets(q.Datasets)))
+}
+
+func checkDatasets(inputs []tracking.DatasetInput) (fault error) {
+	for k, in := range inputs {
 		field := fmt.Sprintf("datasets[%d].", k)
 		fault = cmp.Or(fault, checkGiven(field+"dataset.name", in.Dataset.Name), checkCharacters(field+"dataset.name", in.Dataset.Name, longestName),
 			checkID(field+"dataset.digest", in.Dataset.Digest), checkPairs(field+"tags", in.Tags, longestName),
 			checkCharacters(field+"dataset.source", in.Dataset.Source, longestSource))
 	}
-	return s.logToRun(ctx, tracking.EditRun{ID: q.id(), Datasets: q.Datasets, Inputs: models}, fault)
+	return fault
 }
 
 func (s *server) logOutputs(ctx context.Context, q *logUses) (any, error) {

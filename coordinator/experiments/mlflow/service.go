@@ -51,6 +51,7 @@ func New(c Config) *Service {
 func (s *Service) Declare() service.Service {
 	mux, calls := http.NewServeMux(), s.trackingCalls()
 	maps.Copy(calls, s.registryCalls())
+	maps.Copy(calls, s.importCalls())
 	for pattern, serve := range calls {
 		answer := func(w http.ResponseWriter, r *http.Request) {
 			if err := serve(w, r); err != nil {

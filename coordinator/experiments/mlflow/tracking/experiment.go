@@ -96,11 +96,20 @@ func (t *tx) checkNameIsFree(name string) error {
 	return refuseWith(CodeExists, "Experiment(name=%s) already exists", name)
 }
 
+// nextExperimentID returns the first id above the counter that no imported experiment has had.
+func (s *Store) nextExperimentID() int {
+	id := s.lastID.Experiment + 1
+	for s.importedIDs[strconv.Itoa(id)] {
+		id++
+	}
+	return id
+}
+
 func (t *tx) createExperiment(e *Experiment) (*Experiment, error) {
 	if err := t.checkNameIsFree(e.Name); err != nil {
 		return nil, err
 	}
-	t.put(&counter{t.lastID.Experiment + 1})
+	t.put(&counter{t.nextExperimentID()})
 	e.ID, e.Created, e.Updated, e.Tags = strconv.Itoa(t.lastID.Experiment), t.now, t.now, Pairs{}.With(e.Tags...)
 	e.Location = cmp.Or(e.Location, Scheme+e.ID)
 	t.put(e)

@@ -89,7 +89,8 @@ func (s *Store) FilesIn(at string) (all []*File) {
 	return all
 }
 
-func (t *tx) putFile(f *File) error {
+// checkFile returns an error if a file cannot be stored at its path.
+func (t *tx) checkFile(f *File) error {
 	if err := t.checkNotGone(strings.Split(f.Path, "/")...); err != nil {
 		return err
 	}
@@ -100,6 +101,13 @@ func (t *tx) putFile(f *File) error {
 		if t.File(folder) != nil {
 			return refuseInvalid("%q is a file and cannot be used as a directory", folder)
 		}
+	}
+	return nil
+}
+
+func (t *tx) putFile(f *File) error {
+	if err := t.checkFile(f); err != nil {
+		return err
 	}
 	t.put(f)
 	for name := range strings.SplitSeq(f.Path, "/") {

@@ -125,6 +125,7 @@ func (t *tx) purge(c *Purge) {
 // release reports that a run or a model is gone, and makes its folder a held one.
 func (t *tx) release(r record, id, location string, read []string) {
 	t.changes.Delete(r.key())
+	t.dropOriginParts(r.key())
 	if t.erased.hasAny(read) {
 		t.put(&erasedOwner{id})
 	}

@@ -27,6 +27,9 @@ type Store struct {
 	held    map[string]*Held
 	erased  erasedSet
 	gone    map[string]bool // ids of erased runs and models
+
+	origins     map[string]map[string]*Origin // by owner and part
+	importedIDs map[string]bool               // of experiments, including purged experiments
 }
 
 // New returns a store with nothing but the default experiment.
@@ -34,6 +37,7 @@ func New() *Store {
 	s := &Store{
 		experiments: map[string]*Experiment{}, runs: map[string]*Run{}, runsOf: map[string][]*Run{}, places: map[string]int{},
 		models: map[string]*Model{}, folders: map[string]map[string]*File{}, held: map[string]*Held{}, erased: erasedSet{}, gone: map[string]bool{},
+		origins: map[string]map[string]*Origin{}, importedIDs: map[string]bool{},
 	}
 	s.Load(&Experiment{ID: DefaultExperiment, Name: "Default", Location: Scheme + DefaultExperiment})
 	return s
@@ -70,6 +74,8 @@ func (*Store) Decode(key string, data []byte) (journal.Record, error) {
 		r = &erasedOwner{}
 	case "erased":
 		r = &erasedDataset{}
+	case "origin":
+		r = &Origin{}
 	default:
 		return nil, fmt.Errorf("unknown record kind %q", kind)
 	}
@@ -102,7 +108,13 @@ type Change struct {
 	DeleteFiles      *string         `json:"delete_files,omitempty"` // the path of a file or folder
 	Purge            *Purge          `json:"purge,omitempty"`
 
-	Points []Point `json:"-"` // of EditRun
+	// These need feature level 21.
+	Import       *Import     `json:"import,omitempty"`
+	ImportPoints *Origin     `json:"import_points,omitempty"`
+	ImportFile   *ImportFile `json:"import_file,omitempty"`
+	PutOrigin    *Origin     `json:"put_origin,omitempty"`
+
+	Points []Point `json:"-"` // of EditRun or ImportPoints
 }
 
 // Entry returns the change as a line of JSON, followed by its points.
@@ -119,6 +131,9 @@ func (c Change) Entry() (wire.JournalEntry, error) {
 	}
 	if c.PutFile != nil {
 		e.Blobs = c.PutFile.blobs()
+	}
+	if c.ImportFile != nil {
+		e.Blobs = c.ImportFile.blobs()
 	}
 	return e, nil
 }
@@ -165,6 +180,14 @@ func (s *Store) Apply(entry []byte, changes *journal.Changes) (result any, err e
 		t.deleteFiles(*c.DeleteFiles, nil)
 	case c.Purge != nil:
 		t.purge(c.Purge)
+	case c.Import != nil:
+		return t.importRecord(c.Import)
+	case c.ImportPoints != nil:
+		return struct{}{}, t.importPoints(c.ImportPoints, c.Points)
+	case c.ImportFile != nil:
+		return t.importFile(c.ImportFile)
+	case c.PutOrigin != nil:
+		t.put(c.PutOrigin)
 	}
 	return struct{}{}, nil
 }

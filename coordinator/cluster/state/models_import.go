@@ -1,0 +1,86 @@
+package state
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"cohort/coordinator/wire"
+)
+
+// importReason is the reason of an import in a model's history.
+const importReason = "imported from an MLflow server"
+
+// importModel creates a model, or replaces its description, tags and aliases.
+func (t *tx) importModel(c wire.ImportModel) (string, *wire.Error) {
+	m, what, err := &wire.Model{Name: c.Model}, wire.ChangeCreated, t.checkFreeName(c.Model)
+	if c.CheckIndex != 0 {
+		what = wire.ChangeImported
+		m, err = t.checkImportable(c.Model, c.CheckIndex)
+	}
+	if err != nil {
+		return "", err
+	}
+	if err := checkTags(c.Tags); err != nil {
+		return "", err
+	}
+	for _, n := range slices.Sorted(maps.Values(c.Aliases)) {
+		if t.version(c.Model, n) == nil {
+			return "", refuseUnknownVersion(c.Model, n)
+		}
+	}
+	t.putModel(*m, func(m *wire.Model) { m.Description, m.Tags, m.Aliases = c.Description, c.Tags, c.Aliases })
+	t.appendChange(wire.ModelChange{Model: c.Model, What: what, Reason: importReason, Imported: &c.Times})
+	return c.Model, nil
+}
+
+// checkImportable returns a model into which no pipeline has registered. In any other model, aliases and version
+// numbers are subject to the gates.
+func (t *tx) checkImportable(name string, checkIndex uint64) (*wire.Model, *wire.Error) {
+	if _, err := t.checkModel(name, checkIndex); err != nil {
+		return nil, err
+	}
+	return t.checkUntrained(name, "changed by an import")
+}
+
+// importVersion creates or replaces an external version.
+func (t *tx) importVersion(c wire.ImportVersion) (string, *wire.Error) {
+	m, err := t.checkImportable(c.Model, 0)
+	if err != nil {
+		return "", err
+	}
+	stages := []wire.ModelStage{wire.Development, wire.Staging, wire.Production, wire.Archived}
+	if c.Version < 1 || c.External.Source == "" || c.External.Original != (wire.VersionRef{}) || !slices.Contains(stages, c.Stage) {
+		return "", refuseWith(wire.CodeInvalid, "an imported version of model %s needs a number, a stage and a source, and cannot be a copy", m.Name)
+	}
+	if err := checkTags(c.Tags); err != nil {
+		return "", err
+	}
+	v := wire.ModelVersion{Model: m.Name, Version: c.Version}
+	change := wire.ModelChange{
+		Model: m.Name, Version: c.Version, What: wire.ChangeRegistered, To: c.Stage, Reason: importReason, External: true, Imported: &c.Times,
+	}
+	if old := t.version(m.Name, c.Version); old != nil {
+		v, change.What, change.From = *old, wire.ChangeImported, old.Stage
+	} else if t.wasAssigned(m, c.Version) {
+		return "", refuseWith(wire.CodeConflict, "version %d of model %s was deleted, and its number is not reused", c.Version, m.Name)
+	}
+	if v.ModifyIndex != c.CheckIndex {
+		return "", refuseWith(wire.CodeConflict, "version %d of model %s has changed", c.Version, m.Name)
+	}
+	t.putModel(*m, func(m *wire.Model) {
+		listExternalIn(m, c.Version, c.Stage) // before Versions changes, from which it derives LastTrained
+		m.Versions = max(m.Versions, c.Version)
+	})
+	t.putVersion(v, func(v *wire.ModelVersion) {
+		v.Stage, v.Created, v.Notes, v.Tags, v.External = c.Stage, c.Times.Created, c.Notes, c.Tags, &c.External
+	})
+	t.appendChange(change)
+	return strconv.Itoa(c.Version), nil
+}
+
+// wasAssigned reports whether a model has ever had a version with a number. Imports leave gaps below Model.Versions.
+func (t *tx) wasAssigned(m *wire.Model, version int) bool {
+	return version <= m.Versions && slices.ContainsFunc(listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", m.Name),
+		func(c *wire.ModelChange) bool { return c.Version == version })
+}

@@ -1,0 +1,180 @@
+package mlflow
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+)
+
+// importCalls returns the calls of "cohort mlflow import", which are not part of MLflow's protocol. All are safe to repeat.
+func (s *server) importCalls() map[string]handler {
+	const api = " /api/2.0/mlflow/cohort-import/"
+	calls := map[string]handler{
+		"GET" + api + "stamps":            forOperators(s.call(s.getStamps)),
+		"POST" + api + "record":           handleChange(s.importRecord),
+		"POST" + api + "points":           handleChange(s.importPoints),
+		"POST" + api + "registered-model": handleChange(s.importModel),
+		"POST" + api + "model-version":    handleChange(s.importVersion),
+	}
+	for pattern, serve := range calls {
+		calls[pattern] = func(w http.ResponseWriter, r *http.Request) error {
+			if err := s.checkImportLevel(); err != nil {
+				return err
+			}
+			return serve(w, r)
+		}
+	}
+	return calls
+}
+
+// checkImportLevel refuses imports until an upgrade is finished. Unlike checkLevel, it cannot leave a new cluster to
+// the commit, because the journal's commands are older than its import entries.
+func (s *server) checkImportLevel() error {
+	if s.State.Read().Level() <= 1 {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "the cluster is still starting: try again shortly"}
+	}
+	return s.checkLevel(wire.CmdImportModel)
+}
+
+// getStamps returns the stamps of the owner in the field key.
+func (s *server) getStamps(q *request) (any, error) {
+	return readStore(q.http.Context(), s, func(store *tracking.Store) (any, error) { return store.Stamps(q.Key), nil })
+}
+
+// importedOwner matches the keys of records with ids as MLflow generates them. Ids become parts of paths, and an
+// erased id blocks every path that contains it, so no other form is accepted.
+var importedOwner = regexp.MustCompile(`^(?:run/|model/m-|folder/)[0-9a-f]{32}$`)
+
+func checkOwner(key, stamp string) error {
+	if !importedOwner.MatchString(key) {
+		return service.Invalid("%.100q does not have an ID as MLflow generates them", key)
+	}
+	return checkCharacters("stamp", stamp, longestKey)
+}
+
+// sortPairs sorts pairs in place and checks them. Unlike checkPairs it takes any number, since they come as a whole.
+func sortPairs(field string, all tracking.Pairs) error {
+	slices.SortFunc(all, func(a, b tracking.Pair) int { return cmp.Compare(a.Key, b.Key) })
+	for k, p := range all {
+		if err := checkPair(field+".", p, longestRegistryTag); err != nil {
+			return err
+		}
+		if k > 0 && all[k-1].Key == p.Key {
+			return service.Invalid("%s has the key %q twice", field, p.Key)
+		}
+	}
+	return nil
+}
+
+func checkImportedExperiment(e *tracking.Experiment) error {
+	return cmp.Or(checkID("experiment_id", e.ID), checkExperimentName("name", e.Name), sortPairs("tags", e.Tags))
+}
+
+func checkImportedRun(r *tracking.Run) error {
+	err := cmp.Or(checkOwner(tracking.RunKey(r.ID), ""), checkID("experiment_id", r.Experiment), checkGiven("status", r.Status), checkRunStatus(r.Status),
+		checkCharacters("run_name", r.Name, longestTag), checkCharacters("user_id", r.User, longestName), checkLocation(r.Location),
+		sortPairs("params", r.Params), sortPairs("tags", r.Tags), checkDatasets(r.Datasets))
+	for _, in := range r.Datasets {
+		err = cmp.Or(err, sortPairs("datasets.tags", in.Tags))
+	}
+	for _, use := range slices.Concat(r.Inputs, r.Outputs) {
+		err = cmp.Or(err, checkID("model_id", use.Model))
+	}
+	return err
+}
+
+func checkImportedModel(m *tracking.Model) error {
+	if !slices.Contains(slices.Collect(maps.Values(loggedModelStatuses)), m.Status) {
+		return service.Invalid("the status %.40q of a logged model is unknown", m.Status)
+	}
+	return cmp.Or(checkOwner(tracking.ModelKey(m.ID), ""), checkID("experiment_id", m.Experiment), checkCharacters("name", m.Name, longestName),
+		checkCharacters("model_type", m.Type, longestName), checkCharacters("source_run_id", m.Run, longestKey), checkLocation(m.Location),
+		sortPairs("params", m.Params), sortPairs("tags", m.Tags))
+}
+
+// importRecord imports an experiment, a run or a logged model. It commits nothing if the record needs no change.
+func (s *server) importRecord(ctx context.Context, q *tracking.Import) (any, error) {
+	c := &tracking.Import{Overwrite: q.Overwrite}
+	var what string
+	var err error
+	switch {
+	case q.Experiment != nil:
+		c.Experiment, what, err = q.Experiment, "experiment "+q.Experiment.Name, checkImportedExperiment(q.Experiment)
+	case q.Run != nil && findTraining(s.State.Read(), q.Run.ID) != nil:
+		err = refuseTraining(q.Run.ID)
+	case q.Run != nil:
+		c.Run, what, err = q.Run, "run "+q.Run.ID, checkImportedRun(q.Run)
+	case q.Model != nil:
+		c.Model, what, err = q.Model, "logged model "+q.Model.ID, checkImportedModel(q.Model)
+	}
+	if err := cmp.Or(err, s.VerifyLeader(ctx)); err != nil {
+		return nil, err
+	}
+	plan, err := readStore(ctx, s, func(store *tracking.Store) (*tracking.Imported, error) { return store.Plan(c, s.Now().UnixMilli()) })
+	if err != nil || !plan.Writes() {
+		return plan, err
+	}
+	if plan.Verdict == tracking.Erased {
+		what = "erased " + what
+	}
+	return commitChange[*tracking.Imported](ctx, s, tracking.Change{Import: c}, "import "+what)
+}
+
+type pointsImport struct {
+	Owner  string           `json:"owner"`
+	Stamp  string           `json:"stamp"`
+	Points []tracking.Point `json:"points"`
+}
+
+// importPoints appends points to an imported run or logged model. Unlike logBatch, it keeps infinite values.
+func (s *server) importPoints(ctx context.Context, q *pointsImport) (any, error) {
+	if len(q.Points) > mostPairs {
+		return nil, service.Invalid("points has %d entries, but the maximum is %d: split them among several requests", len(q.Points), mostPairs)
+	}
+	err := checkOwner(q.Owner, q.Stamp)
+	model, ofModel := strings.CutPrefix(q.Owner, tracking.ModelKey(""))
+	for k, p := range q.Points {
+		of := cmp.Or(p.Of, &tracking.Of{})
+		err = cmp.Or(err, checkKey("key", p.Key), checkCharacters("run_id", of.Run, longestKey),
+			checkCharacters("dataset_name", of.Dataset, longestName), checkCharacters("dataset_digest", of.Digest, longestName))
+		if q.Points[k].Of = nil; ofModel {
+			of.Model, q.Points[k].Of = model, of
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	o := &tracking.Origin{Owner: q.Owner, Part: tracking.PointsPart, Stamp: q.Stamp}
+	return commitChange[any](ctx, s, tracking.Change{ImportPoints: o, Points: q.Points}, "")
+}
+
+// importArtifact handles an upload whose query has import_owner, import_stamp and import_overwrite.
+func (s *server) importArtifact(w http.ResponseWriter, r *http.Request, at string) error {
+	query := r.URL.Query()
+	c := &tracking.ImportFile{
+		File: tracking.File{Path: at}, Owner: query.Get("import_owner"), Stamp: query.Get("import_stamp"), Overwrite: query.Get("import_overwrite") == "true",
+	}
+	err := cmp.Or(s.checkImportLevel(), checkOwner(c.Owner, c.Stamp))
+	if err != nil {
+		return err
+	}
+	if _, id, _ := strings.Cut(c.Owner, "/"); !strings.Contains(at, "/"+id+"/artifacts/") {
+		return service.Invalid("%.200q is not an artifact of %s", at, c.Owner)
+	}
+	if c.Parts, err = s.writeParts(r); err != nil {
+		return err
+	}
+	result, err := commitChange[*tracking.Imported](r.Context(), s, tracking.Change{ImportFile: c}, "")
+	if err != nil {
+		return err
+	}
+	return service.WriteJSON(w, result)
+}

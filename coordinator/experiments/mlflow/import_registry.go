@@ -1,0 +1,183 @@
+package mlflow
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/mlflow/tracking"
+	"cohort/coordinator/wire"
+)
+
+// The registry is in the state and its origins are in the journal, so an import commits twice. If it is interrupted in
+// between, the next import finds that cohort's copy equals the source, and commits only the origin.
+
+// registryOwner returns the Origin.Owner of a registered model and its versions.
+func registryOwner(name string, created int64) string {
+	return "registered/" + tracking.Digest(name, created)
+}
+
+// registryItem is a model or version that is being imported.
+type registryItem struct {
+	origin    tracking.Origin // with the digest of the source's item
+	current   string          // digest of cohort's copy; empty if there is none
+	newer     bool            // the source's item has a later time of update than cohort's copy
+	overwrite bool
+	command   wire.Number
+	body      any
+}
+
+func (s *server) readOrigin(ctx context.Context, owner, part string) (*tracking.Origin, error) {
+	return readStore(ctx, s, func(store *tracking.Store) (*tracking.Origin, error) { return store.Origin(owner, part), nil })
+}
+
+func (s *server) importItem(ctx context.Context, item registryItem) (any, error) {
+	base, err := s.readOrigin(ctx, item.origin.Owner, item.origin.Part)
+	if err != nil {
+		return nil, err
+	}
+	verdict, equal := base.Decide(item.current, item.origin.Digest, item.overwrite), item.current == item.origin.Digest
+	if equal && item.newer {
+		verdict = tracking.Copied
+	}
+	if verdict == tracking.Copied && (!equal || item.newer) {
+		_, err = s.CommitAs(ctx, access.Of(ctx).Name, item.command, item.body)
+	}
+	if verdict == tracking.Copied && err == nil {
+		_, err = commitChange[any](ctx, s, tracking.Change{PutOrigin: &item.origin}, "")
+	}
+	return tracking.Imported{Verdict: verdict}, err
+}
+
+type modelImport struct {
+	wire.ImportModel
+	Overwrite bool `json:"overwrite"`
+	// CreateOnly leaves an imported model as it is. The importer sets it before it sends the versions that aliases need.
+	CreateOnly bool `json:"create_only"`
+}
+
+func checkImportedTexts(description string, tags map[string]string) error {
+	_, err := parseRegistryTags(sortedTags(tags))
+	return cmp.Or(err, checkCharacters("description", description, service.LongestNotes))
+}
+
+func digestOfModel(description string, tags map[string]string, aliases map[string]int) string {
+	return tracking.Digest(wire.ImportModel{CreateModel: wire.CreateModel{Description: description, Tags: tags}, Aliases: aliases})
+}
+
+// importModel imports a registered model without its versions. It omits aliases of versions that were not imported.
+func (s *server) importModel(ctx context.Context, q *modelImport) (any, error) {
+	c := q.ImportModel
+	err := cmp.Or(checkModelName("name", c.Model), checkImportedTexts(c.Description, c.Tags), s.VerifyLeader(ctx))
+	for _, alias := range slices.Sorted(maps.Keys(c.Aliases)) {
+		err = cmp.Or(err, checkNewAlias(alias))
+	}
+	if err != nil {
+		return nil, err
+	}
+	v, owner := s.State.Read(), registryOwner(c.Model, c.Times.Created)
+	known, err := readStore(ctx, s, func(store *tracking.Store) (bool, error) {
+		maps.DeleteFunc(c.Aliases, func(_ string, n int) bool {
+			_, exists := v.Version(nil, c.Model, n)
+			return !exists || store.Origin(owner, strconv.Itoa(n)) == nil
+		})
+		return store.Origin(owner, "") != nil, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	item := registryItem{
+		origin: tracking.Origin{Owner: owner, Digest: digestOfModel(c.Description, c.Tags, c.Aliases)}, overwrite: q.Overwrite, command: wire.CmdImportModel,
+	}
+	c.CheckIndex = 0
+	if m, ok := v.Model(nil, c.Model); ok {
+		described := describeModel(v, m)
+		if described.Created != c.Times.Created {
+			return nil, alreadyExists("cohort has a different model with this name: import this model under another name with --rename")
+		}
+		if known && q.CreateOnly {
+			return tracking.Imported{Verdict: tracking.Unchanged}, nil
+		}
+		c.CheckIndex, item.current = m.ModifyIndex, digestOfModel(m.Description, m.Tags, m.Aliases)
+		item.newer = c.Times.Updated > described.Updated
+	}
+	item.body = c
+	return s.importItem(ctx, item)
+}
+
+type versionImport struct {
+	wire.ImportVersion
+	StageName string `json:"current_stage"` // MLflow's name of the stage
+	Overwrite bool   `json:"overwrite"`
+}
+
+func digestOfVersion(stage wire.ModelStage, notes string, tags map[string]string, e wire.External) string {
+	return tracking.Digest(stage, wire.AddVersion{External: e, Notes: notes, Tags: tags})
+}
+
+// importVersion imports a version of an imported model.
+func (s *server) importVersion(ctx context.Context, q *versionImport) (any, error) {
+	c := q.ImportVersion
+	if c.Version < 1 || c.Version > math.MaxInt32 {
+		return nil, service.Invalid("the version number %d is out of range", c.Version)
+	}
+	stage, badStage := parseStage(q.StageName)
+	if err := cmp.Or(badStage, checkImportedTexts(c.Notes, c.Tags), s.VerifyLeader(ctx)); err != nil {
+		return nil, err
+	}
+	v := s.State.Read()
+	model, err := findModel(v, c.Model)
+	if err != nil {
+		return nil, err
+	}
+	owner := registryOwner(c.Model, model.Created)
+	if o, err := s.readOrigin(ctx, owner, ""); err != nil || o == nil {
+		return nil, cmp.Or(err, notFound("model %s has not been imported", c.Model))
+	}
+	item := registryItem{overwrite: q.Overwrite, command: wire.CmdImportVersion}
+	var before wire.External
+	c.Stage, c.CheckIndex = stage, 0
+	if old, ok := v.Version(nil, c.Model, c.Version); ok {
+		if old.External == nil || old.Created != c.Times.Created {
+			return nil, alreadyExists("a different version was registered with this number in cohort: register the source's version again")
+		}
+		before, c.CheckIndex = *old.External, old.ModifyIndex
+		item.current, item.newer = digestOfVersion(old.Stage, old.Notes, old.Tags, before), c.Times.Updated > model.describeListed(old).Updated
+	}
+	if c.External, err = s.resolveImportedSource(ctx, v, c.External, before); err != nil {
+		return nil, err
+	}
+	item.origin = tracking.Origin{Owner: owner, Part: strconv.Itoa(c.Version), Digest: digestOfVersion(c.Stage, c.Notes, c.Tags, c.External)}
+	item.body = c
+	return s.importItem(ctx, item)
+}
+
+// resolveImportedSource checks the addresses of an imported version, and resolves a location of the form runs:/ID/PATH.
+// before is the version's earlier import, whose location stays valid after the run has been purged.
+func (s *server) resolveImportedSource(ctx context.Context, v *state.View, e, before wire.External) (wire.External, error) {
+	err := cmp.Or(checkGiven("source", e.Source), checkCharacters("source", e.Source, longestAddress), checkCharacters("location", e.Location, longestAddress),
+		checkCharacters("run_link", e.RunLink, longestAddress), checkCharacters("run_id", e.Run, longestAddress), checkCharacters("model_id", e.LoggedModel, longestAddress))
+	if err != nil {
+		return e, err
+	}
+	location := cmp.Or(e.Location, e.Source)
+	files := parseAddress(location)
+	if files.scheme == "models" || !files.isLocal() && !files.isPlain() {
+		return e, invalidSource(location, "The location of an imported version must be an absolute address of files, without '.' and '..'")
+	}
+	if e.Original, err = findOriginal(v, location); err != nil || e.Original.Version > 0 { // an imported stage would bypass the gates
+		return e, cmp.Or(err, invalidSource(location, "In cohort, this is the location of a version that a pipeline registered"))
+	}
+	if files.scheme != "runs" {
+		return e, nil
+	}
+	e.Location, err = readStore(ctx, s, func(store *tracking.Store) (string, error) { return resolveRunsPath(store, files.path), nil })
+	e.Location = cmp.Or(e.Location, before.Location, location)
+	return e, err
+}

@@ -1,0 +1,182 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+	"sync/atomic"
+
+	"cohort/coordinator/experiments/mlflow/tracking"
+)
+
+// maxDepth stops the listing of a directory that contains itself, as with a symbolic link.
+const maxDepth = 64
+
+// folder is the artifact location of a run, a logged model or a version on the source. If the location is not
+// proxied, the source serves the files through calls that name their owner.
+type folder struct {
+	location          string
+	owner             fields
+	list, listField   string // the call that lists a directory, and its parameter for the path
+	fetch, fetchField string // likewise for a download
+}
+
+func runFolder(id, location string) folder {
+	return folder{location, fields{"run_id": id}, trackingAPI + "artifacts/list", "path", "/get-artifact", "path"}
+}
+
+func modelFolder(id, location string) folder {
+	calls := "logged-models/" + url.PathEscape(id) + "/artifacts/"
+	return folder{location, fields{}, trackingAPI + calls + "directories", "artifact_directory_path", "/ajax-api/2.0/mlflow/" + calls + "files", "artifact_file_path"}
+}
+
+// proxied reports whether a location is on the tracking server that returned it, and not on a named host.
+func proxied(location string) bool {
+	u, err := url.Parse(location)
+	return err == nil && u.Scheme+":/" == tracking.Scheme && u.Host == ""
+}
+
+func (f folder) isProxied() bool { return proxied(f.location) }
+
+func (f folder) withPath(field, at string) fields {
+	all := maps.Clone(f.owner)
+	if at != "" {
+		all[field] = at
+	}
+	return all
+}
+
+// listCall returns the request that lists a directory.
+func (f folder) listCall(dir string) (string, fields) {
+	if root, _ := tracking.PathOf(f.location); f.isProxied() {
+		return artifactsAPI, fields{"path": path.Join(root, dir)}
+	}
+	return f.list, f.withPath(f.listField, dir)
+}
+
+// fetchCall returns the path and query that download a file.
+func (f folder) fetchCall(at string) string {
+	if root, _ := tracking.PathOf(f.location); f.isProxied() {
+		return artifactCall(path.Join(root, at))
+	}
+	return f.fetch + f.withPath(f.fetchField, at).query()
+}
+
+func artifactCall(at string) string { return (&url.URL{Path: artifactsAPI + "/" + at}).EscapedPath() }
+
+// file is an entry of a directory.
+type file struct {
+	Path  string  `json:"path"`
+	IsDir bool    `json:"is_dir"`
+	Size  integer `json:"file_size"`
+}
+
+// listFiles returns the files below a directory, with paths relative to the folder. After an error, it returns the
+// files that it could list.
+func (im *Importer) listFiles(ctx context.Context, f folder, dir string) (files []file, err error) {
+	if strings.Count(dir, "/") >= maxDepth {
+		return nil, fmt.Errorf("%.200q is nested more than %d directories deep", dir, maxDepth)
+	}
+	call, query := f.listCall(dir)
+	entries, err := readAll[file](ctx, im, http.MethodGet, call, "files", query)
+	for _, e := range entries {
+		name := path.Base(e.Path)
+		switch e.Path = path.Join(dir, name); {
+		case name == "." || name == ".." || name == "/":
+			err = cmp.Or(err, fmt.Errorf("the directory %q has an entry named %q", dir, name))
+		case e.IsDir:
+			below, failed := im.listFiles(ctx, f, e.Path)
+			files, err = append(files, below...), cmp.Or(err, failed)
+		default:
+			files = append(files, e)
+		}
+	}
+	return files, err
+}
+
+// copyFile streams a file from the source to a path below root, unless its stamp shows that the cluster has it.
+func (im *Importer) copyFile(ctx context.Context, o owner, f file, root string, stamps map[string]string) (tracking.Verdict, error) {
+	to, stamp := path.Join(root, f.Path), ""
+	if o.ended != "" {
+		if stamp = tracking.Digest(o.ended, f.Size); stamps[tracking.FilePart(to)] == stamp {
+			return tracking.Unchanged, nil
+		}
+	}
+	call := artifactCall(to) + fields{"import_owner": o.key, "import_stamp": stamp, "import_overwrite": im.Overwrite}.query()
+	var result tracking.Imported
+	err := im.retry(ctx, func() error {
+		var failure atomic.Pointer[error] // of the source, which the cluster's client would report as its own
+		err := im.Cluster.CallMLflow(ctx, http.MethodPut, call, func() (io.Reader, error) {
+			if failed := failure.Load(); failed != nil {
+				return nil, *failed
+			}
+			body, err := im.Source.open(ctx, o.folder.fetchCall(f.Path), nil)
+			if err != nil {
+				failure.Store(&err)
+				return nil, err
+			}
+			return &download{body: body, im: im, missing: int64(f.Size), failure: &failure}, nil
+		}, &result)
+		if failed := failure.Load(); failed != nil && err != nil {
+			return *failed
+		}
+		return err
+	})
+	return result.Verdict, err
+}
+
+// download is the body of a file. It fails if the file is shorter than its listed size, which aborts the upload.
+type download struct {
+	body    io.ReadCloser
+	im      *Importer
+	missing int64
+	failure *atomic.Pointer[error]
+	closed  atomic.Bool // by the upload, whose failure is not the source's
+}
+
+func (d *download) Read(p []byte) (int, error) {
+	n, err := d.body.Read(p)
+	d.im.bytes.Add(int64(n))
+	if d.missing -= int64(n); errors.Is(err, io.EOF) && d.missing > 0 {
+		err = io.ErrUnexpectedEOF
+	}
+	if err != nil && !errors.Is(err, io.EOF) && !d.closed.Load() {
+		err = d.im.Source.errorf(statusBrokenBody, "download: %v", err)
+		d.failure.Store(&err)
+	}
+	return n, err
+}
+
+func (d *download) Close() error {
+	d.closed.Store(true)
+	return d.body.Close()
+}
+
+// place is where the files of a location on the source are in cohort, or why they are not.
+type place struct {
+	location string
+	err      error
+}
+
+func (im *Importer) setPlace(from string, p place) {
+	im.locked(func() { im.places[strings.TrimRight(from, "/")] = p })
+}
+
+// relocate translates an address in the folder of a run or logged model. known is false for any other address.
+func (im *Importer) relocate(address string) (moved place, known bool) {
+	im.mu.Lock()
+	defer im.mu.Unlock()
+	for end := len(address); end > 0; end = strings.LastIndex(address[:end], "/") {
+		if p, ok := im.places[address[:end]]; ok {
+			return place{p.location + address[end:], p.err}, true
+		}
+	}
+	return place{location: address}, false
+}

@@ -1,0 +1,196 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"cohort/coordinator/experiments/mlflow/tracking"
+)
+
+type sourceRun struct {
+	Info struct {
+		Name      string   `json:"run_name"`
+		User      string   `json:"user_id"`
+		Status    string   `json:"status"`
+		Start     integer  `json:"start_time"`
+		End       *integer `json:"end_time"`
+		Location  string   `json:"artifact_uri"`
+		Lifecycle string   `json:"lifecycle_stage"`
+	}
+	Data   sourceData
+	Inputs struct {
+		Datasets []tracking.DatasetInput `json:"dataset_inputs"`
+		Models   []sourceUse             `json:"model_inputs"`
+	}
+	Outputs struct {
+		Models []sourceUse `json:"model_outputs"`
+	}
+}
+
+type sourceData struct {
+	Metrics      []sourcePoint
+	Params, Tags tracking.Pairs
+}
+
+type sourceUse struct {
+	Model string  `json:"model_id"`
+	Step  integer `json:"step"`
+}
+
+func convertUses(all []sourceUse) (uses []tracking.ModelUse) {
+	for _, u := range all {
+		uses = append(uses, tracking.ModelUse{Model: u.Model, Step: int64(u.Step)})
+	}
+	return uses
+}
+
+// owner is a run or a logged model that is being copied.
+type owner struct {
+	item   string // its name in the summary
+	key    string // see tracking.Origin
+	folder folder
+	// ended changes when the owner's files may have been rewritten. It is empty while they may change at any time.
+	ended  string
+	points func() ([]tracking.Point, error)
+}
+
+func (im *Importer) copyRun(ctx context.Context, m member) {
+	var reply struct{ Run sourceRun } // searches of some releases omit inputs and outputs
+	var result tracking.Imported
+	item := "run " + m.id
+	err := im.read(ctx, http.MethodGet, trackingAPI+"runs/get", fields{"run_id": m.id}, &reply)
+	if err == nil {
+		r, info := reply.Run, reply.Run.Info
+		o := owner{
+			item: item, key: tracking.RunKey(m.id), folder: runFolder(m.id, info.Location),
+			points: func() ([]tracking.Point, error) { return im.readHistories(ctx, m.id, r.Data.Metrics) },
+		}
+		if info.Status != "RUNNING" && info.Status != "SCHEDULED" {
+			o.ended = tracking.Digest(info.Status, info.End)
+		}
+		run := &tracking.Run{
+			ID: m.id, Experiment: m.experiment, Name: info.Name, User: info.User, Status: info.Status, Start: int64(info.Start), End: (*int64)(info.End),
+			Deleted: deletionOf(info.Lifecycle), Params: r.Data.Params, Tags: r.Data.Tags,
+			Datasets: r.Inputs.Datasets, Inputs: convertUses(r.Inputs.Models), Outputs: convertUses(r.Outputs.Models),
+		}
+		result, err = im.copyOwner(ctx, o, tracking.Import{Run: run}, &run.Location)
+	}
+	im.record(ctx, &im.summary.Runs, item, result.Verdict, err)
+	if reason := withholding(item, result.Verdict, err); reason != nil {
+		im.locked(func() { im.withheld[m.id] = reason })
+	}
+}
+
+// withholding returns why the models of an item must not be copied, or nil if they may be.
+func withholding(item string, verdict tracking.Verdict, err error) error {
+	switch {
+	case err != nil:
+		return fmt.Errorf("it depends on %s, which was not copied", item)
+	case verdict == tracking.Erased:
+		return errErased
+	}
+	return nil
+}
+
+// checkRun returns an error if a run was not imported. Erasure could not find that run's models.
+func (im *Importer) checkRun(id string) (err error) {
+	im.locked(func() { err = im.withheld[id] })
+	return err
+}
+
+type sourceLoggedModel struct {
+	Info struct {
+		Name     string         `json:"name"`
+		Type     string         `json:"model_type"`
+		Run      string         `json:"source_run_id"`
+		Status   string         `json:"status"`
+		Location string         `json:"artifact_uri"`
+		Created  integer        `json:"creation_timestamp_ms"`
+		Updated  integer        `json:"last_updated_timestamp_ms"`
+		Tags     tracking.Pairs `json:"tags"`
+	}
+	Data sourceData
+}
+
+func (im *Importer) copyLoggedModel(ctx context.Context, m member) {
+	var reply struct{ Model sourceLoggedModel }
+	var result tracking.Imported
+	item := "logged model " + m.id
+	err := im.read(ctx, http.MethodGet, trackingAPI+"logged-models/"+url.PathEscape(m.id), nil, &reply)
+	info, data := reply.Model.Info, reply.Model.Data
+	if err != nil {
+		im.locked(func() { im.unlisted = true }) // its location is unknown
+	}
+	if err = cmp.Or(err, im.checkRun(info.Run)); err == nil {
+		o := owner{
+			item: item, key: tracking.ModelKey(m.id), folder: modelFolder(m.id, info.Location),
+			points: func() ([]tracking.Point, error) { return convertPoints(data.Metrics, m.id), nil },
+		}
+		status := strings.TrimPrefix(strings.TrimPrefix(info.Status, "LOGGED_MODEL_"), "UPLOAD_")
+		if status != "PENDING" {
+			o.ended = status
+		}
+		model := &tracking.Model{
+			ID: m.id, Experiment: m.experiment, Name: info.Name, Type: info.Type, Run: info.Run, Status: status,
+			Created: int64(info.Created), Updated: int64(info.Updated), Params: data.Params, Tags: info.Tags,
+		}
+		result, err = im.copyOwner(ctx, o, tracking.Import{Model: model}, &model.Location)
+	} else if info.Location != "" {
+		im.setPlace(info.Location, place{err: err})
+	}
+	im.record(ctx, &im.summary.LoggedModels, item, result.Verdict, err)
+}
+
+// copyOwner copies a record, and then its points and files. location points to the record's field. The error is that
+// of the record; other failures are added to the summary.
+func (im *Importer) copyOwner(ctx context.Context, o owner, c tracking.Import, location *string) (result tracking.Imported, err error) {
+	files, unlisted := im.listFiles(ctx, o.folder, "")
+	if !o.folder.isProxied() && len(files) == 0 {
+		*location = o.folder.location
+	}
+	c.Overwrite = im.Overwrite
+	err = im.write(ctx, "record", c, &result)
+	im.setPlace(o.folder.location, place{result.Location, withholding(o.item, result.Verdict, err)})
+	if err != nil || result.Verdict == tracking.Erased || result.Verdict == tracking.Deleted {
+		return result, err
+	}
+	if result.Location == *location {
+		im.locked(func() { im.summary.External++ })
+		if unlisted != nil {
+			unlisted = fmt.Errorf("they stay at their external location: %w", unlisted)
+		}
+	} else if len(files) > 0 && !proxied(result.Location) { // a conflict has kept the record's external location
+		files = nil
+	}
+	if unlisted != nil {
+		im.fail(ctx, "artifacts of "+o.item, unlisted)
+	}
+	im.copyContent(ctx, o, files, result.Location)
+	return result, nil
+}
+
+// copyContent copies the points and files of an owner that the cluster does not have yet.
+func (im *Importer) copyContent(ctx context.Context, o owner, files []file, location string) {
+	var stamps map[string]string
+	if err := im.retry(ctx, func() (err error) {
+		stamps, err = im.readStamps(ctx, o.key)
+		return err
+	}); err != nil {
+		im.fail(ctx, "metrics and artifacts of "+o.item, err)
+		return
+	}
+	if o.points != nil {
+		if err := im.copyPoints(ctx, o, stamps[tracking.PointsPart]); err != nil {
+			im.fail(ctx, "metrics of "+o.item, err)
+		}
+	}
+	root, _ := tracking.PathOf(location)
+	for _, f := range files {
+		verdict, err := im.copyFile(ctx, o, f, root, stamps)
+		im.record(ctx, &im.summary.Artifacts, fmt.Sprintf("artifact %q of %s", f.Path, o.item), verdict, err)
+	}
+}

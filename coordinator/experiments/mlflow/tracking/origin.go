@@ -1,0 +1,105 @@
+package tracking
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+)
+
+// Origin records what the last import copied of an item. It is the base of a three-way comparison with the source
+// and with cohort's copy. It outlives the item, so that an import does not bring back what was deleted.
+type Origin struct {
+	Owner string `json:"owner"`          // the journal key of a run or logged model, or a similar key for other items
+	Part  string `json:"part,omitempty"` // empty for the owner itself; otherwise PointsPart, a FilePart or a version number
+	// Digest is the digest of the content as it was imported.
+	Digest string `json:"digest,omitempty"`
+	// Stamp is opaque to the server. The importer uses it to skip the files and points that it has sent.
+	Stamp string `json:"stamp,omitempty"`
+	// Experiment is the id of an experiment in cohort. Merged is set if cohort already had an experiment of that name.
+	Experiment string `json:"experiment,omitempty"`
+	Merged     bool   `json:"merged,omitempty"`
+}
+
+// PointsPart is the Origin.Part of all metric points of a run or logged model.
+const PointsPart = "points"
+
+// FilePart returns the Origin.Part of a file. It is a hash, because a file's name may identify a student.
+func FilePart(path string) string { return Digest(path) }
+
+// FolderKey returns the Origin.Owner of the files of a registered version that belong to no run or logged model.
+func FolderKey(id string) string { return "folder/" + id }
+
+// Digest returns 32 hex digits of the SHA-256 of some values' JSON. Digests are stored.
+func Digest(values ...any) string {
+	text, _ := json.Marshal(values) //nolint:errchkjson // strings, integers and records
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:16])
+}
+
+func (o *Origin) key() string { return "origin/" + o.Owner + "/" + o.Part }
+
+func (o *Origin) addTo(s *Store) {
+	if s.origins[o.Owner] == nil {
+		s.origins[o.Owner] = map[string]*Origin{}
+	}
+	if s.origins[o.Owner][o.Part] = o; o.Experiment != "" {
+		s.importedIDs[o.Experiment] = true
+	}
+}
+
+// Encode implements journal.Record.
+func (o *Origin) Encode() ([]byte, []string, error) { return encodeRecord(o) }
+
+// Origin returns the origin of an item, or nil if the item was never imported.
+func (s *Store) Origin(owner, part string) *Origin { return s.origins[owner][part] }
+
+// Stamps returns the stamps of an owner's parts.
+func (s *Store) Stamps(owner string) map[string]string {
+	stamps := map[string]string{}
+	for part, o := range s.origins[owner] {
+		if o.Stamp != "" {
+			stamps[part] = o.Stamp
+		}
+	}
+	return stamps
+}
+
+// dropOriginParts deletes the origins of an owner's files and points, and keeps the origin of the owner itself.
+func (t *tx) dropOriginParts(owner string) {
+	for part, o := range t.origins[owner] {
+		if part != "" {
+			delete(t.origins[owner], part)
+			t.changes.Delete(o.key())
+		}
+	}
+}
+
+// Verdict is what an import does with an item.
+type Verdict string
+
+// The verdicts of an import. Only Copied changes the item.
+const (
+	Copied    Verdict = "copied"
+	Unchanged Verdict = "unchanged" // the source has not changed since the last import; cohort's copy may have
+	Conflict  Verdict = "conflict"  // both have changed
+	Deleted   Verdict = "deleted"   // it was deleted in cohort
+	Erased    Verdict = "erased"    // it comes from data of an erased student
+)
+
+// Decide compares the digests of cohort's copy and of the source's item with the origin, which may be nil. current is
+// empty if cohort has no copy. overwrite resolves a conflict in favor of the source.
+func (o *Origin) Decide(current, incoming string, overwrite bool) Verdict {
+	var base string
+	if o != nil {
+		base = o.Digest
+	}
+	switch {
+	case o != nil && current == "":
+		return Deleted
+	case incoming == base:
+		return Unchanged
+	case current == base || current == incoming || overwrite:
+		return Copied
+	}
+	return Conflict
+}
