@@ -33,10 +33,11 @@ with mlflow.start_run(run_name="parent") as parent:
             mlflow.log_param("depth", depth)
             mlflow.log_metric("auc", 0.8 - depth / 10)
 client.create_registered_model("tree", {"k": "v"}, "a model")
-for uri in [f"runs:/{parent.info.run_id}/model", model.model_uri, model.model_uri]:
-    client.create_model_version("tree", uri, parent.info.run_id, {"n": "1"}, description="a version")
+for uri in [f"runs:/{parent.info.run_id}/plots", model.model_uri, model.model_uri]:
+    client.create_model_version("tree", uri, parent.info.run_id, {"n": "1"}, description="a version",
+                                model_id=model.model_id if uri == model.model_uri else None)
 client.delete_model_version("tree", "2")
-client.transition_model_version_stage("tree", "1", "Production")
+client.transition_model_version_stage("tree", "3", "Production")
 client.set_registered_model_alias("tree", "champion", "3")
 print("filled", flush=True)
 sys.stdin.readline()
@@ -45,7 +46,7 @@ sys.stdin.readline()
 def plain(x):
     """Turns entities into comparable values. Lists of entities are sorted."""
     if isinstance(x, dict):
-        return {k: plain(v) for k, v in sorted(x.items())}
+        return {k: plain(v) for k, v in sorted(x.items()) if "deployment_job" not in k}  # a Databricks feature
     if isinstance(x, list):
         return sorted(map(plain, x), key=repr)
     if type(x).__module__.startswith("mlflow.entities") and not isinstance(x, str):
@@ -80,6 +81,7 @@ def read(url):
     state["versions"] = [plain(v) for v in c.search_model_versions()]
     for uri in ["models:/tree/3", "models:/tree@champion", "models:/tree/Production", f"runs:/{parent.info.run_id}/model"]:
         state[uri] = mlflow.pyfunc.load_model(uri).predict([1])
+    state["version 1"] = files("models:/tree/1")
     return state
 
 
