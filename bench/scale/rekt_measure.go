@@ -120,7 +120,7 @@ func withTraining(ctx context.Context, binary, file string, l chaos.Layout, logs
 	l.Coordinators, l.Net, l.Log = 1, proxy.New(), "debug"
 	defer func() { err = errors.Join(err, l.Net.Close(), os.RemoveAll(dir)) }()
 	t := training{net: l.Net}
-	if t.Cluster, err = l.Configure(binary, dir); err != nil {
+	if t.Cluster, err = l.Configure(binary, dir); err != nil { //nolint:contextcheck // it finds free ports, which takes no time
 		return err
 	}
 	defer t.Close()

@@ -154,7 +154,7 @@ func (a *historyBuilder) build(events []dataplane.Event) *dataplane.Answered {
 		together := k > 0 && of.first.Moment().Is(merged[k-1].first.Moment())
 		for n, skill := range of.steps(a.multiSkill) {
 			a.setStep(steps, of.first, skill)
-			c.Again[steps], c.Together[steps] = bit(n > 0), bit(n == 0 && together)
+			c.Again[steps], c.Together[steps] = boolToBit(n > 0), boolToBit(n == 0 && together)
 			steps++
 		}
 	}
@@ -187,7 +187,7 @@ func (a *historyBuilder) setStep(k int, e *dataplane.Event, skill string) {
 	skillNumber, _ := a.skills.Add(skill)
 	itemNumber, _ := a.items.Add(e.Item)
 	c := &a.columns
-	c.Skill[k], c.Item[k], c.Correct[k], c.Elapsed[k] = int32(skillNumber), int32(itemNumber), bit(e.Correct), int32(e.Elapsed)
+	c.Skill[k], c.Item[k], c.Correct[k], c.Elapsed[k] = int32(skillNumber), int32(itemNumber), boolToBit(e.Correct), int32(e.Elapsed)
 	answered, asked := int64(0), int64(0)
 	if value.Clock(e.Time) {
 		answered = e.Time / 1000
@@ -196,8 +196,8 @@ func (a *historyBuilder) setStep(k int, e *dataplane.Event, skill string) {
 	c.Answered[k], c.Asked[k] = answered, asked
 }
 
-// bit returns 1 for true and 0 for false. It compiles to no branch, which correctness would make unpredictable.
-func bit(b bool) uint8 {
+// boolToBit returns 1 for true and 0 for false. It compiles to no branch, which correctness would make unpredictable.
+func boolToBit(b bool) uint8 {
 	if b {
 		return 1
 	}

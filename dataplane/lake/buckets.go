@@ -46,7 +46,7 @@ const (
 func (b *bucket) appendEvent(to []byte, v *dataplane.Event, item, skill uint32, file int) []byte {
 	to, b.lastTime = binary.AppendVarint(to, v.Time-b.lastTime), v.Time
 	flags := len(to)
-	to = binary.AppendUvarint(append(to, bit(v.Correct)*isCorrect), uint64(item))
+	to = binary.AppendUvarint(append(to, boolToBit(v.Correct)*isCorrect), uint64(item))
 	to = binary.AppendUvarint(binary.AppendUvarint(to, uint64(skill)), uint64(file))
 	if v.Elapsed != 0 {
 		to[flags] |= hasElapsed

@@ -46,7 +46,7 @@ type studentPlace struct {
 // NewEvents returns an empty collection in memory.
 func NewEvents() *Events { return &Events{spill: &spill{room: math.MaxInt}} }
 
-// SpillTo has all but the first 8 MiB of the events wait in an encrypted temporary file, in the folder dir or, if that is
+// SpillTo has all but the first 8 MiB of the events wait in an encrypted temporary file, in the directory dir or, if that is
 // empty, in the system's. It is called before the first event is added. The caller must call Close.
 func (e *Events) SpillTo(dir string) { e.spill = &spill{dir: dir, room: heldBytes} }
 

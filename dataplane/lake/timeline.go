@@ -85,7 +85,7 @@ func (t *Timeline) addStudent(rows []arrivedEvent) {
 
 func (t *Timeline) countAnswer(e *dataplane.Event) {
 	t.Answers++
-	t.Right += int64(bit(e.Correct))
+	t.Right += int64(boolToBit(e.Correct))
 }
 
 // compareSimultaneous compares an event without id and item with the earlier ones of the same

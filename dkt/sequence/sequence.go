@@ -283,13 +283,13 @@ func (s *Set) Plain(skills int) *Set {
 	out := &Set{Seqs: slices.Clone(s.Seqs), keys: s.keys, cut: s.cut}
 	for k := range out.Seqs {
 		q := &out.Seqs[k]
-		q.In, q.Ask, q.First = modulo(q.In, int32(2*skills)), modulo(q.Ask, int32(skills)), false
+		q.In, q.Ask, q.First = idsModulo(q.In, int32(2*skills)), idsModulo(q.Ask, int32(skills)), false
 	}
 	return out
 }
 
-// modulo returns the IDs modulo n. It copies them only if an ID changes.
-func modulo(ids []int32, n int32) []int32 {
+// idsModulo returns the IDs modulo n. It copies them only if an ID changes.
+func idsModulo(ids []int32, n int32) []int32 {
 	if len(ids) == 0 || slices.Max(ids) < n {
 		return ids
 	}

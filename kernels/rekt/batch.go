@@ -29,16 +29,16 @@ func (r rows) by(index []int32) vector.RowSet {
 	return vector.RowSet{Base: unsafe.Pointer(&r.data[0]), Stride: 4 * r.width, Index: &index[0]}
 }
 
-// address returns where an entry of row k lies, which may be -1.
-func (r rows) address(k, entry int) unsafe.Pointer {
-	return unsafe.Add(unsafe.Pointer(unsafe.SliceData(r.data)), 4*(k*r.width+entry))
+// address returns where row k begins. k may be -1.
+func (r rows) address(k int) unsafe.Pointer {
+	return unsafe.Add(unsafe.Pointer(unsafe.SliceData(r.data)), 4*k*r.width)
 }
 
 // pointers returns where each row begins, in the memory of all.
 func (r rows) pointers(all []unsafe.Pointer) []unsafe.Pointer {
 	all = resize(all, len(r.data)/r.width)
 	for k := range all {
-		all[k] = r.address(k, 0)
+		all[k] = r.address(k)
 	}
 	return all
 }

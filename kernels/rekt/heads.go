@@ -86,7 +86,7 @@ func (t *thread) beginChains() []unsafe.Pointer {
 	}
 	starts := resize(t.starts, d.count())
 	for k, row := range d.start {
-		starts[k] = w.starts.address(int(row), 0)
+		starts[k] = w.starts.address(int(row))
 	}
 	t.starts = starts
 	return starts
@@ -104,7 +104,7 @@ func (t *thread) joinItems() []unsafe.Pointer {
 	t.multiply(n, d.itemState, t.e.w.joinOf(t.e.tiles, item), t.starts, d.itemA)
 	copy(t.starts, d.eachA)
 	for k, head := range d.repeats {
-		t.starts[head] = d.itemA.address(k, 0)
+		t.starts[head] = d.itemA.address(k)
 	}
 	return t.starts
 }

@@ -53,7 +53,7 @@ func (s *step) viewOf(data []int64) view[int64] {
 // for other architectures.
 func (e *Engine) Begin(p *kernels.Params, _, _ []float32, seqs []kernels.Sequence) error {
 	return e.load(p, func() error {
-		e.step.prefetched = prefetch(seqs)
+		e.step.prefetched = prefetchSequences(seqs)
 		if err := e.step.Check(seqs); err != nil {
 			return err
 		}
@@ -62,9 +62,9 @@ func (e *Engine) Begin(p *kernels.Params, _, _ []float32, seqs []kernels.Sequenc
 	})
 }
 
-// prefetch reads an id from each cache line of the sequences, and returns their sum. A step's sequences are scattered in
+// prefetchSequences reads an id from each cache line of the sequences, and returns their sum. A step's sequences are scattered in
 // memory. These loads overlap, whereas the loops of Check would wait for one cache miss after another.
-func prefetch(seqs []kernels.Sequence) (sum int32) {
+func prefetchSequences(seqs []kernels.Sequence) (sum int32) {
 	const idsPerLine = 16
 	for k := range seqs {
 		q := &seqs[k]

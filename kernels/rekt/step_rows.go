@@ -41,7 +41,7 @@ func (s *StepRows) Assign(seqs []kernels.Sequence) {
 			mark(id)
 		}
 	}
-	collect(&s.skills, seen[:skills>>6+1])
+	collectSeen(&s.skills, seen[:skills>>6+1])
 	mark(0)
 	for k := range seqs {
 		for _, id := range seqs[k].Items {
@@ -50,11 +50,11 @@ func (s *StepRows) Assign(seqs []kernels.Sequence) {
 			}
 		}
 	}
-	collect(&s.items, seen)
+	collectSeen(&s.items, seen)
 }
 
-// collect sets places to the ids whose bits are set in seen, in ascending order, and clears the bits.
-func collect(places *kernels.Places, seen []uint64) {
+// collectSeen sets places to the ids whose bits are set in seen, in ascending order, and clears the bits.
+func collectSeen(places *kernels.Places, seen []uint64) {
 	places.Clear()
 	for k, word := range seen {
 		for ; word != 0; word &= word - 1 {

@@ -107,9 +107,9 @@ func (w *weights) packFloor() {
 // freshStart returns where the chains of a new student's head begin.
 func (w *weights) freshStart(hiddenItem bool) unsafe.Pointer {
 	if hiddenItem {
-		return w.fresh.address(1, 0)
+		return w.fresh.address(1)
 	}
-	return w.fresh.address(0, 0)
+	return w.fresh.address(0)
 }
 
 // sumCombinations sets a row of to for each combination of a row of a, of b and of c, those of c changing fastest, to (a + b) + c.

@@ -30,7 +30,7 @@ type KeepRowsArgs struct {
 	keys    [9][2]uint32             // of each round but the last
 	last    [2]uint64                // keys of the last round
 	firsts  [GroupCounters][2]uint32 // what each counter contributes to the first three rounds
-	scratch [16 * 64]byte            // 15 registers, at a multiple of 64 bytes
+	scratch [16 * 64]byte            //nolint:unused // the assembly kernels store 15 registers here, at a multiple of 64 bytes
 }
 
 // prepare computes the part of Philox that is the same for all rows. Of the six products of the first three rounds, two do

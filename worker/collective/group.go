@@ -117,10 +117,10 @@ func (g *Group) checkLeft(p *peer) {
 // spanOf returns the part of v that a rank sums up, and the offset that frames give to its first value.
 func (g *Group) spanOf(rank int, v []int64) (s span, at int) {
 	if !g.dense {
-		return striped(v, rank, len(g.members)), 0
+		return stripedSpan(v, rank, len(g.members)), 0
 	}
 	lo, hi := len(v)*rank/len(g.members), len(v)*(rank+1)/len(g.members)
-	return contiguous(v[lo:hi]), lo
+	return contiguousSpan(v[lo:hi]), lo
 }
 
 // reduce sends each member this member's part of the span that the other one sums. Meanwhile the

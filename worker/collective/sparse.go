@@ -17,11 +17,11 @@ type span struct {
 	n, stride int
 }
 
-// contiguous returns the span that has all of v.
-func contiguous(v []int64) span { return span{v, len(v), blockVals} }
+// contiguousSpan returns the span that has all of v.
+func contiguousSpan(v []int64) span { return span{v, len(v), blockVals} }
 
-// striped returns the span that has every members-th block of v, beginning with block rank.
-func striped(v []int64, rank, members int) span {
+// stripedSpan returns the span that has every members-th block of v, beginning with block rank.
+func stripedSpan(v []int64, rank, members int) span {
 	v, stride := v[min(rank*blockVals, len(v)):], members*blockVals
 	return span{v, len(v)/stride*blockVals + min(len(v)%stride, blockVals), stride}
 }

@@ -49,7 +49,7 @@ func TestPackRows_OmitsRowsOfZeros(t *testing.T) {
 	t.Parallel()
 	v := make([]int64, chunkVals)
 	v[rowVals], v[len(v)-1] = -1, 1<<31
-	if got, want := packRows(make([]byte, frameLen), contiguous(v), len(v)), uint32(tableLen+4*rowVals+8*rowVals); got != want {
+	if got, want := packRows(make([]byte, frameLen), contiguousSpan(v), len(v)), uint32(tableLen+4*rowVals+8*rowVals); got != want {
 		t.Errorf("got a payload of %d bytes, want %d", got, want)
 	}
 }

@@ -168,14 +168,14 @@ func (a *assembler) eachUnrolled(name string, most int, body func(vectors int)) 
 
 // each repeats body CX times, for one vector register of floats at a time. BX is their offset in
 // bytes.
-func (a *assembler) each(name string, body func()) {
+func (a *assembler) each(body func()) {
 	a.op("XORQ BX, BX")
 	a.op("TESTQ CX, CX")
-	a.op("JZ %sdone", name)
-	a.label(name + "loop")
+	a.op("JZ done")
+	a.label("loop")
 	body()
 	a.op("ADDQ $%d, BX", a.bytes())
 	a.op("DECQ CX")
-	a.op("JNZ %sloop", name)
-	a.label(name + "done")
+	a.op("JNZ loop")
+	a.label("done")
 }

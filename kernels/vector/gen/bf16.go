@@ -51,7 +51,7 @@ func (a *assembler) round() {
 	for k, bits := range []uint32{1, 0x7fff, 0xffff0000} {
 		a.op("VPBROADCASTD %s, Y%d", a.word(bits), 8+k)
 	}
-	a.each("", func() {
+	a.each(func() {
 		a.op("VMOVUPS (SI)(BX*1), Y0")
 		a.flush("Y0", bf16Least, true)
 		a.op("VPSRLD $16, Y0, Y1")

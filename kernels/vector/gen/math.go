@@ -75,7 +75,7 @@ func (a *assembler) sharedRegisters() (temp, constant string) {
 	return a.v(2*a.floats - 2), a.v(2*a.floats - 1)
 }
 
-// activations generates several activations in lockstep. Each is a long chain of dependent instructions, so the processor
+// activations generates several activations in lockstep. Each is a long chain of dependent instructions, so the CPU
 // needs several at hand. They also share the loads of their constants. A minimum or maximum is its first operand if that is NaN.
 func (a *assembler) activations(all ...activation) {
 	sigmoids := slices.DeleteFunc(slices.Clone(all), func(f activation) bool { return f.tanh })

@@ -103,7 +103,7 @@ func (a *assembler) backward() {
 	a.gates()
 	z := func(n int) string { return a.v(n) }
 	a.spread(1, z(15))
-	a.each("", func() {
+	a.each(func() {
 		for k, p := range gateRows() {
 			a.op("VMOVUPS (%s)(BX*1), %s", p, z(k)) // i f g o
 		}
@@ -154,7 +154,7 @@ func (a *assembler) backward() {
 func (a *assembler) activate() {
 	a.function("activate", "activateArgs")
 	a.load("SI", "CX", "DX")
-	a.each("", func() {
+	a.each(func() {
 		a.op("VMOVUPS (SI)(BX*1), %s", a.v(0))
 		a.op("TESTQ DX, DX")
 		a.op("JNZ tanh")
@@ -178,7 +178,7 @@ func (a *assembler) scale() {
 	if !a.wide() {
 		a.op("VMOVDQU %s, Y13", a.long("bits", 0x0000000200000001, 0x0000000800000004, 0x0000002000000010, 0x0000008000000040))
 	}
-	a.each("", func() {
+	a.each(func() {
 		a.op("VMULPS (SI)(BX*1), %s, %s", a.v(14), a.v(0))
 		a.op("TESTQ R8, R8")
 		a.op("JZ put")
@@ -203,7 +203,7 @@ func (a *assembler) scale() {
 func (a *assembler) add() {
 	a.function("add", "AddArgs")
 	a.load("DI", "SI", "R8", "CX")
-	a.each("", func() {
+	a.each(func() {
 		a.op("VMOVUPS (SI)(BX*1), %s", a.v(0))
 		a.op("VADDPS (R8)(BX*1), %s, %s", a.v(0), a.v(0))
 		a.op("VMOVUPS %s, (DI)(BX*1)", a.v(0))
@@ -216,7 +216,7 @@ func (a *assembler) positive() {
 	a.function("positive", "PositiveArgs")
 	a.load("DI", "SI", "CX")
 	a.op("VXORPS %s, %s, %s", a.v(1), a.v(1), a.v(1))
-	a.each("", func() {
+	a.each(func() {
 		a.op("VMOVUPS (SI)(BX*1), %s", a.v(0))
 		if a.wide() {
 			a.op("VCMPPS $6, Z1, Z0, K1") // not less than or equal
@@ -284,7 +284,7 @@ func (a *assembler) adam() {
 	a.function("adam", "adamArgs")
 	a.load("DI", "SI", "R8", "R9", "CX")
 	a.adamScalars(40)
-	a.each("", func() {
+	a.each(func() {
 		a.op("VMOVUPS (R9)(BX*1), Y0")
 		a.adamStep("(DI)(BX*1)", "(SI)(BX*1)", "(R8)(BX*1)")
 	})

@@ -12,7 +12,7 @@ import (
 func (a *assembler) score() {
 	a.function("score", "ScoreArgs")
 	a.load("SI", "DI", "R8", "R9", "CX")
-	a.each("", func() {
+	a.each(func() {
 		a.op("VMOVUPS (SI)(BX*1), %s", a.v(0))
 		a.activations(a.sigmoidOf(0, 1))
 		a.op("VSUBPS (DI)(BX*1), %s, %s", a.v(0), a.v(0))
