@@ -40,7 +40,11 @@ export async function logSearch(cluster: Cluster) {
   const parent = await log('search', 1, { params: [{ key: 'sampler', value: 'tpe' }] })
   const tags = [{ key: 'mlflow.parentRunId', value: parent }]
   const numbers = Array.from({ length: trials }, (_, k) => k)
-  const ids = await Promise.all(numbers.map((k) => log(`trial-${k}`, 2 + k, { ...trialData(k), tags })))
+  const logTrial = (k: number) => log(`trial-${k}`, 2 + k, { ...trialData(k), tags })
+  const ids: string[] = []
+  while (ids.length < trials) {
+    ids.push(...(await Promise.all(numbers.slice(ids.length, ids.length + 20).map(logTrial))))
+  }
   const ranked = numbers.toSorted((a, b) => aucOf(b) - aucOf(a))
   const url = `${cluster.url}/api/2.0/mlflow-artifacts/artifacts/${experiment}/${ids[ranked[0] ?? 0]}/artifacts/roc.png`
   const reply = await fetch(url, { method: 'PUT', body: figure })
