@@ -41,6 +41,8 @@ type Deployment struct {
 	Undone   bool               `json:"undone,omitempty"` // the leader rolled the next version back automatically
 	// Forced is the reason that an admin gave for overriding the gates of Next.
 	Forced string `json:"forced,omitempty"`
+	// ForcedBy is that admin's name. It is empty for a rollout that started below LevelForcedBy.
+	ForcedBy string `json:"forced_by,omitempty"`
 	// TrafficIndex is the log index since which the model has had traffic; 0 if it has none, or has had it since before
 	// LevelDefaultModel.
 	TrafficIndex uint64 `json:"traffic_index,omitempty"`
@@ -203,3 +205,6 @@ type AttemptSegment struct {
 
 // ServeName returns the name of the jobs that serve a version.
 func ServeName(model string, version int) string { return fmt.Sprintf("%s-v%d", model, version) }
+
+// LevelForcedBy is the first feature level at which a deployment records who overrode the gates.
+const LevelForcedBy = 21

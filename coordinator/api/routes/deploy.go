@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	"cohort/coordinator/api/service"
-	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
@@ -59,7 +58,6 @@ func (a *api) getDeployment(w http.ResponseWriter, r *http.Request) error {
 // deploymentView adds the live statistics to the state's view.
 func (a *api) deploymentView(v *state.View, on *state.Watch, d *wire.Deployment) wire.DeploymentView {
 	view := state.DeploymentView(v, on, d)
-	view.Forced, _ = splitForcedBy(view.Forced)
 	if a.Live == nil {
 		return view
 	}
@@ -110,9 +108,6 @@ func (a *api) startDeployment(w http.ResponseWriter, r *http.Request) error {
 	}
 	if c.Admin, err = a.isAdmin(r); err != nil {
 		return err
-	}
-	if c.Force {
-		c.Reason = joinForcedBy(c.Reason, access.Of(r.Context()).Name)
 	}
 	if c.Job, c.Stages, err = placement.Serve(version, public, q.Spec, a.newJobID(wire.ServeName(model, version.Version))); err != nil {
 		return err

@@ -25,26 +25,25 @@ func (b *bench) rollAsLeader() {
 }
 
 func TestModelHistory_NamesAdminWhoForcedDeployment(t *testing.T) {
-	for _, reason := range []string{"the exam", `not me (forced by "someone else")`} {
-		b := newBench(t)
-		b.ready()
-		b.make("j1", "w1", -0.1)
-		if _, err := b.admin.StartDeployment(t.Context(), "rasch", wire.DeployRequest{Version: 1, Auto: true, Force: true, Reason: reason}); err != nil {
-			t.Fatal(err)
-		}
-		b.serve()
-		b.rollAsLeader()
-		b.make("j2", "w2", -0.1)
-		direct := wire.Promote{Model: "rasch", Version: 2, Stage: wire.Production, Force: true, Reason: "directly"}
-		if _, err := b.admin.Promote(t.Context(), direct); err != nil {
-			t.Fatal(err)
-		}
-		history, err := b.api.ModelHistory(t.Context(), "rasch", time.Time{})
-		if err != nil || len(history.Changes) != 4 {
-			t.Fatalf("got %+v, %v, want 4 changes", history, err)
-		}
-		if got, admin := history.Changes[1], history.Changes[3].Actor; got.Actor != admin || got.Reason != reason {
-			t.Errorf("got actor %q and reason %q, want %q and %q", got.Actor, got.Reason, admin, reason)
-		}
+	const reason = "the exam"
+	b := newBench(t)
+	b.ready()
+	b.make("j1", "w1", -0.1)
+	if _, err := b.admin.StartDeployment(t.Context(), "rasch", wire.DeployRequest{Version: 1, Auto: true, Force: true, Reason: reason}); err != nil {
+		t.Fatal(err)
+	}
+	b.serve()
+	b.rollAsLeader()
+	b.make("j2", "w2", -0.1)
+	direct := wire.Promote{Model: "rasch", Version: 2, Stage: wire.Production, Force: true, Reason: "directly"}
+	if _, err := b.admin.Promote(t.Context(), direct); err != nil {
+		t.Fatal(err)
+	}
+	history, err := b.api.ModelHistory(t.Context(), "rasch", time.Time{})
+	if err != nil || len(history.Changes) != 4 {
+		t.Fatalf("got %+v, %v, want 4 changes", history, err)
+	}
+	if got, admin := history.Changes[1], history.Changes[3].Actor; got.Actor != admin || got.Reason != reason {
+		t.Errorf("got actor %q and reason %q, want %q and %q", got.Actor, got.Reason, admin, reason)
 	}
 }

@@ -112,7 +112,7 @@ func (a *api) getHistory(w http.ResponseWriter, r *http.Request) error {
 		reply := wire.HistoryReply{Model: name, At: at, Changes: []wire.ModelChange{}}
 		for _, c := range v.History(on, name) {
 			if at == 0 || c.Time <= at {
-				reply.Changes = append(reply.Changes, attributeForced(c))
+				reply.Changes = append(reply.Changes, c)
 			}
 		}
 		stands := wire.Replay(reply.Changes)

@@ -37,12 +37,15 @@ func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 			d.Jobs[c.Version] = c.Job.ID
 		}
 		d.Status, d.Next, d.Spec, d.Auto, d.Started = wire.Starting, c.Version, c.Spec, c.Auto, t.now
-		d.Reason, d.Forced, d.Undone = fmt.Sprintf("waits for replicas of version %d", c.Version), "", false
+		d.Reason, d.Forced, d.ForcedBy, d.Undone = fmt.Sprintf("waits for replicas of version %d", c.Version), "", "", false
 		if d.Previous == c.Version {
 			d.Previous = 0 // the new version can't also be the one that a rollback goes to
 		}
 		if c.Force {
 			d.Forced = c.Reason
+		}
+		if c.Force && t.level() >= wire.LevelForcedBy {
+			d.ForcedBy = t.actor
 		}
 		if t.makesDefault(c) {
 			d.DefaultIndex = t.index

@@ -40,7 +40,7 @@ func (t *tx) stopAllVersions(d *wire.Deployment, reason string) {
 	}
 	t.setDeployment(*d, func(d *wire.Deployment) {
 		d.Status, d.Reason, d.Moved, d.Undone = wire.Ended, reason, t.now, false
-		d.Routes, d.Jobs, d.Next, d.Previous, d.Forced = nil, map[int]string{}, 0, 0, ""
+		d.Routes, d.Jobs, d.Next, d.Previous, d.Forced, d.ForcedBy = nil, map[int]string{}, 0, 0, "", ""
 		d.TrafficIndex, d.DefaultIndex = 0, 0
 	})
 }

@@ -20,7 +20,7 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		return c.Model, nil
 	}
 	if m.promotion != nil {
-		if err := t.moveModel(*m.promotion); err != nil {
+		if err := t.promoteWithTraffic(m, c); err != nil {
 			return "", err
 		}
 	}
@@ -29,6 +29,16 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		t.storeRoutes(m, c)
 	}
 	return c.Model, nil
+}
+
+// promoteWithTraffic executes the promotion of a move. If the leader completes a rollout that an admin forced, the
+// model's history names the admin.
+func (t *tx) promoteWithTraffic(m trafficMove, c wire.MoveTraffic) *wire.Error {
+	if admin := m.from.ForcedBy; admin != "" && c.Auto && m.promotion.Version == m.from.Next {
+		defer func(actor string) { t.actor = actor }(t.actor)
+		t.actor = admin
+	}
+	return t.moveModel(*m.promotion)
 }
 
 // trafficMove is what a MoveTraffic command would change.
@@ -156,7 +166,7 @@ func (t *tx) storeRoutes(m trafficMove, c wire.MoveTraffic) {
 			d.Status, d.Reason = wire.RolledBack, rollbackReason(c)
 			d.Previous = 0 // a second rollback must not bring back what the first one took away
 		}
-		d.Next, d.Forced = 0, ""
+		d.Next, d.Forced, d.ForcedBy = 0, "", ""
 	})
 }
 
@@ -179,7 +189,7 @@ func (t *tx) dropVersion(d *wire.Deployment, version int, status wire.Deployment
 		if d.Next != version {
 			return
 		}
-		d.Next, d.Forced, d.Status, d.Reason = 0, "", status, fmt.Sprintf("version %d: %s", version, reason)
+		d.Next, d.Forced, d.ForcedBy, d.Status, d.Reason = 0, "", "", status, fmt.Sprintf("version %d: %s", version, reason)
 		if len(d.Routes) == 0 {
 			d.Status, d.DefaultIndex = wire.Ended, 0
 		}
