@@ -71,7 +71,7 @@ func digestOfModel(description string, tags map[string]string, aliases map[strin
 	return tracking.Digest(wire.ImportModel{CreateModel: wire.CreateModel{Description: description, Tags: tags}, Aliases: aliases})
 }
 
-// importModel imports a registered model without its versions. It omits aliases of versions that were not imported.
+// importModel imports a registered model without its versions. An alias of a version that was not imported stays as it is in cohort.
 func (s *server) importModel(ctx context.Context, q *modelImport) (any, error) {
 	c := q.ImportModel
 	err := cmp.Or(checkModelName("name", c.Model), checkImportedTexts(c.Description, c.Tags), s.VerifyLeader(ctx))
@@ -83,10 +83,16 @@ func (s *server) importModel(ctx context.Context, q *modelImport) (any, error) {
 	}
 	v, owner := s.State.Read(), registryOwner(c.Model, c.Times.Created)
 	known, err := readStore(ctx, s, func(store *tracking.Store) (bool, error) {
-		maps.DeleteFunc(c.Aliases, func(_ string, n int) bool {
-			_, exists := v.Version(nil, c.Model, n)
-			return !exists || store.Origin(owner, strconv.Itoa(n)) == nil
-		})
+		for alias, n := range c.Aliases {
+			if _, exists := v.Version(nil, c.Model, n); exists && store.Origin(owner, strconv.Itoa(n)) != nil {
+				continue
+			}
+			if m, ok := v.Model(nil, c.Model); ok && m.Aliases[alias] != 0 {
+				c.Aliases[alias] = m.Aliases[alias]
+			} else {
+				delete(c.Aliases, alias)
+			}
+		}
 		return store.Origin(owner, "") != nil, nil
 	})
 	if err != nil {
@@ -171,13 +177,15 @@ func (s *server) resolveImportedSource(ctx context.Context, v *state.View, e, be
 	if files.scheme == "models" || !files.isLocal() && !files.isPlain() {
 		return e, invalidSource(location, "The location of an imported version must be an absolute address of files, without '.' and '..'")
 	}
+	if files.scheme == "runs" {
+		if e.Location, err = readStore(ctx, s, func(store *tracking.Store) (string, error) { return resolveRunsPath(store, files.path), nil }); err != nil {
+			return e, err
+		}
+		location = cmp.Or(e.Location, before.Location, location)
+		e.Location = location
+	}
 	if e.Original, err = findOriginal(v, location); err != nil || e.Original.Version > 0 { // an imported stage would bypass the gates
 		return e, cmp.Or(err, invalidSource(location, "In cohort, this is the location of a version that a pipeline registered"))
 	}
-	if files.scheme != "runs" {
-		return e, nil
-	}
-	e.Location, err = readStore(ctx, s, func(store *tracking.Store) (string, error) { return resolveRunsPath(store, files.path), nil })
-	e.Location = cmp.Or(e.Location, before.Location, location)
-	return e, err
+	return e, nil
 }

@@ -239,6 +239,29 @@ func TestImport_CopiesChangesAndKeepsEditsInCohort(t *testing.T) {
 	m.expectEqual()
 }
 
+func TestImport_KeepsRestoredRunOfDeletedExperiment(t *testing.T) {
+	t.Parallel()
+	m := newMigration(t)
+	m.expect()
+	m.on(m.to, [][3]string{{"POST experiments/delete", `{"experiment_id": "1"}`, "200"}, {"POST runs/restore", `{"run_id": "RUN"}`, "200"}})
+	m.expect()
+	m.on(m.to, [][3]string{{"GET runs/get?run_id=RUN", "", `200 "lifecycle_stage":"active"`}})
+}
+
+func TestImport_LetsErasureFindRunInConflict(t *testing.T) {
+	t.Parallel()
+	m := newMigration(t)
+	m.expect()
+	m.on(m.to, [][3]string{{"POST runs/set-tag", `{"run_id": "RUN", "key": "k", "value": "mine"}`, "200"}})
+	m.on(m.from, [][3]string{{"POST runs/log-inputs", `{"run_id": "RUN", "datasets": [{"dataset": {"name": "later", "digest": "0123456789ab"}}]}`, "200"}})
+	m.expect("run RUN")
+	m.on(m.to, [][3]string{{"GET metrics/get-history?run_id=RUN&metric_key=loss", "", "200 999.5"}})
+	if err := m.to.service.EraseRuns(t.Context(), []string{"0123456789ab" + strings.Repeat("0", 52)}); err != nil {
+		t.Fatal(err)
+	}
+	m.on(m.to, [][3]string{{"GET runs/get?run_id=RUN", "", "404"}})
+}
+
 func TestImport_DoesNotRestoreDeletedItems(t *testing.T) {
 	t.Parallel()
 	m := newMigration(t)
@@ -311,10 +334,12 @@ func TestImport_HandlesCollisions(t *testing.T) {
 	m.on(m.from, [][3]string{
 		{"POST model-versions/create", `{"name": "tree", "source": "s3://bucket/theirs"}`, "200"},
 		{"POST registered-models/alias", `{"name": "tree", "version": "5", "alias": "next"}`, "200"},
+		{"POST registered-models/alias", `{"name": "tree", "version": "5", "alias": "champion"}`, "200"},
 	})
 	m.config.Overwrite = true
 	m.expect(`version 5 of registered model "tree"`)
 	m.to.expect("GET registered-models/alias?name=old&alias=next", "", "400 not found")
+	m.to.expect("GET registered-models/alias?name=old&alias=champion", "", `200 "version":"3"`)
 }
 
 func TestImport_KeepsLocationsThatTheSourceCannotServe(t *testing.T) {
@@ -425,6 +450,7 @@ func TestImport_RejectsInvalidRequests(t *testing.T) {
 	m := newMigration(t)
 	m.expect()
 	own := m.to.create("runs/create", `{}`)
+	const alien = "0123456789abcdef0123456789abcdef" // a run whose location contains a pipeline's versions
 	const version = `{"model": "tree", "current_stage": "Production", `
 	m.on(m.to, [][3]string{
 		{"POST cohort-import/record", `{}`, "400"},
@@ -436,6 +462,8 @@ func TestImport_RejectsInvalidRequests(t *testing.T) {
 		{"POST cohort-import/model-version", version + `"version": 0, "external": {"source": "s3://b/m"}}`, "400 out of range"},
 		{"POST cohort-import/model-version", version + `"version": 9, "external": {"source": "models:/dkt/1"}}`, "400 Invalid model version source"},
 		{"POST cohort-import/model-version", version + `"version": 9, "external": {"source": "mlflow-artifacts:/models/dkt/1"}}`, "400 pipeline"},
+		{"POST cohort-import/record", `{"run": {"id": "` + alien + `", "experiment": "0", "status": "FAILED", "location": "mlflow-artifacts:/models/dkt"}}`, "200"},
+		{"POST cohort-import/model-version", version + `"version": 9, "external": {"source": "runs:/` + alien + `/1"}}`, "400 pipeline"},
 		{"POST cohort-import/model-version", version + `"version": 2, "external": {"source": "s3://b/m"}}`, "200 copied"}, // fills a gap
 	})
 }

@@ -81,13 +81,14 @@ func (s *server) resolveSource(q *request) (e wire.External, err error) {
 	if source.isLocal() && !source.isWithin(parseAddress(folder)) && !s.isInRun(q, source) {
 		return e, invalidSource(e.Source, "To use a local path as a model version source, specify the run or the logged model that contains it")
 	}
-	if e.Original, err = findOriginal(q.view, cmp.Or(e.Location, e.Source)); err != nil {
-		return e, err
-	}
-	if e.Original.Version > 0 { // a job that has come to the version again may be deleted
-		e.Location = versionLocation(e.Original.Model, e.Original.Version)
-	} else if source.scheme == "runs" {
+	if source.scheme == "runs" { // before findOriginal, because a run's location may contain a pipeline's versions
 		e.Location, err = readStore(q.http.Context(), s, func(store *tracking.Store) (string, error) { return resolveRunsPath(store, source.path), nil })
+		if err != nil {
+			return e, err
+		}
+	}
+	if e.Original, err = findOriginal(q.view, cmp.Or(e.Location, e.Source)); err == nil && e.Original.Version > 0 {
+		e.Location = versionLocation(e.Original.Model, e.Original.Version) // a job that has come to the version again may be deleted
 	}
 	return e, err
 }

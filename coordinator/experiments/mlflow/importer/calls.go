@@ -109,7 +109,7 @@ func readAll[T any](ctx context.Context, im *Importer, method, path, list string
 	for seen := map[string]bool{}; ; {
 		var page map[string]json.RawMessage
 		if err := im.read(ctx, method, path, f, &page); err != nil {
-			return nil, err
+			return all, err // the earlier pages show that the source supports the call
 		}
 		var entries []T
 		var token string
@@ -147,7 +147,7 @@ func (im *Importer) write(ctx context.Context, call string, in, out any) error {
 	if err != nil {
 		return fmt.Errorf("encode request: %w", err)
 	}
-	body := func() (io.Reader, error) { return bytes.NewReader(text), nil }
+	body := func() (io.Reader, error) { return bytes.NewReader(text), nil } //nolint:unparam // the signature is that of CallMLflow
 	return im.retry(ctx, func() error { return im.Cluster.CallMLflow(ctx, http.MethodPost, importAPI+call, body, out) })
 }
 

@@ -76,7 +76,10 @@ func (im *Importer) copyExperiment(ctx context.Context, e sourceExperiment) (run
 		im.fail(ctx, "runs of "+item, err)
 		return nil, nil, false
 	}
-	if models, err = im.listMembers(ctx, "logged-models", "models", fields{}, e.ID, result.ID); err != nil && !isUnsupported(err) {
+	models, err = im.listMembers(ctx, "logged-models", "models", fields{}, e.ID, result.ID)
+	if isUnsupported(err) && len(models) == 0 {
+		im.noLoggedModels.Do(func() { im.notef("logged models", "the MLflow server does not list any, which is normal before MLflow 3") })
+	} else if err != nil {
 		im.fail(ctx, "logged models of "+item, err)
 		return runs, nil, false
 	}

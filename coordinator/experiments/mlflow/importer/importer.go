@@ -43,6 +43,8 @@ type Importer struct {
 	stop  context.CancelCauseFunc
 	bytes atomic.Int64 // of artifacts, including transfers in progress
 
+	noLoggedModels sync.Once // adds a note
+
 	mu       sync.Mutex
 	summary  Summary
 	progress Progress

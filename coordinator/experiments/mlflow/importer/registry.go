@@ -54,7 +54,7 @@ type sourceVersion struct {
 
 func (im *Importer) copyRegistry(ctx context.Context) {
 	models, err := readAll[sourceModel](ctx, im, http.MethodGet, trackingAPI+"registered-models/search", "registered_models", fields{"max_results": pageSize})
-	if isUnsupported(err) {
+	if isUnsupported(err) && len(models) == 0 {
 		im.notef("model registry", "the MLflow server has no registry")
 		return
 	}

@@ -178,13 +178,33 @@ func (s *Store) planRun(r Run, overwrite bool, now int64) (*Imported, error) {
 	if e == nil {
 		return &Imported{Verdict: Deleted, Location: r.Location}, nil
 	}
-	r.Metrics, r.Deleted = before.Metrics, importedDeletion(r.Deleted != 0 || e.Deleted != 0, before.Deleted, now)
+	restored := old != nil && old.Deleted == 0 // such a run stays active in a deleted experiment
+	r.Metrics, r.Deleted = before.Metrics, importedDeletion(r.Deleted != 0 || e.Deleted != 0 && !restored, before.Deleted, now)
 	r.Logged = max(before.Logged, min(*cmp.Or(r.End, &r.Start), now))
 	plan := &Imported{Verdict: o.Decide(old.digest(), r.digest(), overwrite), Location: cmp.Or(before.Location, r.Location)}
 	if plan.Verdict == Copied {
 		plan.Location, plan.writes = r.Location, []record{&r, &Origin{Owner: r.key(), Digest: r.digest()}}
 	}
+	if plan.Verdict == Conflict {
+		plan.writes = planDatasets(before, r.Datasets)
+	}
 	return plan, nil
+}
+
+// planDatasets adds the datasets that a run lacks. A run in conflict still gets the source's new files, and erasure finds
+// them by the run's datasets.
+func planDatasets(r Run, inputs []DatasetInput) []record {
+	known := len(r.Datasets)
+	r.Datasets = slices.Clip(r.Datasets)
+	for _, in := range inputs {
+		if !slices.ContainsFunc(r.Datasets, func(had DatasetInput) bool { return had.Dataset == in.Dataset }) {
+			r.Datasets = append(r.Datasets, in)
+		}
+	}
+	if len(r.Datasets) == known {
+		return nil
+	}
+	return []record{&r}
 }
 
 func (m *Model) digest() string {
