@@ -26,7 +26,8 @@ func (p *program) mlflowCommand() *cli.Command {
 	c := p.command("import", "URL", "copy experiments, runs, artifacts and registered models from an MLflow server", flags, p.importMLflow)
 	c.Description = `Reads an MLflow 2.x or 3.x server through its REST API. Run IDs, logged model IDs, version numbers
 and timestamps are kept. An experiment keeps its ID if the ID is free, and is merged into an
-experiment with the same name. Traces and prompts are not copied. Requires the operator role.
+experiment with the same name, which keeps its own timestamps.
+Traces and prompts are not copied. Requires the operator role.
 
 Run the command again to resume, or to copy later changes. Changes made in cohort are kept, and
 items deleted in cohort are not copied again. Files, logged models and versions that were deleted
@@ -72,7 +73,7 @@ func (p *program) importMLflow(c *cli.Context) (err error) {
 	case err != nil:
 		return err
 	case stopped != nil:
-		return fmt.Errorf("%w; run the command again to resume", stopped)
+		return stopped
 	case len(summary.Failures) > 0:
 		return fmt.Errorf("%s could not be copied", plural(len(summary.Failures), "item"))
 	}
@@ -103,7 +104,9 @@ func (p *program) runImport(ctx context.Context, im *importer.Importer) (importe
 		for shown := (importer.Progress{}); sleep.For(running, importProgressEvery); {
 			if now := im.Progress(); now != shown {
 				p.talk("%s: %s of %s; %s of artifacts transferred", now.Phase, groupDigits(now.Done), groupDigits(now.Total), formatBytes(now.Bytes))
-				shown = now
+				if shown = now; now.Retry != "" {
+					p.talk("retrying: %s", oneLine(now.Retry))
+				}
 			}
 		}
 	})
@@ -128,6 +131,9 @@ func (p *program) printImportSummary(s importer.Summary) error {
 		row("registered models", s.RegisteredModels), row("model versions", s.Versions),
 	}); err != nil {
 		return err
+	}
+	if !s.Finished {
+		p.printf("The import is incomplete, so keep the MLflow server. Run the command again to resume.\n")
 	}
 	p.printf("Transferred %s metric points and %s of artifacts.\n", groupDigits(s.Points), formatBytes(s.Bytes))
 	if s.External > 0 {

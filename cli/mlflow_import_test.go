@@ -31,6 +31,7 @@ func TestMLflowImport_NamesFailuresAndWithholdsClusterTokens(t *testing.T) {
 	if o := cohort(t, "", nil, "model", "history", "old", "--addr", c.URL()); !strings.Contains(o.out, "imported") {
 		t.Errorf("the history lacks the import: %+v", o)
 	}
+	run(source.URL, "--rename", "dkt=old", "--rename", "typo=new").expect(t, 1, "--rename typo: no experiment or registered model")
 	run(source.URL, "--rename", "dkt").expect(t, 2, "OLD=NEW")
 	run(source.URL, "--parallel", "0").expect(t, 2, "--parallel")
 	run("sqlite:///mlflow.db").expect(t, 2, "http://")

@@ -69,7 +69,7 @@ func newCurve(history []tracking.Point, limit int) curve {
 		}
 		return history[k].Step
 	}
-	for _, k := range downsample(history, limit) {
+	for _, k := range downsampleHistory(history, limit) {
 		c.X, c.Values = append(c.X, xOf(k)), append(c.Values, history[k].Value)
 	}
 	for k, p := range history {
@@ -85,9 +85,9 @@ func newCurve(history []tracking.Point, limit int) curve {
 	return c
 }
 
-// downsample returns the sorted indexes of at most limit points. It keeps both ends of the history, and divides the history into
+// downsampleHistory returns the sorted indexes of at most limit points. It keeps both ends of the history, and divides the history into
 // buckets whose extremes it keeps, so that spikes stay visible.
-func downsample(history []tracking.Point, limit int) []int {
+func downsampleHistory(history []tracking.Point, limit int) []int {
 	const ends, perBucket = 2, 3
 	n := len(history)
 	buckets := n

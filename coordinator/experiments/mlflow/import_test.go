@@ -191,8 +191,11 @@ func TestImport_ResumesAfterEveryRequest(t *testing.T) {
 			}
 			return false
 		}
-		_, err := m.try(ctx)
+		summary, err := m.try(ctx)
 		cancel()
+		if err == nil && !summary.Finished || limit == 2 && summary.Finished {
+			t.Errorf("interrupted at request %d: got finished = %t with the error %v", limit, summary.Finished, err)
+		}
 		finished, m.onCluster = err == nil, nil
 		m.expect()
 		m.expectEqual()

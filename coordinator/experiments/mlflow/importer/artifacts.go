@@ -19,33 +19,33 @@ import (
 // maxDepth stops the listing of a directory that contains itself, as with a symbolic link.
 const maxDepth = 64
 
-// folder is the artifact location of a run, a logged model or a version on the source. If the location is not
+// artifactRoot is the artifact location of a run, a logged model or a version on the source. If the location is not
 // proxied, the source serves the files through calls that name their owner.
-type folder struct {
+type artifactRoot struct {
 	location          string
 	owner             fields
 	list, listField   string // the call that lists a directory, and its parameter for the path
 	fetch, fetchField string // likewise for a download
 }
 
-func runFolder(id, location string) folder {
-	return folder{location, fields{"run_id": id}, trackingAPI + "artifacts/list", "path", "/get-artifact", "path"}
+func runRoot(id, location string) artifactRoot {
+	return artifactRoot{location, fields{"run_id": id}, trackingAPI + "artifacts/list", "path", "/get-artifact", "path"}
 }
 
-func modelFolder(id, location string) folder {
+func modelRoot(id, location string) artifactRoot {
 	calls := "logged-models/" + url.PathEscape(id) + "/artifacts/"
-	return folder{location, fields{}, trackingAPI + calls + "directories", "artifact_directory_path", "/ajax-api/2.0/mlflow/" + calls + "files", "artifact_file_path"}
+	return artifactRoot{location, fields{}, trackingAPI + calls + "directories", "artifact_directory_path", "/ajax-api/2.0/mlflow/" + calls + "files", "artifact_file_path"}
 }
 
-// proxied reports whether a location is on the tracking server that returned it, and not on a named host.
-func proxied(location string) bool {
+// isProxiedLocation reports whether a location is on the tracking server that returned it, and not on a named host.
+func isProxiedLocation(location string) bool {
 	u, err := url.Parse(location)
 	return err == nil && u.Scheme+":/" == tracking.Scheme && u.Host == ""
 }
 
-func (f folder) isProxied() bool { return proxied(f.location) }
+func (f artifactRoot) isProxied() bool { return isProxiedLocation(f.location) }
 
-func (f folder) withPath(field, at string) fields {
+func (f artifactRoot) withPath(field, at string) fields {
 	all := maps.Clone(f.owner)
 	if at != "" {
 		all[field] = at
@@ -54,7 +54,7 @@ func (f folder) withPath(field, at string) fields {
 }
 
 // listCall returns the request that lists a directory.
-func (f folder) listCall(dir string) (string, fields) {
+func (f artifactRoot) listCall(dir string) (string, fields) {
 	if root, _ := tracking.PathOf(f.location); f.isProxied() {
 		return artifactsAPI, fields{"path": path.Join(root, dir)}
 	}
@@ -62,7 +62,7 @@ func (f folder) listCall(dir string) (string, fields) {
 }
 
 // fetchCall returns the path and query that download a file.
-func (f folder) fetchCall(at string) string {
+func (f artifactRoot) fetchCall(at string) string {
 	if root, _ := tracking.PathOf(f.location); f.isProxied() {
 		return artifactCall(path.Join(root, at))
 	}
@@ -78,9 +78,9 @@ type file struct {
 	Size  integer `json:"file_size"`
 }
 
-// listFiles returns the files below a directory, with paths relative to the folder. After an error, it returns the
+// listFiles returns the files below a directory, with paths relative to the root. After an error, it returns the
 // files that it could list.
-func (im *Importer) listFiles(ctx context.Context, f folder, dir string) (files []file, err error) {
+func (im *Importer) listFiles(ctx context.Context, f artifactRoot, dir string) (files []file, err error) {
 	if strings.Count(dir, "/") >= maxDepth {
 		return nil, fmt.Errorf("%.200q is nested more than %d directories deep", dir, maxDepth)
 	}
@@ -117,7 +117,7 @@ func (im *Importer) copyFile(ctx context.Context, o owner, f file, root string, 
 			if failed := failure.Load(); failed != nil {
 				return nil, *failed
 			}
-			body, err := im.Source.open(ctx, o.folder.fetchCall(f.Path), nil)
+			body, err := im.Source.open(ctx, o.root.fetchCall(f.Path), nil)
 			if err != nil {
 				failure.Store(&err)
 				return nil, err
@@ -169,7 +169,7 @@ func (im *Importer) setPlace(from string, p place) {
 	im.locked(func() { im.places[strings.TrimRight(from, "/")] = p })
 }
 
-// relocate translates an address in the folder of a run or logged model. known is false for any other address.
+// relocate translates an address below the location of a run or logged model. known is false for any other address.
 func (im *Importer) relocate(address string) (moved place, known bool) {
 	im.mu.Lock()
 	defer im.mu.Unlock()

@@ -29,9 +29,9 @@ const (
 	triesIfBroken      = 3
 )
 
-// classify returns how often a request that fails with err is tried, and whether the import stops after the last try
+// classifyError returns how often a request that fails with err is tried, and whether the import stops after the last try
 // because all other requests would fail too.
-func classify(err error) (tries int, fatal bool) {
+func classifyError(err error) (tries int, fatal bool) {
 	if e, ok := errors.AsType[*sourceError](err); ok {
 		switch {
 		case e.status == statusNeverReached || e.status == http.StatusUnauthorized:
@@ -62,12 +62,16 @@ func classify(err error) (tries int, fatal bool) {
 func (im *Importer) retry(ctx context.Context, do func() error) error {
 	for try := 1; ctx.Err() == nil; try++ {
 		err := do()
-		if tries, fatal := classify(err); try >= tries {
+		if tries, fatal := classifyError(err); try >= tries {
 			if fatal {
 				im.stop(err)
 			}
+			if try > 1 {
+				im.locked(func() { im.progress.Retry = "" })
+			}
 			return err
 		}
+		im.locked(func() { im.progress.Retry = err.Error() })
 		pause := im.Backoff << (try - 1)
 		if e, ok := errors.AsType[*sourceError](err); ok {
 			pause = max(pause, e.retryAfter)

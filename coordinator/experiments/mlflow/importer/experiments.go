@@ -40,6 +40,9 @@ func deletionOf(lifecycle string) int64 {
 func (im *Importer) copyTracking(ctx context.Context) error {
 	experiments, err := readAll[sourceExperiment](ctx, im, http.MethodPost, trackingAPI+"experiments/search", "experiments",
 		fields{"view_type": "ALL", "max_results": pageSize})
+	if isUnsupported(err) {
+		return fmt.Errorf("list experiments: %w; the URL must be the tracking URI of an MLflow server, as in MLFLOW_TRACKING_URI", err)
+	}
 	if err != nil {
 		return fmt.Errorf("list experiments: %w", err)
 	}
@@ -62,7 +65,7 @@ func (im *Importer) copyExperiment(ctx context.Context, e sourceExperiment) (run
 	item := fmt.Sprintf("experiment %q", e.Name)
 	var result tracking.Imported
 	err := im.write(ctx, "record", tracking.Import{Overwrite: im.Overwrite, Experiment: &tracking.Experiment{
-		ID: e.ID, Name: cmp.Or(im.Rename[e.Name], e.Name), Created: int64(e.Created), Updated: int64(e.Updated), Deleted: deletionOf(e.Lifecycle), Tags: e.Tags,
+		ID: e.ID, Name: im.nameInCohort(e.Name), Created: int64(e.Created), Updated: int64(e.Updated), Deleted: deletionOf(e.Lifecycle), Tags: e.Tags,
 	}}, &result)
 	if im.record(ctx, &im.summary.Experiments, item, result.Verdict, err); err != nil {
 		return nil, nil, false
@@ -78,7 +81,9 @@ func (im *Importer) copyExperiment(ctx context.Context, e sourceExperiment) (run
 	}
 	models, err = im.listMembers(ctx, "logged-models", "models", fields{}, e.ID, result.ID)
 	if isUnsupported(err) && len(models) == 0 {
-		im.noLoggedModels.Do(func() { im.notef("logged models", "the MLflow server does not list any, which is normal before MLflow 3") })
+		im.noLoggedModels.Do(func() {
+			im.notef("logged models", "the MLflow server does not list any, which is normal before MLflow 3")
+		})
 	} else if err != nil {
 		im.fail(ctx, "logged models of "+item, err)
 		return runs, nil, false

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -51,12 +52,17 @@ type Importer struct {
 	places   map[string]place // by the source's artifact location
 	withheld map[string]error // why the runs with these ids were not imported
 	unlisted bool             // some runs or logged models could not be listed, so places is incomplete
+
+	unusedNames map[string]string // the entries of Rename that have not matched yet
 }
 
 // New returns an importer.
 func New(c Config) *Importer {
 	c.Parallel, c.Backoff = max(c.Parallel, 1), cmp.Or(c.Backoff, 250*time.Millisecond)
-	return &Importer{Config: c, places: map[string]place{}, withheld: map[string]error{}, summary: Summary{Failures: []Remark{}, Notes: []Remark{}}}
+	return &Importer{
+		Config: c, places: map[string]place{}, withheld: map[string]error{}, unusedNames: maps.Clone(c.Rename),
+		summary: Summary{Failures: []Remark{}, Notes: []Remark{}},
+	}
 }
 
 // Run imports everything. Items that cannot be copied are listed in the summary, and do not stop the import. An error
@@ -71,18 +77,29 @@ func (im *Importer) Run(ctx context.Context) (Summary, error) {
 	if err == nil {
 		im.copyRegistry(ctx)
 	}
-	im.summary.Bytes = im.bytes.Load()
+	im.summary.Bytes, im.summary.Finished = im.bytes.Load(), err == nil && ctx.Err() == nil
+	if im.summary.Finished {
+		for name := range im.unusedNames {
+			im.fail(ctx, "--rename "+name, errors.New("no experiment or registered model with this name was found"))
+		}
+	}
 	for _, remarks := range [][]Remark{im.summary.Failures, im.summary.Notes} {
 		slices.SortStableFunc(remarks, func(a, b Remark) int { return cmp.Compare(a.Item, b.Item) })
 	}
 	return im.summary, cmp.Or(context.Cause(ctx), err)
 }
 
+// nameInCohort returns the name under which an experiment or a registered model is imported.
+func (im *Importer) nameInCohort(name string) string {
+	im.locked(func() { delete(im.unusedNames, name) })
+	return cmp.Or(im.Rename[name], name)
+}
+
 // checkCluster fails at once if the cluster or the caller's role does not allow imports.
 func (im *Importer) checkCluster(ctx context.Context) error {
 	_, err := im.readStamps(ctx, "")
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeNotFound {
-		return errors.New(`the cluster's release cannot import: upgrade it and run "cohort operator upgrade finish"`)
+		return errors.New(`the server at --addr cannot import: check that it is a cohort cluster, or upgrade it and run "cohort operator upgrade finish"`)
 	}
 	return err
 }
@@ -115,7 +132,8 @@ func (im *Importer) locked(f func()) {
 type Progress struct {
 	Phase       string // such as "runs"; empty at the start
 	Done, Total int
-	Bytes       int64 // of artifacts, in all phases
+	Bytes       int64  // of artifacts, in all phases
+	Retry       string // the error of a request that is being retried; empty if there is none
 }
 
 // Progress may be called from any goroutine while Run is running.
@@ -127,6 +145,8 @@ func (im *Importer) Progress() (p Progress) {
 
 // Summary is the result of an import.
 type Summary struct {
+	// Finished is false if the import stopped early.
+	Finished         bool  `json:"finished"`
 	Experiments      Count `json:"experiments"`
 	Runs             Count `json:"runs"`
 	LoggedModels     Count `json:"logged_models"`

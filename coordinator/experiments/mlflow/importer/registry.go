@@ -80,7 +80,7 @@ func (im *Importer) copyRegistry(ctx context.Context) {
 
 // copyModel creates a model, copies its versions, and then sets its aliases and other fields.
 func (im *Importer) copyModel(ctx context.Context, m sourceModel, versions []sourceVersion) (tracking.Verdict, error) {
-	name := cmp.Or(im.Rename[m.Name], m.Name)
+	name := im.nameInCohort(m.Name)
 	request := struct {
 		wire.ImportModel
 		Overwrite  bool `json:"overwrite"`
@@ -149,7 +149,7 @@ func (im *Importer) locateVersion(ctx context.Context, item, from string) (strin
 	if im.unlisted {
 		return "", errors.New("its files may belong to a run or logged model that was not copied")
 	}
-	if !proxied(from) {
+	if !isProxiedLocation(from) {
 		im.notef(item, "its files stay at their external location, because they belong to no run or logged model")
 		return from, nil
 	}
@@ -159,8 +159,8 @@ func (im *Importer) locateVersion(ctx context.Context, item, from string) (strin
 		}
 	}
 	id := tracking.Digest(from)
-	o := owner{item: item, key: tracking.FolderKey(id), folder: folder{location: from}, ended: "registered"}
-	files, err := im.listFiles(ctx, o.folder, "")
+	o := owner{item: item, key: tracking.DirectoryKey(id), root: artifactRoot{location: from}, ended: "registered"}
+	files, err := im.listFiles(ctx, o.root, "")
 	if err != nil {
 		return "", err
 	}

@@ -50,9 +50,9 @@ func convertUses(all []sourceUse) (uses []tracking.ModelUse) {
 
 // owner is a run or a logged model that is being copied.
 type owner struct {
-	item   string // its name in the summary
-	key    string // see tracking.Origin
-	folder folder
+	item string // its name in the summary
+	key  string // see tracking.Origin
+	root artifactRoot
 	// ended changes when the owner's files may have been rewritten. It is empty while they may change at any time.
 	ended  string
 	points func() ([]tracking.Point, error)
@@ -66,7 +66,7 @@ func (im *Importer) copyRun(ctx context.Context, m member) {
 	if err == nil {
 		r, info := reply.Run, reply.Run.Info
 		o := owner{
-			item: item, key: tracking.RunKey(m.id), folder: runFolder(m.id, info.Location),
+			item: item, key: tracking.RunKey(m.id), root: runRoot(m.id, info.Location),
 			points: func() ([]tracking.Point, error) { return im.readHistories(ctx, m.id, r.Data.Metrics) },
 		}
 		if info.Status != "RUNNING" && info.Status != "SCHEDULED" {
@@ -80,13 +80,13 @@ func (im *Importer) copyRun(ctx context.Context, m member) {
 		result, err = im.copyOwner(ctx, o, tracking.Import{Run: run}, &run.Location)
 	}
 	im.record(ctx, &im.summary.Runs, item, result.Verdict, err)
-	if reason := withholding(item, result.Verdict, err); reason != nil {
+	if reason := reasonToWithhold(item, result.Verdict, err); reason != nil {
 		im.locked(func() { im.withheld[m.id] = reason })
 	}
 }
 
-// withholding returns why the models of an item must not be copied, or nil if they may be.
-func withholding(item string, verdict tracking.Verdict, err error) error {
+// reasonToWithhold returns why the models of an item must not be copied, or nil if they may be.
+func reasonToWithhold(item string, verdict tracking.Verdict, err error) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("it depends on %s, which was not copied", item)
@@ -127,7 +127,7 @@ func (im *Importer) copyLoggedModel(ctx context.Context, m member) {
 	}
 	if err = cmp.Or(err, im.checkRun(info.Run)); err == nil {
 		o := owner{
-			item: item, key: tracking.ModelKey(m.id), folder: modelFolder(m.id, info.Location),
+			item: item, key: tracking.ModelKey(m.id), root: modelRoot(m.id, info.Location),
 			points: func() ([]tracking.Point, error) { return convertPoints(data.Metrics, m.id), nil },
 		}
 		status := strings.TrimPrefix(strings.TrimPrefix(info.Status, "LOGGED_MODEL_"), "UPLOAD_")
@@ -148,13 +148,13 @@ func (im *Importer) copyLoggedModel(ctx context.Context, m member) {
 // copyOwner copies a record, and then its points and files. location points to the record's field. The error is that
 // of the record; other failures are added to the summary.
 func (im *Importer) copyOwner(ctx context.Context, o owner, c tracking.Import, location *string) (result tracking.Imported, err error) {
-	files, unlisted := im.listFiles(ctx, o.folder, "")
-	if !o.folder.isProxied() && len(files) == 0 {
-		*location = o.folder.location
+	files, unlisted := im.listFiles(ctx, o.root, "")
+	if !o.root.isProxied() && len(files) == 0 {
+		*location = o.root.location
 	}
 	c.Overwrite = im.Overwrite
 	err = im.write(ctx, "record", c, &result)
-	im.setPlace(o.folder.location, place{result.Location, withholding(o.item, result.Verdict, err)})
+	im.setPlace(o.root.location, place{result.Location, reasonToWithhold(o.item, result.Verdict, err)})
 	if err != nil || result.Verdict == tracking.Erased || result.Verdict == tracking.Deleted {
 		return result, err
 	}
@@ -163,7 +163,7 @@ func (im *Importer) copyOwner(ctx context.Context, o owner, c tracking.Import, l
 		if unlisted != nil {
 			unlisted = fmt.Errorf("they stay at their external location: %w", unlisted)
 		}
-	} else if len(files) > 0 && !proxied(result.Location) { // a conflict has kept the record's external location
+	} else if len(files) > 0 && !isProxiedLocation(result.Location) { // a conflict has kept the record's external location
 		files = nil
 	}
 	if unlisted != nil {

@@ -289,7 +289,7 @@ func (f *File) digest() string {
 }
 
 func (t *tx) importFile(c *ImportFile) (*Imported, error) {
-	if _, _, err := t.importedOwner(c.Owner); err != nil && !strings.HasPrefix(c.Owner, FolderKey("")) {
+	if _, _, err := t.importedOwner(c.Owner); err != nil && !strings.HasPrefix(c.Owner, DirectoryKey("")) {
 		return nil, err
 	}
 	f := c.File

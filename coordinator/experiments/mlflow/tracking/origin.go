@@ -26,8 +26,8 @@ const PointsPart = "points"
 // FilePart returns the Origin.Part of a file. It is a hash, because a file's name may identify a student.
 func FilePart(path string) string { return Digest(path) }
 
-// FolderKey returns the Origin.Owner of the files of a registered version that belong to no run or logged model.
-func FolderKey(id string) string { return "folder/" + id }
+// DirectoryKey returns the Origin.Owner of the files of a registered version that belong to no run or logged model.
+func DirectoryKey(id string) string { return "folder/" + id }
 
 // Digest returns 32 hex digits of the SHA-256 of some values' JSON. Digests are stored.
 func Digest(values ...any) string {
