@@ -3,10 +3,13 @@ package cli_test
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,6 +62,12 @@ func TestTheManualsExamplesRun(t *testing.T) {
 	u := newUser(t, url)
 	until(t, "the gateway", func() bool { return u.invoke(t.Context()) == nil })
 
+	emptyMLflow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "{}") }))
+	defer emptyMLflow.Close()
+	ownServers := strings.NewReplacer("localhost:7070", url, "http://mlflow.example.com:5000", emptyMLflow.URL)
+	anyURL := regexp.MustCompile(`\w+://[^\s/']+`)
+	isForeign := func(address string) bool { return address != url && address != emptyMLflow.URL }
+
 	folder := t.TempDir()
 	first := func(list string) string {
 		return strings.Fields(cohort(t, "", nil, list, "list", "-q", "--addr", url).out + " none")[0]
@@ -70,9 +79,13 @@ func TestTheManualsExamplesRun(t *testing.T) {
 				t.Logf("%s: not run, %s: %s", p.Name, why, line)
 				continue
 			}
+			if line = ownServers.Replace(line); slices.ContainsFunc(anyURL.FindAllString(line, -1), isForeign) {
+				t.Errorf("%s: the example would contact a server that this test did not start: %s", p.Name, line)
+				continue
+			}
 			ran++
 			if strings.HasPrefix(line, "curl ") {
-				curl(t, p.Name, strings.ReplaceAll(line, "localhost:7070", url))
+				curl(t, p.Name, line)
 				continue
 			}
 			line, output, _ := strings.Cut(line, " > ")
