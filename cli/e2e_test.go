@@ -18,13 +18,12 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"cohort/bench/chaos"
 	"cohort/cli"
 	"cohort/cli/node"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/leaktest"
 	"cohort/dkt/simulate"
 	"cohort/worker/supervise"
 )
@@ -34,10 +33,7 @@ func TestMain(m *testing.M) {
 		// os.Exit would have a test binary write of its coverage into the command's output.
 		syscall.Exit(cli.Main(context.Background(), os.Args, nil, nil, nil, nil))
 	}
-	goleak.VerifyTestMain(m,
-		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"), // of a command that raft's end overtook
-		goleak.IgnoreTopFunction("github.com/golang/glog.(*fileSink).flushDaemon"),
-		goleak.IgnoreTopFunction("go.opencensus.io/stats/view.(*worker).start"))
+	os.Exit(leaktest.Run(m))
 }
 
 // long keeps a test out of short runs.

@@ -14,7 +14,7 @@ import (
 // lower lines, never its own.
 var layers = []string{
 	"dataplane",
-	"coordinator/cron coordinator/experiments/mlflow/search coordinator/stagekind coordinator/api/webui coordinator/api/admission bench/proxy bench/history dataplane/settings dataplane/table/value dataplane/table/listing dataplane/format/csv dataplane/storage/durable dataplane/support/envtest dataplane/support/reword dataplane/format/excel dataplane/support/intern dataplane/format/jsonscan dataplane/support/lru dataplane/support/sleep dataplane/support/zstdframe dataplane/format/spreadsheet cli/docs cli/fields cli/package/container cli/package/kubernetes cli/package/kubernetes/probe cli/package/machine cli/package/systemd",
+	"coordinator/cron coordinator/experiments/mlflow/search coordinator/stagekind coordinator/api/webui coordinator/api/admission bench/proxy bench/history dataplane/settings dataplane/table/value dataplane/table/listing dataplane/format/csv dataplane/storage/durable dataplane/support/envtest dataplane/support/leaktest dataplane/support/reword dataplane/format/excel dataplane/support/intern dataplane/format/jsonscan dataplane/support/lru dataplane/support/sleep dataplane/support/zstdframe dataplane/format/spreadsheet cli/docs cli/fields cli/package/container cli/package/kubernetes cli/package/kubernetes/probe cli/package/machine cli/package/systemd",
 	"dataplane/storage/objectstore dataplane/support/panics dataplane/format/parquet dataplane/storage/secret kernels dataplane/storage/durable/durabletest coordinator/ops/metrics/machine coordinator/cluster/simnet",
 	"dataplane/atrest dataplane/mask dataplane/storage/objectstore/objectstoretest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/table/logtest",

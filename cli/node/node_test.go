@@ -13,18 +13,14 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/leaktest"
 )
 
 func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m,
-		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),           // of a command that raft's end overtook
-		goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"), // it ends with its own timeout
-	)
+	os.Exit(leaktest.Run(m))
 }
 
 func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
