@@ -287,6 +287,23 @@ func TestImport_DoesNotRestoreDeletedItems(t *testing.T) {
 	})
 }
 
+func TestImport_ReportsVersionWhoseFilesWerePurged(t *testing.T) {
+	t.Parallel()
+	m := newMigration(t)
+	m.on(m.from, [][3]string{{"PUT" + artifactsCall + "/1/RUN/artifacts/late/MLmodel", "flavors", "200"}})
+	m.expect()
+	m.on(m.to, [][3]string{{"POST runs/delete", `{"run_id": "RUN"}`, "200"}})
+	m.to.clock.Add((31 * 24 * time.Hour).Milliseconds())
+	m.to.expectForEver(nil)
+	m.expect() // version 3 has kept its files
+	m.on(m.from, [][3]string{{"POST model-versions/create", `{"name": "tree", "source": "runs:/RUN/late", "run_id": "RUN"}`, "200"}})
+	for range 2 {
+		m.expect(`artifacts of version 4 of registered model "tree"`)
+	}
+	m.on(m.to, [][3]string{{"DELETE model-versions/delete", `{"name": "tree", "version": "4"}`, "200"}})
+	m.expect()
+}
+
 func TestImport_SkipsRunsOfErasedStudents(t *testing.T) {
 	t.Parallel()
 	for _, importFirst := range []bool{false, true} {

@@ -163,6 +163,7 @@ func (d *download) Close() error {
 type place struct {
 	location string
 	err      error
+	purged   bool // cohort no longer has the owner, and keeps only the files that registered versions needed
 }
 
 func (im *Importer) setPlace(from string, p place) {
@@ -175,7 +176,7 @@ func (im *Importer) relocate(address string) (moved place, known bool) {
 	defer im.mu.Unlock()
 	for end := len(address); end > 0; end = strings.LastIndex(address[:end], "/") {
 		if p, ok := im.places[address[:end]]; ok {
-			return place{p.location + address[end:], p.err}, true
+			return place{p.location + address[end:], p.err, p.purged}, true
 		}
 	}
 	return place{location: address}, false

@@ -133,7 +133,28 @@ func (im *Importer) copyVersion(ctx context.Context, item, model string, v sourc
 	}{wire.ImportVersion{
 		AddVersion: wire.AddVersion{Model: model, External: external, Notes: v.Description, Tags: v.tagMap()}, Version: int(v.Version), Times: v.times(),
 	}, cmp.Or(v.Stage, "None"), im.Overwrite}, &result)
+	if moved, _ := im.relocate(from); moved.purged && err == nil && result.Verdict != tracking.Deleted {
+		if err := im.checkFilesRemain(ctx, location); err != nil {
+			im.fail(ctx, "artifacts of "+item, err)
+		}
+	}
 	return result.Verdict, err
+}
+
+// checkFilesRemain returns an error if a directory of a purged run or logged model is empty in cohort.
+func (im *Importer) checkFilesRemain(ctx context.Context, location string) error {
+	dir, ours := tracking.PathOf(location)
+	if !ours {
+		return nil
+	}
+	var listing struct{ Files []file }
+	err := im.retry(ctx, func() error {
+		return im.Cluster.CallMLflow(ctx, http.MethodGet, artifactsAPI+fields{"path": dir}.query(), nil, &listing)
+	})
+	if err == nil && len(listing.Files) == 0 {
+		return errors.New("they belong to a run or logged model that was deleted in cohort: log them again as a new version, and delete this one")
+	}
+	return err
 }
 
 // locateVersion returns the location in cohort of a version's files. It copies proxied files that belong to no

@@ -154,7 +154,7 @@ func (im *Importer) copyOwner(ctx context.Context, o owner, c tracking.Import, l
 	}
 	c.Overwrite = im.Overwrite
 	err = im.write(ctx, "record", c, &result)
-	im.setPlace(o.root.location, place{result.Location, reasonToWithhold(o.item, result.Verdict, err)})
+	im.setPlace(o.root.location, place{result.Location, reasonToWithhold(o.item, result.Verdict, err), result.Verdict == tracking.Deleted})
 	if err != nil || result.Verdict == tracking.Erased || result.Verdict == tracking.Deleted {
 		return result, err
 	}
