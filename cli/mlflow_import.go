@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -56,6 +57,11 @@ func (p *program) importMLflow(c *cli.Context) (err error) {
 	}
 	if config.Cluster, err = p.client(c); err != nil {
 		return err
+	}
+	if addrs, _ := splitAddresses(c.String("addr")); slices.ContainsFunc(addrs, func(addr string) bool {
+		return hostAndPort(addr) == hostAndPort(strings.TrimRight(c.Args().First(), "/"))
+	}) {
+		return usagef("the URL is this cluster's own address: give the URL of the MLflow server to copy from")
 	}
 	token, err := p.token(c)
 	if err != nil {

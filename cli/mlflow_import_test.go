@@ -34,5 +34,6 @@ func TestMLflowImport_NamesFailuresAndWithholdsClusterTokens(t *testing.T) {
 	run(source.URL, "--rename", "dkt=old", "--rename", "typo=new").expect(t, 1, "--rename typo: no experiment or registered model")
 	run(source.URL, "--rename", "dkt").expect(t, 2, "OLD=NEW")
 	run(source.URL, "--parallel", "0").expect(t, 2, "--parallel")
+	run(c.URL()+"/").expect(t, 2, "this cluster's own address")
 	run("sqlite:///mlflow.db").expect(t, 2, "http://")
 }
