@@ -202,6 +202,29 @@ func TestImport_ResumesAfterEveryRequest(t *testing.T) {
 	}
 }
 
+func TestImport_ResumesAfterTheSourceDies(t *testing.T) {
+	t.Parallel()
+	m := newMigration(t)
+	for limit, died := int64(1), true; died; limit++ {
+		m.to.resign()
+		m.to = newCluster(t)
+		var requests atomic.Int64
+		m.onSource = func(http.ResponseWriter, *http.Request) bool {
+			if requests.Add(1) >= limit {
+				panic(http.ErrAbortHandler) // drops the connection
+			}
+			return false
+		}
+		summary, err := m.try(t.Context())
+		died, m.onSource = requests.Load() >= limit, nil
+		if died != (err != nil) || died == summary.Finished {
+			t.Errorf("source fails from request %d of %d: got finished = %t with the error %v", limit, requests.Load(), summary.Finished, err)
+		}
+		m.expect()
+		m.expectEqual()
+	}
+}
+
 func TestImport_CopiesChangesAndKeepsEditsInCohort(t *testing.T) {
 	t.Parallel()
 	m := newMigration(t)
