@@ -27,9 +27,9 @@ let page: Page
 beforeAll(async () => {
   ;[cluster, browser] = await Promise.all([Cluster.dev(), launch()])
   cluster.run('data', 'simulate', '--students', '60', 'events.csv')
-  for (const job of [cluster.submit(pipeline(0.1, 1)), cluster.submit(pipeline(0.99, 2))]) {
-    cluster.run('job', 'wait', job)
-  }
+  // The jobs run one after the other, because versions are numbered in the order of registration.
+  cluster.runJob(pipeline(0.1, 1))
+  cluster.runJob(pipeline(0.99, 2))
   page = await browser.newPage({ bypassCSP: true }) // for axe-core; the policy has a test in Go
 }, 60_000)
 
