@@ -165,9 +165,10 @@ test('an external version links to its run, which shows what it has logged', asy
   await page.getByRole('link', { name: 'churn @1' }).click()
   await page.getByRole('link', { name: churn.run }).click()
   await awaitScreen(page, 'deeper')
-  for (const text of ['adamw', 'churn/train.py', 'training · 5f2c91aa', 'notes.txt', '12 B']) {
+  for (const text of ['adamw', 'churn/train.py', 'training · 5f2c91aa', 'notes.txt']) {
     await page.getByText(text).waitFor()
   }
+  await page.getByText('12 B', { exact: true }).waitFor() // as a substring, it also matches "05:08:12 by"
   expect(await page.getByRole('button', { name: 'Mark as killed' }).count()).toBe(0)
   await page.getByRole('img', { name: 'loss: 99 values from 1.200 to 0.207' }).waitFor()
   await page.getByRole('img', { name: 'valid_auc: 2 values' }).waitFor()
