@@ -44,6 +44,7 @@ func (c *cluster) purgeAfter(d time.Duration) {
 }
 
 // work logs a run whose parameter, metric and files have a mark, with a data set and a logged model. It returns names for expectAll.
+// The run and the model get random names such as bold-whale, so a mark must not be the ending of an adjective in those names.
 func (c *cluster) work(experiment, mark, dataset string) []string {
 	c.t.Helper()
 	run := c.create("runs/create", `{"experiment_id": "`+experiment+`"}`)
@@ -63,8 +64,8 @@ const anyData = `{"name": "n", "digest": "d"}`
 func TestWhatIsDeletedCanBeRestoredForThirtyDaysAndThenLeavesNothing(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.expect("POST experiments/create", `{"name": "old-name"}`, "200")
-	c.work("1", "old", anyData)
+	c.expect("POST experiments/create", `{"name": "expired-name"}`, "200")
+	c.work("1", "expired", anyData)
 	kept, registered := c.work("0", "kept", anyData), c.work("0", "registered", anyData)
 	c.expectAll([][3]string{
 		{"POST experiments/delete", `{"experiment_id": "1"}`, "200"},
@@ -83,15 +84,15 @@ func TestWhatIsDeletedCanBeRestoredForThirtyDaysAndThenLeavesNothing(t *testing.
 		}
 	}
 	c.purgeAfter(29 * 24 * time.Hour)
-	check("after 29 days", map[string]bool{"old-param": true, "old-point": true, "old-file": true, "kept-file": false, "kept-again": true})
+	check("after 29 days", map[string]bool{"expired-param": true, "expired-point": true, "expired-file": true, "kept-file": false, "kept-again": true})
 	c.purgeAfter(2 * 24 * time.Hour)
-	check("after 31 days", map[string]bool{"old-": false, "registered-file": false, "registered-param": false, "registered-weights": true, "kept-point": true})
+	check("after 31 days", map[string]bool{"expired-": false, "registered-file": false, "registered-param": false, "registered-weights": true, "kept-point": true})
 	c.expectForEver([][3]string{
 		{"GET runs/get?run_id=RUN", "", "404"},
 		{"GET" + files + "/0/models/MODEL/artifacts/model.pkl", "", "200 registered-weights"},
 		{"GET experiments/get?experiment_id=1", "", "404"},
 	}, registered...)
-	c.expect("POST experiments/create", `{"name": "old-name"}`, `200 "2"`)
+	c.expect("POST experiments/create", `{"name": "expired-name"}`, `200 "2"`)
 	c.expect("DELETE model-versions/delete", `{"name": "m", "version": "1"}`, "200")
 	c.purgeAfter(0)
 	check("without the version", map[string]bool{"registered-": false, "kept-weights": true})
