@@ -214,7 +214,8 @@ func Open(c Config) (*Node, error) {
 	if n.cluster, err = openCluster(s.stable, hasState, c.Bootstrap); err != nil {
 		return fail(err)
 	}
-	if t, ok := c.Transport.(*transport); ok {
+	t, overNetwork := c.Transport.(*transport)
+	if overNetwork {
 		t.stream.cluster.Store(n.cluster)
 		n.addresses = t.addresses
 		t.quiet.stopped, t.pauses = n.stopped, n.elections.pauses
@@ -231,6 +232,9 @@ func Open(c Config) (*Node, error) {
 	n.raft, err = raft.NewRaft(conf, n.fsm, s.logs, s.stable, s.snapshots, c.Transport)
 	if err != nil {
 		return fail(fmt.Errorf("start raft: %w", err))
+	}
+	if overNetwork {
+		t.acknowledgeHeartbeats(n.raft, conf)
 	}
 	n.elections.raft.Store(n.raft)
 	n.leaderTerm = watchLeaderTerm(n.raft)

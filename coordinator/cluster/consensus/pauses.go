@@ -4,8 +4,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 const (
@@ -70,12 +68,4 @@ func (p *pauses) close() {
 		p.timer.Stop()
 		p.timer = nil
 	}
-}
-
-// SetHeartbeatHandler registers what takes the leader's heartbeats. Raft calls it when it starts.
-func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(func(r raft.RPC) {
-		t.pauses.noteRunning()
-		handle(r)
-	})
 }

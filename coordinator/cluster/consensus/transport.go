@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -41,10 +42,13 @@ func NewTransportOver(l net.Listener, addr string, dial Dial, log *slog.Logger) 
 		return nil, fmt.Errorf("raft address: %w", err)
 	}
 	s, a := &streamLayer{Listener: l, dial: dial, advertised: hostPort(addr), log: log}, &addresses{}
-	return &transport{NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	t := &transport{stream: s, addresses: a, quiet: newQuiet(), requests: make(chan raft.RPC, 1), closed: make(chan struct{})}
+	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: s, MaxPool: poolSize, Timeout: rpcTimeout, Logger: adaptLogger(log, nil), ServerAddressProvider: a,
 		MaxRPCsInFlight: rpcsInFlight,
-	}), stream: s, addresses: a, quiet: newQuiet()}, nil
+	})
+	go t.forwardRequests()
+	return t, nil
 }
 
 // hostPort is a member's address, HOST:PORT. A host name stays unresolved, so that the Raft configuration
@@ -60,10 +64,15 @@ type transport struct {
 	addresses *addresses
 	quiet     *quiet
 	pauses    *pauses // nil: they are not measured
+
+	requests  chan raft.RPC // see Consumer
+	closed    chan struct{}
+	closeOnce sync.Once
 }
 
 // Close stops listening and closes the connections to other members, which raft would leave open.
 func (t *transport) Close() error {
+	t.closeOnce.Do(func() { close(t.closed) })
 	err := t.NetworkTransport.Close()
 	t.CloseStreams()
 	return err
