@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
 
 // schoolLog has 30 students with four answers in January and two in March. The first answer of each is under two skills,
@@ -74,7 +75,7 @@ func TestACheckedDatasetSaysWhatWasQuarantinedAndWhoReadIt(t *testing.T) {
 	f := &forgetting{t: t}
 	f.start()
 	const small = "model: {embed: 8, hidden: 8}\ntrain: {epochs: 1}\n"
-	log := write(t, "log.csv", schoolLog()+"pupil-1,z,add,1,2099-01-01 10:00:00\n")
+	log := write(t, "log.csv", schoolLog()+"pupil-1,z,add,1,"+time.Now().AddDate(70, 0, 0).Format(time.DateTime)+"\n")
 	f.run("job", "run", write(t, "job.yaml", "name: weekly\nkind: pipeline\nvalidate: {min_events: 1, completeness: 0.5, nulls: 0.5}\n"+small+
 		"data: {events: "+log+", columns: {student: learner, item: question, skill: skill, correct: correct, time: timestamp}}\n"))
 	checked := regexp.MustCompile(`(?m)^(\w+) +weekly +210 `).FindStringSubmatch(f.run("data", "list").out)

@@ -240,15 +240,13 @@ func TestCtrlCEndsTheDemoInTime(t *testing.T) {
 	dir := t.TempDir()
 	for _, after := range []time.Duration{0, 100 * time.Millisecond, time.Second} {
 		ctx, cancel := context.WithCancel(t.Context())
-		stopped := make(chan time.Time, 1)
-		time.AfterFunc(after, func() {
-			stopped <- time.Now()
-			cancel()
-		})
-		o := cohortIn(ctx, "", nil, "demo", "--events", events, "--epochs", "100000", "--data-dir", dir)
-		if took := time.Since(<-stopped); took > time.Minute {
-			t.Errorf("took %v after %v", took, after)
-		}
+		time.AfterFunc(after, cancel)
+		exited := make(chan outcome, 1)
+		go func() {
+			exited <- cohortIn(ctx, "", nil, "demo", "--events", events, "--epochs", "100000", "--data-dir", dir)
+		}()
+		until(t, "the demo has exited", func() bool { return len(exited) > 0 })
+		o := <-exited
 		o.expect(t, 130, "")
 		cancel()
 		until(t, "what the command left behind has ended", func() bool { return free(dir) })

@@ -5,11 +5,15 @@ package cli_test
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	neturl "net/url"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
-	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -125,12 +129,35 @@ func TestInputsOfCommandsAreLookedFor(t *testing.T) {
 		"no_output": {graph("a/x", "- {name: a, kind: noop}\n"), 1, `stages[0].exec.inputs[0].from "a/x": stage a has no outputs (for a local file, write ./a/x)`},
 		"circle":    {graph("a/x", "- {name: a, kind: exec, after: [s], exec: {command: [cat], outputs: [x]}}\n"), 1, `creates a cycle: stage "s" would wait for itself`},
 	} {
-		began := time.Now()
-		o := cohort(t, c.text, nil, "job", "run", "-", "-q", "--addr", url)
-		o.expect(t, c.code, c.want)
-		o.oneLine(t)
-		if time.Since(began) > time.Minute {
-			t.Errorf("%s took %v", name, time.Since(began))
-		}
+		t.Run(name, func(t *testing.T) {
+			o := cohort(t, c.text, nil, "job", "run", "-", "-q", "--addr", forbidRetries(t, url))
+			o.expect(t, c.code, c.want)
+			o.oneLine(t)
+		})
 	}
+}
+
+// forbidRetries returns the URL of a proxy for a coordinator. The test fails if a client repeats a
+// request that the coordinator has rejected as invalid.
+func forbidRetries(t *testing.T, coordinator string) string {
+	t.Helper()
+	target, err := neturl.Parse(coordinator)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rejected sync.Map
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.Transport = &http.Transport{DisableKeepAlives: true}
+	proxy.ModifyResponse = func(r *http.Response) error {
+		if r.StatusCode >= http.StatusBadRequest && r.StatusCode < http.StatusInternalServerError {
+			request := r.Request.Method + " " + r.Request.URL.Path
+			if _, again := rejected.LoadOrStore(request, true); again {
+				t.Errorf("%s was retried after status %d, want no retry", request, r.StatusCode)
+			}
+		}
+		return nil
+	}
+	server := httptest.NewServer(proxy)
+	t.Cleanup(server.Close)
+	return server.URL
 }

@@ -84,8 +84,8 @@ func exchangeJSON(t *testing.T, method, url string, request, reply any) {
 	}
 }
 
-// examDay is the date of the manual's example.
-const examDay = "2027-06-14"
+// examDay is a date in the future, because the gateway rejects past dates.
+var examDay = time.Now().UTC().AddDate(0, 6, 0).Format(time.DateOnly)
 
 // replicaSays records the answers of the student ada. It returns P(correct) before each, or -1, and of each skill on examDay.
 func replicaSays(t *testing.T, url string, answers []practised) (before []float64, atExam map[string]float64) {

@@ -33,7 +33,7 @@ func twoSchoolsLog() string {
 			fmt.Fprintf(&log, "u%d,q%d,s%d,%v,%s,%s\n", student, k, k%3, r.Float64() < p, at.Format(time.RFC3339), school)
 		}
 	}
-	return log.String() + "u1,q9,s0,true,2099-01-01T00:00:00Z,north\n"
+	return log.String() + "u1,q9,s0,true," + time.Now().UTC().AddDate(70, 0, 0).Format(time.RFC3339) + ",north\n"
 }
 
 func TestStudentGroups_AreReportedAndGatedButNotLearned(t *testing.T) {

@@ -145,6 +145,7 @@ func TestACoordinatorGoesOnAloneWithItsFolder(t *testing.T) {
 		n := startSingle(t, dir, longLease, own)
 		return n, client.New([]string{n.Addr()}, client.Options{Actor: "tester", Patience: time.Minute})
 	}
+	began := time.Now()
 	n, api := start()
 	attemptsOf(t, api, "ann", "a1", "a2")
 	had := loggedIDs(t, api)
@@ -182,7 +183,7 @@ func TestACoordinatorGoesOnAloneWithItsFolder(t *testing.T) {
 	if r, err = plan(""); err != nil {
 		t.Fatal(err)
 	}
-	if r.ID != "c1" || r.Holds.Attempts != 2 || len(r.Lost)+len(r.Missing) > 0 || time.Since(r.Written) > time.Hour {
+	if r.ID != "c1" || r.Holds.Attempts != 2 || len(r.Lost)+len(r.Missing) > 0 || r.Written.Before(began) {
 		t.Errorf("the plan is %+v", r)
 	}
 	if err := r.Run(); err != nil {

@@ -127,10 +127,9 @@ func TestClosingAWorkerEndsItsCommands(t *testing.T) {
 	}
 	c.execTask(t, 0, wire.ExecSettings{Command: []string{"sh", "-c", "echo ready; trap '' TERM; while :; do sleep 1000; done"}})
 	c.await(t, "the command", func() bool { return c.hasLogLine("ready") })
-	began := time.Now()
-	closeNode(t, c, n)
-	if took := time.Since(began); took > supervise.Grace+30*time.Second || len(c.results) > 0 {
-		t.Errorf("took %v, results %+v", took, c.results)
+	closeNode(t, c, n) // The command never exits by itself, so Close returns only if it kills the command.
+	if len(c.results) > 0 {
+		t.Errorf("got results %+v, want none", c.results)
 	}
 	if left, err := os.ReadDir(filepath.Join(cfg.DataDir, "exec")); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)

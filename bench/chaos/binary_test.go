@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 }
 
 // binary builds the real program, with build tags if any.
-func binary(t *testing.T, tags ...string) string {
+func binary(t testing.TB, tags ...string) string {
 	t.Helper()
 	path, err := programs.Build(t.Context(), tags...)
 	if err != nil {

@@ -27,14 +27,14 @@ import (
 // trio is three coordinators, of which c1 begins alone, and two workers.
 type trio struct {
 	*Cluster
-	t     *testing.T
+	t     testing.TB
 	ctx   context.Context
 	addrs []string // of the API, by coordinator
 	api   *client.Client
 	sent  []string // attempts that were acknowledged
 }
 
-func newTrio(t *testing.T) *trio {
+func newTrio(t testing.TB) *trio {
 	t.Helper()
 	bin := binary(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)

@@ -76,7 +76,7 @@ func (s *refounding) asNode() *client.Client {
 }
 
 // joinAsReader returns a client with the certificate of a worker, which it gets for the join token in a file.
-func joinAsReader(ctx context.Context, t *testing.T, addrs []string, tokenFile string) *client.Client {
+func joinAsReader(ctx context.Context, t testing.TB, addrs []string, tokenFile string) *client.Client {
 	t.Helper()
 	token, err := os.ReadFile(tokenFile)
 	if err != nil {

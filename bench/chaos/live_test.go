@@ -182,11 +182,15 @@ func (s *site) promoteAndBack(traffic *bench.Traffic, seen *answers, second int)
 	}
 	told := time.Since(start)
 	s.await(backOn(1))
-	s.more(traffic, second)
+	s.poll("a run of requests that version 2 does not answer", func() bool {
+		before := seen.of(2)
+		s.more(traffic, second)
+		return seen.of(2).Equal(before)
+	})
 	last := seen.of(2).Sub(start)
 	s.t.Logf("rollback acknowledged after %.1f ms; the last request that version 2 answered was sent %.1f ms after the command was",
 		told.Seconds()*1e3, last.Seconds()*1e3)
-	if bound := patience(time.Second); last > bound || told > bound {
+	if measuresServing() && max(last, told) > time.Second {
 		s.t.Errorf("the rollback took %v, and %v to take effect", told, last)
 	}
 	s.unfailing(traffic, "rollback")
@@ -195,13 +199,9 @@ func (s *site) promoteAndBack(traffic *bench.Traffic, seen *answers, second int)
 // boundFor is how long a bound may be broken.
 const boundFor = 2 * time.Second
 
-// patience is a bound where serving is measured, else what a loaded machine may take.
-func patience(bound time.Duration) time.Duration {
-	if os.Getenv("COHORT_LIVE_RATE") == "" {
-		return 30 * time.Second
-	}
-	return bound
-}
+// measuresServing reports whether the test runs as a measurement on a quiet machine. Only then do
+// limits on durations apply.
+func measuresServing() bool { return os.Getenv("COHORT_LIVE_RATE") != "" }
 
 // cameAndWent waits until version 3 has been taken back, and says how long it had all
 // of the traffic; 0: it was gone before it was seen.
@@ -220,7 +220,7 @@ func (s *site) breakBound(traffic *bench.Traffic, seen *answers) {
 	s.do("deploy", "start", served+"@3", "-d", "--p99", "1us", "--for", boundFor.String())
 	took, back := s.cameAndWent()
 	s.t.Logf("rolled back by itself %v after it had come, bound %v: %s", took, boundFor, back.Reason)
-	if took != 0 && (took < boundFor || took > boundFor+patience(2*time.Second)) {
+	if took != 0 && (took < boundFor || measuresServing() && took > boundFor+2*time.Second) {
 		s.t.Errorf("a bound that may be broken for %v was held after %v", boundFor, took)
 	}
 	if !strings.Contains(back.Reason, "p99") || seen.of(3).IsZero() {

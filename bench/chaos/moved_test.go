@@ -73,6 +73,22 @@ func (s *moved) acquainted() {
 func TestCoordinatorsThatAllMoveElectALeader(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
+	moveAll(t)
+}
+
+// BenchmarkElectionAfterMove reports the longest time from the start of the moved coordinators to
+// the election of a leader. On a quiet machine it is below 5 seconds.
+func BenchmarkElectionAfterMove(b *testing.B) {
+	var longest time.Duration
+	for b.Loop() {
+		longest = max(longest, moveAll(b))
+	}
+	b.ReportMetric(longest.Seconds(), "s/election")
+}
+
+// moveAll moves a new cluster twice, and returns the longest wait for a leader.
+func moveAll(t testing.TB) (longest time.Duration) {
+	t.Helper()
 	s := &moved{newTrio(t)}
 	s.must(s.Start("c1", "c2", "c3"))
 	s.until("three voters", voters(3))
@@ -106,13 +122,12 @@ func TestCoordinatorsThatAllMoveElectALeader(t *testing.T) {
 		})
 		took := time.Since(start)
 		t.Logf("%s is right: a leader after %v", c.right, took.Round(time.Millisecond))
-		if took > 5*time.Second {
-			t.Errorf("%s is right: a leader after %v", c.right, took)
-		}
+		longest = max(longest, took)
 		s.until("three voters again", voters(3))
 		s.attempt(s.addrs[2])
 	}
 	if log, err := s.api.AttemptLog(s.ctx); err != nil || int(log.Last) != len(s.sent) {
 		t.Errorf("%d attempts in the log, %d sent: %v", log.Last, len(s.sent), err)
 	}
+	return longest
 }

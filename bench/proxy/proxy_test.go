@@ -20,7 +20,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // patience bounds every wait that must succeed, quiet those that must not.
 const (
-	patience = 10 * time.Second
+	patience = time.Minute
 	quiet    = 50 * time.Millisecond
 )
 

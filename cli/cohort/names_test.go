@@ -47,6 +47,9 @@ func TestWordsAreTheFieldsOwn(t *testing.T) {
 	t.Parallel()
 	except := []string{"deprecated.go", "names_test.go"} // older names, and this list
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && isBuildOutput(d) {
+			return filepath.SkipDir
+		}
 		if err != nil || d.IsDir() || filepath.Ext(path) != ".go" || slices.Contains(except, d.Name()) {
 			return err
 		}

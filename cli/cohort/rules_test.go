@@ -13,17 +13,28 @@ import (
 
 const root = "../.."
 
+// isBuildOutput reports whether d is a directory that other suites rewrite while these tests run.
+func isBuildOutput(d fs.DirEntry) bool {
+	return d.IsDir() && (d.Name() == "bin" || d.Name() == "node_modules" || d.Name() == ".cohort")
+}
+
 // sources calls visit for each Go file of the product that is no test.
 func sources(t *testing.T, visit func(path string, set *token.FileSet, f *ast.File)) {
+	t.Helper()
+	goFiles(t, false, visit)
+}
+
+// goFiles calls visit for each test file if tests is set, and otherwise for each other Go file.
+func goFiles(t *testing.T, tests bool, visit func(path string, set *token.FileSet, f *ast.File)) {
 	t.Helper()
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && strings.HasPrefix(d.Name(), ".") && path != root {
+		if isBuildOutput(d) || d.IsDir() && strings.HasPrefix(d.Name(), ".") && path != root {
 			return filepath.SkipDir
 		}
-		if d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+		if d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") != tests {
 			return nil
 		}
 		set := token.NewFileSet()

@@ -66,12 +66,15 @@ func TestAFolderServesOneClusterAfterTheOther(t *testing.T) {
 		!strings.Contains(err.Error(), fmt.Sprintf("process %d", os.Getpid())) {
 		t.Errorf("a second cluster in the folder: %v", err)
 	}
-	begin := time.Now()
-	if err := errors.Join(first.Close(), first.Close()); err != nil {
-		t.Error(err)
-	}
-	if took := time.Since(begin); took > time.Minute {
-		t.Errorf("close took %v", took)
+	closed := make(chan error, 1)
+	go func() { closed <- errors.Join(first.Close(), first.Close()) }()
+	select {
+	case err := <-closed:
+		if err != nil {
+			t.Error(err)
+		}
+	case <-time.After(2 * time.Minute):
+		t.Fatal("Close hangs")
 	}
 	// A smaller cluster places nothing on the workers that are gone.
 	second := start(t, node.Config{Workers: 1, DataDir: dir})

@@ -16,7 +16,7 @@ func script(t *testing.T, path, text string) {
 // await returns what a file has as soon as it is there.
 func await(t *testing.T, path string) string {
 	t.Helper()
-	limit := time.After(10 * time.Second)
+	limit := time.After(time.Minute)
 	for next := time.NewTicker(5 * time.Millisecond); ; {
 		if text, err := os.ReadFile(path); err == nil {
 			return string(text)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -46,7 +47,7 @@ func get(ctx context.Context, address string) (page string, status int, landed *
 	if err != nil {
 		return err.Error(), 0, nil
 	}
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 10 * time.Second}
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
 	answer, err := client.Do(r)
 	if err != nil {
 		return err.Error(), 0, nil
@@ -256,21 +257,38 @@ func TestALoginEndsByCtrlCAndByItsLimit(t *testing.T) {
 	}
 }
 
+// Simulated time stands still while a goroutine reads from a real socket. The HTTP client's timeout
+// therefore never expires, and only Ctrl-C can end the request.
 func TestCtrlCDoesNotWaitForAProviderThatHangs(t *testing.T) {
 	t.Parallel()
-	ctx, interrupt := context.WithCancel(t.Context())
+	arrived := make(chan struct{})
+	arrive := sync.OnceFunc(func() { close(arrived) })
 	hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // only then is the end of the connection noticed
-		interrupt()
-		<-r.Context().Done()
+		arrive()
+		select {
+		case <-r.Context().Done():
+		case <-time.After(time.Minute):
+			t.Error("the request is still open after Ctrl-C")
+		}
 	}))
 	defer hanging.Close()
 	p := oidctest.Start(t)
 	p.Announce("device_authorization_endpoint", hanging.URL)
-	r, began := requestTo(p, nil), time.Now()
-	if _, err := signin.Run(ctx, r); !errors.Is(err, context.Canceled) || time.Since(began) > 5*time.Second {
-		t.Errorf("after %v: %v", time.Since(began), err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, interrupt := context.WithCancel(t.Context())
+		go func() {
+			defer interrupt()
+			select {
+			case <-arrived:
+			case <-ctx.Done():
+			}
+		}()
+		began := time.Now()
+		if _, err := signin.Run(ctx, requestTo(p, nil)); !errors.Is(err, context.Canceled) || time.Since(began) != 0 {
+			t.Errorf("got %v after %v, want %v at once", err, time.Since(began), context.Canceled)
+		}
+	})
 }
 
 type writer func(text string)

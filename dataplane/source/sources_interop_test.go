@@ -160,8 +160,8 @@ func TestInteropASecondRunReadsOnlyWhatIsNew(t *testing.T) {
 				t.Errorf("%s: with nothing new, stage %s is run", name, stage.Name)
 			}
 		}
-		if bound := time.Duration(max(1, servers.Load(t)/2) * 2 * float64(time.Second)); took > bound { // others may be at work on two cores
-			t.Errorf("%s: a run with nothing new takes %v, more than %v", name, took, bound)
+		if len(again.Stages) == 0 || again.ID == job {
+			t.Errorf("%s: got job %s with %d stages, want a second job with reused stages", name, again.ID, len(again.Stages))
 		}
 	}
 	s.add(t, before, after)

@@ -2,6 +2,7 @@ package stream_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -77,9 +78,11 @@ func TestShardsGoThroughTheStream(t *testing.T) {
 			if err := c.Purge(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			start := time.Now()
-			if _, err := c.FetchShard(t.Context(), name, 3, 3); !errors.Is(err, stream.ErrMissing) || time.Since(start) > 30*time.Second {
-				t.Errorf("emptied: %v after %v", err, time.Since(start))
+			// A fetch that waited for the missing messages would return only when its context ends.
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			if _, err := c.FetchShard(ctx, name, 3, 3); !errors.Is(err, stream.ErrMissing) || ctx.Err() != nil {
+				t.Errorf("emptied: got %v (context: %v), want %v before the context ends", err, ctx.Err(), stream.ErrMissing)
 			}
 		})
 	}

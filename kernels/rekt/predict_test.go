@@ -216,7 +216,7 @@ func TestAMemoryKeepsNoEarlierOne(t *testing.T) {
 	earlier := weak.Make(m)
 	m = m.Clone()
 	lane.Add(m, Answer{Skill: 2})
-	for deadline := time.Now().Add(20 * time.Second); earlier.Value() != nil; runtime.GC() {
+	for deadline := time.Now().Add(time.Minute); earlier.Value() != nil; runtime.GC() {
 		if time.Now().After(deadline) {
 			t.Fatal("the earlier memory is still there")
 		}

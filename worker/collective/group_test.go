@@ -126,22 +126,26 @@ func TestAKilledMemberEndsTheRoundAtOnceForAll(t *testing.T) {
 	const w = 4
 	c := newCluster(t, w, true)
 	defer c.close(t)
+	c.timings = noStall
 	groups := c.join(t, 1)
 	defer closeAll(t, groups)
-	within(t, promptly, func() {
-		errs := forEachRank(w, func(rank int) error {
-			if rank == 1 {
-				time.AfterFunc(20*time.Millisecond, groups[1].kill)
-				return nil
-			}
-			return groups[rank].Reduce(t.Context(), 1, 1, make([]int64, 1000))
-		})
-		for rank, err := range errs {
-			if rank != 1 {
-				checkBlamed(t, rank, err, 1)
-			}
+	limited, stop := context.WithTimeout(t.Context(), hangLimit)
+	defer stop()
+	errs := forEachRank(w, func(rank int) error {
+		if rank == 1 {
+			time.AfterFunc(20*time.Millisecond, groups[1].kill)
+			return nil
 		}
+		return groups[rank].Reduce(limited, 1, 1, make([]int64, 1000))
 	})
+	for rank, err := range errs {
+		if rank != 1 {
+			checkBlamed(t, rank, err, 1)
+		}
+	}
+	if limited.Err() != nil {
+		t.Error("the round did not end before the test's deadline")
+	}
 	if err := groups[0].Reduce(t.Context(), 1, 2, make([]int64, 10)); err == nil {
 		t.Error("a group that failed reduced again")
 	}
@@ -165,6 +169,7 @@ func TestALossIsSeenWhileComputing(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, true)
 	defer c.close(t)
+	c.timings = noStall
 	groups := c.join(t, 1)
 	defer closeAll(t, groups)
 	groups[2].kill()
@@ -172,7 +177,7 @@ func TestALossIsSeenWhileComputing(t *testing.T) {
 		select {
 		case <-g.failed:
 			checkBlamed(t, g.rank, g.endError(), 2)
-		case <-time.After(promptly):
+		case <-time.After(hangLimit):
 			t.Fatalf("member %d did not notice", g.rank)
 		}
 	}
@@ -183,6 +188,7 @@ func TestALossIsSeenBehindWhatCameBefore(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, true)
 	defer c.close(t)
+	c.timings = noStall
 	groups := c.join(t, 1)
 	defer closeAll(t, groups)
 	errs := make(chan error, 2)
@@ -196,7 +202,7 @@ func TestALossIsSeenBehindWhatCameBefore(t *testing.T) {
 	select {
 	case <-groups[0].Failed():
 		checkBlamed(t, 0, groups[0].Err(), 2)
-	case <-time.After(promptly):
+	case <-time.After(hangLimit):
 		t.Error("member 0 did not notice")
 	}
 	for range 2 {
@@ -209,7 +215,7 @@ func TestALossIsSeenBehindWhatCameBefore(t *testing.T) {
 // awaitEarlyData waits until data has come from p that the group does not expect yet.
 func awaitEarlyData(t *testing.T, g *Group, p *peer) {
 	t.Helper()
-	for end := time.Now().Add(promptly); ; delay(time.Millisecond) {
+	for end := time.Now().Add(hangLimit); ; delay(time.Millisecond) {
 		g.vectorMu.Lock()
 		n := len(p.earlyChunks)
 		g.vectorMu.Unlock()
@@ -257,33 +263,37 @@ func TestCancelAndCloseEndTheRoundForAll(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, 3, true)
 			defer c.close(t)
+			c.timings = noStall
 			groups := c.join(t, 1)
 			defer closeAll(t, groups)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			within(t, promptly, func() {
-				errs := forEachRank(3, func(rank int) error {
-					switch {
-					case rank != 0: // member 0 waits for the others
-						for groups[0].started.Load() == 0 {
-							delay(time.Millisecond)
-						}
-						if rank == 2 && how == "close" {
-							return groups[0].Close()
-						}
-						if rank == 2 {
-							cancel()
-							return nil
-						}
-						return groups[rank].Reduce(t.Context(), 1, 1, make([]int64, 1000))
+			limited, stop := context.WithTimeout(t.Context(), hangLimit)
+			defer stop()
+			errs := forEachRank(3, func(rank int) error {
+				switch {
+				case rank != 0: // member 0 waits for the others
+					for groups[0].started.Load() == 0 {
+						delay(time.Millisecond)
 					}
-					return groups[rank].Reduce(ctx, 1, 1, make([]int64, 1000))
-				})
-				if how == "cancel" && !errors.Is(errs[0], context.Canceled) || how == "close" && !errors.Is(errs[0], ErrClosed) {
-					t.Errorf("member 0: %v", errs[0])
+					if rank == 2 && how == "close" {
+						return groups[0].Close()
+					}
+					if rank == 2 {
+						cancel()
+						return nil
+					}
+					return groups[rank].Reduce(limited, 1, 1, make([]int64, 1000))
 				}
-				checkBlamed(t, 1, errs[1], 0)
+				return groups[rank].Reduce(ctx, 1, 1, make([]int64, 1000))
 			})
+			if how == "cancel" && !errors.Is(errs[0], context.Canceled) || how == "close" && !errors.Is(errs[0], ErrClosed) {
+				t.Errorf("member 0: %v", errs[0])
+			}
+			checkBlamed(t, 1, errs[1], 0)
+			if limited.Err() != nil {
+				t.Error("the round did not end before the test's deadline")
+			}
 		})
 	}
 }

@@ -64,49 +64,51 @@ func TestJoinNamesWhoIsMissing(t *testing.T) {
 
 func TestJoinEndsWithItsContext(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 2, true)
-	defer c.close(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	within(t, 20*time.Second, func() { // without the cancellation it would wait 30 s for the other member
-		if _, err := Join(ctx, c.config(1, 1)); err == nil {
-			t.Error("joined a round of one alone")
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 2, false)
+		defer c.close(t)
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		begin := time.Now()
+		if _, err := Join(ctx, c.config(1, 1)); err == nil || time.Since(begin) != 20*time.Millisecond {
+			t.Errorf("Join = %v after %v, want an error when the context ends", err, time.Since(begin))
+		}
+		canceled, stop := context.WithCancel(t.Context())
+		stop()
+		if _, err := Join(canceled, c.config(1, 2)); !errors.Is(err, context.Canceled) {
+			t.Errorf("Join = %v, want canceled", err)
 		}
 	})
-	canceled, stop := context.WithCancel(t.Context())
-	stop()
-	if _, err := Join(canceled, c.config(1, 2)); !errors.Is(err, context.Canceled) {
-		t.Errorf("Join = %v, want canceled", err)
-	}
 }
 
 func TestOldRoundsAreFenced(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 2, true)
-	defer c.close(t)
-	closeAll(t, c.join(t, 5))
-	if _, err := Join(t.Context(), c.config(0, 5)); !errors.Is(err, ErrStale) {
-		t.Errorf("joined round 5 again: %v", err)
-	}
-	// The hub of member 0 refuses a late connection for an older round.
-	late := &cluster{hubs: newCluster(t, 2, true).hubs, addrs: c.addrs, dial: c.dial, timings: Timings{Join: 300 * time.Millisecond}}
-	defer late.close(t)
-	_, lost := Join(t.Context(), late.config(1, 4))
-	checkBlamed(t, 1, lost, 0)
-	conn, err := dialTCP(t.Context(), c.addrs[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer closeConn(conn)
-	if _, err := io.WriteString(conn, frameOf(header{kind: kindHello, stage: stageKey("job", "train"), round: 4, rank: 1})); err != nil {
-		t.Fatal(err)
-	}
-	within(t, 20*time.Second, func() { // refused at once, not after 30 s
-		if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Errorf("read: %v", err)
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 2, false)
+		defer c.close(t)
+		closeAll(t, c.join(t, 5))
+		if _, err := Join(t.Context(), c.config(0, 5)); !errors.Is(err, ErrStale) {
+			t.Errorf("joined round 5 again: %v", err)
 		}
+		// The hub of member 0 refuses a late connection for an older round.
+		late := &cluster{hubs: newCluster(t, 2, false).hubs, addrs: c.addrs, dial: c.dial, timings: Timings{Join: 300 * time.Millisecond}}
+		defer late.close(t)
+		_, lost := Join(t.Context(), late.config(1, 4))
+		checkBlamed(t, 1, lost, 0)
+		conn, err := c.dial(t.Context(), c.addrs[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer closeConn(conn)
+		if _, err := io.WriteString(conn, frameOf(header{kind: kindHello, stage: stageKey("job", "train"), round: 4, rank: 1})); err != nil {
+			t.Fatal(err)
+		}
+		begin := time.Now()
+		if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) || time.Since(begin) != 0 {
+			t.Errorf("read: %v after %v, want EOF at once", err, time.Since(begin))
+		}
+		closeAll(t, c.join(t, 6))
 	})
-	closeAll(t, c.join(t, 6))
 }
 
 func TestTheHubTurnsAwayWhatIsNoMember(t *testing.T) {

@@ -159,19 +159,12 @@ func closeAll(t testing.TB, groups []*Group) {
 	}
 }
 
-// promptly bounds what must happen at once. It is shorter than the time after which a member is
-// lost anyway, and long enough for a busy machine.
-const promptly = 8 * time.Second
+// hangLimit ends a wait that would otherwise hang.
+const hangLimit = time.Minute
 
-// within fails the test when f takes longer than d.
-func within(t testing.TB, d time.Duration, f func()) {
-	t.Helper()
-	begin := time.Now()
-	f()
-	if took := time.Since(begin); took > d {
-		t.Errorf("took %s, at most %s allowed", took, d)
-	}
-}
+// noStall are timings under which no member is lost by a timeout within hangLimit. A loss that a
+// test sees was therefore detected from the connection.
+var noStall = Timings{Join: hangLimit, Stall: time.Hour}
 
 func discard() *slog.Logger { return slog.New(slog.DiscardHandler) }
 

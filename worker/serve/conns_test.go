@@ -3,44 +3,33 @@ package serve_test
 import (
 	"errors"
 	"io"
-	"net"
-	"net/http"
-	"strings"
+	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"cohort/coordinator/cluster/simnet"
+	"cohort/worker/serve"
 )
 
 // A client's connection on which no request has come yet would delay the server's end by five seconds.
 func TestAConnectionInStockHoldsUpNoEnd(t *testing.T) {
-	var took time.Duration
-	for range 3 { // a busy machine may delay it too
-		if took = closeWithUnusedConn(t); took <= 3*time.Second {
-			return
+	synctest.Test(t, func(t *testing.T) {
+		network := simnet.New(1)
+		l := network.Host("worker").Listen(80)
+		server := serve.NewServer(l, l.Addr().String(), slog.New(slog.DiscardHandler))
+		c, err := network.Host("gateway").Dial(t.Context(), "tcp", l.Addr().String())
+		noError(t, err)
+		defer c.Close() //nolint:errcheck // tests
+		synctest.Wait() // until the server has accepted the connection
+		begun := time.Now()
+		noError(t, server.Close())
+		if took := time.Since(begun); took > 100*time.Millisecond {
+			t.Errorf("Close took %v, want at most 100ms", took)
 		}
-	}
-	t.Errorf("the end took %v", took)
-}
-
-// closeWithUnusedConn returns how long it takes to close a server that has an unused connection.
-func closeWithUnusedConn(t *testing.T) time.Duration {
-	t.Helper()
-	config := storeModel(t, unchanged).config(t)
-	r := startReplica(t, config)
-	hostPort, _, _ := strings.Cut(r.Addr(), "/")
-	c, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", hostPort)
-	noError(t, err)
-	defer c.Close() //nolint:errcheck // tests
-	// The server accepts connections in the order in which they come. So once it has answered a
-	// request on a later one, it has accepted the first.
-	if a, err := sendRequest(http.MethodGet, "http://"+r.Addr()+"/ping", "", ""); err != nil || a.status != http.StatusOK {
-		t.Fatalf("%+v, %v", a, err)
-	}
-	begun := time.Now()
-	noError(t, errors.Join(r.Close(), config.Server.Close()))
-	took := time.Since(begun)
-	noError(t, c.SetReadDeadline(time.Now().Add(time.Minute)))
-	if _, err := c.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-		t.Errorf("the connection in stock: %v", err)
-	}
-	return took
+		noError(t, c.SetReadDeadline(time.Now().Add(time.Second)))
+		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+			t.Errorf("read from the unused connection: got %v, want EOF", err)
+		}
+	})
 }

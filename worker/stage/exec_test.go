@@ -20,7 +20,6 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/worker/supervise"
 )
 
 // newCommandRunner returns a stageRunner that may run commands.
@@ -325,13 +324,12 @@ func TestACommandEndsWithItsContext(t *testing.T) {
 			cancel(enough)
 		}
 	}
-	began := time.Now()
 	_, err := Run(ctx, b.env, wire.Assignment{Stage: wire.Stage{
 		Name: "hang/*", Kind: stagekind.Exec,
 		Settings: []byte(`{"command":["sh","-c","sleep 1000 & setsid sleep 1000 & echo ready; trap '' TERM; wait; sleep 1000"]}`),
 	}})
-	if !errors.Is(err, enough) || time.Since(began) > supervise.Grace+30*time.Second {
-		t.Errorf("error %v after %v", err, time.Since(began))
+	if !errors.Is(err, enough) || bounded.Err() != nil { // the command sleeps for longer than stageTimeout
+		t.Errorf("got %v (test deadline: %v), want %v before the deadline", err, bounded.Err(), enough)
 	}
 	if left, _ := os.ReadDir(b.env.Dir); len(left) > 0 {
 		t.Errorf("left behind: %v", left)

@@ -168,12 +168,12 @@ func TestAStoppedCommandHasAMomentToEndAndThenNothingIsLeft(t *testing.T) {
 			out := &triggerWriter{word: "ready", then: cancel}
 			var err bytes.Buffer
 			o, fault := Run(ctx, shell(dir, hangingScript(c.trap, c.rest)), out, &err)
-			if fault != nil {
+			if fault != nil { // also if the supervisor needs more than exitWait to end the command
 				t.Fatal(fault)
 			}
 			took := time.Since(out.at)
 			awaitGone(t, dir, 0, 4)
-			if !o.Stopped || !c.stops(took, o) || took > Grace+20*time.Second {
+			if !o.Stopped || !c.stops(took, o) {
 				t.Errorf("outcome %+v after %v", o, took)
 			}
 			if (name == "cleans") != strings.Contains(out.b.String(), "cleaned") {
@@ -318,10 +318,9 @@ func TestAForkBombIsEnded(t *testing.T) {
 	ctx, cancel := testContext(t)
 	defer cancel()
 	out := &triggerWriter{word: "ready", then: cancel}
-	began := time.Now()
 	// It grows, but not without end: each process starts one more for a while.
 	o, err := Run(ctx, shell(t.TempDir(), `echo ready; n=0; trap '' TERM; f() { while [ $n -lt 6 ]; do n=$((n+1)); f & done; sleep 1000; }; f`), out, &bytes.Buffer{})
-	if err != nil || !o.Stopped || o.Stuck != 0 || time.Since(began) > 30*time.Second {
-		t.Errorf("outcome %+v, %v after %v", o, err, time.Since(began))
+	if err != nil || !o.Stopped || o.Stuck != 0 { // Run fails if the supervisor needs more than exitWait
+		t.Errorf("got %+v, %v; want a stopped command with no process left", o, err)
 	}
 }

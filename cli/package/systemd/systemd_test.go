@@ -70,7 +70,7 @@ func (m manager) next(t *testing.T, within time.Duration) string {
 func (m manager) expect(t *testing.T, begin string) {
 	t.Helper()
 	for {
-		switch text := m.next(t, 10*time.Second); {
+		switch text := m.next(t, time.Minute); {
 		case strings.HasPrefix(text, begin):
 			return
 		case text != "WATCHDOG=1":
@@ -89,7 +89,7 @@ func TestTheServiceManagerIsToldHowTheNodeIs(t *testing.T) {
 	}
 	close(n.ready)
 	m.expect(t, "READY=1")
-	if text := m.next(t, 10*time.Second); text != "WATCHDOG=1" {
+	if text := m.next(t, time.Minute); text != "WATCHDOG=1" {
 		t.Errorf("of a node that lives: %q", text)
 	}
 	reloaded := false

@@ -48,12 +48,13 @@ func TestARightTokenSaysWhoAndWhichRole(t *testing.T) {
 	p := oidctest.Start(t)
 	c := configOf(p)
 	c.Lifetime = "8h"
+	before := time.Now().Truncate(time.Second)
 	got, err := verifier(t, c).Verify(t.Context(), p.Token(map[string]any{"nonce": oidc.Nonce(mine)}), mine)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if left := time.Until(got.Until); left > 8*time.Hour || left < 8*time.Hour-time.Minute {
-		t.Errorf("the login lasts %v", left)
+	if start := got.Until.Add(-8 * time.Hour); start.Before(before) || start.After(time.Now()) {
+		t.Errorf("the login lasts until %v, want 8 hours from its verification at %v", got.Until, before)
 	}
 	got.Until = time.Time{}
 	if want := (oidc.Person{Name: "ann@example.org", Subject: "7", Role: wire.AccessOperator}); got != want {

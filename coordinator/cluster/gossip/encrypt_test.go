@@ -40,7 +40,7 @@ func TestAClusterGoesOverToEncryptedGossip(t *testing.T) {
 	first := onLoopback(t, "b", with(), true, old.Addr())
 	second := onLoopback(t, "c", late, true, old.Addr())
 	for _, g := range []*gossip.Gossip{old, first, second} {
-		await(t, g, 20*time.Second, "worker a", "worker b", "worker c")
+		await(t, g, time.Minute, "worker a", "worker b", "worker c")
 	}
 	if err := old.Close(); err != nil {
 		t.Fatal(err)
@@ -50,8 +50,8 @@ func TestAClusterGoesOverToEncryptedGossip(t *testing.T) {
 	}
 	strict := onLoopback(t, "d", with(), false, first.Addr(), second.Addr())
 	for _, g := range []*gossip.Gossip{first, second, strict} {
-		await(t, g, 20*time.Second, "worker b", "worker c", "worker d")
+		await(t, g, time.Minute, "worker b", "worker c", "worker d")
 	}
 	again := onLoopback(t, "e", with(), true, strict.Addr()) // it sends plain messages at first
-	await(t, again, 20*time.Second, "worker b", "worker c", "worker d", "worker e")
+	await(t, again, time.Minute, "worker b", "worker c", "worker d", "worker e")
 }

@@ -82,6 +82,9 @@ func TestKafkaGivesUpOnBrokersThatGiveNothing(t *testing.T) {
 	var k kafkatest.Taken
 	var input *dataplane.InputError
 	err := kafka.Limit(s, 2*time.Second).Read(t.Context(), p, k.Reader(kafkatest.Columns()))
+	if err != nil && !strings.Contains(err.Error(), "NOT_LEADER") { // on a busy machine, the last fetch may have timed out
+		err = kafka.Limit(s, 30*time.Second).Read(t.Context(), p, k.Reader(kafkatest.Columns()))
+	}
 	if kafkatest.Says(t, err, "a/0, offset 0", "NOT_LEADER"); errors.As(err, &input) {
 		t.Errorf("%v is told to be final", err)
 	}

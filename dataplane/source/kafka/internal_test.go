@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"io"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -32,5 +35,29 @@ func TestWhyBrokersRefuseOutlivesTheAttemptThatTimeCutsOff(t *testing.T) {
 		if !errors.Is(k.connectErr, c.want) {
 			t.Errorf("%s: %v, want %v", name, k.connectErr, c.want)
 		}
+	}
+}
+
+func TestRetryMomentary_EndsAtTheTimeoutOrAFinalError(t *testing.T) {
+	t.Parallel()
+	const timeout = 7 * time.Second
+	for name, c := range map[string]struct {
+		op   func(context.Context) error
+		want error
+		took time.Duration
+	}{
+		"no response":   {func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, context.DeadlineExceeded, timeout},
+		"no leader":     {func(context.Context) error { return kerr.LeaderNotAvailable }, kerr.LeaderNotAvailable, timeout},
+		"refused login": {func(context.Context) error { return kerr.SaslAuthenticationFailed }, kerr.SaslAuthenticationFailed, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				start := time.Now()
+				err := (&Source{timeout: timeout}).retryMomentary(t.Context(), c.op)
+				if took := time.Since(start); !errors.Is(err, c.want) || took != c.took {
+					t.Errorf("got %v after %v, want %v after %v", err, took, c.want, c.took)
+				}
+			})
+		})
 	}
 }

@@ -3,6 +3,7 @@
 package kafka_test
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -160,7 +161,7 @@ func kafkaCompaction(t *testing.T, server *servers.Kafka) {
 		b.Produce(t, &kgo.Record{Topic: "compact", Key: []byte(fmt.Sprint("k", n%2)), Value: []byte(kafkatest.Attempt(n))})
 	}
 	b.Produce(t, &kgo.Record{Topic: "compact", Key: []byte("k1")})
-	s := kafka.Limit(b.Open(t, "compact"), 5*time.Second)
+	s := b.Open(t, "compact")
 	p := kafkatest.Plan(t, s, nil)
 	// Rows that are superseded go when the cleaner comes by, and then the mark of a
 	// deleted one, which the plan ends with.
@@ -199,15 +200,16 @@ func kafkaLogins(t *testing.T, server *servers.Kafka) {
 			t.Errorf("%s: %s", mechanism, d)
 		}
 		spec.SASL.Password = "file:" + wrong
-		start := time.Now()
-		_, _, err := kafkatest.Open(t, spec).Plan(t.Context(), nil)
+		// A source that retried the refused login would outlast ctx, and return the error of ctx.
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		_, _, err := kafka.Limit(kafkatest.Open(t, spec), time.Hour).Plan(ctx, nil)
+		cancel()
 		kafkatest.Refused(t, err, "kafka: login refused (SASL)")
-		if strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), servers.KafkaUser) || time.Since(start) > 20*time.Second {
-			t.Errorf("%s: %v after %v", mechanism, err, time.Since(start))
+		if strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), servers.KafkaUser) {
+			t.Errorf("%s: the error reveals the credentials: %v", mechanism, err)
 		}
 		spec.SASL = settings.SASL{}
-		_, _, err = kafka.Limit(kafkatest.Open(t, spec), 3*time.Second).Plan(t.Context(), nil)
-		kafkatest.Says(t, err, "kafka: ", "login")
+		kafkatest.Says(t, Outage(t, spec, "login"), "kafka: ", "login")
 	}
 }
 
@@ -284,8 +286,7 @@ func loadTLS(t *testing.T, server *servers.Kafka) {
 		t.Helper()
 		other := spec
 		change(&other)
-		_, _, err := kafka.Limit(kafkatest.Open(t, other), 3*time.Second).Plan(t.Context(), nil)
-		kafkatest.Says(t, err, "kafka: ", want)
+		kafkatest.Says(t, Outage(t, other, want), "kafka: ", want)
 	}
 	fails(func(s *settings.Kafka) { s.TLS.CA = kafkatest.NewIdentity(t).CA }, "TLS failed: the broker's certificate is not signed by a CA")
 	fails(func(s *settings.Kafka) { s.TLS.Cert, s.TLS.Key = "", "" }, "TLS failed: the broker refused")

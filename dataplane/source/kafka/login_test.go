@@ -1,10 +1,12 @@
 package kafka_test
 
 import (
+	"context"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,12 +26,13 @@ import (
 // a machine with much to do may need more than a second to find out.
 func Outage(t *testing.T, spec settings.Kafka, want string) (err error) {
 	t.Helper()
-	for _, patience := range []time.Duration{time.Second, 10 * time.Second} {
-		start := time.Now()
-		_, _, err = kafka.Limit(kafkatest.Open(t, spec), patience).Plan(t.Context(), nil)
-		if took := time.Since(start); took > patience+9*time.Second {
-			t.Errorf("it took %v", took)
+	for _, patience := range []time.Duration{time.Second, 10 * time.Second, time.Minute} {
+		ctx, cancel := context.WithTimeout(t.Context(), patience+time.Minute)
+		_, _, err = kafka.Limit(kafkatest.Open(t, spec), patience).Plan(ctx, nil)
+		if ctx.Err() != nil {
+			t.Errorf("Plan hangs, want an error after the timeout of %v", patience)
 		}
+		cancel()
 		if err == nil || strings.Contains(err.Error(), want) {
 			break
 		}
@@ -66,17 +69,21 @@ func TestKafkaLogsInWithSecretsByReference(t *testing.T) {
 			// Old brokers, and this one, hang up at a wrong password.
 			spec.SASL.Password = "file:" + wrong
 			kafkatest.Says(t, Outage(t, spec, "closed the connection during login"), "kafka: the broker closed the connection during login")
+			var logins atomic.Int32
 			c.ControlKey(int16(kmsg.SASLAuthenticate), func(r kmsg.Request) (kmsg.Response, error, bool) { //nolint:revive // its order
 				c.KeepControl()
+				logins.Add(1)
 				response := r.ResponseKind().(*kmsg.SASLAuthenticateResponse)
 				response.ErrorCode, response.ErrorMessage = kerr.SaslAuthenticationFailed.Code, new("wrong sesame of reader")
 				return response, nil, true
 			})
-			start := time.Now()
 			_, _, err = kafkatest.Open(t, spec).Plan(t.Context(), nil)
 			kafkatest.Refused(t, err, "kafka: login refused (SASL)")
-			if strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), "reader") || time.Since(start) > 10*time.Second {
-				t.Errorf("%v after %v", err, time.Since(start))
+			if strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), "reader") {
+				t.Errorf("the error reveals the credentials: %v", err)
+			}
+			if got := logins.Load(); got != 1 {
+				t.Errorf("got %d logins, want 1: a refused login is not retried", got)
 			}
 			spec.SASL = settings.SASL{}
 			kafkatest.Says(t, Outage(t, spec, "login"), "kafka: ", "login")

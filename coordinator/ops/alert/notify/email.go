@@ -46,17 +46,21 @@ func (e *email) deliver(m *mail.Msg, conn *connection) error {
 // open after some errors, and it gets a deadline when ctx ends, since the library waits for a
 // silent server whatever the context says.
 type connection struct {
-	ctx         context.Context //nolint:containedctx // the connection lives as long as one call
-	implicitTLS bool            // TLS from the start, without STARTTLS
-	tls         *tls.Config     // for implicitTLS; nil: the defaults
+	ctx         context.Context      //nolint:containedctx // the connection lives as long as one call
+	implicitTLS bool                 // TLS from the start, without STARTTLS
+	tls         *tls.Config          // for implicitTLS; nil: the defaults
+	dialer      mail.DialContextFunc // nil: TCP, or TLS for implicitTLS
 	conn        net.Conn
 	stop        func() bool
 }
 
 func (l *connection) dial(ctx context.Context, network, addr string) (conn net.Conn, err error) {
-	if l.implicitTLS {
+	switch {
+	case l.dialer != nil:
+		conn, err = l.dialer(ctx, network, addr)
+	case l.implicitTLS:
 		conn, err = (&tls.Dialer{Config: l.tls}).DialContext(ctx, network, addr)
-	} else {
+	default:
 		conn, err = (&net.Dialer{}).DialContext(ctx, network, addr)
 	}
 	if err == nil {

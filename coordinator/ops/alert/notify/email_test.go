@@ -6,11 +6,13 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"io"
 	"net"
 	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"cohort/coordinator/jobfile"
@@ -121,19 +123,37 @@ func TestMailNeedsEncryptionAndTellsNoPassword(t *testing.T) {
 }
 
 func TestAMuteMailServerIsNotWaitedForLong(t *testing.T) {
-	l := listen(t)
-	defer l.Close() //nolint:errcheck // tests
-	all, err := notify.Open([]jobfile.AlertReceiver{{
-		Name: "mail", Kind: "email", Server: l.Addr().String(), From: "c@example.org", To: []string{"a@example.org"}, NoTLS: true,
-	}})
-	if err != nil {
-		t.Fatal(err)
+	const limit = time.Second // shorter than the mail library's own timeout
+	r := jobfile.AlertReceiver{Name: "mail", Kind: "email", Server: "127.0.0.1:25", From: "c@example.org", To: []string{"a@example.org"}, NoTLS: true}
+	for name, responses := range map[string][]string{
+		"before the greeting": nil,
+		"after the greeting":  {"220 ready"},
+		"after EHLO":          {"220 ready", "250 hello"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				client, server := net.Pipe() // the mail goes here, not to r.Server
+				go respondThenIgnore(server, responses)
+				ctx, cancel := context.WithTimeout(t.Context(), limit)
+				defer cancel()
+				start := time.Now()
+				err := notify.SendOver(ctx, r, client)
+				if took := time.Since(start); err == nil || took != limit {
+					t.Errorf("got %v after %v, want an error after %v", err, took, limit)
+				}
+			})
+		})
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	if err := all[0].Send(ctx, notice(alert.Fired)); err == nil {
-		t.Error("a mail was sent to nobody")
+}
+
+// respondThenIgnore sends each response and reads the next command. Then it only reads, until the client closes conn.
+func respondThenIgnore(conn net.Conn, responses []string) {
+	commands := bufio.NewReader(conn)
+	for _, response := range responses {
+		_, _ = io.WriteString(conn, response+"\r\n") // the client reports a broken connection
+		_, _ = commands.ReadString('\n')
 	}
+	_, _ = io.Copy(io.Discard, commands)
 }
 
 func TestALoginOverAnEncryptedConnectionTakesWhatTheServerOffers(t *testing.T) {

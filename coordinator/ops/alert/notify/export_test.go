@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"crypto/tls"
+	"net"
 
 	"cohort/coordinator/jobfile"
 
@@ -11,6 +12,15 @@ import (
 
 // SendEncrypted sends a mail as to port 465, which tests may not listen on.
 func SendEncrypted(ctx context.Context, r jobfile.AlertReceiver, config *tls.Config) error {
+	return sendHello(r, &connection{ctx: ctx, implicitTLS: true, tls: config})
+}
+
+// SendOver sends a mail over an open connection.
+func SendOver(ctx context.Context, r jobfile.AlertReceiver, conn net.Conn) error {
+	return sendHello(r, &connection{ctx: ctx, dialer: func(context.Context, string, string) (net.Conn, error) { return conn, nil }})
+}
+
+func sendHello(r jobfile.AlertReceiver, conn *connection) error {
 	m := mail.NewMsg()
 	if err := m.From(r.From); err != nil {
 		return err
@@ -19,5 +29,5 @@ func SendEncrypted(ctx context.Context, r jobfile.AlertReceiver, config *tls.Con
 		return err
 	}
 	m.SetBodyString(mail.TypeTextPlain, "hello")
-	return (&email{r}).deliver(m, &connection{ctx: ctx, implicitTLS: true, tls: config})
+	return (&email{r}).deliver(m, conn)
 }

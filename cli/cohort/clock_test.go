@@ -1,0 +1,60 @@
+package main
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"strings"
+	"testing"
+)
+
+// An upper limit on real elapsed time fails on a busy machine. This test finds the usual form: a
+// test function outside simulated time that calls t.Error if time.Since exceeds a limit. It accepts
+// lower limits, and deadlines that call t.Fatal to end a hang. It does not look into helpers.
+func TestTests_SetNoLimitOnWallClockTime(t *testing.T) {
+	t.Parallel()
+	goFiles(t, true, func(_ string, set *token.FileSet, f *ast.File) {
+		ast.Inspect(f, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.FuncDecl:
+				return strings.HasPrefix(n.Name.Name, "Test") && !calls(n, "synctest.Test") && !calls(n, "inSimulatedTime")
+			case *ast.IfStmt:
+				if limitsElapsedTime(n) && (calls(n.Body, "t.Error") || calls(n.Body, "t.Errorf")) {
+					t.Errorf("%s: limit on wall-clock time: use testing/synctest, a count of work or a benchmark", set.Position(n.Pos()))
+				}
+			}
+			return true
+		})
+	})
+}
+
+// limitsElapsedTime matches "if time.Since(x) > y" and "if d := time.Since(x); d > y".
+func limitsElapsedTime(s *ast.IfStmt) bool {
+	variable := ""
+	if a, ok := s.Init.(*ast.AssignStmt); ok && isCall(a.Rhs[0], "time.Since") {
+		variable = types.ExprString(a.Lhs[0])
+	}
+	for n := range ast.Preorder(s.Cond) {
+		if b, ok := n.(*ast.BinaryExpr); ok && (b.Op == token.GTR || b.Op == token.GEQ) {
+			if isCall(b.X, "time.Since") || types.ExprString(b.X) == variable {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// calls reports whether tree contains a call of the named function.
+func calls(tree ast.Node, name string) bool {
+	for n := range ast.Preorder(tree) {
+		if isCall(n, name) {
+			return true
+		}
+	}
+	return false
+}
+
+func isCall(n ast.Node, name string) bool {
+	call, ok := n.(*ast.CallExpr)
+	return ok && types.ExprString(call.Fun) == name
+}
