@@ -1,5 +1,5 @@
-// Command runner runs the test suites of "make test-all" and "make soak" one after another, each with a deadline, and
-// prints a table of the results. suites.go lists the suites.
+// Command runner runs the test suites of "make test-all" and "make soak", each with a deadline, and prints their
+// results, coverage and costs. suites.go lists the suites, and schedule.go decides which of them overlap.
 //
 //	runner [-soak] [-list] [SUITE...]
 package main
@@ -11,17 +11,20 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"os/signal"
-	"strconv"
-	"strings"
+	"path/filepath"
 	"syscall"
 	"text/tabwriter"
 	"time"
 )
 
-// timeLimit is when "make test-all" must have ended, so that CI, which allows 90 minutes, gets a result.
-const timeLimit = 80 * time.Minute
+const (
+	// timeLimit is when "make test-all" must have ended, so that CI, which allows 90 minutes, gets a result.
+	timeLimit = 86 * time.Minute
+	// suiteDeadline only stops a suite that hangs. It allows for an empty build cache on two slow, shared cores.
+	suiteDeadline = 40 * time.Minute
+	soakDeadline  = 8 * time.Hour
+)
 
 // Minimum statement coverage, in percent.
 const (
@@ -51,29 +54,22 @@ func runTier(ctx context.Context, soak bool, names []string) error {
 	if err != nil {
 		return err
 	}
-	r := runner{out: os.Stdout, profiles: "bin/coverage", limit: timeLimit, minCoverage: minCoverage}
+	r := runner{out: os.Stdout, reports: "bin/reports", deadline: suiteDeadline, limit: timeLimit, minCoverage: minCoverage}
 	if soak {
-		r.limit, r.minCoverage = 0, minSoakCoverage
-	}
-	if len(names) == 0 {
-		suites = rotateLongSuites(suites, countCommits(ctx))
+		r.deadline, r.limit, r.minCoverage = soakDeadline, 0, minSoakCoverage
 	}
 	for _, s := range allSuites() {
 		if s.coverage {
 			r.coverageNeeds = append(r.coverageNeeds, s.name)
 		}
 	}
-	if err := errors.Join(os.RemoveAll(r.profiles), os.MkdirAll(r.profiles, 0o755)); err != nil {
+	if r.reports, err = filepath.Abs(r.reports); err != nil { // tests run in their own directories
+		return err
+	}
+	if err := errors.Join(os.RemoveAll(r.reports), os.MkdirAll(r.reports, 0o755)); err != nil {
 		return err
 	}
 	return r.run(ctx, suites)
-}
-
-// countCommits returns the number of commits up to HEAD, or 0 outside a git repository.
-func countCommits(ctx context.Context) int {
-	out, _ := exec.CommandContext(ctx, "git", "rev-list", "--count", "HEAD").Output()
-	n, _ := strconv.Atoi(strings.TrimSpace(string(out)))
-	return n
 }
 
 func printSuites(w io.Writer, suites []suite) {

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"text/tabwriter"
 	"time"
 )
 
@@ -23,15 +22,15 @@ const (
 	failed      outcome = "FAILED"
 	timedOut    outcome = "TIMED OUT"
 	interrupted outcome = "INTERRUPTED"
-	notRun      outcome = "NOT RUN"
+	notRun      outcome = "NOT RUN" // only for a missing precondition
 )
 
 type result struct {
-	suite   string
-	outcome outcome
-	took    time.Duration
-	reason  string // why the suite was not run
-	excerpt string // the part of a failed suite's output that explains the failure
+	suite     string
+	outcome   outcome
+	wall, cpu time.Duration // cpu includes all child processes that were waited for
+	reason    string        // why the suite was not run
+	excerpt   string        // the part of a failed suite's output that explains the failure
 }
 
 // killDelay is how long the processes of a suite have to exit after SIGTERM.
@@ -40,50 +39,65 @@ const killDelay = 10 * time.Second
 // A runner runs suites in the current directory.
 type runner struct {
 	out           io.Writer
-	profiles      string        // directory of the coverage profiles
-	limit         time.Duration // no suite starts that could end later; 0: no limit
+	reports       string        // absolute path of the directory for logs, coverage profiles and test timings
+	deadline      time.Duration // of each suite
+	limit         time.Duration // of the whole run; 0: no limit
 	minCoverage   float64       // in percent
 	coverageNeeds []string      // the minimum applies only if all these suites have passed
 }
 
-// run runs the suites in order, and returns an error if any failed. A failure does not stop the suites after it, and no
-// suite is retried.
+// run runs the suites, and returns an error if any failed or ran out of time. A failure does not stop the other suites,
+// and no suite is retried.
 func (r runner) run(ctx context.Context, suites []suite) error {
 	start := time.Now()
-	var results []result
-	for _, s := range suites {
-		if reason := r.reasonNotToRun(ctx, s, time.Since(start)); reason != "" {
-			results = append(results, result{suite: s.name, outcome: notRun, reason: reason})
-			continue
-		}
-		fmt.Fprintf(r.out, "== %s: %s\n", s.name, s.about)
-		begun := time.Now()
-		var output strings.Builder
-		outcome := r.runSuite(ctx, s, io.MultiWriter(r.out, &output))
-		res := result{suite: s.name, outcome: outcome, took: time.Since(begun)}
-		if outcome == failed || outcome == timedOut {
-			res.excerpt = excerptFailure(output.String())
-		}
-		results = append(results, res)
-		fmt.Fprintf(r.out, "== %s: %s after %.0f s\n\n", s.name, outcome, time.Since(begun).Seconds())
+	if r.limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, r.limit)
+		defer cancel()
 	}
+	r.out = &lockedWriter{w: r.out}
+	results := make([]result, len(suites))
+	runInLanes(suites, func(k int, overlaps bool) { results[k] = r.runSuite(ctx, suites[k], overlaps) })
+
+	timingsErr := printSlowest(r.out, r.reports)
 	coverageErr := r.checkCoverage(results)
-	for _, res := range results {
-		if res.excerpt != "" {
-			fmt.Fprintf(r.out, "== from the output of %s:\n%s\n\n", res.suite, res.excerpt)
-		}
-	}
-	return errors.Join(r.printResults(results, time.Since(start)), coverageErr, ctx.Err())
+	return errors.Join(printResults(r.out, results, time.Since(start)), timingsErr, coverageErr)
 }
 
-func (r runner) reasonNotToRun(ctx context.Context, s suite, elapsed time.Duration) string {
+// runSuite runs a suite unless a precondition is missing. If the suite overlaps with others, its output is printed in one
+// piece when it ends. Its log file can be read before that.
+func (r runner) runSuite(ctx context.Context, s suite, overlaps bool) result {
+	if reason := missingPrecondition(ctx, s); reason != "" && ctx.Err() == nil {
+		return result{suite: s.name, outcome: notRun, reason: reason}
+	}
+	log, err := os.Create(filepath.Join(r.reports, s.name+".log"))
+	if err != nil {
+		return result{suite: s.name, outcome: failed, excerpt: err.Error()}
+	}
+	defer log.Close()
+	fmt.Fprintf(r.out, "== %s: %s\n", s.name, s.about)
+	var output strings.Builder
+	writers := []io.Writer{&output, log}
+	if !overlaps {
+		writers = append(writers, r.out)
+	}
+	res := r.runCommand(ctx, s, io.MultiWriter(writers...))
+	if res.outcome == failed || res.outcome == timedOut {
+		res.excerpt = excerptFailure(output.String())
+	}
+	heldBack := ""
+	if overlaps {
+		heldBack = fmt.Sprintf("== output of %s:\n%s", s.name, &output)
+	}
+	fmt.Fprintf(r.out, "%s== %s: %s after %.0f s\n\n", heldBack, s.name, res.outcome, res.wall.Seconds())
+	return res
+}
+
+// missingPrecondition returns why this machine cannot run the suite, or "" if it can.
+func missingPrecondition(ctx context.Context, s suite) string {
 	switch {
-	case ctx.Err() != nil:
-		return "the run was interrupted"
-	case r.limit > 0 && elapsed+s.deadline+killDelay > r.limit:
-		return fmt.Sprintf("its deadline of %v would end after the time limit of %v", s.deadline, r.limit)
 	case s.needsData && os.Getenv("COHORT_TEST_DATA") == "":
-		return "COHORT_TEST_DATA is not set"
+		return "it needs the real student logs, and COHORT_TEST_DATA is not set"
 	case s.needsRoot && os.Geteuid() != 0:
 		return "it needs root"
 	case s.precondition != "":
@@ -94,80 +108,41 @@ func (r runner) reasonNotToRun(ctx context.Context, s suite, elapsed time.Durati
 	return ""
 }
 
-func (r runner) runSuite(ctx context.Context, s suite, out io.Writer) outcome {
-	limited, cancel := context.WithTimeout(ctx, s.deadline)
+// runCommand runs the suite's command until its deadline or the end of the run's time limit, whichever comes first.
+func (r runner) runCommand(ctx context.Context, s suite, out io.Writer) result {
+	start := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, r.deadline)
 	defer cancel()
-	cmd := exec.CommandContext(limited, "bash", "-euo", "pipefail", "-c", s.command)
+	deadline, _ := ctx.Deadline()
+	cmd := exec.CommandContext(ctx, "nice", "-n", s.niceness(), "bash", "-euo", "pipefail", "-c", s.command)
 	cmd.Stdout, cmd.Stderr = out, out
 	// The caller's variables come after those of the suite, so they can override its counts. Go's own timeout is shorter
 	// than the deadline, because it prints the stacks of a test that hangs.
-	cmd.Env = slices.Concat(s.env, os.Environ(), []string{"TEST_TIMEOUT=" + (s.deadline * 9 / 10).String()})
+	report := filepath.Join(r.reports, s.name)
+	cmd.Env = slices.Concat(s.env, os.Environ(), []string{
+		"TEST_TIMEOUT=" + (deadline.Sub(start) * 9 / 10).String(), "TEST_TIMINGS=" + report,
+	})
 	if s.coverage {
-		cmd.Env = append(cmd.Env, "COVER_PROFILE="+filepath.Join(r.profiles, s.name))
+		cmd.Env = append(cmd.Env, "COVER_PROFILE="+report)
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.WaitDelay = killDelay
 	err := cmd.Run()
-	if cmd.Process != nil {
+
+	res := result{suite: s.name, outcome: passed, wall: time.Since(start)}
+	if cmd.ProcessState != nil {
+		res.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // usually nothing is left in the process group
 	}
 	switch {
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		res.outcome = timedOut
 	case ctx.Err() != nil:
-		return interrupted
-	case limited.Err() != nil:
-		return timedOut
+		res.outcome = interrupted
 	case err != nil && !errors.Is(err, exec.ErrWaitDelay): // a process that was left behind may keep the output open
-		fmt.Fprintln(r.out, err)
-		return failed
+		fmt.Fprintln(out, err)
+		res.outcome = failed
 	}
-	return passed
-}
-
-// checkCoverage prints the statement coverage, and returns an error if it is complete and too low.
-func (r runner) checkCoverage(results []result) error {
-	files, err := filepath.Glob(filepath.Join(r.profiles, "*.out"))
-	if err != nil {
-		return err
-	}
-	byPackage, total, err := readCoverage(files)
-	if err != nil {
-		return err
-	}
-	missing := slices.DeleteFunc(slices.Clone(r.coverageNeeds), func(name string) bool {
-		return slices.ContainsFunc(results, func(r result) bool { return r.suite == name && r.outcome == passed })
-	})
-	if len(missing) > 0 {
-		fmt.Fprintf(r.out, "Statement coverage: %v. The minimum is not checked without these suites: %s\n\n", total, strings.Join(missing, " "))
-		return nil
-	}
-	printCoverage(r.out, byPackage)
-	fmt.Fprintf(r.out, "Statement coverage: %v. The minimum is %.0f %%.\n\n", total, r.minCoverage)
-	if total.percent() < r.minCoverage {
-		return fmt.Errorf("statement coverage is %v, below the minimum of %.0f %%", total, r.minCoverage)
-	}
-	return nil
-}
-
-// printResults prints the table of results, and returns an error that names the suites that failed.
-func (r runner) printResults(results []result, took time.Duration) error {
-	var failures []string
-	table := tabwriter.NewWriter(r.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "SUITE\tRESULT\tSECONDS")
-	for _, res := range results {
-		fmt.Fprintf(table, "%s\t%s\t%.0f\n", res.suite, res.outcome, res.took.Seconds())
-		switch res.outcome {
-		case passed:
-		case notRun:
-			fmt.Fprintf(r.out, "warning: the suite %s was NOT RUN: %s\n", res.suite, res.reason)
-		default:
-			failures = append(failures, res.suite)
-		}
-	}
-	fmt.Fprintf(table, "total\t\t%.0f\n", took.Seconds())
-	table.Flush()
-	if len(failures) > 0 {
-		return fmt.Errorf("these suites did not pass: %s", strings.Join(failures, " "))
-	}
-	return nil
+	return res
 }

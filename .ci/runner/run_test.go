@@ -17,26 +17,23 @@ import (
 func runSuites(t *testing.T, r runner, suites ...suite) (rows []string, output string, err error) {
 	t.Helper()
 	var out strings.Builder
-	r.out, r.profiles = &out, t.TempDir()
-	for k := range suites {
-		if suites[k].deadline == 0 {
-			suites[k].deadline = time.Minute
-		}
+	r.out, r.reports = &out, t.TempDir()
+	if r.deadline == 0 {
+		r.deadline = 5 * time.Minute
 	}
 	err = r.run(t.Context(), suites)
-	for _, row := range regexp.MustCompile(`(?m)^(\w+) +(ok|[A-Z][A-Z ]*[A-Z]) +\d+$`).FindAllStringSubmatch(out.String(), -1) {
+	for _, row := range regexp.MustCompile(`(?m)^(\w+) +(ok|[A-Z][A-Z ]*[A-Z]) +\d+ +\d+$`).FindAllStringSubmatch(out.String(), -1) {
 		rows = append(rows, row[1]+" "+row[2])
 	}
 	return rows, out.String(), err
 }
 
-func TestRun_ContinuesAfterAFailureOrAHang(t *testing.T) {
+func TestRun_ContinuesAfterAFailure(t *testing.T) {
 	calls := filepath.Join(t.TempDir(), "calls")
 	rows, _, err := runSuites(t, runner{},
 		suite{name: "broken", command: "printf x >> " + calls + "; false; true"},
-		suite{name: "hangs", command: "tail -f /dev/null & wait", deadline: 100 * time.Millisecond},
 		suite{name: "good", command: "true"})
-	if d := cmp.Diff([]string{"broken FAILED", "hangs TIMED OUT", "good ok"}, rows); d != "" || err == nil {
+	if d := cmp.Diff([]string{"broken FAILED", "good ok"}, rows); d != "" || err == nil {
 		t.Errorf("got error %v, want one; table (-want +got):\n%s", err, d)
 	}
 	if got, _ := os.ReadFile(calls); string(got) != "x" {
@@ -65,11 +62,69 @@ func TestRun_SkipsSuiteWhosePreconditionFails(t *testing.T) {
 	}
 }
 
-func TestRun_StartsNoSuiteThatCouldExceedTheLimit(t *testing.T) {
-	rows, output, err := runSuites(t, runner{limit: time.Hour},
-		suite{name: "slow", command: "false", deadline: time.Hour}, suite{name: "quick", command: "true"})
-	if d := cmp.Diff([]string{"slow NOT RUN", "quick ok"}, rows); d != "" || err != nil || !strings.Contains(output, "warning") {
-		t.Errorf("got error %v, want none but a warning; table (-want +got):\n%s\n%s", err, d, output)
+func TestRun_FailsWhenTimeRunsOut(t *testing.T) {
+	hangs := suite{name: "hangs", command: "tail -f /dev/null & wait"}
+	for name, c := range map[string]struct {
+		runner runner
+		suites []suite
+		want   []string
+	}{
+		"deadline": {runner{deadline: 100 * time.Millisecond}, []suite{hangs}, []string{"hangs TIMED OUT"}},
+		"limit": {
+			runner{deadline: time.Hour, limit: 100 * time.Millisecond},
+			[]suite{hangs, {name: "late", command: "true", precondition: "true"}},
+			[]string{"hangs TIMED OUT", "late TIMED OUT"},
+		},
+	} {
+		if rows, _, err := runSuites(t, c.runner, c.suites...); err == nil || !slices.Equal(rows, c.want) {
+			t.Errorf("%s: got %q and error %v, want %q and an error", name, rows, err, c.want)
+		}
+	}
+}
+
+func TestRun_StartsASuiteWhoseDeadlineExceedsTheLimit(t *testing.T) {
+	rows, output, err := runSuites(t, runner{deadline: 2 * time.Hour, limit: time.Hour}, suite{name: "long", command: `echo "timeout $TEST_TIMEOUT"`})
+	if want := []string{"long ok"}; err != nil || !slices.Equal(rows, want) {
+		t.Fatalf("got %q and error %v, want %q", rows, err, want)
+	}
+	timeout, err := time.ParseDuration(regexp.MustCompile(`timeout (\S+)`).FindStringSubmatch(output)[1])
+	if err != nil || timeout >= time.Hour {
+		t.Errorf("go test got the timeout %v (error %v), want less than the limit of 1h", timeout, err)
+	}
+}
+
+// Each end of the pipe blocks until the other is opened, so the two suites end only if they overlap.
+func TestRun_OverlapsLanesAndKeepsTheirOutputApart(t *testing.T) {
+	t.Chdir(t.TempDir())
+	rows, output, err := runSuites(t, runner{},
+		suite{name: "first", command: "mkfifo pipe"},
+		suite{name: "reads", lane: busy, command: "echo r1; cat pipe; echo r2"},
+		suite{name: "follows", lane: busy, command: "touch followed"},
+		suite{name: "writes", lane: waiting, command: "echo w1; test ! -e followed; true > pipe; echo w2"},
+		suite{name: "last", command: "test -e followed"})
+	if want := []string{"first ok", "reads ok", "follows ok", "writes ok", "last ok"}; err != nil || !slices.Equal(rows, want) {
+		t.Errorf("got %q and error %v, want %q", rows, err, want)
+	}
+	if !strings.Contains(output, "r1\nr2\n") || !strings.Contains(output, "w1\nw2\n") {
+		t.Errorf("got output that is mixed, want each suite's in one piece:\n%s", output)
+	}
+}
+
+func TestRun_ListsTheSlowestPackagesAndTests(t *testing.T) {
+	_, output, err := runSuites(t, runner{}, suite{name: "unit", command: `{
+		for n in $(seq 30); do printf '{"Package":"cohort/p","Test":"Test%d","Elapsed":%d}\n' $n $n; done
+		echo '{"Package":"cohort/p","Test":"Test1/sub","Elapsed":99}'
+		echo '{"Package":"cohort/p","Elapsed":50}'
+		echo '{"Package":"p","User":5,"System":2}'
+		echo '{"Package":"cut'
+	} > $TEST_TIMINGS.timings`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for row, want := range map[string]bool{"p +unit +50 +7": true, "p Test30 +unit +30": true, "p Test11 .*": true, "p Test10 .*": false, ".*/sub.*": false} {
+		if got := regexp.MustCompile("(?m)^" + row + "$").MatchString(output); got != want {
+			t.Errorf("the output has the row %q: got %t, want %t:\n%s", row, got, want, output)
+		}
 	}
 }
 
@@ -96,42 +151,17 @@ func TestRun_ChecksCoverageOnlyIfItIsComplete(t *testing.T) {
 	}
 }
 
-func namesOf(suites []suite) (names []string) {
-	for _, s := range suites {
-		names = append(names, s.name)
-	}
-	return names
-}
-
 func TestSelectSuites_Tiers(t *testing.T) {
-	all := []suite{{name: "both", soakEnv: "N=9"}, {name: "sweep", soakOnly: true}}
+	all := []suite{{name: "both", soakEnv: "N=9", lane: busy}, {name: "sweep", soakOnly: true}}
 	if got, _ := selectSuites(all, false, nil); len(got) != 1 || got[0].env != nil {
 		t.Errorf("test-all: got %+v, want one suite without long counts", got)
 	}
-	if got, _ := selectSuites(all, true, nil); len(got) != 2 || !slices.Equal(got[0].env, []string{"N=9"}) {
-		t.Errorf("soak: got %+v, want both suites with long counts", got)
+	if got, _ := selectSuites(all, true, nil); len(got) != 2 || !slices.Equal(got[0].env, []string{"N=9"}) || got[0].lane != alone {
+		t.Errorf("soak: got %+v, want both suites alone, with long counts", got)
 	}
 	for _, name := range []string{"sweep", "misspelt"} {
 		if got, err := selectSuites(all, false, []string{name}); err == nil {
 			t.Errorf("test-all with %s: got %+v, want an error", name, got)
-		}
-	}
-}
-
-func TestRotateLongSuites_KeepsEverySuite(t *testing.T) {
-	all := []suite{{name: "a", long: true}, {name: "short"}, {name: "b", long: true}, {name: "c", long: true}}
-	for n, want := range []string{"short a b c", "short b c a", "short c a b", "short a b c"} {
-		if got := strings.Join(namesOf(rotateLongSuites(all, n)), " "); got != want {
-			t.Errorf("commit %d: got %q, want %q", n, got, want)
-		}
-	}
-}
-
-func TestAllSuites_MayStartInARunOfFiftyMinutes(t *testing.T) {
-	suites, _ := selectSuites(allSuites(), false, nil)
-	for _, s := range suites {
-		if s.deadline <= 0 || 50*time.Minute+s.deadline+killDelay > timeLimit {
-			t.Errorf("%s has the deadline %v, want one that ends by %v", s.name, s.deadline, timeLimit)
 		}
 	}
 }

@@ -4,11 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 )
-
-// soakDeadline is the deadline of every suite in "make soak".
-const soakDeadline = 8 * time.Hour
 
 // selectSuites returns the named suites, or all suites of the tier if there are no names, with the tier's settings.
 func selectSuites(all []suite, soak bool, names []string) ([]suite, error) {
@@ -29,23 +25,8 @@ func selectSuites(all []suite, soak bool, names []string) ([]suite, error) {
 	if soak {
 		for k := range selected {
 			s := &selected[k]
-			s.deadline, s.env = soakDeadline, strings.Fields(s.soakEnv)
+			s.env, s.lane = strings.Fields(s.soakEnv), alone // measurements need a quiet machine
 		}
 	}
 	return selected, nil
-}
-
-// rotateLongSuites rotates the order of the long suites by n places and puts them after the others. A slow machine then
-// leaves out different suites on each commit.
-func rotateLongSuites(suites []suite, n int) []suite {
-	var short, long []suite
-	for _, s := range suites {
-		if s.long {
-			long = append(long, s)
-		} else {
-			short = append(short, s)
-		}
-	}
-	n %= max(len(long), 1)
-	return slices.Concat(short, long[n:], long[:n])
 }
