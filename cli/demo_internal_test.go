@@ -37,6 +37,9 @@ func TestALongAnswerKeepsItsEnds(t *testing.T) {
 }
 
 func TestTheRowsOfALogAreEstimatedFromItsBeginning(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates three logs: make test-all runs it")
+	}
 	t.Parallel()
 	dir := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link.csv")

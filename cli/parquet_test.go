@@ -95,6 +95,7 @@ func datasetOf(j wire.JobView, stage string) string {
 }
 
 func TestParquetGivesTheDatasetOfTheTextOnEveryWayIn(t *testing.T) {
+	long(t)
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	dir := t.TempDir()

@@ -15,6 +15,7 @@ import (
 const presetSamples = "testdata/presets"
 
 func TestPublicDatasetsAreReadByTheirPresetAlone(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := startCluster(t, 1)
 	for _, name := range jobfile.Presets() {

@@ -67,7 +67,7 @@ func clusterSuites() []suite {
 	suites := []suite{
 		{
 			name: "accuracy", about: "AUC and log loss of the default settings on real logs", needsData: true,
-			command: ".ci/gotest -tags accuracy ./bench/accuracy",
+			command: ".ci/gotest -tags accuracy ${ACCURACY_FLAGS--short} ./bench/accuracy", soakEnv: "ACCURACY_FLAGS=",
 		},
 		directorySuite("dataplane", ".ci/gotest ./dataplane/...", ""),
 		directorySuite("worker", ".ci/gotest ./worker/...", ""),

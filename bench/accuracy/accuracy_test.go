@@ -33,6 +33,9 @@ var logs = []struct{ name, columns, folds string }{
 		"correct: {column: Outcome, right: CORRECT, wrong: INCORRECT, drop: [STUDY]}}", ""},
 }
 
+// smallestLog is the only log on which -short trains DKT. ReKT, the default model, is trained on every log.
+const smallestLog = "mofacts_stats"
+
 const assistColumns = "{student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}"
 
 // Training is deterministic, so a difference from the recorded values is never noise. After an improvement, run this test
@@ -44,6 +47,9 @@ func TestDefaults_KeepTheirAccuracy(t *testing.T) {
 		for _, kind := range []string{"rekt", "dkt"} {
 			name := log.name + "/" + kind
 			t.Run(name, func(t *testing.T) {
+				if testing.Short() && kind == "dkt" && log.name != smallestLog {
+					t.Skip("trains for minutes: make soak runs it")
+				}
 				job := fmt.Sprintf("name: accuracy\ndata: {events: %q, columns: %s}\nmodel: {kind: %s}\ntrain: {workers: 2}\n",
 					logtest.RealLog(t, log.name+"_events.csv.gz"), log.columns, kind)
 				if log.folds != "" {

@@ -337,7 +337,7 @@ func (s *trio) minority() {
 // TestWritesAfterALostLeader kills as many leaders as COHORT_KILLS says, and measures the time to the next write.
 func TestWritesAfterALostLeader(t *testing.T) {
 	t.Parallel()
-	joinMeasurement(t, "failover")
+	joinSoakGroup(t, "failover")
 	n := int(number(t, "COHORT_KILLS", 50))
 	s := newTrio(t)
 	s.ctx = t.Context() // many leaders take longer than the other tests

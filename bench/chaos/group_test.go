@@ -30,11 +30,11 @@ func joinGroup(t *testing.T, name string) {
 	groupRan.Store(true)
 }
 
-// joinMeasurement marks a test that needs a quiet machine. It runs only if -group selects it.
-func joinMeasurement(t *testing.T, name string) {
+// joinSoakGroup marks a test that needs a quiet machine or a build of its own. It runs only if -group selects it.
+func joinSoakGroup(t *testing.T, name string) {
 	t.Helper()
 	if *group != name {
-		t.Skipf("is a measurement: run make soak SUITES=%s", name)
+		t.Skipf("runs only in make soak SUITES=%s", name)
 	}
 	joinGroup(t, name)
 }

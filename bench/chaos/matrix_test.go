@@ -134,7 +134,7 @@ func TestOneHashForTheMatrix(t *testing.T) {
 // floats, in the order in which they come, does not keep one hash.
 func TestFloatSumsFailTheMatrix(t *testing.T) {
 	t.Parallel()
-	joinGroup(t, "chaos-matrix")
+	joinSoakGroup(t, "chaos-matrix")
 	l := newLab(t, "floatsums")
 	for _, m := range Models() {
 		hashes := map[string]bool{}

@@ -23,7 +23,7 @@ type memoryCase struct {
 // estimated, but more than half. What an idle worker needs counts on both sides.
 func TestEstimatesOfMemory(t *testing.T) {
 	t.Parallel()
-	joinMeasurement(t, "memory")
+	joinSoakGroup(t, "memory")
 	for _, c := range []memoryCase{
 		{100, 20_000, 50, "", 100, 100},
 		{5_000, 20_000, 50, "", 100, 100},
