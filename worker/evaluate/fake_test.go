@@ -31,7 +31,7 @@ func newRound(t *testing.T, members int, s *traintest.Students) *round {
 
 func (r *round) env(rank int) train.Env {
 	return train.Env{
-		Blobs: r.blobs, Shards: r.students, Hub: r.Hubs[rank], Kernels: "portable", Dial: traintest.Dial,
+		Blobs: r.blobs, Shards: r.students, Hub: r.Hubs[rank], Dial: traintest.Dial,
 		RequestRound: func(*wire.RoundRequest) {}, Progress: func(wire.Progress) {},
 		Checkpoint: func(context.Context, wire.Checkpoint) error { return nil },
 		Epochs:     func(context.Context, []wire.EpochMetrics) error { return nil },

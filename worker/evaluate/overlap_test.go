@@ -66,6 +66,9 @@ func partOf(student string, s wire.Split) sequence.Part {
 
 func TestEvaluate_ComparesOnlyOnUnseenStudents(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("runs 19 evaluations: make test-all runs it")
+	}
 	r := newRound(t, 1, traintest.NewStudents(80))
 	production, candidate := r.trial(1), r.trial(2)
 	whole := func(n int) (int, int) { return 0, n }

@@ -109,7 +109,7 @@ func storeLog(r *round, events []dataplane.Event) string {
 
 func timedEnv(r *round) train.Env {
 	env := r.env(0)
-	env.Kernels, env.Shards = "", fetch.New(r.t.TempDir(), r.blobs, nil, env.Logger)
+	env.Shards = fetch.New(r.t.TempDir(), r.blobs, nil, env.Logger)
 	return env
 }
 
@@ -204,6 +204,9 @@ func TestTimeSplit_AnswersAfterTheCutDoNotAffectTheModel(t *testing.T) {
 
 func TestTimeSplit_CoinFlipsCannotBePredicted(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("trains on 500 students: make test-all runs it")
+	}
 	events := timedLog(500, func(int, int) float64 { return 0.5 })
 	for _, model := range []string{rektModel, dktModel} {
 		e := runTimed(newRound(t, 1, nil), events, model+"split: {by: time, test: 0.5}\n", nil)["evaluate"].Evaluation
@@ -269,6 +272,9 @@ func TestTimeSplit_PredictsWithTheEarlierHistory(t *testing.T) {
 
 func TestTimeSplit_ComparesOnlyAnswersLaterThanBothModels(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("runs ten pipelines: make test-all runs it")
+	}
 	r, events := newRound(t, 1, nil), timedLog(40, byAbility)
 	until := func(at int64) []dataplane.Event {
 		return slices.DeleteFunc(slices.Clone(events), func(e dataplane.Event) bool { return e.Time > at })

@@ -12,6 +12,9 @@ import (
 )
 
 func TestReplica_RejectsOversizedRequestsBeforeDecoding(t *testing.T) {
+	if testing.Short() {
+		t.Skip("sends hundreds of megabytes: make test-all runs it")
+	}
 	const size = 12 << 20
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	check := func(name, path, kind, body string) {

@@ -54,6 +54,9 @@ func TestALargeLogGivesTheSameOnAnyNumberOfCores(t *testing.T) { //nolint:parall
 	}}
 	log := largeLog(rows)
 	for _, cores := range []int{1, 8} {
+		if testing.Short() && cores == 1 {
+			continue
+		}
 		runtime.GOMAXPROCS(cores)
 		b := newStageRunner(t)
 		b.at = 1_798_000_000_000

@@ -175,6 +175,9 @@ func TestCoinFlipsCannotBePredicted(t *testing.T) {
 // A coin decides all answers of a page that is sent as a whole. Nobody knows one of them before the others.
 func TestACoinForEachPageCannotBePredicted(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("trains four models: make test-all runs it")
+	}
 	read := func(columns jobfile.Columns) *lake.Answers {
 		rng := rand.New(rand.NewPCG(3, 1))
 		log, at := "student,skill,correct,at,page\n", time.Date(2026, 2, 2, 8, 0, 0, 0, time.UTC)

@@ -25,7 +25,7 @@ func TestTrain_DivergenceNamesTheLearningRate(t *testing.T) {
 	t.Parallel()
 	graph := traintest.Settings()
 	graph.Model.Engine = EngineGraph
-	for name, s := range map[string]wire.TrainSettings{"dkt": traintest.Settings(), "graph": graph, "rekt": traintest.ReKT()} {
+	for name, s := range map[string]wire.TrainSettings{"dkt": traintest.Settings(), "graph": graph, "rekt": fastReKT()} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s.Train.LR = 1e30

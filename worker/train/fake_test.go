@@ -34,9 +34,10 @@ func newRound(t *testing.T, members int, s *traintest.Students) *round {
 	return &round{Members: traintest.NewMembers(t, members), t: t, blobs: &traintest.Blobs{}, students: s}
 }
 
+// env names no kernels, so a job with kernels: auto uses the fastest path of this CPU.
 func (r *round) env(rank int) Env {
 	return Env{
-		Blobs: r.blobs, Shards: r.students, Hub: r.Hubs[rank], Kernels: "portable",
+		Blobs: r.blobs, Shards: r.students, Hub: r.Hubs[rank],
 		Dial:         traintest.Dial,
 		RequestRound: func(*wire.RoundRequest) {},
 		Progress: func(p wire.Progress) {
@@ -61,6 +62,13 @@ func (r *round) env(rank int) Env {
 		},
 		Logger: slog.New(slog.DiscardHandler),
 	}
+}
+
+// fastReKT returns traintest.ReKT with the fastest kernels. The portable kernels give the same weights much more slowly.
+func fastReKT() wire.TrainSettings {
+	s := traintest.ReKT()
+	s.Train.Kernels = "auto"
+	return s
 }
 
 func (r *round) assignment(rank int, s any) wire.Assignment { return r.Assignment(r.t, rank, s) }

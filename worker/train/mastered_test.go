@@ -48,6 +48,9 @@ func simulateLearners(t *testing.T, c simulate.Config) (s *traintest.Students, c
 // Held-out learners who are said to have mastered a skill keep the promise, by their true chances.
 func TestAPromiseOfMasteryIsKept(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("trains on 1,500 students: make test-all runs it")
+	}
 	students, chances := simulateLearners(t, simulate.Config{Students: 1500, Skills: 8, Answers: 50, Seed: 3})
 	r := newRound(t, 1, students)
 	names, err := json.Marshal(students.Items)
@@ -61,7 +64,6 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 	s.Window, s.Split, s.Mastered.Right = 200, wire.Split{Test: 0.4, Valid: 0.3, Seed: 1}, 0.85
 	s.Train.Schedule, s.Train.Epochs, s.Train.Batch, s.Train.LR, s.Train.Kernels = "falling", 6, 0, 0, "auto"
 	env, a := r.env(0), r.assignment(0, s)
-	env.Kernels = "" // the fastest
 	result, err := Train(t.Context(), env, a)
 	if err != nil {
 		t.Fatal(err)

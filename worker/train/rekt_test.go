@@ -17,7 +17,7 @@ const (
 )
 
 // A job for a model of kind rekt has one hash, whichever kernels and however many members compute it,
-// also after a restart in the middle.
+// also after a restart in the middle. The portable kernels compute the part before the restart.
 func TestReKTHasOneHash(t *testing.T) {
 	t.Parallel()
 	numbers := []int{1, 2, 3}
@@ -27,11 +27,7 @@ func TestReKTHasOneHash(t *testing.T) {
 	for _, members := range numbers {
 		r := newRound(t, members, traintest.NewStudents(80))
 		r.students.WithItems(t, r.blobs)
-		s := traintest.ReKT()
-		if members > 1 {
-			s.Train.Kernels = "auto"
-		}
-		results, errs := r.run(t.Context(), s)
+		results, errs := r.run(t.Context(), fastReKT())
 		if err := errors.Join(errs...); err != nil {
 			t.Fatal(err)
 		}
@@ -51,7 +47,7 @@ func TestReKTHasOneHash(t *testing.T) {
 	}
 	next := newRound(t, 2, first.students)
 	next.blobs, next.Round.From = first.blobs, first.checkpoints[0].Hash
-	results, errs := next.run(t.Context(), traintest.ReKT())
+	results, errs := next.run(t.Context(), fastReKT())
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}

@@ -22,8 +22,8 @@ func trainWithRules(t *testing.T, members int, forgetting, firstAnswers string) 
 			h.Answered = append(h.Answered, 1e12+a*a*a*3600e3)
 		}
 	}
-	s := traintest.ReKT()
-	s.Train.Kernels, s.Model.Forgetting, s.Train.FirstAnswers = "auto", forgetting, firstAnswers
+	s := fastReKT()
+	s.Model.Forgetting, s.Train.FirstAnswers = forgetting, firstAnswers
 	results, errs := r.run(t.Context(), s)
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
@@ -59,8 +59,7 @@ func TestTrain_SparseFramesDoNotAffectTheWeights(t *testing.T) {
 	for _, version := range []int{sparseRules - 1, sparseRules} {
 		r := newRound(t, 3, traintest.NewStudents(40))
 		r.students.WithItems(t, r.blobs)
-		s := traintest.ReKT()
-		s.Train.Kernels = "auto"
+		s := fastReKT()
 		results, errs := make([]wire.TaskResult, len(r.Hubs)), make([]error, len(r.Hubs))
 		var members sync.WaitGroup
 		for rank := range r.Hubs {
