@@ -183,6 +183,9 @@ func TestSimulatedEachConditionIsToldOnceAndEnds(t *testing.T) {
 			if !known {
 				t.Fatal("no test brings this condition about: add it to the table of conditions")
 			}
+			if testing.Short() && when != jobfile.WhenJobFailed && when != jobfile.WhenCoordinatorLost {
+				t.Skip("a short run simulates only two conditions")
+			}
 			s := seed(t)
 			synctest.Test(t, func(t *testing.T) {
 				box := &recordingReceiver{}

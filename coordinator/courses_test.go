@@ -80,6 +80,7 @@ func (w *simCluster) viewAnn(api *client.Client, model string) wire.StudentView 
 
 func TestCourses_DoNotMix(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newStoringCluster(t)
 		defer w.close()

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -66,9 +67,11 @@ func (p *stepLog) longestPauses(moment time.Time) (before, after time.Duration) 
 	return before, after
 }
 
+// newTrainingSimulation starts workers and submits the job. Each worker has one core: with steps this small, a second
+// thread would only poll.
 func newTrainingSimulation(t *testing.T, seed uint64, workers, least int) *trainingSimulation {
 	t.Helper()
-	s := &trainingSimulation{simCluster: startSimCluster(&simCluster{t: t, ids: coordinatorIDs}, seed)}
+	s := &trainingSimulation{simCluster: startSimCluster(&simCluster{t: t, ids: coordinatorIDs, cores: 1}, seed)}
 	if os.Getenv("COHORT_LOG") == "" {
 		s.log = slog.New(&s.stepLog) // of the workers
 	}
@@ -258,8 +261,24 @@ func disturbances() map[string]func(s *trainingSimulation, chance *rand.Rand) {
 	}
 }
 
-// shortDisturbances are those of a short run, which looks for races: together they do all that the others do.
-var shortDisturbances = []string{"grow-shrink-grow", "all", "leader", "silent-past-lease", "cut-from-each-other"} //nolint:gochecknoglobals // only read
+// elasticCases returns the disturbances to test, by number of workers. Only "make soak" tests every combination.
+func elasticCases() map[int][]string {
+	switch {
+	case isSoak():
+		all := slices.Sorted(maps.Keys(disturbances()))
+		return map[int][]string{2: all, 3: all, 5: all, 8: all}
+	case isLightRace():
+		return map[int][]string{3: {"all", "leader"}}
+	case testing.Short(): // together, these run the same code as all disturbances
+		return map[int][]string{3: {"grow-shrink-grow", "all", "leader", "silent-past-lease", "cut-from-each-other"}}
+	}
+	return map[int][]string{ // each disturbance once
+		2: {"nothing", "join", "drain", "cut-off", "silent-within-lease"},
+		3: {"all", "leader", "silent-past-lease", "cut-from-each-other", "kills"},
+		5: {"grow-shrink-grow"},
+		8: {"kill"},
+	}
+}
 
 // A job ends with the same weights for any number of workers, whatever happens to them. (A single
 // worker needs no network and so no simulated time: bench/chaos tests it.)
@@ -268,14 +287,9 @@ func TestSimulatedElasticTraining(t *testing.T) {
 	chance := seed(t)
 	lossless := []string{"nothing", "join", "drain", "leader", "silent-within-lease"}
 	bounds := map[string]int64{"kill": 1000, "kills": 1000, "silent-past-lease": 6000, "cut-off": 6000, "cut-from-each-other": 6000}
-	for _, workers := range []int{2, 3, 5, 8} {
-		if testing.Short() && workers != 3 {
-			continue
-		}
-		for name, disturb := range disturbances() {
-			if testing.Short() && !slices.Contains(shortDisturbances, name) || isLightRace() && name != "all" && name != "leader" {
-				continue
-			}
+	for workers, names := range elasticCases() {
+		for _, name := range names {
+			disturb := disturbances()[name]
 			t.Run(fmt.Sprintf("%d-workers-%s", workers, name), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					s := newTrainingSimulation(t, chance, workers, 1)

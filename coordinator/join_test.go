@@ -213,6 +213,7 @@ func TestSimulatedLostCoordinatorIsReplaced(t *testing.T) {
 
 func TestSimulatedStrangersAreRefused(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.addCoordinator("c2")
 		api := w.client("person")

@@ -127,6 +127,7 @@ func TestReturningStudents_TimeSplitReportsTheLiveAUC(t *testing.T) {
 	})
 	t.Run("student", func(t *testing.T) { // for comparison
 		t.Parallel()
+		skipWithoutQuarters(t)
 		meanGap(t, "{test: 0.2, valid: 0.2}")
 	})
 }

@@ -349,14 +349,16 @@ func promotions(lines []string) (n int) {
 	return n
 }
 
-// The history of a quarter equals the golden file. Short runs compare only the first weeks.
+// The history of a quarter equals the golden file. Only "make soak" and COHORT_UPDATE=1 simulate all weeks. In the first
+// three weeks, a first version is promoted, a better version replaces it, and a version without a clear gain is rejected.
 func TestSimulatedQuarterOfRetraining(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
-	weeks := quarterWeeks
+	weeks := 3
 	if testing.Short() {
-		weeks = 2
-		t.Logf("%d weeks of %d: a run that is not short lives through all", weeks, quarterWeeks)
+		weeks = 1
+	} else if isSoak() || os.Getenv("COHORT_UPDATE") != "" {
+		weeks = quarterWeeks
 	}
 	synctest.Test(t, func(t *testing.T) {
 		q := newQuarter(t, 1)

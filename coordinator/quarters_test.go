@@ -17,7 +17,8 @@ import (
 // first model, and in no week much worse. COHORT_QUARTERS is the number of quarters.
 func TestQuartersOfRetraining(t *testing.T) {
 	t.Parallel()
-	count, err := strconv.Atoi(cmp.Or(os.Getenv("COHORT_QUARTERS"), "1"))
+	skipWithoutQuarters(t)
+	count, err := strconv.Atoi(os.Getenv("COHORT_QUARTERS"))
 	if err != nil || count < 1 {
 		t.Fatalf("COHORT_QUARTERS must be a positive number: %v", err)
 	}
@@ -50,6 +51,14 @@ func TestQuartersOfRetraining(t *testing.T) {
 	}
 	if all.production <= all.first || worst < worstWeek {
 		t.Errorf("production comes to %.4f, the first model to %.4f, the worst week to %+.4f; want more than the first, and no week below %g", all.production, all.first, worst, worstWeek)
+	}
+}
+
+// skipWithoutQuarters skips a measurement unless COHORT_QUARTERS is set, as in "make soak".
+func skipWithoutQuarters(t *testing.T) {
+	t.Helper()
+	if os.Getenv("COHORT_QUARTERS") == "" {
+		t.Skip("a measurement: set COHORT_QUARTERS to run it")
 	}
 }
 

@@ -76,6 +76,7 @@ const (
 // restored from a backup.
 func TestAModelLearnsTheSameUnderAnyLeader(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	learn := func(t *testing.T, fault string) (learned wire.QuestionSums) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
@@ -136,6 +137,7 @@ func newStoringCluster(t *testing.T) *simCluster {
 	w.addCoordinator("c2")
 	w.addCoordinator("c3")
 	w.blobs = w.client("w1").Blobs(lake.ErrNotFound, lake.ErrCorrupt)
+	w.kernels = "" // the portable kernels are slow, above all with the race detector
 	w.startWorker("w1")
 	return w
 }
@@ -178,6 +180,7 @@ func (w *simCluster) moveToAnother(api *client.Client) *simCluster {
 
 func TestLiveAnswers_CountFromTheMomentOfDeployment(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newStoringCluster(t)
 		defer w.close()

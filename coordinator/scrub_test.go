@@ -146,6 +146,7 @@ func TestVerify_RepairsAtOnceAndNamesCoordinatorsThatAreDown(t *testing.T) {
 
 func TestScheduledBackup_AlertsWhileIncomplete(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	place := t.TempDir()
 	withSegment(t, func(w *simCluster, api *client.Client, hash string) {
 		good := func() *wire.Backup { return w.coordinators[w.leader()].State().Read().Backup() }

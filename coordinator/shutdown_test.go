@@ -76,7 +76,9 @@ func TestPrepareStop_LeaderFailsNoAttempt(t *testing.T) {
 		for _, id := range w.followers() {
 			senders.Go(func() {
 				for ; !stopped.Load(); sleep(time.Millisecond) {
-					if status := w.requestOnce(id, http.MethodPost, attemptsPath, strings.NewReader(attemptBody(sent.Add(1)))); status != http.StatusAccepted {
+					n := sent.Add(1)
+					path := fmt.Sprintf("/v1/students/s%d/attempts", n/8) // each request reads the student's history, so histories stay short
+					if status := w.requestOnce(id, http.MethodPost, path, strings.NewReader(attemptBody(n))); status != http.StatusAccepted {
 						t.Errorf("an attempt sent to %s: got status %d, want 202", id, status)
 					}
 				}

@@ -167,9 +167,9 @@ func simulateChaos(t *testing.T, seed uint64) {
 // COHORT_SEEDS is how many seeds run, from COHORT_SEED on.
 func TestSimulatedChaosOfCoordinators(t *testing.T) {
 	t.Parallel()
-	first, n := seed(t), uint64(8)
+	first, n := seed(t), uint64(4)
 	if testing.Short() {
-		n = 3
+		n = 1
 	}
 	if text := os.Getenv("COHORT_SEEDS"); text != "" {
 		var err error

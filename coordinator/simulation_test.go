@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -40,6 +41,7 @@ type simCluster struct {
 	receivers []notify.Named
 	ids       []string                    // of the coordinators
 	kernels   string                      // that the workers use; empty: the best for this machine
+	cores     int                         // of each worker; 0: two
 	configure func(c *coordinator.Config) // changes the configuration of each coordinator; may be nil
 
 	coordinators map[string]*coordinator.Node
@@ -136,7 +138,7 @@ func (w *simCluster) startWorker(id string) {
 			l := host.Listen(0)
 			return l, l.Addr().String(), nil
 		},
-		Resources: wire.Resources{Cores: 2, MemoryMB: 1000}, Kernels: w.kernels, Logger: w.log,
+		Resources: wire.Resources{Cores: cmp.Or(w.cores, 2), MemoryMB: 1000}, Kernels: w.kernels, Logger: w.log,
 	})
 	if err != nil {
 		w.t.Fatal(err)
@@ -281,11 +283,13 @@ func TestSimulatedLeaderLostInTheMiddleOfAJob(t *testing.T) {
 	})
 }
 
+// Only "make soak" simulates the whole hour. Other runs end after eight minutes, or later if a kind of fault is missing.
 func TestSimulatedHourOfClusterLife(t *testing.T) {
 	t.Parallel()
-	s, length, enough := seed(t), time.Hour, 50
-	if testing.Short() { // also used with the race detector, which needs minutes for a simulated hour
-		length, enough = 8*time.Minute, 20
+	skipInLightRace(t)
+	s, length, enough := seed(t), 8*time.Minute, 20
+	if isSoak() {
+		length, enough = time.Hour, 50
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w := newSimCluster(t, s)
@@ -302,7 +306,7 @@ func TestSimulatedHourOfClusterLife(t *testing.T) {
 		isEnough := func() bool {
 			return len(acknowledged) >= enough && faults["leader"] > 0 && faults["worker"] > 0 && faults["restart"] > 0
 		}
-		for begin := time.Now(); time.Since(begin) < length || !isEnough() && time.Since(begin) < 3*length; {
+		for begin := time.Now(); time.Since(begin) < length || !isEnough() && time.Since(begin) < length+2*time.Hour; {
 			name := fmt.Sprintf("job%d", len(acknowledged)+faults["submit"])
 			if r, err := api.Submit(t.Context(), graphJob(name)); err == nil {
 				acknowledged[name] = r.ID

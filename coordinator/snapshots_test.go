@@ -68,7 +68,7 @@ func newestSnapshot(t *testing.T, place string) (backup.Place, *backup.Manifest)
 func TestSimulatedClusterIsRestoredByAnother(t *testing.T) {
 	t.Parallel()
 	place := filepath.Join(t.TempDir(), "backups")
-	const every = 5 * time.Minute
+	const every = 2 * time.Minute
 	var open string
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.addCoordinator("c2")

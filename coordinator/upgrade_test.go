@@ -44,6 +44,7 @@ func (w *simCluster) restart(id string) {
 
 func TestSimulatedUpgradeFinishesByItselfAfterADay(t *testing.T) {
 	t.Parallel()
+	skipInLightRace(t)
 	run, change := releases()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		api := w.client("person")

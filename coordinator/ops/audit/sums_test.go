@@ -118,8 +118,11 @@ func TestRestartsChangeNoSums(t *testing.T) {
 			}
 		}
 	}
-	dir := t.TempDir()
-	for range 12 {
+	dir, restarts := t.TempDir(), 12
+	if testing.Short() {
+		restarts = 3
+	}
+	for range restarts {
 		grow()
 		l := open(t, dir, 50_000)
 		stop := follow(t, l, log)

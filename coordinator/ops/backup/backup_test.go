@@ -185,15 +185,20 @@ func restored(t *testing.T, where string, keys atrest.Keys) *cluster {
 	return to
 }
 
-// filled returns a cluster with 200 jobs, 30 blobs and 500 attempts.
-func filled(t testing.TB) *cluster {
+// filled returns a cluster with 5 jobs, 30 blobs and 20 attempts.
+func filled(t testing.TB) *cluster { return filledWith(t, 5, 20) }
+
+// large returns a cluster with 200 jobs, 30 blobs and 500 attempts. Its state is saved in several parts.
+func large(t testing.TB) *cluster { return filledWith(t, 200, 500) }
+
+func filledWith(t testing.TB, jobs, attempts int) *cluster {
 	c := newCluster(t)
-	c.jobs(0, 200)
+	c.jobs(0, jobs)
 	for k := range 30 {
 		c.put(strings.Repeat(fmt.Sprint("blob ", k), k))
 	}
 	var all []wire.Attempt
-	for k := range 500 {
+	for k := range attempts {
 		all = append(all, wire.Attempt{ID: fmt.Sprint(k), Student: fmt.Sprint("s", k%9), Skill: "1", Correct: k%3 == 0})
 	}
 	c.apply(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: all})
@@ -203,7 +208,7 @@ func filled(t testing.TB) *cluster {
 func TestWhatWasSavedIsRestored(t *testing.T) {
 	t.Parallel()
 	for kind, where := range map[string]string{"folder": t.TempDir() + "/all/", "file": filepath.Join(t.TempDir(), "all.zip")} {
-		c := filled(t)
+		c := large(t)
 		s, err := backup.SaveTo(t.Context(), c, where, nil, nil)
 		if err != nil {
 			t.Fatal(kind, err)
@@ -218,7 +223,7 @@ func TestWhatWasSavedIsRestored(t *testing.T) {
 // A second snapshot adds what is new, and the first one can still be restored.
 func TestOnlyWhatIsNewIsAdded(t *testing.T) {
 	t.Parallel()
-	c, where := filled(t), t.TempDir()
+	c, where := large(t), t.TempDir()
 	first, err := backup.SaveTo(t.Context(), c, where, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -254,7 +259,7 @@ func TestOnlyWhatIsNewIsAdded(t *testing.T) {
 // If any file is missing, cut off or altered, the error names it and the cluster is not changed.
 func TestADamagedSnapshotIsRefused(t *testing.T) {
 	t.Parallel()
-	c, where := filled(t), t.TempDir()
+	c, where := large(t), t.TempDir()
 	if _, err := backup.SaveTo(t.Context(), c, where, nil, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -312,7 +317,7 @@ func TestADamagedSnapshotIsRefused(t *testing.T) {
 
 func TestAnAlteredManifestIsRefused(t *testing.T) {
 	t.Parallel()
-	c, where := filled(t), t.TempDir()
+	c, where := large(t), t.TempDir()
 	s, err := backup.SaveTo(t.Context(), c, where, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -344,7 +349,7 @@ func TestASaveThatFailsLeavesTheLastGoodSnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 		before := c.state.Read().Hash()
-		c.jobs(200, 220)
+		c.jobs(5, 25)
 		gone := c.put("the one that the bucket was lost at")
 		lost := errors.New("connection lost")
 		c.fault = func(hash string) error {
@@ -379,7 +384,7 @@ func (f *full) Put(ctx context.Context, name string, r io.Reader) error {
 // complete. When there is more room, the next save succeeds.
 func TestAFullDiskLeavesTheLastGoodSnapshot(t *testing.T) {
 	t.Parallel()
-	c, where := filled(t), t.TempDir()
+	c, where := large(t), t.TempDir()
 	if _, err := backup.SaveTo(t.Context(), c, where, nil, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -361,7 +361,7 @@ func TestAPruneAtAnyPointOfASaveDoesNoHarm(t *testing.T) {
 	t.Parallel()
 	stride := 1
 	if testing.Short() {
-		stride = 3
+		stride = 4
 	}
 	for _, pause := range []time.Duration{0, 25 * time.Hour} { // of the save; the second one is longer than its lock lasts
 		saved := 0

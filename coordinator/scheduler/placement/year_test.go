@@ -348,7 +348,10 @@ func seeds(t *testing.T) []uint64 {
 		}
 	}
 	t.Logf("COHORT_SEED=%d", s)
-	return []uint64{0, s, s + 1, s + 2} // 0: nobody dies
+	if os.Getenv("COHORT_SEEDS") == "" { // "make soak" sets it
+		return []uint64{0, s} // 0: nobody dies
+	}
+	return []uint64{0, s, s + 1, s + 2}
 }
 
 // A year of weekly runs, at a time of day that is skipped in spring and comes twice in autumn,
