@@ -9,7 +9,6 @@ import warnings
 
 job = json.load(sys.stdin)
 sys.path.insert(0, "python/src")
-sys.dont_write_bytecode = True
 os.environ["MLFLOW_TRACKING_URI"] = job["url"]
 out, sys.stdout = sys.stdout, sys.stderr
 

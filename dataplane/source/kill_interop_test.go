@@ -20,29 +20,25 @@ import (
 	"cohort/dataplane/source/servers"
 )
 
-// The kill test: so many kills hit an extraction of each source, in runs over a
-// log that begins with so many events and grows meanwhile.
-const (
-	killsOfEach = 10
-	killEvents  = 150_000
-)
-
-// TestInteropKilledExtractions kills the worker, the coordinator or both at
+// killedExtractions kills the worker, the coordinator or both at
 // random moments of extractions while writers go on, and holds what came of the
 // increments against a full extraction that nobody disturbs.
-func TestInteropKilledExtractions(t *testing.T) {
-	seed, kills := servers.Seed(t), killsOfEach
+func killedExtractions(t *testing.T, broker *servers.Kafka) {
+	seed := servers.Seed(t)
+	// For each source: the kills that must hit an extraction, the log's initial size, and a guess at an extraction's duration.
+	kills, events, span := 10, 150_000, time.Second
 	if testing.Short() {
-		kills = 2
+		kills, events, span = 2, 30_000, 200*time.Millisecond
 	}
 	log := servers.AttemptLog{Users: 2003}
-	for name, start := range map[string]func(*testing.T, servers.AttemptLog, uint64) (string, *writers){
-		"postgres": postgresWriters, "kafka": kafkaWriters,
+	for name, start := range map[string]func() (string, *writers){
+		"postgres": func() (string, *writers) { return postgresWriters(t, log, events, seed) },
+		"kafka":    func() (string, *writers) { return kafkaWriters(t, broker, log, events, seed) },
 	} {
-		section, w := start(t, log, seed)
+		section, w := start()
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			k := &killer{product: startProduct(t), rnd: rand.New(rand.NewPCG(seed, 99)), span: time.Second}
+			k := &killer{product: startProduct(t), rnd: rand.New(rand.NewPCG(seed, 99)), span: span}
 			file := k.pipeline("killed", section)
 			runs, began := 0, time.Now()
 			for ; k.hits < kills; runs++ {
@@ -180,16 +176,16 @@ func (w *writers) start(ctx context.Context, t *testing.T, write func() (rows, c
 
 // postgresWriters have transactions whose ends come in another order than their
 // beginnings, with savepoints and parts that are rolled back.
-func postgresWriters(t *testing.T, log servers.AttemptLog, seed uint64) (section string, w *writers) {
+func postgresWriters(t *testing.T, log servers.AttemptLog, events int, seed uint64) (section string, w *writers) {
 	s := servers.StartPostgres(t)
 	c := servers.ConnectPostgres(t, s.URL("postgres"))
 	servers.Execute(t, c, servers.LogTable)
-	log.Copy(t, c, 0, killEvents)
+	log.Copy(t, c, 0, events)
 	t.Setenv(logURL, s.URL("postgres"))
 	w = &writers{}
 	ctx, stop := context.WithCancel(t.Context())
 	w.stop = stop
-	w.rows.Add(killEvents)
+	w.rows.Add(int64(events))
 	for k := range 4 {
 		conn := servers.ConnectPostgres(t, s.URL("postgres"))
 		rnd := rand.New(rand.NewPCG(seed, uint64(k)))
@@ -233,15 +229,14 @@ func bulkTransaction(rnd *rand.Rand) (text string, kept, left int64) {
 
 // kafkaWriters have transactions that are committed and aborted, beside a writer
 // that has none.
-func kafkaWriters(t *testing.T, log servers.AttemptLog, seed uint64) (section string, w *writers) {
-	s := servers.StartKafka(t)
-	s.Load(t, "log", 4, killEvents, log.JSON)
+func kafkaWriters(t *testing.T, s *servers.Kafka, log servers.AttemptLog, events int, seed uint64) (section string, w *writers) {
+	s.Load(t, "log", 4, events, log.JSON)
 	w = &writers{}
 	ctx, stop := context.WithCancel(t.Context())
 	w.stop = stop
-	w.rows.Add(killEvents)
+	w.rows.Add(int64(events))
 	var next atomic.Int64 // attempt
-	next.Store(killEvents)
+	next.Store(int64(events))
 	for k := range 3 {
 		rnd := rand.New(rand.NewPCG(seed, uint64(k)))
 		var options []kgo.Opt

@@ -24,17 +24,26 @@ type site struct {
 	postgres *servers.Postgres
 	kafka    *servers.Kafka
 	s3       *servers.S3
+	topic    string
 	log      servers.AttemptLog
+}
+
+// TestInteropSources runs the real binary on real servers. Its tests share the broker, which is slow to start.
+func TestInteropSources(t *testing.T) {
+	broker := servers.StartKafka(t)
+	t.Run("GiveTheSameShards", func(t *testing.T) { sourcesGiveTheSameShards(t, broker) })
+	t.Run("ASecondRunReadsOnlyWhatIsNew", func(t *testing.T) { secondRunReadsOnlyWhatIsNew(t, broker) })
+	t.Run("KilledExtractions", func(t *testing.T) { killedExtractions(t, broker) })
 }
 
 // The reference that names the database's URL to the product.
 const logURL = "COHORT_INTEROP_POSTGRES"
 
-func startServers(t *testing.T, log servers.AttemptLog) *site {
+func startServers(t *testing.T, broker *servers.Kafka, topic string, log servers.AttemptLog) *site {
 	t.Helper()
-	s := &site{servers.StartPostgres(t), servers.StartKafka(t), servers.StartS3(t), log}
+	s := &site{servers.StartPostgres(t), broker, servers.StartS3(t), topic, log}
 	servers.Execute(t, servers.ConnectPostgres(t, s.postgres.URL("postgres")), servers.LogTable)
-	kafkatest.Connect(t, []string{s.kafka.Plain}).Create(t, "log", 4)
+	kafkatest.Connect(t, []string{s.kafka.Plain}).Create(t, topic, 4)
 	t.Setenv(logURL, s.postgres.URL("postgres"))
 	return s
 }
@@ -44,7 +53,7 @@ func startServers(t *testing.T, log servers.AttemptLog) *site {
 func (s *site) add(t *testing.T, from, to int) {
 	t.Helper()
 	s.log.Copy(t, servers.ConnectPostgres(t, s.postgres.URL("postgres")), from, to)
-	s.kafka.Fill(t, "log", 4, to-from, func(k int) []byte { return s.log.JSON(from + k) })
+	s.kafka.Fill(t, s.topic, 4, to-from, func(k int) []byte { return s.log.JSON(from + k) })
 	s.s3.Load(t, "log", to-from, func(k int) servers.LakeRow { return s.log.Row(from + k) })
 }
 
@@ -52,7 +61,7 @@ func (s *site) add(t *testing.T, from, to int) {
 func (s *site) specs() map[string]settings.Source {
 	return map[string]settings.Source{
 		"postgres": {Kind: "postgres", Postgres: settings.Postgres{URL: "env:" + logURL, Table: "log"}},
-		"kafka":    {Kind: "kafka", Kafka: settings.Kafka{Brokers: []string{s.kafka.Plain}, Topics: []string{"log"}}},
+		"kafka":    {Kind: "kafka", Kafka: settings.Kafka{Brokers: []string{s.kafka.Plain}, Topics: []string{s.topic}}},
 		"lake":     {Kind: "lake", Lake: settings.Lake{URL: s.s3.URL("lake", "log"), Pattern: "day=*/*.parquet"}},
 	}
 }
@@ -60,22 +69,28 @@ func (s *site) specs() map[string]settings.Source {
 // sections are the same in job files.
 func (s *site) sections() map[string]string {
 	return map[string]string{
-		"postgres": postgresSource("env:" + logURL), "kafka": kafkaSource(s.kafka, "log"), "lake": lakeSource(s.s3.URL("lake", "log")),
+		"postgres": postgresSource("env:" + logURL), "kafka": kafkaSource(s.kafka, s.topic), "lake": lakeSource(s.s3.URL("lake", "log")),
 	}
 }
 
-// TestInteropSourcesGiveTheSameShards loads the same events into a server of
+// sourcesGiveTheSameShards loads the same events into a server of
 // each kind and a file, and prints how fast they come.
-func TestInteropSourcesGiveTheSameShards(t *testing.T) {
+func sourcesGiveTheSameShards(t *testing.T, broker *servers.Kafka) {
 	n := servers.Events(t)
-	s := startServers(t, servers.AttemptLog{Users: 20_011})
+	log := servers.AttemptLog{Users: 20_011}
+	if testing.Short() {
+		log.Users = 2003
+	}
+	s := startServers(t, broker, "shards", log)
 	s.add(t, 0, n)
 	file := filepath.Join(t.TempDir(), "log.csv")
 	if err := os.WriteFile(file, s.log.CSV(0, n), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"lake", "kafka", "postgres"} {
-		readRate(t, name, s.specs()[name], n)
+	if !testing.Short() {
+		for _, name := range []string{"lake", "kafka", "postgres"} {
+			readRate(t, name, s.specs()[name], n)
+		}
 	}
 	p := startProduct(t)
 	want := p.extract(p.pipeline("csv", csvSource(file)))
@@ -133,10 +148,10 @@ func readRate(t *testing.T, name string, spec settings.Source, n int) {
 	}
 }
 
-// TestInteropASecondRunReadsOnlyWhatIsNew runs whole pipelines over each server:
+// secondRunReadsOnlyWhatIsNew runs whole pipelines over each server:
 // again with nothing new, and with a day more.
-func TestInteropASecondRunReadsOnlyWhatIsNew(t *testing.T) {
-	s := startServers(t, servers.AttemptLog{Users: 997})
+func secondRunReadsOnlyWhatIsNew(t *testing.T, broker *servers.Kafka) {
+	s := startServers(t, broker, "increments", servers.AttemptLog{Users: 997})
 	before, after := s.log.Day(2), s.log.Day(3)
 	s.add(t, 0, before)
 	p := startProduct(t)

@@ -3,6 +3,7 @@
 package files_test
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,6 +31,9 @@ func lakeAnswer(k int) servers.LakeRow {
 		Correct: k*k%3 != 0, At: time.Date(2026, 9, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(k) * 1_234_567 * time.Microsecond), MS: int64(k % 9000),
 	}
 }
+
+// sparseAnswer is a log of 7,000 answers a day, a tenth of lakeAnswer's.
+func sparseAnswer(k int) servers.LakeRow { return lakeAnswer(10 * k) }
 
 func lakeMapper() *table.Mapper {
 	return table.NewMapper(settings.Columns{
@@ -89,8 +93,8 @@ func refusal(t testing.TB, err error, parts ...string) {
 
 func TestInteropS3IncrementsAreAFullRead(t *testing.T) {
 	s := servers.StartS3(t)
-	const n = 200_000 // rows of three days
-	days := s.Load(t, "all", n, lakeAnswer)
+	const n = 20_000 // rows of three days
+	days := s.Load(t, "all", n, sparseAnswer)
 	if days != 3 {
 		t.Errorf("%d days", days)
 	}
@@ -101,8 +105,8 @@ func TestInteropS3IncrementsAreAFullRead(t *testing.T) {
 		t.Errorf("%d events, more %v", whole.Len(), more)
 	}
 	parts, last := lake.NewEvents(), json.RawMessage(nil)
-	for from := 0; from < n; from += 50_000 {
-		s.Load(t, fmt.Sprintf("parts/day=%d", from), 50_000, func(k int) servers.LakeRow { return lakeAnswer(from + k) })
+	for from := 0; from < n; from += n / 4 {
+		s.Load(t, fmt.Sprintf("parts/day=%d", from), n/4, func(k int) servers.LakeRow { return sparseAnswer(from + k) })
 		l, err := files.Open(t.Context(), settings.Lake{URL: s.URL("lake", "parts")})
 		if err != nil {
 			t.Fatal(err)
@@ -137,10 +141,10 @@ func TestInteropS3ChangedAndGoneObjectsAreNamed(t *testing.T) {
 // TestInteropS3ALargeObjectIsPinnedToItsVersion replaces one between two of its ranges.
 func TestInteropS3ALargeObjectIsPinnedToItsVersion(t *testing.T) {
 	s := servers.StartS3(t)
-	rows := make([]servers.LakeRow, 900_000)
+	rows := make([]servers.LakeRow, 120_000)
 	for k := range rows {
 		rows[k] = lakeAnswer(k)
-		rows[k].Item = fmt.Sprintf("item-%d-of-many", k)
+		rows[k].Item = fmt.Sprintf("%x", sha256.Sum256([]byte(rows[k].At.String()))) // which does not compress
 	}
 	data := servers.LakeParquet(t, rows)
 	if len(data) < 9<<20 {
@@ -188,7 +192,7 @@ func TestInteropS3RefusalsAreToldInOneLine(t *testing.T) {
 
 func TestInteropS3AServerThatDiesIsAnOutage(t *testing.T) {
 	s := servers.StartS3(t)
-	days := s.Load(t, "log", 700_000, lakeAnswer)
+	days := s.Load(t, "log", 70_000, sparseAnswer)
 	l := openDays(t, s.URL("lake", "log"))
 	plan, _, err := l.Plan(t.Context(), nil)
 	if err != nil || days < 9 {
@@ -212,6 +216,7 @@ func TestInteropS3AServerThatDiesIsAnOutage(t *testing.T) {
 // TestInteropS3Rate states how fast a lake on S3 is read, by the clock and by the
 // processor's time of the reader alone, which a busy machine does not stretch.
 func TestInteropS3Rate(t *testing.T) {
+	servers.SkipMeasurement(t)
 	s := servers.StartS3(t)
 	const n = 1_000_000
 	days := s.Load(t, "log", n, lakeAnswer)

@@ -298,6 +298,7 @@ func loadTLS(t *testing.T, server *servers.Kafka) {
 // TestInteropKafkaRate measures how fast events are read, mapped and masked,
 // and how many cores that and the broker take.
 func TestInteropKafkaRate(t *testing.T) {
+	servers.SkipMeasurement(t)
 	n := servers.Events(t)
 	server := servers.StartKafka(t)
 	start := time.Now()

@@ -25,8 +25,9 @@ func TestPostgresStopsInTheMiddle(t *testing.T) {
 	url := s.Database(t, "stops")
 	c := servers.ConnectPostgres(t, url)
 	servers.Execute(t, c, servers.AttemptsTable)
-	servers.LoadAttempts(t, c, "attempts", 1, 200_000)
-	p := newPuller(t, url, settings.Postgres{Table: "attempts"})
+	const rows = 20_000
+	servers.LoadAttempts(t, c, "attempts", 1, rows)
+	p := newPuller(t, url, settings.Postgres{Table: "attempts", Batch: rows / 10})
 	plan, _, err := p.src.Plan(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +37,7 @@ func TestPostgresStopsInTheMiddle(t *testing.T) {
 		err := p.src.Read(t.Context(), plan, &table.Reader{
 			Mapper: table.NewMapper(p.columns, mask.New(nil), table.Bounds{}),
 			Emit: func(dataplane.Event) error {
-				if n++; n == 1000 {
+				if n++; n == 100 {
 					s.Stop(signal)
 				}
 				return nil
@@ -52,7 +53,7 @@ func TestPostgresStopsInTheMiddle(t *testing.T) {
 			t.Fatalf("%v: %v", signal, err)
 		}
 		s.Start()
-		if events, _, err := p.read(plan); err != nil || len(events) != 200_000 {
+		if events, _, err := p.read(plan); err != nil || len(events) != rows {
 			t.Errorf("%v: %d events, %v", signal, len(events), err)
 		}
 	}
@@ -61,6 +62,7 @@ func TestPostgresStopsInTheMiddle(t *testing.T) {
 // TestPostgresRate prints how fast events come, and how fast they could: the
 // server alone, and the client without mapping and masking.
 func TestPostgresRate(t *testing.T) {
+	servers.SkipMeasurement(t)
 	n := servers.Events(t)
 	s := servers.StartPostgres(t)
 	url := s.Database(t, "rate")

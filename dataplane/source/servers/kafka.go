@@ -38,7 +38,7 @@ func StartKafka(t testing.TB) *Kafka {
 	jars := filepath.Join(installed, "*")
 	s := &Kafka{Plain: freeAddress(t), SASL: freeAddress(t), TLS: freeAddress(t), ID: kafkatest.NewIdentity(t)}
 	config := s.configure(t)
-	format := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-cp", jars, "kafka.tools.StorageTool", "format",
+	format := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars, "kafka.tools.StorageTool", "format",
 		"-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", config,
 		"--add-scram", fmt.Sprintf("SCRAM-SHA-256=[name=%s,password=%s]", KafkaUser, KafkaPassword),
 		"--add-scram", fmt.Sprintf("SCRAM-SHA-512=[name=%s,password=%s]", KafkaUser, KafkaPassword))
@@ -51,8 +51,12 @@ func StartKafka(t testing.TB) *Kafka {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := exec.Command("sh", "-c", `"$@" & cat; kill $!; wait`, "sh", //nolint:noctx // it ends by its input
-		"java", "-Xmx512m", "-XX:+UseSerialGC", "-cp", jars, "kafka.Kafka", config)
+	compilers := "-XX:TieredStopAtLevel=4"
+	if testing.Short() { // the optimising compiler costs more CPU time than it saves in a short run
+		compilers = "-XX:TieredStopAtLevel=1"
+	}
+	server := exec.Command("sh", "-c", `"$@" & cat; kill -KILL $!; wait`, "sh", //nolint:noctx // it ends by its input
+		"java", "-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", compilers, "-cp", jars, "kafka.Kafka", config)
 	server.Stdout, server.Stderr = log, log
 	in, err := server.StdinPipe()
 	if err != nil {

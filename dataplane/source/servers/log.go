@@ -16,11 +16,22 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Events is how many events tests of the interop suite are about:
-// COHORT_INTEROP_EVENTS, or as many as two slow cores read within seconds.
+// SkipMeasurement skips a test that only measures a rate, if -short is set.
+func SkipMeasurement(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("measures a rate: make soak SUITES=interop runs it")
+	}
+}
+
+// Events is how many events tests of the interop suite are about: COHORT_INTEROP_EVENTS, or as many as two slow cores
+// read within seconds. With -short, the events still fill more than one key range of the PostgreSQL source.
 func Events(t testing.TB) int {
 	t.Helper()
 	text := os.Getenv("COHORT_INTEROP_EVENTS")
+	if text == "" && testing.Short() {
+		return 25_000
+	}
 	if text == "" {
 		return 200_000
 	}
