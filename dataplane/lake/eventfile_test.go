@@ -127,6 +127,9 @@ func TestEventsAreWrittenAsTheLibraryWritesThem(t *testing.T) {
 
 func TestPagesEndWhereTheLibraryEndsThem(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("encodes 620,000 events: make test-all runs it")
+	}
 	distinct, k := []int{1, 1e9, 1e9, 5_000, 1, 2, 70_000, 1, 1, 1}, -1
 	rows := eventsOf(620_000, func() func(int) int64 { k++; return runsOf(k*1e7, distinct[k], 1+k%2) })
 	if err := checkFile(newEventFile(), rows); err != nil {
@@ -151,6 +154,9 @@ func TestPlainPagesAreRead(t *testing.T) {
 // The last values of a page are a run of repeats only where a run of packed values is full.
 func TestEveryEndOfAPageIsWrittenAsTheLibraryWritesIt(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("encodes 45 files: make test-all runs it")
+	}
 	for _, full := range []int{0, 8, 496, 504, 1008} {
 		for rest := 1; rest <= 9; rest++ {
 			rows := eventsOf(full+rest, func() func(int) int64 { return func(k int) int64 { return int64(min(k, full)) } })

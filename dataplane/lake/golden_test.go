@@ -61,6 +61,9 @@ func TestTheSameEventsGiveTheSameFile(t *testing.T) {
 			return dataplane.Event{}
 		}, "373091da1ba3b5a952e4ae9a497bf4301133215ee8a8306635af9e08991135ee"},
 	} {
+		if testing.Short() && c.rows >= 100_000 {
+			continue
+		}
 		rows := make([]dataplane.Event, c.rows)
 		for k := range rows {
 			rows[k] = c.event(k)
@@ -87,6 +90,9 @@ func TestTheSameTableGivesTheSameFile(t *testing.T) {
 		{"a few rows", 7, "9c26941620126244898c13a559e27958b67651647e27f14c18fc64e40956b822"},
 		{"many pages", 100_000, "1237ff13615cfbef4d1e5703809d7ddf4b118d7ef4d6ac7b404305ea2b64ffcc"},
 	} {
+		if testing.Short() && c.rows >= 100_000 {
+			continue
+		}
 		table := &dataplane.Table{Columns: []dataplane.Column{
 			{Name: "student", Kind: dataplane.KindText, Texts: make([]string, c.rows)},
 			{Name: "answers", Kind: dataplane.KindInt, Ints: make([]int64, c.rows)},

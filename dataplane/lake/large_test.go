@@ -16,6 +16,9 @@ import (
 // order of a map.
 func TestALargePartHasOneForm(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("encodes 140,000 events: make test-all runs it")
+	}
 	var rows []dataplane.Event
 	for k := range 140_000 { // times and ids of more than a MiB each
 		rows = append(rows, dataplane.Event{Student: "s", Time: int64(k) * 7_654_321, ID: fmt.Sprintf("%012d", k), Skill: "a", Elapsed: int64(k)})

@@ -51,6 +51,9 @@ func TestWhatIsSpilledGivesTheSameDatasetAndShards(t *testing.T) {
 		t.Fatalf("dataset %s, want %s: %v", got, want, err)
 	}
 	for multiSkill, shards := range map[string]int{Combine: 16, Repeat: 1, First: 37} {
+		if testing.Short() && multiSkill != Combine {
+			continue
+		}
 		answers, err := ReadAnswers(ctx, b, want, multiSkill)
 		if err != nil {
 			t.Fatal(err)

@@ -20,6 +20,9 @@ func TestTheSharedEncoderWritesTheLibrarysBytes(t *testing.T) {
 	}
 	r := rand.New(rand.NewPCG(1, 1))
 	for _, size := range []int{0, 1, 100, 5_000, 300_000, zstdWindow} {
+		if testing.Short() && size == zstdWindow {
+			continue
+		}
 		page := make([]byte, size)
 		for k := range page {
 			page[k] = byte(r.IntN(1 + k%7))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -94,12 +95,26 @@ func alarms(d *quality.Drift) bool {
 	return false
 }
 
-// drawn is how many of so many draws are made.
+// drawn returns how many of n draws a test makes: a fifth by default, and all with COHORT_DRAWS=all, as in "make soak".
 func drawn(n int) int {
-	if testing.Short() {
+	switch {
+	case testing.Short():
 		return max(1, n/20)
+	case os.Getenv("COHORT_DRAWS") == "all":
+		return n
 	}
-	return n
+	return max(1, n/5)
+}
+
+// maxAlarms returns the threshold for false alarms in up to 1,000 draws. If 1 draw in 100 alarms, a test exceeds
+// the threshold about once in 1,000 runs (binomial distribution).
+func maxAlarms(draws int) int {
+	for _, row := range []struct{ draws, alarms int }{{5, 1}, {20, 2}, {40, 3}, {60, 4}, {100, 5}, {200, 8}, {300, 9}} {
+		if draws <= row.draws {
+			return row.alarms
+		}
+	}
+	return 21
 }
 
 // Where nothing has changed, at most 1 comparison in 100 alarms.
@@ -119,8 +134,8 @@ func TestAReplayOfTheSamePopulationAlarmsInOneOfAHundredAtMost(t *testing.T) {
 			by := map[string]int{}
 			n := 0
 			var pool []history
-			limit := map[int]int{1000: 21, 300: 9}[c.replays]
-			for k := range drawn(c.replays) {
+			replays := drawn(c.replays)
+			for k := range replays {
 				if k%100 == 0 { // another world of skills, and other learners
 					seed := uint32(k + c.accepted)
 					pool = population(t, simulate.Config{Students: 1100, Skills: c.skills, Answers: c.answers, Seed: seed})
@@ -138,10 +153,9 @@ func TestAReplayOfTheSamePopulationAlarmsInOneOfAHundredAtMost(t *testing.T) {
 					}
 				}
 			}
-			t.Logf("%d alarms in %d replays: %v", n, c.replays, by)
-			// Were it 1 in 100, more than this would come of 1 in 1000 such tests.
-			if n > limit {
-				t.Errorf("%d alarms in %d replays", n, c.replays)
+			t.Logf("%d alarms in %d replays: %v", n, replays, by)
+			if n > maxAlarms(replays) {
+				t.Errorf("%d alarms in %d replays", n, replays)
 			}
 		})
 	}
@@ -228,7 +242,10 @@ func TestChangesAreNoticed(t *testing.T) {
 		"students-who-answer-half-as-often": {200, "population", func(h history) history { return h[:max(1, len(h)/2)] }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			draws := drawn(10)
+			draws := 10
+			if testing.Short() {
+				draws = 1
+			}
 			noticed := 0
 			for seed := range uint64(draws) {
 				d := replay(t, pool, c.students, c.students, seed, c.change)

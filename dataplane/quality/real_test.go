@@ -96,22 +96,22 @@ func TestRealDataPasses(t *testing.T) {
 // Of random halves of real students, by student, at most 1 in 100 alarms.
 func TestHalvesOfRealStudentsAlarmInOneOfAHundredAtMost(t *testing.T) {
 	if testing.Short() {
-		t.Skip("a few draws say nothing of one in a hundred: make test-all has hundreds")
+		t.Skip("a few draws say nothing of one in a hundred: make test-all has more")
 	}
 	for name, c := range map[string]struct {
-		load         func(*testing.T) ([]history, quality.Input)
-		students     int // of a half
-		draws, limit int
+		load     func(*testing.T) ([]history, quality.Input)
+		students int // of a half
+		draws    int
 	}{
-		"assist2009-all":      {load: assist, students: 2075, draws: 10, limit: 2},
-		"assist2009-hundreds": {load: assist, students: 150, draws: 100, limit: 5},
-		"mofacts":             {load: mofacts, students: 60, draws: 200, limit: 8},
+		"assist2009-all":      {load: assist, students: 2075, draws: 10},
+		"assist2009-hundreds": {load: assist, students: 150, draws: 100},
+		"mofacts":             {load: mofacts, students: 60, draws: 200},
 	} {
 		t.Run(name, func(t *testing.T) {
 			all, in := c.load(t)
 			in.At = time.Date(2016, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
-			n := 0
-			for seed := range uint64(drawn(c.draws)) {
+			n, draws := 0, drawn(c.draws)
+			for seed := range uint64(draws) {
 				order := rand.New(rand.NewPCG(seed, 5)).Perm(len(all))
 				var ref, cand []history
 				for k, o := range order[:2*c.students] {
@@ -127,9 +127,9 @@ func TestHalvesOfRealStudentsAlarmInOneOfAHundredAtMost(t *testing.T) {
 					n++
 				}
 			}
-			t.Logf("%d alarms in %d draws of two times %d students", n, c.draws, c.students)
-			if n > c.limit {
-				t.Errorf("%d alarms in %d draws of two times %d students", n, c.draws, c.students)
+			t.Logf("%d alarms in %d draws of two times %d students", n, draws, c.students)
+			if n > maxAlarms(draws) {
+				t.Errorf("%d alarms in %d draws of two times %d students", n, draws, c.students)
 			}
 		})
 	}

@@ -77,7 +77,7 @@ func TestAGrowingLogAlarmsInOneOfAHundredWeeksAtMost(t *testing.T) {
 		}
 	}
 	t.Logf("%d alarms in %d weeks", n, weeks)
-	if n > 5 { // were it 1 in 100, more would come of 1 in 1000 such tests
+	if n > maxAlarms(weeks) {
 		t.Errorf("%d alarms in %d weeks", n, weeks)
 	}
 }
