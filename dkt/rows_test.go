@@ -50,6 +50,9 @@ func TestMembersShareTheDerivation(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if testing.Short() && name != "adam" && name != "direct-lazy" {
+				t.Skip("make test-all runs all variants")
+			}
 			c := config()
 			c.Shape.Skills, c.Batch, c.Epochs = skills, 64, 2
 			change(&c)

@@ -218,6 +218,9 @@ func TestOneHash(t *testing.T) {
 	for _, c := range goldenCases() {
 		for _, o := range every() {
 			for _, members := range []int{1, 2, 3, 40} {
+				if o.Path == cpu.Portable && cpu.Best() != cpu.Portable && c.name != "plain" && members != max(o.Threads, 1) {
+					continue // the portable path is slow, and the division among members does not depend on the path
+				}
 				t.Run(fmt.Sprintf("%s/%s/%d-threads/%d-members", c.name, o.Path, max(o.Threads, 1), members), func(t *testing.T) {
 					t.Parallel()
 					for _, line := range train(t, c, members, o) {
@@ -240,7 +243,8 @@ func TestFloatSumsDoNotGiveOneHash(t *testing.T) {
 		t.Skip("compiles and runs this package with another tag: make test-all runs it")
 	}
 	name := filepath.Ext(runtime.FuncForPC(reflect.ValueOf(TestOneHash).Pointer()).Name())[1:]
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", "^"+name+"$", ".")
+	only := fmt.Sprintf("^%s$/^blocks$/^%s$", name, cpu.Best())
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", only, ".")
 	out, err := cmd.CombinedOutput()
 	switch {
 	case err == nil:

@@ -128,7 +128,11 @@ func TestTheGPUIsNearInBF16(t *testing.T) {
 			some := func() cuda.Limits { // they choose another form
 				return deviceLimits([]int{1, 1 + r.IntN(132)}[r.IntN(2)], 8, 1<<(10+r.IntN(18)))
 			}
-			seqs, p := sequences(r, s, 1+r.IntN(24), 6), begun(s, seed)
+			longest := 6
+			if s.Hidden > 100 && *wide < 100 { // emulated tensor cores are slow; "make soak" has the full sizes
+				s.Layers, longest = 1, 3
+			}
+			seqs, p := sequences(r, s, 1+r.IntN(24), longest), begun(s, seed)
 			t.Logf("%d: seed %d, %+v, %d sequences", n, seed, s, len(seqs))
 			of := func(e engine, err error) []int64 {
 				if err != nil {

@@ -63,6 +63,9 @@ func spread(s *step) []int64 {
 func TestTheEngineKeepsTheContract(t *testing.T) {
 	for _, s := range []kernels.Shape{NewShape(4, 3, 32), NewShape(9, 40, 64)} {
 		for clocks, rate := range []float64{0, 0.3, 0.2, 0.25} {
+			if testing.Short() && (s.Hidden > 32 || clocks <= TwoClocks) {
+				continue // the model with a floor has all features
+			}
 			if s.Clocks = clocks; clocks > TwoClocks {
 				s = floored(s)
 			}

@@ -127,6 +127,15 @@ func goldenSteps(t *testing.T) map[string]string {
 	return steps
 }
 
+// isRedundant reports whether TestOneHash omits a combination. The portable path is slow, and the division among
+// members does not depend on the path, so the portable path computes most cases only once.
+func isRedundant(c goldenCase, o Options, members int) bool {
+	if o.Path == vector.Portable {
+		return members < 3 || c.name != "plain" && members > 3
+	}
+	return testing.Short() && c.name != "floor" && (members == 1 || o.Path != vector.Best() || o.Threads < 2)
+}
+
 // One job has one hash, whatever the path, the number of threads and the number of members: the
 // hash that DESIGN.md states.
 func TestOneHash(t *testing.T) {
@@ -137,8 +146,8 @@ func TestOneHash(t *testing.T) {
 	for _, c := range goldenCases() {
 		for _, o := range every() {
 			for _, members := range numbers {
-				if o.Path == vector.Portable && members < 3 {
-					continue // it is slow
+				if isRedundant(c, o, members) {
+					continue
 				}
 				t.Run(fmt.Sprintf("%s/%s/%d-threads/%d-members", c.name, o.Path, max(o.Threads, 1), members), func(t *testing.T) {
 					t.Parallel()
@@ -161,7 +170,8 @@ func TestFloatSumsDoNotGiveOneHash(t *testing.T) {
 		t.Skip("compiles and runs this package with another tag: make test-all runs it")
 	}
 	name := filepath.Ext(runtime.FuncForPC(reflect.ValueOf(TestOneHash).Pointer()).Name())[1:]
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", "^"+name+"$", ".")
+	only := fmt.Sprintf("^%s$/^plain$/^%s$", name, vector.Best())
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", only, ".")
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		t.Fatal("float sums in order of arrival pass the check of one hash")

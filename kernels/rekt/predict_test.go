@@ -85,6 +85,9 @@ func compareWithTraining(t *testing.T, s kernels.Shape) {
 	t.Helper()
 	seqs, p := withClocks(drawn(s, 12, 60)), begun(s, 5)
 	for _, path := range vector.Paths() {
+		if path == vector.Portable || testing.Short() {
+			seqs = seqs[:2] // the portable path is slow, and it is the last path
+		}
 		e := open(t, s, Options{Path: path})
 		ok(t, e.Load(p))
 		predictor, err := NewPredictor(p, path)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -365,13 +366,18 @@ func sumsToSlopes(p *kernels.Params, sums []int64) []float64 {
 }
 
 func TestTheContractsGradientsAreTheSlopesOfTheLoss(t *testing.T) {
-	each, least := 24, 250
+	each, least := 8, 80
 	if testing.Short() {
 		each, least = 5, 50
+	} else if os.Getenv("COHORT_DRAWS") == "all" { // as in "make soak"
+		each, least = 24, 250
 	}
 	for clocks, rate := range []float64{0, 0.3, 0.2, 0.25} {
 		t.Run(fmt.Sprintf("dropout-%g", rate), func(t *testing.T) {
 			t.Parallel()
+			if testing.Short() && clocks <= TwoClocks {
+				t.Skip("the model with a floor has all features: make test-all runs the others")
+			}
 			s := clocked(NewShape(4, 3, 32), clocks)
 			if clocks > TwoClocks {
 				s = floored(s)

@@ -54,7 +54,11 @@ func TestVectorActivationsAreThePortableOnes(t *testing.T) {
 	if len(vectors()) == 0 {
 		t.Skip("this processor has no AVX2 and FMA")
 	}
-	holdActivations(t, 0, 1<<32, 1021)
+	stride := uint64(1021)
+	if testing.Short() {
+		stride = 32_749
+	}
+	holdActivations(t, 0, 1<<32, stride)
 }
 
 // The committed assembly is what the generator writes.

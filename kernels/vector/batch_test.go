@@ -120,6 +120,9 @@ func TestRowsWithoutAPlaceAreNotAdded(t *testing.T) {
 }
 
 func TestScoresAreTheLossAndItsDerivative(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates vector instructions for long: make test-all runs it")
+	}
 	r := rand.New(rand.NewPCG(1, 4))
 	for path, o := range pathsUnderTest(t) {
 		var z, right [1 << 14]float32

@@ -94,6 +94,9 @@ func TestProductsInBF16AreChainsOfRoundedFactors(t *testing.T) {
 }
 
 func TestOuterProductsInBF16AreThoseOfRoundedFactors(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates vector instructions for long: make test-all runs it")
+	}
 	r := rand.New(rand.NewPCG(2, 3))
 	for path, o := range pathsUnderTest(t) {
 		_, panel := o.Tile()
