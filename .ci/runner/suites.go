@@ -46,7 +46,7 @@ func lowPrioritySuites() []suite {
 		{name: "lint", about: "formatting, linters, a tidy go.mod and known vulnerabilities", command: "make lint; .ci/vuln"},
 		{name: "compat", about: "the Go API, the HTTP API and the CLI, compared with the latest release", command: ".ci/compat/check"},
 		directorySuite("dkt", ".ci/gotest ./dkt/...", ""),
-		directorySuite("kernels", ".ci/gotest $(go list ./kernels/... | grep -v /kerneltest$); .ci/gotest --only floatsums ./kernels/cpu", ""),
+		directorySuite("kernels", ".ci/gotest $(go list ./kernels/... | grep -v /kerneltest$); .ci/gotest --only floatsums ./kernels/cpu", "COHORT_DRAWS=all"),
 		{
 			name: "gpu", about: "the CUDA kernels on an emulated GPU, and all CPU paths, bit for bit", coverage: true,
 			command: ".ci/gpu", soakEnv: "GPU_CHECKS=5000 GPU_WIDE=150",
@@ -69,9 +69,9 @@ func clusterSuites() []suite {
 			name: "accuracy", about: "AUC and log loss of the default settings on real logs", needsData: true,
 			command: ".ci/gotest -tags accuracy ${ACCURACY_FLAGS--short} ./bench/accuracy", soakEnv: "ACCURACY_FLAGS=",
 		},
-		directorySuite("dataplane", ".ci/gotest ./dataplane/...", ""),
+		directorySuite("dataplane", ".ci/gotest ./dataplane/...", "COHORT_DRAWS=all"),
 		directorySuite("worker", ".ci/gotest ./worker/...", ""),
-		directorySuite("coordinator", ".ci/gotest ./coordinator/...", "COHORT_SEEDS=1000"),
+		directorySuite("coordinator", "RAPID_CHECKS=${RAPID_CHECKS:-30} .ci/gotest ./coordinator/...", "COHORT_SEEDS=1000 RAPID_CHECKS=100"),
 		directorySuite("cli", ".ci/gotest ./cli/...", ""),
 		directorySuite("bench", ".ci/gotest $(go list ./bench/... | grep -v /chaos$) ./.ci/runner", ""),
 		{
