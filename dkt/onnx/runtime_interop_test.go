@@ -3,7 +3,6 @@
 package onnx_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -19,12 +18,13 @@ import (
 // Onnxruntime says what the model says, of histories of 1 to 1000 answers in one
 // batch, whatever the rows are filled up with.
 func TestInteropOnnxruntime(t *testing.T) {
+	script := startPeer(t, "runtime_peer.py")
 	for name, p := range models() {
 		t.Run(name, func(t *testing.T) {
 			in := histories(p.Shape, 1000)
 			want := native(t, p, in)
 			for _, fill := range []int{0, 2*p.Shape.Skills - 1} {
-				agree(t, session(t, p, in, fill), want)
+				agree(t, session(t, script, p, in, fill), want)
 			}
 		})
 	}
@@ -32,6 +32,7 @@ func TestInteropOnnxruntime(t *testing.T) {
 
 // Onnxruntime says what the kernels say of a model of kind rekt, of a whole history and step by step.
 func TestInteropOnnxruntimeWithReKT(t *testing.T) {
+	script := startPeer(t, "rekt_peer.py")
 	for name, m := range rektModels() {
 		t.Run(name, func(t *testing.T) {
 			var histories [][]call
@@ -40,7 +41,7 @@ func TestInteropOnnxruntimeWithReKT(t *testing.T) {
 				histories = append(histories, []call{c}, c.steps())
 				want = append(want, slices.Repeat(m.native(t, c), 2)...)
 			}
-			peer(t, "rekt_peer.py", m.export(t), map[string]any{"histories": histories}, &got)
+			script.run(t, m.export(t), map[string]any{"histories": histories}, &got)
 			agree(t, got, want)
 		})
 	}
@@ -59,7 +60,7 @@ func TestInteropInputsOfTheWrongLengthAreRefused(t *testing.T) {
 		map[string]any{"state_cells": [][]float64{slices.Repeat([]float64{0.5}, 64)}},
 	}
 	var got []string
-	peer(t, "rekt_peer.py", rektModels()["no clock"].export(t), map[string]any{"wrong": wrong}, &got)
+	startPeer(t, "rekt_peer.py").run(t, rektModels()["no clock"].export(t), map[string]any{"wrong": wrong}, &got)
 	for k, name := range []string{"correct", "correct", "time_us", "item", "ask_item", "state_", "state_cells"} {
 		if !regexp.MustCompile(`Name:'` + name + `\w*_must_be_as_long_as_`).MatchString(got[k]) {
 			t.Errorf("%+v: %s", wrong[k], got[k])
@@ -67,8 +68,14 @@ func TestInteropInputsOfTheWrongLengthAreRefused(t *testing.T) {
 	}
 }
 
-// peer runs a script of testdata on a model's file and a job, and reads the JSON that it prints.
-func peer(t *testing.T, script string, file []byte, job map[string]any, reply any) {
+// A peer is a running script of testdata. It serves all models of a test, because its imports take seconds.
+type peer struct {
+	jobs    *json.Encoder
+	replies *json.Decoder
+}
+
+// startPeer starts a script, which ends with the test.
+func startPeer(t *testing.T, script string) peer {
 	t.Helper()
 	install := exec.CommandContext(t.Context(), "../../.ci/interop/python/install")
 	install.Stderr = os.Stderr
@@ -76,28 +83,41 @@ func peer(t *testing.T, script string, file []byte, job map[string]any, reply an
 	if err != nil {
 		t.Fatalf("install Python: %v", err)
 	}
+	cmd := exec.CommandContext(t.Context(), strings.TrimSpace(string(python)), "testdata/"+script)
+	cmd.Stderr = os.Stderr
+	in, err := cmd.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() }) // the test's context has killed it
+	return peer{json.NewEncoder(in), json.NewDecoder(out)}
+}
+
+// run sends a model's file and a job to the script, and reads the JSON that it prints.
+func (p peer) run(t *testing.T, file []byte, job map[string]any, reply any) {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "model.onnx")
 	if err := os.WriteFile(path, file, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	job["file"] = path
-	text, err := json.Marshal(job)
-	if err != nil {
-		t.Fatal(err)
+	if err := p.jobs.Encode(job); err != nil {
+		t.Fatalf("send the job: %v", err)
 	}
-	run := exec.CommandContext(t.Context(), strings.TrimSpace(string(python)), "testdata/"+script)
-	run.Stdin, run.Stderr = bytes.NewReader(text), os.Stderr
-	out, err := run.Output()
-	if err != nil {
-		t.Fatalf("%s: %v", script, err)
-	}
-	if err := json.Unmarshal(out, reply); err != nil {
-		t.Fatal(err)
+	if err := p.replies.Decode(reply); err != nil {
+		t.Fatalf("read the script's reply: %v", err)
 	}
 }
 
 // session runs the exported model on histories, filled up to one length.
-func session(t *testing.T, p *kernels.Params, in [][]int32, fill int) [][]float64 {
+func session(t *testing.T, script peer, p *kernels.Params, in [][]int32, fill int) [][]float64 {
 	t.Helper()
 	rows, lengths, longest := make([][]int, len(in)), make([]int, len(in)), 0
 	for _, h := range in {
@@ -117,7 +137,7 @@ func session(t *testing.T, p *kernels.Params, in [][]int32, fill int) [][]float6
 		P    [][]float64
 		Meta map[string]string
 	}
-	peer(t, "runtime_peer.py", export(t, p), map[string]any{"interactions": rows, "lengths": lengths}, &reply)
+	script.run(t, export(t, p), map[string]any{"interactions": rows, "lengths": lengths}, &reply)
 	if reply.Meta["model"] != "dkt" || !strings.Contains(reply.Meta["skills"], "skill") {
 		t.Errorf("metadata %v", reply.Meta)
 	}
