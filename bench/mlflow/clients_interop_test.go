@@ -17,15 +17,23 @@ import (
 	"testing"
 )
 
+// The tests share MLflow's server, which is slow to start. The import runs first, because it copies all that the server has.
+func TestInteropMLflowServer(t *testing.T) {
+	server, binary := startReference(t, installPython(t), 1), buildBinary(t)
+	server.awaitWorkers(t)
+	t.Run("ImportMatchesTheSourceAlsoAfterAKill", func(t *testing.T) { importMatchesTheSource(t, server, binary) })
+	t.Run("CohortEndsWithTheSameState", func(t *testing.T) { endsWithTheSameState(t, server, binary) })
+}
+
 // MLflow's own client, the newest and the last of 2.x, runs testdata/scenario.py on MLflow's server and on three
 // coordinators, whose leader is killed while ten clients log. Both answer the same and end with the same state.
-func TestInteropCohortEndsAsMLflowsServerDoes(t *testing.T) {
-	python := installPython(t)
-	theirs := startReference(t, python, 1)
-	ours := startCluster(t, true)
-	theirs.awaitWorkers(t)
+func endsWithTheSameState(t *testing.T, theirs *reference, binary string) {
+	python, ours := theirs.python, startCluster(t, binary, true)
 	for _, c := range []struct{ major, library string }{{"3", ""}, {"2", filepath.Join(filepath.Dir(python), "..", "mlflow2")}} {
 		t.Run("client "+c.major, func(t *testing.T) {
+			if c.major == "2" && testing.Short() {
+				t.Skip("repeats the scenario with an older client: make soak SUITES=interop runs it")
+			}
 			library := "PYTHONPATH=" + c.library
 			undisturbed := startScenario(t, python, "v"+c.major, library, "MLFLOW_TRACKING_URI="+theirs.url)
 			undisturbed.resume()

@@ -21,22 +21,17 @@ import (
 
 // One cluster imports from MLflow's server without interruption. Another cluster's import is killed after half as many
 // requests and started again. MLflow's client then reads the same from all three.
-func TestInteropImport_MatchesTheSourceAlsoAfterAKill(t *testing.T) {
-	python := installPython(t)
-	source := startReference(t, python, 1)
-	binary, err := chaos.Build(t.Context(), t.TempDir())
-	must(t, err)
+func importMatchesTheSource(t *testing.T, source *reference, binary string) {
 	whole, killed := startCoordinator(t, binary), startCoordinator(t, binary)
 	path, err := filepath.Abs("testdata/moving_in.py")
 	must(t, err)
-	script := exec.CommandContext(t.Context(), python, path, source.url, "http://"+whole.HTTP, "http://"+killed.HTTP)
+	script := exec.CommandContext(t.Context(), source.python, path, source.url, "http://"+whole.HTTP, "http://"+killed.HTTP)
 	var log bytes.Buffer
 	script.Dir, script.Env, script.Stderr = t.TempDir(), pythonEnv("MLFLOW_SUPPRESS_PRINTING_URL_TO_STDOUT=true", "MLFLOW_ENABLE_ARTIFACTS_PROGRESS_BAR=false"), &log
 	resume, err := script.StdinPipe()
 	must(t, err)
 	output, err := script.StdoutPipe()
 	must(t, err)
-	source.awaitWorkers(t)
 	must(t, script.Start())
 	if line, _ := bufio.NewReader(output).ReadString('\n'); line != "filled\n" {
 		_ = resume.Close() // so that the script ends

@@ -129,11 +129,16 @@ type cluster struct {
 	authority string // path of the authority's certificate; empty without TLS
 }
 
-// startCluster builds the binary and starts the coordinators, if secure with TLS and tokens. They end with the test.
-func startCluster(tb testing.TB, secure bool) *cluster {
+func buildBinary(tb testing.TB) string {
 	tb.Helper()
 	binary, err := chaos.Build(tb.Context(), tb.TempDir())
 	must(tb, err)
+	return binary
+}
+
+// startCluster starts the coordinators, if secure with TLS and tokens. They end with the test.
+func startCluster(tb testing.TB, binary string, secure bool) *cluster {
+	tb.Helper()
 	nodes, err := chaos.Layout{Coordinators: coordinators}.Configure(binary, tb.TempDir())
 	must(tb, err)
 	c := &cluster{Cluster: nodes}

@@ -43,7 +43,7 @@ func BenchmarkSideBySide(b *testing.B) {
 		b.Fatal("-runs, -calls, -megabytes, -searches and -rounds must be at least 1")
 	}
 	theirs := startReference(b, installPython(b), defaultWorkers)
-	ours := startCluster(b, *secureFlag)
+	ours := startCluster(b, buildBinary(b), *secureFlag)
 	theirs.awaitWorkers(b)
 	called, follower := ours.awaitVoters(b)
 	if *followerFlag {
