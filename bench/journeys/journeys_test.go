@@ -17,7 +17,9 @@ import (
 func TestDemo_RunsAndLeavesNoFiles(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	if out := u.do("demo", "--once"); !strings.Contains(out, "sha256:") {
+	// The suite also runs "make run", which is the demo at full length.
+	out := u.do("demo", "--once", "--epochs", "1", "--set", "tune.trials=2", "--set", "cross_validate.folds=2")
+	if !strings.Contains(out, "sha256:") {
 		t.Errorf("got %q, want the hash of the weights", out)
 	}
 	if left, err := os.ReadDir(u.dir); err != nil || len(left) > 0 {
