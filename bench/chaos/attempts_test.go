@@ -16,7 +16,6 @@ import (
 
 	"cohort/coordinator/serving/attempts"
 
-	"cohort/bench"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -92,7 +91,7 @@ func TestAttemptsAreAnsweredAsAReplaySays(t *testing.T) {
 	acks := &acknowledged{all: map[string][]wire.AttemptsReply{}}
 	second := int(rate(t))
 
-	traffic := bench.StartTraffic(s.ctx, rate(t), 0, s.send("calm", acks, false))
+	traffic := s.startTraffic(rate(t), s.send("calm", acks, false))
 	s.more(traffic, second)
 	s.do("deploy", "start", served+"@2", "-q")
 	s.await(live(2))
@@ -106,7 +105,7 @@ func TestAttemptsAreAnsweredAsAReplaySays(t *testing.T) {
 	traffic.Stop()
 	s.unfailing(traffic, "rollback for bad calibration")
 
-	stubborn := bench.StartTraffic(s.ctx, rate(t), 0, s.send("killed", acks, true))
+	stubborn := s.startTraffic(rate(t), s.send("killed", acks, true))
 	s.more(stubborn, second)
 	s.killCoordinator()
 	s.more(stubborn, 2*second)

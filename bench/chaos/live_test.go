@@ -98,7 +98,7 @@ func TestServingFailsNoRequest(t *testing.T) {
 	}
 	s.train(4, gatesWorse, "correct")
 	seen := &answers{last: map[int]time.Time{}}
-	traffic := bench.StartTraffic(s.ctx, rate(t), 0, s.ask(seen))
+	traffic := s.startTraffic(rate(t), s.ask(seen))
 	defer traffic.Stop()
 	second := int(rate(t))
 	s.more(traffic, second)

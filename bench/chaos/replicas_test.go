@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"cohort/bench"
 	"cohort/coordinator/wire"
 )
 
@@ -53,7 +52,7 @@ func TestServingOutlivesTheWorkerOfAllReplicas(t *testing.T) {
 	}
 	s.do("deploy", "start", served+"@1", "-q")
 	s.replicasOn("w1")
-	traffic := bench.StartTraffic(s.ctx, rate(t), 0, s.askAll(&answers{last: map[int]time.Time{}}))
+	traffic := s.startTraffic(rate(t), s.askAll(&answers{last: map[int]time.Time{}}))
 	defer traffic.Stop()
 	second := int(rate(t))
 	s.more(traffic, second)

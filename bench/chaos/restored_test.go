@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"cohort/bench"
 	"cohort/coordinator/wire"
 )
 
@@ -30,7 +29,7 @@ func TestAClusterComesBackFromASnapshot(t *testing.T) {
 	s.await(func(d wire.DeploymentView) bool { return live(1)(d) && d.Versions[0].Ready == 2 })
 	had := s.contents()
 	acks := &acknowledged{all: map[string][]wire.AttemptsReply{}}
-	traffic := bench.StartTraffic(s.ctx, attemptRate, 0, s.send("before", acks, false))
+	traffic := s.startTraffic(attemptRate, s.send("before", acks, false))
 	defer traffic.Stop()
 	job := s.trainGolden()
 	s.more(traffic, attemptRate)
@@ -52,7 +51,7 @@ func TestAClusterComesBackFromASnapshot(t *testing.T) {
 	s.stillHolds(had, sure)
 
 	after := &acknowledged{all: map[string][]wire.AttemptsReply{}}
-	traffic = bench.StartTraffic(s.ctx, attemptRate, 0, s.send("after", after, false))
+	traffic = s.startTraffic(attemptRate, s.send("after", after, false))
 	s.more(traffic, attemptRate)
 	traffic.Stop()
 	s.unfailing(traffic, "after the restore")

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"cohort/bench"
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
@@ -45,8 +44,8 @@ func TestAClusterOfTheReleaseBeforeIsSecuredWhileItWorks(t *testing.T) {
 	s := newSecured(t, before)
 	trainings := s.startTrainings()
 	acks := &acknowledged{all: map[string][]wire.AttemptsReply{}}
-	attempts := bench.StartTraffic(s.ctx, loadRate, 0, s.send(attemptName, acks, false))
-	predictions := bench.StartTraffic(s.ctx, loadRate, 0, s.ask(&answers{last: map[int]time.Time{}}))
+	attempts := s.startTraffic(loadRate, s.send(attemptName, acks, false))
+	predictions := s.startTraffic(loadRate, s.ask(&answers{last: map[int]time.Time{}}))
 	during := func(what string) {
 		t.Helper()
 		t.Logf("%.1f s", time.Since(s.begun).Seconds())

@@ -182,6 +182,20 @@ func (s *site) await(done func(wire.DeploymentView) bool) wire.DeploymentView {
 	return d
 }
 
+// maxInFlight is below the backlog at which a coordinator sheds requests.
+const maxInFlight = 128
+
+// startTraffic sends requests at a steady rate, but keeps at most maxInFlight of them open. On a busy machine, requests
+// are therefore late instead of being rejected for overload.
+func (s *site) startTraffic(perSecond float64, ask func(ctx context.Context, k int) error) *bench.Traffic {
+	slots := make(chan struct{}, maxInFlight)
+	return bench.StartTraffic(s.ctx, perSecond, 0, func(ctx context.Context, k int) error {
+		slots <- struct{}{}
+		defer func() { <-slots }()
+		return ask(ctx, k)
+	})
+}
+
 // more waits until so many more requests have been answered.
 func (s *site) more(t *bench.Traffic, n int) {
 	s.t.Helper()
