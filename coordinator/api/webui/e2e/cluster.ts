@@ -59,7 +59,9 @@ export class Cluster {
   static async guarded(issuer: string): Promise<Cluster> {
     const login = (url: string) =>
       `login: {issuer: "${issuer}", client_id: cohort, groups: {research: viewer}, page: "${url}/"}`
-    return Cluster.coordinator('c1', 'https', (url) => ['tls: {mode: on}', login(url)])
+    // With the default rules, the screens would change when the alert no-workers fires after a minute.
+    const alerts = 'alerts: {rules: [{name: broken, when: job-failed}]}'
+    return Cluster.coordinator('c1', 'https', (url) => ['tls: {mode: on}', login(url), alerts])
   }
 
   // alone starts a coordinator that asks for no token, and no worker.
