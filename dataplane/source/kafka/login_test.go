@@ -1,6 +1,7 @@
 package kafka_test
 
 import (
+	"bytes"
 	"context"
 	"net"
 	"os"
@@ -43,6 +44,7 @@ func Outage(t *testing.T, spec settings.Kafka, want string) (err error) {
 func TestKafkaLogsInWithSecretsByReference(t *testing.T) {
 	const secret = "open sesame"
 	t.Setenv("COHORT_TEST_USER", "reader")
+	t.Setenv("COHORT_TEST_REFUSED_USER", "refused-reader")
 	t.Setenv("COHORT_TEST_PASSWORD", secret)
 	wrong := filepath.Join(t.TempDir(), "password")
 	if err := os.WriteFile(wrong, []byte("wrong sesame\n"), 0o600); err != nil {
@@ -69,12 +71,16 @@ func TestKafkaLogsInWithSecretsByReference(t *testing.T) {
 			// Old brokers, and this one, hang up at a wrong password.
 			spec.SASL.Password = "file:" + wrong
 			kafkatest.Says(t, Outage(t, spec, "closed the connection during login"), "kafka: the broker closed the connection during login")
+			// The client above may still be reconnecting, so only the logins of another user are counted.
+			spec.SASL.User = "env:COHORT_TEST_REFUSED_USER"
 			var logins atomic.Int32
 			c.ControlKey(int16(kmsg.SASLAuthenticate), func(r kmsg.Request) (kmsg.Response, error, bool) { //nolint:revive // its order
 				c.KeepControl()
-				logins.Add(1)
+				if bytes.Contains(r.(*kmsg.SASLAuthenticateRequest).SASLAuthBytes, []byte("refused-reader")) {
+					logins.Add(1)
+				}
 				response := r.ResponseKind().(*kmsg.SASLAuthenticateResponse)
-				response.ErrorCode, response.ErrorMessage = kerr.SaslAuthenticationFailed.Code, new("wrong sesame of reader")
+				response.ErrorCode, response.ErrorMessage = kerr.SaslAuthenticationFailed.Code, new("wrong sesame of refused-reader")
 				return response, nil, true
 			})
 			_, _, err = kafkatest.Open(t, spec).Plan(t.Context(), nil)
