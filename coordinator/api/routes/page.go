@@ -2,6 +2,7 @@ package routes
 
 import (
 	"net/http"
+	"sync"
 
 	"cohort/coordinator/api/webui"
 	"cohort/coordinator/wire"
@@ -10,8 +11,9 @@ import (
 // servePage serves the page that people open in a browser. Its files hold no data of the cluster, so they
 // need no token.
 func (a *api) servePage() {
-	page, err := webui.New()
+	load := sync.OnceValues(webui.New) // compressing the files would delay the start
 	serve := func(w http.ResponseWriter, r *http.Request) error {
+		page, err := load()
 		if err != nil {
 			return err
 		}
