@@ -22,5 +22,9 @@ overrides:
   rpm:
     depends: [shadow-utils]
     recommends: [ca-certificates]
+# The default level of 9 takes five times as long, for packages that are at most 4 % smaller.
+deb:
+  compression: gzip:5
 rpm:
+  compression: gzip:5
   buildhost: localhost
