@@ -34,6 +34,12 @@ func upload(t *testing.T, api *client.Client, dir, text string) (path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return backdate(t, dir, hash)
+}
+
+// backdate marks a blob as last used a day ago.
+func backdate(t *testing.T, dir, hash string) (path string) {
+	t.Helper()
 	path = filepath.Join(dir, "blobs", hash[:2], hash)
 	dayAgo := time.Now().Add(-24 * time.Hour)
 	if err := os.Chtimes(path, dayAgo, dayAgo); err != nil {
@@ -66,13 +72,17 @@ func TestFilesThatNothingNeedsAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	n, api := keeper(t, dir)
 	stays, goes := stoppedJob(t, api, "stays"), stoppedJob(t, api, "goes")
-	old := upload(t, api, dir, "of nobody")
+	unneeded, _, err := api.Blobs().Put(t.Context(), strings.NewReader("of nobody"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	if _, err := api.DeleteJob(t.Context(), goes, wire.DeleteRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
+	old := backdate(t, dir, unneeded) // only now, so that the removal shows that the first sweep after the restart has run
 	n, api = keeper(t, dir)
 	fresh, _, err := api.Blobs().Put(t.Context(), strings.NewReader("just uploaded"))
 	if err != nil {
