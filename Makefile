@@ -46,7 +46,7 @@ test: ## every package once, in minutes; Go's cache answers for those that a cha
 
 # The suites to run, such as SUITES="web python"; empty: all.
 SUITES ?=
-test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; about an hour
+test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; 30 to 45 minutes
 	@exec bin/runner $(SUITES)
 
 soak: bin/runner ## the same suites with long counts, plus exhaustive sweeps and measurements; hours

@@ -26,11 +26,8 @@ const (
 	soakDeadline  = 8 * time.Hour
 )
 
-// Minimum statement coverage, in percent.
-const (
-	minCoverage     = 88
-	minSoakCoverage = 90
-)
+// minCoverage is the minimum statement coverage, in percent.
+const minCoverage = 90
 
 func main() {
 	soak := flag.Bool("soak", false, "use the long counts, and add the suites that run only in make soak")
@@ -56,7 +53,7 @@ func runTier(ctx context.Context, soak bool, names []string) error {
 	}
 	r := runner{out: os.Stdout, reports: "bin/reports", deadline: suiteDeadline, limit: timeLimit, minCoverage: minCoverage}
 	if soak {
-		r.deadline, r.limit, r.minCoverage = soakDeadline, 0, minSoakCoverage
+		r.deadline, r.limit = soakDeadline, 0
 	}
 	for _, s := range allSuites() {
 		if s.coverage {
