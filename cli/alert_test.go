@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 func alertsOf(t *testing.T, url string) (all []wire.AlertView) {
@@ -30,9 +31,9 @@ func TestAnIncidentFromRuleToReceiverToAcknowledged(t *testing.T) {
 		told <- string(text)
 	}))
 	t.Cleanup(hook.Close)
-	dir, http := t.TempDir(), freePort(t)
+	dir, http := t.TempDir(), porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", "id: c\ndata_dir: "+dir+"/c\nhttp: "+http+
-		"\nraft: 127.0.0.1:0\ngossip: "+freePort(t)+"\nstream: "+freePort(t)+"\nalerts:\n  receivers: [{name: hook, kind: webhook, url: '"+hook.URL+
+		"\nraft: 127.0.0.1:0\ngossip: "+porttest.Address(t)+"\nstream: "+porttest.Address(t)+"\nalerts:\n  receivers: [{name: hook, kind: webhook, url: '"+hook.URL+
 		"'}]\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"))
 	run := func(args ...string) outcome {
 		t.Helper()

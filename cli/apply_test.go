@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cohort/cli/apply"
+	"cohort/dataplane/support/porttest"
 )
 
 // writeFolder writes files by their paths, and returns their folder.
@@ -122,8 +123,8 @@ func TestAppliedAlertsAreSent(t *testing.T) {
 	told := make(chan struct{}, 10)
 	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { told <- struct{}{} }))
 	t.Cleanup(hook.Close)
-	address := freePort(t)
-	background(t, "coordinator", "--config", write(t, "c.yaml", "id: c\ndata_dir: "+t.TempDir()+"\nhttp: "+address+"\nraft: 127.0.0.1:0\ngossip: "+freePort(t)+"\nstream: "+freePort(t)+"\n"))
+	address := porttest.Address(t)
+	background(t, "coordinator", "--config", write(t, "c.yaml", "id: c\ndata_dir: "+t.TempDir()+"\nhttp: "+address+"\nraft: 127.0.0.1:0\ngossip: "+porttest.Address(t)+"\nstream: "+porttest.Address(t)+"\n"))
 	until(t, "the coordinator", func() bool { return cohort(t, "", nil, "alert", "list", "--addr", address).code == 0 })
 	dir := writeFolder(t, map[string]string{"alerts.yaml": "alerts:\n  receivers: [{name: hook, kind: webhook, url: '" + hook.URL + "'}]\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"})
 	cohort(t, "", nil, "apply", "-f", dir, "--addr", address).expect(t, 0, "")

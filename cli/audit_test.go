@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 func TestWhoDidWhatIsFoundInTheAuditTrail(t *testing.T) {
@@ -87,7 +88,7 @@ func TestTheTrailsOfAllCoordinatorsAreRead(t *testing.T) {
 	whole, broken := wire.AuditCheck{Coordinator: "c1", First: 1, Last: 9}, wire.AuditCheck{Coordinator: "c2", First: 1, Last: 3}
 	broken.Faults = []wire.AuditFault{{Seq: 4, File: "1.jsonl", Text: "line 4 was changed"}}
 	_, second := newFake(t, map[string][]any{"GET /v1/audit": {page(read, write)}, "GET /v1/audit/verify": {broken}})
-	all := []wire.Coordinator{{ID: "c1"}, {ID: "c2", HTTP: second}, {ID: "c3", HTTP: freePort(t)}}
+	all := []wire.Coordinator{{ID: "c1"}, {ID: "c2", HTTP: second}, {ID: "c3", HTTP: porttest.Address(t)}}
 	f, first := newFake(t, map[string][]any{"GET /v1/audit": {page(write)}, "GET /v1/audit/verify": {whole}})
 	all[0].HTTP = first
 	f.answers["GET /v1/coordinators"] = []any{all}

@@ -3,7 +3,6 @@ package cli_test
 import (
 	"context"
 	"encoding/json"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 const smallJob = "name: a\ndata: {events: e.csv}\n"
@@ -209,14 +209,7 @@ func TestErrorsOfTheClusterHaveTheirCodes(t *testing.T) {
 
 func TestNobodyAnswering(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	addr := porttest.Address(t)
 	o := cohort(t, "", nil, "job", "list", "--addr", addr)
 	o.expect(t, 7, `no coordinator responds: http://`+addr+` (connection refused); start a cluster with "cohort dev"`)
 	o.oneLine(t)

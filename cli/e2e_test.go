@@ -18,12 +18,12 @@ import (
 	"testing"
 	"time"
 
-	"cohort/bench/chaos"
 	"cohort/cli"
 	"cohort/cli/node"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/leaktest"
+	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 	"cohort/worker/supervise"
 )
@@ -314,22 +314,13 @@ func until(t *testing.T, what string, f func() bool) {
 	}
 }
 
-func freePort(t *testing.T) string {
-	t.Helper()
-	ports, err := chaos.FreePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return ports[0]
-}
-
 // A job fails if the replicas of its model do not start, and says why.
 func TestAJobSaysWhyItsModelDoesNotServe(t *testing.T) {
 	long(t)
 	t.Parallel()
-	dir, http := t.TempDir(), freePort(t)
+	dir, http := t.TempDir(), porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", fmt.Sprintf("id: c1\ndata_dir: %s/c1\nhttp: %s\nraft: %s\ngossip: %s\nstream: %s\n",
-		dir, http, freePort(t), freePort(t), freePort(t))))
+		dir, http, porttest.Address(t), porttest.Address(t), porttest.Address(t))))
 	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -349,8 +340,8 @@ func TestAJobSaysWhyItsModelDoesNotServe(t *testing.T) {
 // process does.
 func TestThreeNodesFromThreeFiles(t *testing.T) {
 	t.Parallel()
-	dir, http := t.TempDir(), freePort(t)
-	coordinator := fmt.Sprintf("id: c1\ndata_dir: %s/c1\nhttp: %s\nraft: %s\ngossip: %s\nstream: %s\n", dir, http, freePort(t), freePort(t), freePort(t))
+	dir, http := t.TempDir(), porttest.Address(t)
+	coordinator := fmt.Sprintf("id: c1\ndata_dir: %s/c1\nhttp: %s\nraft: %s\ngossip: %s\nstream: %s\n", dir, http, porttest.Address(t), porttest.Address(t), porttest.Address(t))
 	c := write(t, "c.yaml", coordinator)
 	running := background(t, "coordinator", "--config", c)
 	for _, id := range []string{"w1", "w2"} {
@@ -380,7 +371,7 @@ func TestThreeNodesFromThreeFiles(t *testing.T) {
 
 func TestDevServesUntilItIsStopped(t *testing.T) {
 	t.Parallel()
-	http := freePort(t)
+	http := porttest.Address(t)
 	dev := background(t, "dev", "--workers", "1", "--data-dir", t.TempDir(), "--http", http, "-o", "json")
 	until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Press Ctrl-C to stop") })
 	if o := cohort(t, "", nil, "node", "list", "-q", "--addr", http); o.out != "w1\n" {

@@ -16,12 +16,13 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 // devWith is a cluster that `cohort dev` runs, with further flags.
 func devWith(t *testing.T, flags ...string) (addr string) {
 	t.Helper()
-	addr = freePort(t)
+	addr = porttest.Address(t)
 	dev := background(t, append([]string{"dev", "--data-dir", t.TempDir(), "--http", addr}, flags...)...)
 	until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Press Ctrl-C to stop") })
 	t.Cleanup(func() {

@@ -11,14 +11,15 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 )
 
 // Each panel of the dashboard shows something beside a cluster at work, and the rules hold for it.
 func TestTheDashboardShowsACluster(t *testing.T) {
-	dir, api, metrics := t.TempDir(), freePort(t), freePort(t)
+	dir, api, metrics := t.TempDir(), porttest.Address(t), porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", fmt.Sprintf(
-		"id: c\ndata_dir: %s/c\nhttp: %s\nraft: 127.0.0.1:0\ngossip: %s\nstream: %s\nbackup: {to: %s/backup, every: 1h}\n", dir, api, freePort(t), freePort(t), dir)))
+		"id: c\ndata_dir: %s/c\nhttp: %s\nraft: 127.0.0.1:0\ngossip: %s\nstream: %s\nbackup: {to: %s/backup, every: 1h}\n", dir, api, porttest.Address(t), porttest.Address(t), dir)))
 	background(t, "worker", "--config", write(t, "w.yaml", fmt.Sprintf(
 		"id: w\ndata_dir: %s/w\ncoordinators: [%s]\ncores: 1\nmetrics: %s\n", dir, api, metrics)))
 	rules, err := filepath.Abs("package/monitoring/rules.yaml")

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 )
 
@@ -28,7 +29,7 @@ func prometheus(t *testing.T, targets map[string]string, rules ...string) (url s
 	for name, addr := range targets {
 		config += fmt.Sprintf("  - {job_name: %s, static_configs: [{targets: ['%s']}]}\n", name, addr)
 	}
-	addr := freePort(t)
+	addr := porttest.Address(t)
 	var log shared
 	cmd := exec.Command(program, "--config.file="+write(t, "prometheus.yml", config), "--storage.tsdb.path="+t.TempDir(), "--web.listen-address="+addr)
 	cmd.Stdout, cmd.Stderr = &log, &log
@@ -78,9 +79,9 @@ func query(t *testing.T, base, promQL string) map[string]float64 {
 }
 
 func TestARealPrometheusScrapesCoordinatorAndWorker(t *testing.T) {
-	dir, api, metrics := t.TempDir(), freePort(t), freePort(t)
+	dir, api, metrics := t.TempDir(), porttest.Address(t), porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", fmt.Sprintf(
-		"id: c\ndata_dir: %s/c\nhttp: %s\nraft: 127.0.0.1:0\ngossip: %s\nstream: %s\n", dir, api, freePort(t), freePort(t))))
+		"id: c\ndata_dir: %s/c\nhttp: %s\nraft: 127.0.0.1:0\ngossip: %s\nstream: %s\n", dir, api, porttest.Address(t), porttest.Address(t))))
 	background(t, "worker", "--config", write(t, "w.yaml", fmt.Sprintf(
 		"id: w\ndata_dir: %s/w\ncoordinators: [%s]\ncores: 1\nmetrics: %s\n", dir, api, metrics)))
 	base := prometheus(t, map[string]string{"coordinator": api, "worker": metrics})

@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/support/porttest"
 )
 
 // recorded is a cluster of which a folder has the nodes' logs, the bytes of their connections, and what commands
@@ -47,7 +48,7 @@ func newPlaces(t *testing.T, coordinators ...string) places {
 	p := places{ports: map[string][]string{}, names: map[uint16]string{}}
 	for _, id := range coordinators {
 		for _, name := range []string{"http", "raft", "gossip", "stream"} {
-			port := netip.MustParseAddrPort(freePort(t)).Port()
+			port := netip.MustParseAddrPort(porttest.Address(t)).Port()
 			if !p.host.IsValid() {
 				p.host = netip.AddrFrom4([4]byte{127, 77, byte(port >> 8), byte(port)})
 			}

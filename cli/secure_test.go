@@ -16,6 +16,7 @@ import (
 
 	"cohort/cli/node"
 	"cohort/coordinator/auth/access"
+	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 )
 
@@ -51,7 +52,7 @@ func (c *secureCluster) coordinator(id, more string) {
 	host := fmt.Sprintf("127.0.0.%d", len(c.http)+1)
 	text := fmt.Sprintf("id: %s\ndata_dir: %s/%s\n%s", id, c.dir, id, more)
 	for _, key := range []string{"http", "raft", "gossip", "stream"} {
-		_, port, err := net.SplitHostPort(freePort(c.t))
+		_, port, err := net.SplitHostPort(porttest.Address(c.t))
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -182,7 +183,7 @@ func TestANodeJoinsOnlyByItsToken(t *testing.T) {
 // A worker's metrics are for those who may read the cluster's.
 func TestAWorkersMetricsAskWhoReadsThem(t *testing.T) {
 	t.Parallel()
-	c, at := newSecureCluster(t), freePort(t)
+	c, at := newSecureCluster(t), porttest.Address(t)
 	c.worker("w1", c.joinToken(), "metrics: "+at)
 	until(t, "a worker", func() bool { return c.run("node", "list", "-q").out == "w1\n" })
 	pool := x509.NewCertPool()

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 // hidden is the secret of every wrong input that has one.
@@ -260,9 +261,9 @@ func (w *wrongs) sources(t *testing.T) []wrongInput {
 // outages are sources that do not answer.
 func (w *wrongs) outages(t *testing.T) []wrongInput {
 	t.Helper()
-	url := w.file(t, "closed-url", "postgres://joe:"+hidden+"@"+freePort(t)+"/d")
+	url := w.file(t, "closed-url", "postgres://joe:"+hidden+"@"+porttest.Address(t)+"/d")
 	return []wrongInput{
-		{"no_broker", pipelineWith(fmt.Sprintf("source: {kind: kafka, kafka: {brokers: [%q], topics: [a]}}\n", freePort(t))), 0, "no broker in source.kafka.brokers responds (connection refused)"},
+		{"no_broker", pipelineWith(fmt.Sprintf("source: {kind: kafka, kafka: {brokers: [%q], topics: [a]}}\n", porttest.Address(t))), 0, "no broker in source.kafka.brokers responds (connection refused)"},
 		{"no_server", pipelineWith("source: {kind: postgres, postgres: {url: 'file:" + url + "', table: a}}\n"), 0, "the server cannot be reached: connection refused"},
 	}
 }

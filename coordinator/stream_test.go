@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/bench/chaos"
 	"cohort/coordinator"
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/consensus"
@@ -20,6 +19,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/stream"
+	"cohort/dataplane/support/porttest"
 )
 
 // startThree starts three coordinators. Their stream servers and APIs listen on loopback. Raft
@@ -28,7 +28,7 @@ func startThree(t *testing.T, change ...func(*coordinator.Config)) map[string]*c
 	t.Helper()
 	network, blobs, log := simnet.New(1), lake.NewMemory(), slog.New(slog.DiscardHandler)
 	nodes := map[string]*coordinator.Node{}
-	ports, err := chaos.FreePorts(len(coordinatorIDs))
+	ports, err := porttest.Reserve(len(coordinatorIDs))
 	if err != nil {
 		t.Fatal(err)
 	}

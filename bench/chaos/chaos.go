@@ -15,6 +15,7 @@ import (
 
 	"cohort/bench/proxy"
 	"cohort/coordinator/client"
+	"cohort/dataplane/support/porttest"
 )
 
 // Cluster is coordinators c1, c2, … and workers w1, w2, …, each a process with a
@@ -49,7 +50,7 @@ func Configure(binary, dir string, workers int) (*Cluster, error) {
 func (l Layout) Configure(binary, dir string) (*Cluster, error) {
 	c := &Cluster{Binary: binary, Dir: dir, nodes: map[string]*process{}}
 	for k := range l.Coordinators {
-		ports, err := FreePorts(4)
+		ports, err := porttest.Reserve(4)
 		if err != nil {
 			return nil, err
 		}
@@ -82,7 +83,7 @@ func (l Layout) worker(id string, k int, coordinators []string) (string, error) 
 	if l.Net == nil {
 		return fmt.Sprintf("coordinators: [%s]\nlisten: 127.0.0.1:0\n", strings.Join(coordinators, ", ")), nil
 	}
-	ports, err := FreePorts(1)
+	ports, err := porttest.Reserve(1)
 	if err != nil {
 		return "", err
 	}

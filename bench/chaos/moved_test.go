@@ -11,6 +11,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 // moved is a trio that comes back under new addresses. One of the old ones stays right.
@@ -26,7 +27,7 @@ func (s *moved) move(rewrite func(id string, k int, keys map[string]string)) {
 	s.addrs = nil
 	for k := range 3 {
 		id := fmt.Sprint("c", k+1)
-		ports, err := FreePorts(4)
+		ports, err := porttest.Reserve(4)
 		s.must(err)
 		keys := map[string]string{"http": ports[0], "raft": ports[1], "gossip": ports[2], "stream": ports[3], "join": "[" + old[0] + "]"}
 		s.addrs = append(s.addrs, ports[0])

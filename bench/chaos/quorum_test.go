@@ -15,6 +15,7 @@ import (
 	"cohort/bench/proxy"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 // Faults of coordinators, beside Kill and Pause.
@@ -60,7 +61,7 @@ func newQuorum(ctx context.Context, t *testing.T, binary string) *quorum {
 	var behind []string // where coordinators reach each other's APIs
 	var texts []string
 	for k := range coordinators {
-		ports, err := FreePorts(4)
+		ports, err := porttest.Reserve(4)
 		q.must(err)
 		own, advertised := fmt.Sprintf("127.0.0.%d", 11+k), fmt.Sprintf("127.0.0.%d", 21+k)
 		port := func(n int) string { return ports[n][strings.LastIndex(ports[n], ":"):] }

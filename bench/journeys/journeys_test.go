@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 func TestDemo_RunsAndLeavesNoFiles(t *testing.T) {
@@ -67,7 +67,7 @@ func (u *user) startSecureCluster(prefix string, coordinators, workers int) clus
 	u.t.Helper()
 	var addrs []string
 	startCoordinator := func(config string) {
-		ports, err := chaos.FreePorts(4)
+		ports, err := porttest.Reserve(4)
 		must(u.t, err)
 		addrs = append(addrs, ports[0])
 		u.startNode("coordinator", fmt.Sprint(prefix, len(addrs)),

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/bench/chaos"
+	"cohort/dataplane/support/porttest"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -102,7 +102,7 @@ func startShell(t *testing.T, page string) *shell {
 func replacePorts(t *testing.T, page string) (toFree, fromFree *strings.Replacer) {
 	t.Helper()
 	ports := slices.Compact(slices.Sorted(slices.Values(regexp.MustCompile(`:7\d{3}\b`).FindAllString(page+" :7070", -1))))
-	addrs, err := chaos.FreePorts(len(ports))
+	addrs, err := porttest.Reserve(len(ports))
 	must(t, err)
 	var to, from []string
 	for k, port := range ports {

@@ -17,6 +17,7 @@ import (
 	"cohort/bench/chaos"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -73,7 +74,7 @@ type reference struct {
 // startReference starts MLflow's server without its background jobs, and does not wait for it. It ends with the test.
 func startReference(tb testing.TB, python string, workers int) *reference {
 	tb.Helper()
-	ports, err := chaos.FreePorts(1)
+	ports, err := porttest.Reserve(1)
 	must(tb, err)
 	host, port, err := net.SplitHostPort(ports[0])
 	must(tb, err)

@@ -17,13 +17,13 @@ import (
 	"testing"
 	"time"
 
-	"cohort/bench/chaos"
 	"cohort/cli/node"
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/support/porttest"
 )
 
 const (
@@ -62,7 +62,7 @@ func newStaticCluster(t *testing.T, host string) *staticCluster {
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
 	s := &staticCluster{t: t, ctx: ctx, workerDir: t.TempDir()}
 	reserve := func() string {
-		free, err := chaos.FreePorts(1)
+		free, err := porttest.Reserve(1)
 		s.must(err)
 		return strings.Replace(free[0], "127.0.0.1", host, 1)
 	}

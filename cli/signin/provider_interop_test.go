@@ -21,6 +21,7 @@ import (
 	"cohort/cli/signin"
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/porttest"
 )
 
 // startProvider installs a certified OpenID Connect provider if need be, starts it on a free port of
@@ -31,14 +32,7 @@ func startProvider(t *testing.T) (issuer string) {
 	if err != nil {
 		t.Fatalf("install the provider: %v", err)
 	}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := free.Addr().String()
-	if err := free.Close(); err != nil {
-		t.Fatal(err)
-	}
+	at := porttest.Address(t)
 	_, port, err := net.SplitHostPort(at)
 	if err != nil {
 		t.Fatal(err)

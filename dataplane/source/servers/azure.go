@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"cohort/dataplane/storage/objectstore"
+	"cohort/dataplane/support/porttest"
 )
 
 // StartAzure installs an emulator of Azure Blob Storage if need be, starts it on a free port, and
@@ -29,7 +30,7 @@ func StartAzure(t *testing.T) (location string, b *objectstore.Bucket) {
 	t.Setenv("AZURITE_ACCOUNTS", account+":"+key)
 	t.Setenv("AZURE_STORAGE_ACCOUNT", account)
 	t.Setenv("AZURE_STORAGE_KEY", key)
-	at := freeAddress(t)
+	at := porttest.Address(t)
 	host, port, err := net.SplitHostPort(at)
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"cohort/dataplane/support/porttest"
 )
 
 // StartGoogle installs an emulator of Google Cloud Storage if need be, and starts it on a free port
@@ -13,7 +15,7 @@ import (
 func StartGoogle(t *testing.T) {
 	t.Helper()
 	installed := installProgram(t, "python")
-	at, log := freeAddress(t), filepath.Join(t.TempDir(), "log")
+	at, log := porttest.Address(t), filepath.Join(t.TempDir(), "log")
 	host, port, _ := strings.Cut(at, ":")
 	program := filepath.Join(filepath.Dir(installed), "gcp-storage-emulator")
 	Start(t, log, program, "start", "--host", host, "--port", port, "--in-memory", "--default-bucket", "lake")

@@ -5,7 +5,6 @@ package servers
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"cohort/dataplane/source/kafka/kafkatest"
+	"cohort/dataplane/support/porttest"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -36,7 +36,7 @@ func StartKafka(t testing.TB) *Kafka {
 	t.Helper()
 	installed := installProgram(t, "kafka")
 	jars := filepath.Join(installed, "*")
-	s := &Kafka{Plain: freeAddress(t), SASL: freeAddress(t), TLS: freeAddress(t), ID: kafkatest.NewIdentity(t)}
+	s := &Kafka{Plain: porttest.Address(t), SASL: porttest.Address(t), TLS: porttest.Address(t), ID: kafkatest.NewIdentity(t)}
 	config := s.configure(t)
 	format := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars, "kafka.tools.StorageTool", "format",
 		"-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", config,
@@ -81,21 +81,10 @@ func stderrOf(err error) []byte {
 	return nil
 }
 
-// freeAddress was free a moment ago.
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }() // nothing was sent
-	return l.Addr().String()
-}
-
 func (s *Kafka) configure(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
-	controller := freeAddress(t)
+	controller := porttest.Address(t)
 	var pair []byte
 	for _, file := range []string{s.ID.Key, s.ID.Cert} {
 		b, err := os.ReadFile(file)

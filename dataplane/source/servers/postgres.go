@@ -7,7 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"os/user"
@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"cohort/dataplane/support/porttest"
 )
 
 // Postgres is a real server in a folder of its own, stopped when the test ends.
@@ -172,15 +174,7 @@ func Execute(t Fatal, c *pgconn.PgConn, sql string) {
 // FreePort returns a loopback port that is not in use.
 func FreePort(t testing.TB) int {
 	t.Helper()
-	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := l.Addr().(*net.TCPAddr).Port
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return port
+	return int(netip.MustParseAddrPort(porttest.Address(t)).Port())
 }
 
 // Eventually polls done, and fails the test after a minute.

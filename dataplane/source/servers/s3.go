@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cohort/dataplane/storage/objectstore"
+	"cohort/dataplane/support/porttest"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -57,7 +58,7 @@ func StartS3(t testing.TB) *S3 {
 			s.Setenv(name, value)
 		}
 	}
-	at, log := freeAddress(t), filepath.Join(dir, "log")
+	at, log := porttest.Address(t), filepath.Join(dir, "log")
 	s := &S3{endpoint: "http://" + at, Dir: filepath.Join(dir, "data")}
 	s.process = Start(t, log, installed, "--port", at, "--access", s3User, "--secret", S3Secret, "--quiet",
 		"posix", "--sidecar", filepath.Join(dir, "meta"), filepath.Join(dir, "data"))

@@ -11,7 +11,8 @@ import { join, resolve } from 'node:path'
 const binary = resolve(import.meta.dirname, '../../../../bin/cohort')
 
 // Ports are below the ephemeral range, so an outgoing connection cannot take one before its process listens on it.
-let nextPort = randomInt(20_000, 30_000)
+// They are also below the ports of the Go tests, which may run at the same time.
+let nextPort = randomInt(10_000, 19_000)
 
 async function freePort(): Promise<number> {
   for (;;) {
