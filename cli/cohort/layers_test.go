@@ -14,8 +14,8 @@ import (
 // lower lines, never its own.
 var layers = []string{
 	"dataplane",
-	"coordinator/cron coordinator/experiments/mlflow/search coordinator/stagekind coordinator/api/webui coordinator/api/admission bench/proxy bench/history dataplane/settings dataplane/table/value dataplane/table/listing dataplane/format/csv dataplane/storage/durable dataplane/support/envtest dataplane/support/leaktest dataplane/support/porttest dataplane/support/reword dataplane/format/excel dataplane/support/intern dataplane/format/jsonscan dataplane/support/lru dataplane/support/sleep dataplane/support/zstdframe dataplane/format/spreadsheet cli/docs cli/fields cli/package/container cli/package/kubernetes cli/package/kubernetes/probe cli/package/machine cli/package/systemd",
-	"dataplane/storage/objectstore dataplane/support/panics dataplane/format/parquet dataplane/storage/secret kernels dataplane/storage/durable/durabletest coordinator/ops/metrics/machine coordinator/cluster/simnet",
+	"coordinator/cron coordinator/experiments/mlflow/search coordinator/stagekind coordinator/api/webui coordinator/api/admission coordinator/cluster/boltsum bench/proxy bench/history dataplane/settings dataplane/table/value dataplane/table/listing dataplane/format/csv dataplane/storage/durable dataplane/support/envtest dataplane/support/leaktest dataplane/support/porttest dataplane/support/reword dataplane/format/excel dataplane/support/intern dataplane/format/jsonscan dataplane/support/lru dataplane/support/sleep dataplane/support/zstdframe dataplane/format/spreadsheet cli/docs cli/fields cli/package/container cli/package/kubernetes cli/package/kubernetes/probe cli/package/machine cli/package/systemd",
+	"dataplane/storage/objectstore dataplane/support/panics dataplane/format/parquet dataplane/storage/secret kernels dataplane/storage/durable/durabletest coordinator/ops/metrics/machine coordinator/cluster/simnet coordinator/cluster/diskwatch",
 	"dataplane/atrest dataplane/mask dataplane/storage/objectstore/objectstoretest",
 	"coordinator/jobfile dataplane/atrest/atresttest dataplane/table/logtest",
 	"coordinator/wire kernels/vector",
@@ -46,7 +46,7 @@ var tools = []string{"kernels/vector/gen", "cli/package/image"}
 var owners = map[string]string{
 	"github.com/hashicorp/raft":       "coordinator/cluster/consensus coordinator/cluster/simnet",
 	"github.com/anishathalye":         "bench/history", // for tests
-	"go.etcd.io/bbolt":                "coordinator/cluster/consensus coordinator/serving/attempts",
+	"go.etcd.io/bbolt":                "coordinator/cluster/boltsum coordinator/cluster/consensus coordinator/serving/attempts",
 	"github.com/klauspost/compress":   "dataplane coordinator/ops/backup",
 	"github.com/minio/sio":            "dataplane/atrest",
 	"github.com/hashicorp/memberlist": "coordinator/cluster/gossip coordinator/cluster/simnet",

@@ -54,7 +54,7 @@ func goFiles(t *testing.T, tests bool, visit func(path string, set *token.FileSe
 // once and simulations can hand in their own.
 func TestOnlyNodeWiringListens(t *testing.T) {
 	t.Parallel()
-	wiring := []string{"coordinator", "worker", "cli", "cli/node", "cli/signin", "bench/chaos", "worker/train/traintest", "dataplane/source/servers"}
+	wiring := []string{"coordinator", "worker", "cli", "cli/node", "cli/signin", "bench/chaos", "worker/train/traintest", "dataplane/source/servers", "dataplane/support/porttest"}
 	seen := 0
 	sources(t, func(path string, set *token.FileSet, f *ast.File) {
 		ast.Inspect(f, func(n ast.Node) bool {

@@ -1,0 +1,120 @@
+// Package boltsum detects corruption in bbolt files. bbolt checksums only its two meta pages, so a flipped bit elsewhere changes
+// a value, hides a key or crashes the process.
+//
+// [Update] maintains a checksum of all keys and values in a bucket of its own. [Verify] checks that checksum and the structure
+// of the file. The checksum names the transaction that wrote it. After any other write, such as one by an older release,
+// Verify checks only the structure, and the next Update computes the checksum from scratch.
+package boltsum
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// The checksum's place in the file.
+const (
+	checksumBucket = "checksum"
+	checksumKey    = "sum"
+)
+
+// checksum consists of sums of CRCs, so that a write can update it without reading the other keys.
+type checksum struct {
+	TxID    uint64 // of the transaction that stored the checksum
+	Pairs   uint64 // covers the keys and values
+	Buckets uint64 // covers the names of the buckets
+}
+
+func decodeChecksum(value []byte) (c checksum, ok bool) {
+	_, err := binary.Decode(value, binary.BigEndian, &c)
+	return c, err == nil
+}
+
+// crc returns the CRC-32C of a pair, including the lengths of its parts.
+func crc(bucket, key, value []byte) uint64 {
+	table := crc32.MakeTable(crc32.Castagnoli) // the standard library caches it
+	sum := crc32.Update(uint32(len(bucket)<<16^len(key)), table, bucket)
+	return uint64(len(value))<<32 + uint64(crc32.Update(crc32.Update(sum, table, key), table, value))
+}
+
+// Tx is a write transaction on a file without nested buckets. Keys must be written with its Put and Delete methods, not
+// through a bolt.Bucket.
+type Tx struct {
+	*bolt.Tx
+	pairs    uint64
+	outdated bool // the stored checksum is missing, or another writer has changed the file since
+}
+
+// Update is like db.Update, but it also updates the file's checksum.
+func Update(db *bolt.DB, write func(*Tx) error) error {
+	return db.Update(func(raw *bolt.Tx) error {
+		own, err := raw.CreateBucketIfNotExists([]byte(checksumBucket))
+		if err != nil {
+			return err
+		}
+		stored, ok := decodeChecksum(own.Get([]byte(checksumKey)))
+		tx := &Tx{Tx: raw, pairs: stored.Pairs, outdated: !ok || stored.TxID != uint64(raw.ID())-1}
+		if err := write(tx); err != nil {
+			return err
+		}
+		next, err := tx.checksum()
+		if err != nil {
+			return err
+		}
+		value, err := binary.Append(nil, binary.BigEndian, next)
+		if err != nil {
+			return err
+		}
+		return own.Put([]byte(checksumKey), value)
+	})
+}
+
+// checksum returns the checksum of the file as the transaction leaves it.
+func (tx *Tx) checksum() (c checksum, err error) {
+	c.TxID = uint64(tx.ID())
+	if !tx.outdated {
+		c.Pairs = tx.pairs
+	}
+	err = tx.ForEach(func(name []byte, b *bolt.Bucket) error {
+		if string(name) == checksumBucket {
+			return nil
+		}
+		if c.Buckets += crc(name, nil, nil); !tx.outdated {
+			return nil
+		}
+		return b.ForEach(func(key, value []byte) error {
+			c.Pairs += crc(name, key, value)
+			return nil
+		})
+	})
+	return c, err
+}
+
+// Put sets the value of a key in an existing bucket.
+func (tx *Tx) Put(bucket string, key, value []byte) error {
+	b := tx.subtract(bucket, key)
+	tx.pairs += crc([]byte(bucket), key, value)
+	if value == nil {
+		value = []byte{} // within this transaction, Get would report a nil value as a missing key
+	}
+	return b.Put(key, value)
+}
+
+// Delete deletes a key from an existing bucket, if the key is there.
+func (tx *Tx) Delete(bucket string, key []byte) error { return tx.subtract(bucket, key).Delete(key) }
+
+// DeleteBucket deletes a bucket with its keys.
+func (tx *Tx) DeleteBucket(name []byte) error {
+	tx.outdated = true
+	return tx.Tx.DeleteBucket(name)
+}
+
+// subtract removes a key's current value from the checksum, and returns the bucket.
+func (tx *Tx) subtract(bucket string, key []byte) *bolt.Bucket {
+	b := tx.Bucket([]byte(bucket))
+	if old := b.Get(key); old != nil {
+		tx.pairs -= crc([]byte(bucket), key, old)
+	}
+	return b
+}

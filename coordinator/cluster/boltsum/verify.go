@@ -1,0 +1,71 @@
+package boltsum
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+)
+
+// ErrCorrupt is wrapped by the errors of Verify that are caused by the content of the file.
+var ErrCorrupt = errors.New("corrupt")
+
+func corruption(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrCorrupt, fmt.Sprintf(format, args...))
+}
+
+// Verify reads a whole file, which must not be open for writing, and checks its structure and its checksum. A missing or empty
+// file is valid.
+//
+// Verify does not use bbolt, which follows the offsets in a page without checking them.
+func Verify(path string) error {
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close() //nolint:errcheck // read only
+	// A sequential read fills the page cache much faster than the random reads that follow.
+	size, err := io.Copy(io.Discard, f)
+	if err != nil || size == 0 {
+		return err
+	}
+	if err := verify(f, size); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+func verify(r io.ReaderAt, size int64) error {
+	f, err := openFile(r, size)
+	if err != nil {
+		return err
+	}
+	var stored, found checksum
+	err = f.walkTree(f.meta.Root, nil, nil, func(bucket element) error {
+		if string(bucket.key) == checksumBucket {
+			return f.walkBucket(bucket, func(e element) error {
+				stored, _ = decodeChecksum(e.value) // an invalid value names no transaction
+				return nil
+			})
+		}
+		found.Buckets += crc(bucket.key, nil, nil)
+		return f.walkBucket(bucket, func(e element) error {
+			found.Pairs += crc(bucket.key, e.key, e.value)
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if err := f.checkFreePages(); err != nil {
+		return err
+	}
+	if found.TxID = f.meta.TxID; stored.TxID == found.TxID && stored != found {
+		return corruption("the keys and values do not match their checksum")
+	}
+	return nil
+}
