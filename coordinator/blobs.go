@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/ops/metrics/machine"
 	"cohort/dataplane/lake"
 )
 
@@ -43,4 +44,15 @@ func (n *Node) syncBlobs(ctx context.Context) error {
 		return nil
 	}
 	return n.replica.Sync(ctx)
+}
+
+// blobProxy returns the base URL of a coordinator that serves a blob request in this one's place, because this one's disk cannot
+// store size more bytes. It returns an empty string if this coordinator serves the request.
+func (n *Node) blobProxy(ctx context.Context, size int64) string {
+	if n.disk.Fault() == nil && !n.cfg.DiskFull() {
+		if total, free := machine.DiskOf(n.cfg.DataDir); total == 0 || size <= free {
+			return ""
+		}
+	}
+	return n.members.HealthyPeerURL(ctx)
 }

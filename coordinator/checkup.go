@@ -23,7 +23,7 @@ func (n *Node) checkupParts() []routes.Part {
 		c := n.checkUp()
 		if r.URL.Query().Get("ports") != "false" && n.cfg.Probe != nil {
 			c.Unreachable = n.findUnreachable(r.Context())
-			c.Time = time.Now().UnixMilli() // connections may have taken a while
+			c.Time = n.cfg.Now().UnixMilli() // connections may have taken a while
 		}
 		return service.WriteJSON(w, c)
 	}}}
@@ -31,9 +31,14 @@ func (n *Node) checkupParts() []routes.Part {
 
 func (n *Node) checkUp() wire.Checkup {
 	c := wire.Checkup{
-		Node: n.cfg.ID, Time: time.Now().UnixMilli(), Stream: n.cfg.Stream == nil || n.cfg.Stream.Ready(),
+		Node: n.cfg.ID, Time: n.cfg.Now().UnixMilli(), Stream: n.cfg.Stream == nil || n.cfg.Stream.Ready(),
 		Founds: n.cfg.Founds != nil && n.cfg.Founds() && !n.members.RejoinsByStaticToken(), Unreachable: []string{}, Panics: n.panics.list(),
 		LastShed: n.admission.LastShed(),
+	}
+	hash := n.consensus.StateHash()
+	c.StateIndex, c.StateHash = hash.Index, hash.Hash
+	if err := n.disk.Fault(); err != nil {
+		c.DiskFault = err.Error()
 	}
 	c.Disk, c.DiskFree = machine.DiskOf(n.cfg.DataDir)
 	if n.cfg.CertificateEnds != nil {

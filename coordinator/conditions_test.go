@@ -31,6 +31,7 @@ type troubled struct {
 	*simCluster
 	api         *client.Client
 	live        *fakeGateways
+	machines    machines
 	certificate atomic.Int64 // when that of c1 ends, Unix seconds
 
 	broken, panicked atomic.Bool // see brokenGateways
@@ -165,6 +166,27 @@ var conditions = map[string]func(s *troubled) (end func()){
 		requests.Wait()
 		return func() { sleep(alert.OverloadWindow) }
 	},
+	jobfile.WhenDiskFault: func(s *troubled) func() {
+		s.machines[s.leader()].disk.Freeze()
+		return s.machines.healDisks
+	},
+	jobfile.WhenClockSkew: func(s *troubled) func() {
+		clock := &s.machines[s.leader()].clock
+		clock.Store(int64(time.Hour))
+		return func() { clock.Store(0) }
+	},
+	jobfile.WhenStateMismatch: func(s *troubled) func() {
+		s.stopCoordinator("c3", false)
+		s.startCoordinator("c3") // so that it does not lead
+		s.awaitEqualStates()
+		s.must(s.coordinators["c3"].Diverge())
+		sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
+		s.submit(graphJob("hashed"))
+		return func() {
+			s.stopCoordinator("c3", false)
+			s.startCoordinator("c3")
+		}
+	},
 	jobfile.WhenCertificateEnds: func(s *troubled) func() {
 		s.certificate.Store(time.Now().Add(wire.CertificateNotice / 2).Unix())
 		return func() { s.certificate.Store(time.Now().Add(2 * wire.CertificateNotice).Unix()) }
@@ -212,13 +234,17 @@ func TestSimulatedEachConditionIsToldOnceAndEnds(t *testing.T) {
 // newTroubled starts a cluster with a rule for one condition, which must last for a minute.
 func newTroubled(t *testing.T, seed uint64, when string, to notify.Receiver) *troubled {
 	t.Helper()
-	s := &troubled{live: &fakeGateways{}}
+	s := &troubled{live: &fakeGateways{}, machines: newMachines(seed)}
+	if when == jobfile.WhenStateMismatch {
+		sleep(55 * time.Minute) // the state is hashed at the start of each hour
+	}
 	s.certificate.Store(time.Now().AddDate(1, 0, 0).Unix())
 	s.simCluster = &simCluster{
 		t: t, ids: coordinatorIDs, kernels: "portable",
 		rules: []jobfile.AlertRule{{Name: when, When: when, For: "1m"}}, receivers: []notify.Named{{Receiver: to, Name: "box"}},
 		configure: func(c *coordinator.Config) {
 			c.Live = brokenGateways{s.live, s}
+			s.machines.install(c)
 			if c.ID == "c1" {
 				c.CertificateEnds = func() time.Time { return time.Unix(s.certificate.Load(), 0) }
 			}

@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/cluster/blobs"
 	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/diskwatch"
 	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/cluster/joblogs"
 	"cohort/coordinator/cluster/membership"
@@ -34,6 +35,7 @@ import (
 	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/ops/debug"
+	"cohort/coordinator/ops/metrics/machine"
 	"cohort/coordinator/scheduler/leader"
 	"cohort/coordinator/serving/gateway"
 	"cohort/coordinator/wire"
@@ -64,6 +66,9 @@ type Config struct {
 	Level       int                  // feature level; 0: this binary's. Only simulated upgrades set it
 	Since       time.Time            // since when only binaries of that level have used DataDir; zero: now
 	MaxIndexLag uint64               // see attempts.Config; 0: the default
+
+	DiskProbe diskwatch.Probe // tests the disks of DataDir; the node closes it. nil: only Raft's writes are observed
+	DiskFull  func() bool     // nil: the file system of DataDir is asked
 
 	Gossip *gossip.Config // nil: no gossip. The node sets its Meta
 	Join   []string       // API addresses of other coordinators, through which this node joins their cluster
@@ -133,6 +138,8 @@ type Node struct {
 	cfg          Config
 	core         service.Core
 	consensus    *consensus.Node
+	disk         *diskwatch.Monitor
+	corrupt      chan struct{} // see Corrupt
 	members      *membership.Node
 	leader       *leader.Leader
 	reachability *leader.Reachability
@@ -150,7 +157,8 @@ type Node struct {
 	close        func() error
 }
 
-// Start starts a node. It runs until Close or until ctx ends; Close must be called in both cases.
+// Start starts a node. With a corrupt Raft log, it blocks until other coordinators can repair the log. The node runs
+// until Close or until ctx ends; Close must be called in both cases.
 // If a valid Config leads to an error, the listener, the Raft transport and the stream server are
 // closed.
 func Start(ctx context.Context, c Config) (*Node, error) {
@@ -164,7 +172,9 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 	n := &Node{
 		cfg: c, recentLogs: recentLogs, reloadable: newReloadable(Reloadable{c.Rules, c.Receivers, c.Backups}),
 		core: service.Core{ID: c.ID, State: state.New(), Log: c.Logger.With("coordinator", c.ID), Now: c.Now},
+		disk: diskwatch.New(c.Timings.Stall()), corrupt: make(chan struct{}),
 	}
+	n.core.ConfirmTime = func(ctx context.Context) (service.Interval, error) { return n.members.ConfirmTime(ctx) }
 	n.close = sync.OnceValue(func() error { //nolint:contextcheck // closing outlives ctx
 		cancel()
 		return n.stop()
@@ -204,6 +214,9 @@ func (c *Config) fill() {
 	if c.Retention == (wire.Retention{}) {
 		c.Retention = wire.DefaultRetention()
 	}
+	if dir := c.DataDir; c.DiskFull == nil {
+		c.DiskFull = func() bool { return machine.IsDiskFull(dir) }
+	}
 	if c.Dial == nil {
 		c.Dial = (&net.Dialer{Timeout: time.Second}).DialContext
 	}
@@ -223,11 +236,7 @@ func (n *Node) open(ctx context.Context) error {
 	if err := n.encryptOldFiles(); err != nil {
 		return err
 	}
-	n.consensus, err = consensus.Open(consensus.Config{
-		ID: c.ID, Dir: n.folder("raft"), Transport: c.Raft, Bootstrap: c.Peers, Timings: c.Timings, Snapshots: c.Cut,
-		State: n.core.State, Keys: c.Keys, Logger: n.core.Log, WrapStores: c.Disk,
-	})
-	if err != nil {
+	if err := n.openConsensus(ctx); err != nil {
 		return err
 	}
 	n.core.Propose = n.consensus.Propose
@@ -283,15 +292,20 @@ func (n *Node) resumePlan() (*rejoin.Plan, error) {
 // forwarded at once, or each of them pays for a new connection and its TLS handshake.
 const idlePeerConns = 1024
 
-// openMembership opens the stream server, whose addresses gossip tells the others, and then gossip.
-func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error) {
+func (n *Node) membershipConfig() membership.Config {
 	c := n.cfg
-	m := membership.Config{
+	return membership.Config{
 		Core: n.core, Version: c.Version, HTTPAddr: c.HTTPAddr, RaftAddr: string(c.Raft.LocalAddr()), Level: c.Level, Since: c.Since,
-		DataDir: c.DataDir, Keys: c.Keys, Contacts: c.Join, JoinToken: c.JoinToken, StaticToken: c.StaticTokens.Coordinator, Credentials: c.Credentials, Plan: plan,
+		DataDir: c.DataDir, Keys: c.Keys, Contacts: c.Join, JoinToken: c.JoinToken, StaticToken: c.StaticTokens.Coordinator, Credentials: c.Credentials, DiskFull: c.DiskFull,
 		Consensus: n.consensus, Gossip: c.Gossip, Transport: &http.Transport{DialContext: c.Dial, MaxIdleConnsPerHost: idlePeerConns, IdleConnTimeout: time.Minute},
 		Cluster: func() lake.Blobs { return n.core.Blobs }, SyncBlobs: n.syncBlobs,
 	}
+}
+
+// openMembership opens the stream server, whose addresses gossip tells the others, and then gossip.
+func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error) {
+	c, m := n.cfg, n.membershipConfig()
+	m.Plan = plan
 	if c.Stream != nil {
 		n.streams, err = joblogs.Open(ctx, joblogs.Config{
 			ID: c.ID, Server: c.Stream, Consensus: n.consensus, Leads: n.leader.Leads, Log: n.core.Log,
@@ -363,6 +377,9 @@ func (n *Node) stop() error {
 	}
 	if t, ok := n.cfg.Raft.(interface{ Close() error }); ok {
 		faults = append(faults, t.Close())
+	}
+	if n.cfg.DiskProbe != nil {
+		faults = append(faults, n.cfg.DiskProbe.Close())
 	}
 	if n.streams != nil {
 		n.streams.Close()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cohort/coordinator/api/admission"
+	"cohort/coordinator/api/service"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 )
@@ -36,3 +37,12 @@ func (n *Node) Patterns() (all []string) {
 
 // Admission returns the controller that admits the node's requests.
 func (n *Node) Admission() *admission.Controller { return n.admission }
+
+// Diverge applies a command to this node's state alone.
+func (n *Node) Diverge() error {
+	env, err := state.Envelope(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{{ID: "a", Student: "aob", Skill: "1"}}}, "test", "")
+	if err != nil {
+		return err
+	}
+	return service.Refusal(n.core.State.Apply(n.core.State.Read().Index(), env))
+}

@@ -33,7 +33,7 @@ type server struct {
 // serve starts the HTTP server, which answers that the node is starting until serveAPI is called: to
 // read a long log takes seconds.
 func (n *Node) serve(ctx context.Context) {
-	starting := routes.Starting(n.cfg.ID)
+	starting := routes.Unavailable(n.cfg.ID, "is starting: it is reading its data directory")
 	n.admission = admission.New()
 	s := &server{Server: http.Server{
 		BaseContext:       func(net.Listener) context.Context { return ctx },
@@ -121,7 +121,7 @@ func (n *Node) serveAPI() {
 	api := routes.New(routes.Deps{
 		ID: n.cfg.ID, Version: n.cfg.Version, State: n.core.State, Consensus: leaderAPI{n.consensus, n.leader.Leadership},
 		LeaderURL: n.members.LeaderURL, Transport: n.members.Transport, Blobs: n.core.Blobs, Copies: copies, Members: n.members,
-		Majority: n.members.Majority, DiskFull: func() bool { return machine.IsDiskFull(n.cfg.DataDir) },
+		Majority: n.members.Majority, DiskFull: n.cfg.DiskFull, Disk: n.disk, BlobProxy: n.blobProxy,
 		CheckIndex: n.gateway.Attempts.CheckIndex,
 		Stopping:   n.server.stopping.Load, Logs: logs, Leases: n.leader, Progress: progress, RoundRequests: n.leader, Live: n.live(),
 		StreamURLs: urls, Alive: n.isAlive, Logger: n.core.Log, Sign: n.core.Sign, Key: keys.PublicKey(n.core.Sign, n.cfg.ID),

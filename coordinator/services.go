@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/api/service"
 	"cohort/coordinator/auth/keys"
+	"cohort/coordinator/cluster/membership"
 	"cohort/coordinator/cluster/rejoin"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/experiments/mlflow"
@@ -23,6 +24,9 @@ import (
 	"cohort/coordinator/serving/monitor"
 	"cohort/coordinator/wire"
 )
+
+// stuckStalls is how many times the stall time of a disk a leader may make no progress for any other reason.
+const stuckStalls = 4
 
 // openServices makes the features that have a package of their own. Each gets what it uses of this node, and none knows
 // another.
@@ -44,7 +48,10 @@ func (n *Node) openServices() {
 		{Routes: n.checkupParts()},
 		n.gateway.Declare().Named("gateway"),
 		n.members.Declare().Named("membership"),
-		n.members.HandOver(n.gateway.Attempts.CheckIndex).Named("hand-over"),
+		n.members.HandOver(membership.Health{
+			CheckIndex: n.gateway.Attempts.CheckIndex, DiskFault: n.disk.Fault, Serves: n.leader.Leads, StuckAfter: stuckStalls * n.cfg.Timings.Stall(),
+		}).Named("hand-over"),
+		{Name: "corruption", Run: []func(context.Context){n.watchCorruption}},
 		keys.New(keys.Config{
 			Core: core, DataDir: n.cfg.DataDir, Credentials: n.cfg.Credentials, CaughtUp: n.consensus.CaughtUp,
 			Tokens: n.members.ClientFor(n.cfg.HTTPAddr).Tokens, HasStaticAdmin: n.cfg.StaticTokens.Admin != "",
@@ -88,6 +95,10 @@ func (n *Node) openServices() {
 				n.reloadable.run(ctx, func(ctx context.Context, now Reloadable) { f(ctx, now.alerts()) })
 			},
 		}).Named("alerts"),
+	}
+	if probe := n.cfg.DiskProbe; probe != nil {
+		run := func(ctx context.Context) { n.disk.RunProbe(ctx, probe) }
+		n.services = append(n.services, service.Service{Name: "disk", Run: []func(context.Context){run}})
 	}
 	if n.streams != nil {
 		n.services = append(n.services, n.streams.Declare().Named("streams"))

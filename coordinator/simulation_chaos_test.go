@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,14 +16,12 @@ import (
 	"cohort/coordinator/serving/attempts"
 
 	"cohort/bench/history"
-	"cohort/coordinator"
-	"cohort/coordinator/cluster/simnet"
 	"cohort/coordinator/wire"
 	"cohort/dkt/simulate"
 )
 
 // chaosTime is for how long faults come in a simulation of chaos.
-const chaosTime = 20 * time.Second
+const chaosTime = 30 * time.Second
 
 // chaosJob is a training that takes some seconds of simulated time with two workers.
 const chaosJob = `name: school
@@ -38,14 +35,13 @@ train: {workers: {min: 1, max: 2}, batch: 4, epochs: 8, patience: 0, lr: 0.01}
 // chaosHash is the hash of the weights that chaosJob ends with, whatever happens.
 const chaosHash = "9631220f2eae87a7bfaccd3b6bc46df3d06ab4c2b65fd691d9525154359e4af3"
 
-// chaosSimulation is a simulated cluster whose coordinators have clocks that jump and disks that are slow.
+// chaosSimulation is a simulated cluster whose coordinators have clocks that jump and disks that stall.
 type chaosSimulation struct {
 	*simCluster
-	seed    uint64
-	clocks  map[string]*atomic.Int64 // by how much a coordinator's clock is wrong, in nanoseconds
-	disks   map[string]*simnet.Disk
-	history *history.History
-	faults  []string // that have come, for people
+	seed     uint64
+	machines machines
+	history  *history.History
+	faults   []string // that have come, for people
 
 	mu        sync.Mutex        // guards below
 	submitted map[string]string // ids of acknowledged jobs by name
@@ -54,16 +50,9 @@ type chaosSimulation struct {
 func newChaosSimulation(t *testing.T, seed uint64) *chaosSimulation {
 	t.Helper()
 	s := &chaosSimulation{
-		seed: seed, clocks: map[string]*atomic.Int64{}, disks: map[string]*simnet.Disk{}, history: history.New(), submitted: map[string]string{},
+		seed: seed, machines: newMachines(seed), history: history.New(), submitted: map[string]string{},
 	}
-	for k, id := range coordinatorIDs {
-		s.clocks[id], s.disks[id] = &atomic.Int64{}, simnet.NewDisk(seed+uint64(k))
-	}
-	s.simCluster = startSimCluster(&simCluster{t: t, ids: coordinatorIDs, kernels: "portable", configure: func(c *coordinator.Config) {
-		clock := s.clocks[c.ID]
-		c.Now = func() time.Time { return time.Now().Add(time.Duration(clock.Load())) }
-		c.Disk = s.disks[c.ID].Wrap
-	}}, seed)
+	s.simCluster = startSimCluster(&simCluster{t: t, ids: coordinatorIDs, kernels: "portable", configure: s.machines.install}, seed)
 	s.net.Delay(5*time.Millisecond, 30*time.Millisecond) // so that the training lasts for some seconds
 	return s
 }
@@ -96,13 +85,6 @@ func (s *chaosSimulation) prepare() (job string) {
 		s.t.Fatal(err)
 	}
 	return r.ID
-}
-
-// heal makes all disks fast. The clocks stay wrong: nothing may depend on them.
-func (s *chaosSimulation) heal() {
-	for _, id := range coordinatorIDs {
-		s.disks[id].Delay(0, 0)
-	}
 }
 
 // check checks what the cluster has after the chaos against what it acknowledged.
@@ -152,7 +134,7 @@ func simulateChaos(t *testing.T, seed uint64) {
 	stop := s.startClients()
 	defer stop()
 	s.injectFaults(rand.New(rand.NewPCG(seed, 4)))
-	s.heal()
+	s.machines.healDisks() // the clocks stay wrong: nothing may depend on them
 	stop()
 	s.check(training)
 	known, unknown := s.history.Len()

@@ -13,7 +13,7 @@ import (
 )
 
 // startClients starts clients that submit jobs, write and read notes of versions, move versions and
-// send attempts. It returns a function that ends them and waits until they have.
+// send and count attempts. It returns a function that ends them and waits until they have.
 func (s *chaosSimulation) startClients() (stop func()) {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var clients sync.WaitGroup
@@ -39,6 +39,7 @@ func (s *chaosSimulation) startClients() (stop func()) {
 		start(app, 500*time.Millisecond, func(api *client.Client, k int) {
 			s.sendAttempt(api, fmt.Sprint("student", k%2), fmt.Sprint(app, "-", k))
 		})
+		start(fmt.Sprint("teacher", n), 300*time.Millisecond, func(api *client.Client, k int) { s.countAnswers(api, fmt.Sprint("student", n), k%2 == 0) })
 	}
 	stages := []wire.ModelStage{wire.Staging, wire.Development}
 	start("promoter", 2*time.Second, func(api *client.Client, k int) { s.promote(api, 1, stages[k%2]) })
@@ -101,6 +102,21 @@ func (s *chaosSimulation) sendAttempt(api *client.Client, student, id string) {
 	})
 }
 
+// countAnswers reads how many answers a student has given, by the route for a class or by that for a student.
+func (s *chaosSimulation) countAnswers(api *client.Client, student string, asClass bool) {
+	_ = s.history.Count(student, func() (int, error) {
+		if !asClass {
+			view, err := api.Student(s.t.Context(), "", student)
+			return int(view.Answers), err
+		}
+		class, err := api.Standings(s.t.Context(), "", student)
+		if err != nil {
+			return 0, err
+		}
+		return int(class.Students[0].Answers), nil
+	})
+}
+
 // injectFaults causes faults until chaosTime is over. Several last at the same time.
 func (s *chaosSimulation) injectFaults(chance *rand.Rand) {
 	for end := time.Now().Add(chaosTime); time.Now().Before(end); {
@@ -115,14 +131,17 @@ func (s *chaosSimulation) injectFaults(chance *rand.Rand) {
 
 func (s *chaosSimulation) letClockJump(id string, chance *rand.Rand) time.Duration {
 	jump := time.Duration(chance.IntN(12*60)-6*60) * time.Minute
-	s.clocks[id].Store(int64(jump))
+	if chance.IntN(4) == 0 {
+		jump *= 1500 // up to a year
+	}
+	s.machines[id].clock.Store(int64(jump))
 	return jump
 }
 
 // injectCoordinatorFault causes a fault of one coordinator and returns what it is.
 func (s *chaosSimulation) injectCoordinatorFault(id string, chance *rand.Rand) string {
-	switch chance.IntN(8) {
-	case 0, 1: // the clock jumps by up to six hours, forwards or backwards
+	switch chance.IntN(12) {
+	case 0, 1: // the clock jumps forwards or backwards
 		return "has a clock that is wrong by " + s.letClockJump(id, chance).String()
 	case 2:
 		for range 20 {
@@ -132,27 +151,72 @@ func (s *chaosSimulation) injectCoordinatorFault(id string, chance *rand.Rand) s
 		return "had a clock that jumped all the time"
 	case 3, 4: // each write takes long
 		most := time.Duration(20+chance.IntN(500)) * time.Millisecond
-		s.disks[id].Delay(most/4, most)
+		s.machines[id].disk.Delay(most/4, most)
 		return "has a disk that takes up to " + most.String()
 	case 5: // the disk stalls for some seconds
 		stall := time.Duration(1000+chance.IntN(7000)) * time.Millisecond
-		s.disks[id].Delay(stall, stall)
+		s.machines[id].disk.Delay(stall, stall)
 		sleep(stall)
-		s.disks[id].Delay(0, 0)
+		s.machines[id].disk.Delay(0, 0)
 		return "had a disk that stalled for " + stall.String()
 	case 6:
 		s.net.Isolate(id)
 		sleep(time.Duration(1000+chance.IntN(7000)) * time.Millisecond)
 		s.net.Heal(id)
 		return "was cut off"
+	case 7:
+		s.machines[id].disk.Freeze()
+		return "has a disk that stalls until the end"
+	case 8:
+		s.interruptTransfer(id, chance)
+		return "was cut off during a transfer of the leadership"
+	case 9:
+		s.cutPower(chance, id)
+		return "had a power cut"
+	case 10:
+		s.cutPower(chance, coordinatorIDs...)
+		return "and all others had a power cut"
 	default:
-		if err := s.coordinators[id].Close(); err != nil {
-			s.t.Error(err)
-		}
-		delete(s.coordinators, id)
-		s.net.Host(id).CloseRaft()
+		s.machines[id].disk.Heal()
+		s.stopCoordinator(id, false)
 		sleep(time.Duration(chance.IntN(4000)) * time.Millisecond)
 		s.startCoordinator(id)
 		return "was started again"
+	}
+}
+
+// interruptTransfer isolates a coordinator while the leadership is being transferred to a random one.
+func (s *chaosSimulation) interruptTransfer(id string, chance *rand.Rand) {
+	api, to := s.client("operator"), coordinatorIDs[chance.IntN(len(coordinatorIDs))]
+	var transfer sync.WaitGroup
+	transfer.Go(func() {
+		ctx, cancel := context.WithTimeout(s.t.Context(), 5*time.Second)
+		defer cancel()
+		_, _ = api.TransferLeadership(ctx, to) // any outcome is allowed
+	})
+	sleep(time.Duration(chance.IntN(400)) * time.Millisecond)
+	s.net.Isolate(id)
+	sleep(time.Duration(500+chance.IntN(4000)) * time.Millisecond)
+	s.net.Heal(id)
+	transfer.Wait()
+}
+
+// cutPower stops coordinators at the same instant, while their disks are slow enough to have unsynced writes.
+func (s *chaosSimulation) cutPower(chance *rand.Rand, ids ...string) {
+	for _, id := range ids {
+		s.machines[id].disk.Delay(50*time.Millisecond, 400*time.Millisecond)
+	}
+	sleep(time.Duration(500+chance.IntN(1000)) * time.Millisecond)
+	for _, id := range ids {
+		s.net.Isolate(id)
+		s.machines[id].disk.CutPower()
+	}
+	for _, id := range ids {
+		s.stopCoordinator(id, false)
+	}
+	for _, id := range ids {
+		s.machines[id].disk.Heal()
+		s.net.Heal(id)
+		s.startCoordinator(id)
 	}
 }

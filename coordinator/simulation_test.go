@@ -53,6 +53,11 @@ type simCluster struct {
 // httpPort is the port of every coordinator's API.
 const httpPort = 80
 
+const raftPort = 7000
+
+// raftOverTCP selects the Raft transport of a real coordinator, which answers heartbeats while a write is in progress.
+func raftOverTCP(c *coordinator.Config) { c.Raft = nil }
+
 var coordinatorIDs = []string{"c1", "c2", "c3"}
 
 // timings returns longer timings than the default ones, so that an hour has fewer heartbeats.
@@ -91,6 +96,15 @@ func startSimCluster(w *simCluster, seed uint64) *simCluster {
 // startCoordinator starts a coordinator. If it ran before, it continues with its data.
 func (w *simCluster) startCoordinator(id string) {
 	w.t.Helper()
+	n, err := coordinator.Start(w.t.Context(), w.coordinatorConfig(id))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.coordinators[id] = n
+}
+
+// coordinatorConfig opens a coordinator's ports, and returns its configuration.
+func (w *simCluster) coordinatorConfig(id string) coordinator.Config {
 	host := w.net.Host(id)
 	_, raft := host.Raft()
 	l := host.Listen(httpPort)
@@ -110,11 +124,17 @@ func (w *simCluster) startCoordinator(id string) {
 	if w.configure != nil {
 		w.configure(&c)
 	}
-	n, err := coordinator.Start(w.t.Context(), c)
-	if err != nil {
-		w.t.Fatal(err)
+	if c.Raft == nil { // see raftOverTCP
+		l := host.Listen(raftPort)
+		var err error
+		if c.Raft, err = consensus.NewTransportOver(l, l.Addr().String(), host.Dial, w.log); err != nil {
+			w.t.Fatal(err)
+		}
+		for k, p := range c.Peers {
+			c.Peers[k].Addr = net.JoinHostPort(w.net.Host(p.ID).IP, strconv.Itoa(raftPort))
+		}
 	}
-	w.coordinators[id] = n
+	return c
 }
 
 // client returns a client on a host that connects to any coordinator.

@@ -13,7 +13,7 @@ import (
 
 // ReleaseBefore is the last commit of the feature level below wire.FeatureLevel: the
 // release that can return until an upgrade is finished.
-const ReleaseBefore = "27fe66337e97da4e5d0f10c915cda8a4e07080d4"
+const ReleaseBefore = "6dccd759df4111940edd25f2f086a2e2dfba3551"
 
 // ErrNoHistory says that a commit is not in this copy of the repository.
 var ErrNoHistory = errors.New("the repository's history is not here (a shallow clone?)")

@@ -72,6 +72,16 @@ func (h *History) Read(do func() (values map[string]string, err error)) error {
 	return nil
 }
 
+// Count records a read of how many values a log has. A read that fails is left out.
+func (h *History) Count(log string, do func() (int, error)) error {
+	called := h.now()
+	n, err := do()
+	if err == nil {
+		h.add(h.logs, log, porcupine.Operation{Call: called, Output: n, Return: h.now()})
+	}
+	return err
+}
+
 func (h *History) now() int64 { return int64(time.Since(h.start)) }
 
 func (h *History) add(to map[string][]porcupine.Operation, key string, o porcupine.Operation) {
@@ -136,7 +146,7 @@ func describeOperations(ops []porcupine.Operation) string {
 		}
 		fmt.Fprintf(&text, "  %v to %s: ", time.Duration(o.Call), returned)
 		if o.Input == nil {
-			fmt.Fprintf(&text, "read %q\n", o.Output)
+			fmt.Fprintf(&text, "read %#v\n", o.Output)
 		} else {
 			fmt.Fprintf(&text, "write %q\n", o.Input)
 		}

@@ -52,3 +52,13 @@ func TestHistoriesOfLogs(t *testing.T) {
 		}
 	}
 }
+
+func TestCount_MustIncludeAcknowledgedValues(t *testing.T) {
+	for count, good := range map[int]bool{0: false, 1: true, 2: true, 3: false} {
+		h := New()
+		h.logs["x"] = []porcupine.Operation{at(1, 2, change("a"), nil), at(3, 6, change("b"), nil), at(4, 5, nil, count)}
+		if faults := h.Check(map[string][]string{"x": {"a", "b"}}, time.Minute); (len(faults) == 0) != good {
+			t.Errorf("count %d: %v", count, faults)
+		}
+	}
+}

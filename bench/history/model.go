@@ -24,7 +24,12 @@ func registerModel() porcupine.Model {
 func logModel() porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return 0 },
-		Step: func(state, _, output any) (bool, any) { return state == output, state.(int) + 1 },
+		Step: func(state, input, output any) (bool, any) {
+			if input == nil { // a count
+				return state == output, state
+			}
+			return state == output, state.(int) + 1
+		},
 	}
 }
 
@@ -39,7 +44,12 @@ func placeInLog(key string, ops []porcupine.Operation, found []string) (placed [
 		}
 		places[value] = k
 	}
+	counts := 0
 	for _, o := range ops {
+		if o.Input == nil {
+			placed, counts = append(placed, o), counts+1
+			continue
+		}
 		value := string(o.Input.(change))
 		place, ok := places[value]
 		switch {
@@ -50,8 +60,8 @@ func placeInLog(key string, ops []porcupine.Operation, found []string) (placed [
 			faults = append(faults, fmt.Sprintf("%s has lost %q, which was acknowledged", key, value))
 		}
 	}
-	if len(placed) < len(places) {
-		faults = append(faults, fmt.Sprintf("%s has %d values of which only %d were sent", key, len(places), len(placed)))
+	if len(placed)-counts < len(places) {
+		faults = append(faults, fmt.Sprintf("%s has %d values of which only %d were sent", key, len(places), len(placed)-counts))
 	}
 	return placed, faults
 }

@@ -20,6 +20,7 @@ import (
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/diskwatch"
 	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/cluster/rejoin"
 	"cohort/coordinator/jobfile"
@@ -120,8 +121,10 @@ func (c Coordinator) open(ctx context.Context, since time.Time) (*opened, error)
 	if err != nil {
 		return nil, errors.Join(err, w.close())
 	}
-	// The node ends by Close, in its own order, not when ctx does.
-	node, err := coordinator.Start(context.WithoutCancel(ctx), config)
+	// ctx interrupts only the start, which may wait for a repair. Afterwards the node ends by Close, in its own order.
+	running, interrupt := context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, interrupt)()
+	node, err := coordinator.Start(running, config)
 	if err != nil {
 		return nil, err
 	}
@@ -249,6 +252,12 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		return config, err
 	}
 	config.Own = own.WithKeys(w.keys)
+	// Each of these directories may be a file system of its own.
+	config.DiskProbe, err = diskwatch.OpenProbe(w.DataDir, filepath.Join(w.DataDir, "raft"), filepath.Join(w.DataDir, "blobs"), filepath.Join(w.DataDir, "gateway"))
+	if err != nil {
+		return config, err
+	}
+	w.opened = append(w.opened, config.DiskProbe)
 	if config.Gossip, err = w.gossip(ctx); err != nil {
 		return config, err
 	}

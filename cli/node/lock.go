@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/storage/durable"
 )
 
 // Errors of a data folder.
@@ -33,7 +35,7 @@ type Folder struct {
 // Lock makes a node's data folder if need be and takes it for this process,
 // until the lock is closed or the process ends, however it ends.
 func Lock(dir string) (*Folder, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := makeDataDir(dir); err != nil {
 		return nil, unusableFolder(err)
 	}
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o644)
@@ -54,6 +56,23 @@ func Lock(dir string) (*Folder, error) {
 		return nil, unusableFolder(err)
 	}
 	return &Folder{f, since}, nil
+}
+
+// makeDataDir creates a directory and its missing parents, so that they survive a power cut.
+func makeDataDir(dir string) error {
+	var missing []string
+	for path := filepath.Clean(dir); path != filepath.Dir(path); path = filepath.Dir(path) {
+		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+			missing = append(missing, path)
+		}
+	}
+	err := os.MkdirAll(dir, 0o755)
+	for _, path := range missing {
+		if err == nil {
+			err = durable.SyncFolder(filepath.Dir(path))
+		}
+	}
+	return err
 }
 
 // The lock file's first 20 bytes are the holder's number, its second line is since when

@@ -16,8 +16,8 @@ import (
 // reopenPause is between tries to start a node again on its folder.
 const reopenPause = 200 * time.Millisecond
 
-// CoordinatorNode is a running coordinator. Where an older cluster takes it back, it is started
-// again on the same folder and addresses, within the process.
+// CoordinatorNode is a running coordinator. Where an older cluster takes it back or its log is corrupt,
+// it is started again on the same folder and addresses, within the process.
 type CoordinatorNode struct {
 	config  Coordinator
 	lock    *Folder
@@ -50,6 +50,13 @@ func (n *CoordinatorNode) run(ctx context.Context) {
 		case err := <-node.Refused():
 			n.refused <- err
 			return
+		case <-node.Corrupt():
+			if err := node.Close(); err != nil {
+				n.config.Logger.Warn("the coordinator did not shut down gracefully", "coordinator", n.config.ID, "error", err)
+			}
+			if !n.reopen(ctx) {
+				return
+			}
 		case <-node.Superseded():
 			if err := node.SetAside(); err != nil { //nolint:contextcheck // closing outlives ctx; the folder can be opened again
 				n.config.Logger.Error("the provisional cluster could not be set aside", "coordinator", n.config.ID, "error", err)

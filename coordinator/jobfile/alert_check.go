@@ -104,6 +104,18 @@ const (
 	// The metric `cohort_http_requests_shed_total` shows which class of requests is affected. Reduce the load, add
 	// replicas, or give the coordinators more CPUs. See `cohort docs serving`.
 	WhenOverloaded = "overloaded"
+	// WhenDiskFault fires when a coordinator's writes stall or fail.
+	//
+	// Check the machine's kernel log, and repair or replace the disk.
+	WhenDiskFault = "disk-fault"
+	// WhenClockSkew fires when a coordinator's clock differs from the others by more than ten seconds.
+	//
+	// Correct the clock. See `cohort docs high-availability`.
+	WhenClockSkew = "clock-skew"
+	// WhenStateMismatch fires when the hourly hash of a coordinator's replicated state differs from the others.
+	//
+	// Restart that coordinator with an empty `data_dir`. Keep the old directory, and report the bug.
+	WhenStateMismatch = "state-mismatch"
 )
 
 // AlertConditions lists all conditions.
@@ -111,7 +123,7 @@ func AlertConditions() []string {
 	return []string{
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
-		WhenOverloaded,
+		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch,
 	}
 }
 
@@ -142,6 +154,9 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenCertificateEnds, When: WhenCertificateEnds, Again: "24h"},
 		{Name: WhenServicePanic, When: WhenServicePanic, Again: "24h"},
 		{Name: WhenOverloaded, When: WhenOverloaded, Again: "4h"},
+		{Name: WhenDiskFault, When: WhenDiskFault, For: "1m", Again: "4h"},
+		{Name: WhenClockSkew, When: WhenClockSkew, For: "1m", Again: "24h"},
+		{Name: WhenStateMismatch, When: WhenStateMismatch, For: "2m", Again: "4h"},
 	}
 }
 

@@ -358,6 +358,8 @@ type StatusReply struct {
 	// DiskFull means that the responding coordinator cannot write to its disk, and therefore cannot take part in an
 	// election.
 	DiskFull bool `json:"disk_full,omitempty"`
+	// DiskSlow means that recent writes of the responding coordinator were slow or have failed.
+	DiskSlow bool `json:"disk_slow,omitempty"`
 	// RebuildingIndex means that the responding coordinator is rebuilding its attempt index, and could not serve the student
 	// routes as the leader.
 	RebuildingIndex bool `json:"rebuilding_index,omitempty"`

@@ -27,6 +27,8 @@ type AttemptLog struct {
 	Known  int    `json:"known"`     // sealed attempts whose ids are still in the state
 	Oldest int64  `json:"oldest_ms"` // arrival time of the oldest unsealed attempt; 0 if all are sealed
 	Time   int64  `json:"time_us"`   // the latest time assigned to an attempt that had no time
+	// Ahead is the latest time that was assigned before a clock was set back; 0 if that has never happened.
+	Ahead int64 `json:"ahead_us,omitempty"`
 	// Lost is the number of log positions in segments that were written off.
 	Lost uint64 `json:"lost,omitempty"`
 }

@@ -24,4 +24,9 @@ type Checkup struct {
 	Panics map[string]int64 `json:"panics,omitempty"`
 	// LastShed is when the coordinator last rejected a request because of overload, in Unix milliseconds; 0 if never.
 	LastShed int64 `json:"last_shed_ms,omitempty"`
+	// DiskFault describes a write that has stalled or failed recently.
+	DiskFault string `json:"disk_fault,omitempty"`
+	// StateHash is the hash of the replicated state after the log entry StateIndex. All coordinators hash the same entry, once an hour.
+	StateHash  string `json:"state_hash,omitempty"`
+	StateIndex uint64 `json:"state_index,omitempty"`
 }

@@ -11,7 +11,10 @@ import (
 // leader proposes no command above the level that the state holds, and what a release
 // before could not read is written only where View.Level() is at least the level that it
 // came with (coordinator/cluster/state/DESIGN.md, "A new feature level").
-const FeatureLevel = 21
+const FeatureLevel = 22
+
+// LevelClockRecovery is the feature level from which the times of attempts and schedules follow a clock that is set back.
+const LevelClockRecovery = 22
 
 // LevelVersions is the feature level from which on workers report the versions of stages
 // that they run.

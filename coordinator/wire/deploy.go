@@ -179,6 +179,9 @@ type AppendAttempts struct {
 	Requests []int `json:"requests,omitempty"`
 	// Senders says who sent each of Requests, for the audit trails; from LevelSenders on.
 	Senders []Sender `json:"senders,omitempty"`
+	// After has, for each of Requests, the time of the student's newest answer in Unix microseconds. It keeps the order of that
+	// student's answers when the clock is set back. It is set from LevelClockRecovery on.
+	After []int64 `json:"after_us,omitempty"`
 }
 
 // Sender is who sent a request.

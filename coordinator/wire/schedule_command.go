@@ -20,6 +20,8 @@ type SetSchedule struct {
 // FireSchedule settles what becomes of the firings from At up to Next. It is
 // refused unless the schedule's Next is At, so that each firing is settled once,
 // whoever leads. A firing that waits already and is named again leaves the queue.
+//
+// From LevelClockRecovery on, a command without firings moves Next back.
 type FireSchedule struct {
 	Schedule string   `json:"schedule"`
 	At       int64    `json:"at_ms"`

@@ -50,6 +50,11 @@ func ReadAttempts(ctx context.Context, blobs Blobs, s dataplane.Segment, visit f
 		return fmt.Errorf("open segment %d to %d: %w", s.First, s.Last, err)
 	}
 	defer rc.Close() //nolint:errcheck // read only
+	defer func() {
+		if errors.Is(err, ErrCorrupt) {
+			_, _ = io.Copy(io.Discard, rc) // a replicated store repairs a blob when the hash is checked at its end
+		}
+	}()
 	from := &errorReader{Reader: rc}
 	z, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1))
 	if err != nil {

@@ -44,15 +44,19 @@ func OpenFolder(dir string) (*Folder, error) { return openFolder(dir, true) }
 // OpenCache opens a store that may lose blobs in a power cut, and creates it if needed.
 func OpenCache(dir string) (*Folder, error) { return openFolder(dir, false) }
 
-func openFolder(dir string, durable bool) (*Folder, error) {
+func openFolder(dir string, isDurable bool) (*Folder, error) {
 	tmp := filepath.Join(dir, tempFolder)
 	if err := os.RemoveAll(tmp); err != nil { // left by a killed process
 		return nil, fmt.Errorf("clean blob store: %w", err)
 	}
-	if err := os.MkdirAll(tmp, 0o755); err != nil {
+	err := os.MkdirAll(tmp, 0o755)
+	if err == nil && isDurable {
+		err = durable.SyncFolder(filepath.Dir(dir)) // the store may be new
+	}
+	if err != nil {
 		return nil, fmt.Errorf("make blob store: %w", err)
 	}
-	return &Folder{dir: dir, durable: durable}, nil
+	return &Folder{dir: dir, durable: isDurable}, nil
 }
 
 func (f *Folder) path(hash string) string { return filepath.Join(f.dir, hash[:2], hash) }

@@ -22,6 +22,8 @@ import (
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/diskwatch"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/experiments/datasets"
 	"cohort/coordinator/ops/audit"
@@ -87,10 +89,11 @@ type Deps struct {
 	Blobs         lake.Blobs
 	Copies        blobs.Own // this coordinator's own copies of blobs; nil: all coordinators share one store
 	Members       Members
-	Majority      func() *Majority // counted while no leader is known; nil, or a nil result: not counted
-	DiskFull      func() bool      // whether this coordinator can't write; nil: never
-	CheckIndex    func() error     // fails with the progress while the attempt index is being rebuilt; nil: never
-	Stopping      func() bool      // whether this coordinator is shutting down; nil: never
+	Majority      func() *Majority   // counted while no leader is known; nil, or a nil result: not counted
+	DiskFull      func() bool        // whether this coordinator can't write; nil: never
+	Disk          *diskwatch.Monitor // nil: the disk never stalls or fails
+	CheckIndex    func() error       // fails with the progress while the attempt index is being rebuilt; nil: never
+	Stopping      func() bool        // whether this coordinator is shutting down; nil: never
 	Logs          Logs
 	Leases        Leases
 	Progress      *Progress
@@ -117,6 +120,10 @@ type Deps struct {
 
 	// Admission queues and sheds requests under overload. If it is nil, the API creates its own.
 	Admission *admission.Controller
+
+	// BlobProxy returns the base URL of a coordinator that must serve a request for a blob of a size, or an empty string if this
+	// coordinator can. It may be nil.
+	BlobProxy func(ctx context.Context, size int64) string
 
 	// ConnectError returns why the leader cannot connect to an address of a worker, or nil. If it is nil, nothing is checked.
 	ConnectError func(worker, addr string) error
@@ -148,6 +155,9 @@ func newAPI(d Deps) *api {
 	if a.Now == nil {
 		a.Now = time.Now
 	}
+	if a.Disk == nil {
+		a.Disk = diskwatch.New(time.Hour)
+	}
 	if a.Admission == nil {
 		a.Admission = admission.New()
 	}
@@ -155,9 +165,9 @@ func newAPI(d Deps) *api {
 	a.handle("GET /live", a.getLive)
 	a.handle("GET /ready", a.getReady)
 	a.handle("GET /serving", a.getServing)
-	a.serveBlobs("/v1/blobs", a.Blobs)
+	a.serveBlobs("/v1/blobs", a.Blobs, a.handleOnHealthyDisk)
 	if a.Copies != nil {
-		a.serveBlobs("/v1/copies", a.Copies)
+		a.serveBlobs("/v1/copies", a.Copies, a.handle)
 		a.handle("GET /v1/copies", a.listCopies)
 		a.handle("GET /v1/copies-digests", a.digestCopies)
 	}
@@ -288,9 +298,13 @@ func (a *api) onLeader(h, forward handler) handler {
 		ctx, cancel := context.WithCancelCause(r.Context())
 		defer cancel(nil)
 		defer context.AfterFunc(leaderCtx, func() { cancel(context.Cause(leaderCtx)) })() //nolint:contextcheck // as above
-		if r.Method == http.MethodGet {
+		if r.Method == http.MethodGet || r.Method == http.MethodHead || routes[r.Pattern].traits&readOnly != 0 {
 			if err := a.Consensus.VerifyLeader(ctx); err != nil {
 				return err
+			}
+			// In a later term, the state may still lack what another leader has committed in between.
+			if now, _ := a.Consensus.Serving(); now != leaderCtx {
+				return consensus.ErrNotLeader
 			}
 		}
 		return h(w, r.WithContext(ctx))

@@ -21,11 +21,24 @@ func blobHash(r *http.Request) (string, error) {
 }
 
 // serveBlobs serves the blobs of a store below a path.
-func (a *api) serveBlobs(path string, store lake.Blobs) {
+func (a *api) serveBlobs(path string, store lake.Blobs, handle func(string, handler)) {
 	get := func(w http.ResponseWriter, r *http.Request) error { return a.getBlob(store, w, r) }
-	a.handle("GET "+path+"/{hash}", get)
-	a.handle("HEAD "+path+"/{hash}", get)
-	a.handle("PUT "+path+"/{hash}", func(w http.ResponseWriter, r *http.Request) error { return putBlob(store, w, r) })
+	handle("GET "+path+"/{hash}", get)
+	handle("HEAD "+path+"/{hash}", get)
+	handle("PUT "+path+"/{hash}", func(w http.ResponseWriter, r *http.Request) error { return putBlob(store, w, r) })
+}
+
+// handleOnHealthyDisk is handle for a route that writes to the disk. If this coordinator cannot, another one serves the request.
+func (a *api) handleOnHealthyDisk(pattern string, h handler) {
+	h = a.recordRequests(pattern, h)
+	a.guard(pattern, func(w http.ResponseWriter, r *http.Request) error {
+		if a.BlobProxy != nil && r.Header.Get(headerForwarded) == "" {
+			if base := a.BlobProxy(r.Context(), r.ContentLength); base != "" {
+				return a.forwardTo(r.Context(), base, w, r)
+			}
+		}
+		return h(w, r)
+	})
 }
 
 // blobPiece is how many bytes of a blob are sent at a time. Each piece costs several system calls, and wakes the receiver.

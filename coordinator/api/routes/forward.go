@@ -17,7 +17,12 @@ func (a *api) forward(w http.ResponseWriter, r *http.Request) error {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(a.Consensus.LeaderTerm(), cancel)() //nolint:contextcheck // the end of the leader's term also ends it
-	reply, err := a.askLeader(ctx, r)
+	return a.forwardTo(ctx, a.LeaderURL(), w, r)
+}
+
+// forwardTo sends a request to the coordinator with a base URL, and copies the response.
+func (a *api) forwardTo(ctx context.Context, base string, w http.ResponseWriter, r *http.Request) error {
+	reply, err := a.ask(ctx, base, r)
 	if err != nil {
 		return err
 	}
@@ -25,7 +30,7 @@ func (a *api) forward(w http.ResponseWriter, r *http.Request) error {
 	maps.Copy(w.Header(), reply.Header)
 	w.WriteHeader(reply.StatusCode)
 	if _, err := io.Copy(w, reply.Body); err != nil {
-		a.Logger.Debug("forwarding the leader's response was interrupted", "error", err)
+		a.Logger.Debug("forwarding a response was interrupted", "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the answer is incomplete
 	}
 	return nil
@@ -33,7 +38,10 @@ func (a *api) forward(w http.ResponseWriter, r *http.Request) error {
 
 // askLeader sends a request to the leader. The caller closes the answer's body.
 func (a *api) askLeader(ctx context.Context, r *http.Request) (*http.Response, error) {
-	base := a.LeaderURL()
+	return a.ask(ctx, a.LeaderURL(), r)
+}
+
+func (a *api) ask(ctx context.Context, base string, r *http.Request) (*http.Response, error) {
 	if base == "" || r.Header.Get(headerForwarded) != "" {
 		return nil, a.noLeader()
 	}
@@ -49,7 +57,7 @@ func (a *api) askLeader(ctx context.Context, r *http.Request) (*http.Response, e
 	out.ContentLength = r.ContentLength
 	reply, err := a.Transport.RoundTrip(out)
 	if err != nil {
-		a.Logger.Debug("the leader does not respond", "leader", base, "error", err)
+		a.Logger.Debug("a coordinator does not respond", "url", base, "error", err)
 		return nil, a.noLeader()
 	}
 	return reply, nil

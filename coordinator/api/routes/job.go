@@ -33,7 +33,7 @@ func (a *api) getStatus(w http.ResponseWriter, _ *http.Request) error {
 	}
 	return writeAnswer(w, v.Index(), wire.StatusReply{
 		Node: a.ID, Leader: id, Peers: peers, Index: v.Index(), Level: v.Level(), Version: a.Version,
-		DiskFull: a.DiskFull != nil && a.DiskFull(), RebuildingIndex: a.checkIndex() != nil,
+		DiskFull: a.DiskFull != nil && a.DiskFull(), DiskSlow: a.Disk.IsSlow(), RebuildingIndex: a.checkIndex() != nil,
 	})
 }
 

@@ -3,9 +3,11 @@ package routes
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
+	"syscall"
 	"time"
 
 	"cohort/coordinator/wire"
@@ -51,10 +53,10 @@ const catchUpWait = time.Second
 // getReady answers that the cluster takes writes, and that this node has applied all that was committed before: one
 // that has not can't take over from another that is restarted next.
 func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
-	if a.DiskFull != nil && a.DiskFull() {
-		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it cannot accept writes"}
-	}
 	if r.Header.Get(headerLogOnly) == "" {
+		if err := a.checkDisk(); err != nil {
+			return err
+		}
 		if err := a.checkIndex(); err != nil {
 			return err
 		}
@@ -67,8 +69,20 @@ func (a *api) getReady(w http.ResponseWriter, r *http.Request) error {
 }
 
 // headerLogOnly marks a follower's request for the leader's /ready. The follower needs the leader's position in the Raft log,
-// whatever the state of the leader's attempt index.
+// whatever the state of the leader's disk and attempt index.
 const headerLogOnly = "Cohort-Log-Only"
+
+// checkDisk fails while this node cannot write.
+func (a *api) checkDisk() error {
+	fault := a.Disk.Fault() // first, because DiskFull can block on a stalled disk
+	if (fault == nil || errors.Is(fault, syscall.ENOSPC)) && a.DiskFull != nil && a.DiskFull() {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it cannot accept writes"}
+	}
+	if fault != nil {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf("coordinator %s cannot accept writes: %v", a.ID, fault)}
+	}
+	return nil
+}
 
 // checkIndex fails while this node is rebuilding its attempt index.
 func (a *api) checkIndex() error {
@@ -135,9 +149,9 @@ func (a *api) getLive(w http.ResponseWriter, _ *http.Request) error {
 	return writeAnswer(w, 0, wire.LiveReply{Live: true, Node: a.ID})
 }
 
-// Starting returns a handler for a coordinator that has not read its data folder yet. It is live; each other
+// Unavailable returns a handler for a coordinator that has not opened its data directory yet. It is live; each other
 // request is answered with status 503 and the reason, after which clients ask another coordinator.
-func Starting(id string) http.Handler {
+func Unavailable(id, reason string) http.Handler {
 	a := &api{}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/live" {
@@ -145,6 +159,6 @@ func Starting(id string) http.Handler {
 			return
 		}
 		w.Header().Set("Retry-After", "1")
-		a.writeError(w, r, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + id + " is starting: it is reading its data directory"})
+		a.writeError(w, r, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + id + " " + reason})
 	})
 }

@@ -90,14 +90,14 @@ func TestACoordinatorThatIsBehindIsNotReady(t *testing.T) {
 func TestAStartingCoordinatorSaysSo(t *testing.T) {
 	for _, path := range []string{"/health", "/ready", "/invocations", "/v1/jobs", "/"} {
 		w := httptest.NewRecorder()
-		Starting("c1").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+		Unavailable("c1", "is starting").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		var reply wire.Error
 		if err := json.Unmarshal(w.Body.Bytes(), &reply); err != nil || w.Code != http.StatusServiceUnavailable || reply.Code != wire.CodeNoLeader || !strings.Contains(reply.Message, "c1 is starting") {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}
 	}
 	w := httptest.NewRecorder()
-	Starting("c1").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/live", nil))
+	Unavailable("c1", "is starting").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/live", nil))
 	if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `"starting":true`) {
 		t.Errorf("/live: %d %s", w.Code, w.Body)
 	}

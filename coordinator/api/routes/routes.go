@@ -33,6 +33,7 @@ const (
 	writesStudents                    // likewise, but it is answered even if it can't be recorded
 	shared                            // pages of the origins that the coordinator's file names may use it
 	idempotent                        // it is retried if the leader changes
+	readOnly                          // it commits nothing although its method is POST, so the leadership must be verified
 )
 
 // route is all that the API and its description know of a route beside its handler.
@@ -72,7 +73,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"/ping":                {anyone, 0, "Check whether a model is serving", []parameter{model}, nil, text},
 	"/health":              {anyone, 0, "Check whether a model is serving", []parameter{model}, nil, text},
 	"GET /live":            {anyone, 0, "Liveness probe: check that the coordinator is running, with or without a leader", nil, nil, wire.LiveReply{}},
-	"GET /ready":           {anyone, 0, "Readiness probe: check that the cluster accepts writes, and that this coordinator has caught up and is not rebuilding its attempt index. If not, the response has status 503 and gives the reason", nil, nil, wire.ReadyReply{}},
+	"GET /ready":           {anyone, 0, "Readiness probe: check that the cluster accepts writes, and that this coordinator has caught up, can write to its disk, and is not rebuilding its attempt index. If not, the response has status 503 and gives the reason", nil, nil, wire.ReadyReply{}},
 	"GET /serving":         {anyone, 0, "Load balancer probe: check that this coordinator has caught up since its start and is not shutting down. It needs no quorum", nil, nil, wire.ServingReply{}},
 	"/version":             {anyone, 0, "Get the cohort release of the serving replica", []parameter{model}, nil, text},
 	"GET /v1/openapi.json": {anyone, 0, "Get this OpenAPI description", nil, nil, anyJSON},
@@ -127,7 +128,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	}, octets, wire.RestoreReply{}},
 	"POST /v1/clean":           {admin, 0, "Apply the retention rules and delete unreferenced blobs", nil, wire.CleanRequest{}, wire.CleanReply{}},
 	"POST /v1/forgotten":       {admin, writesStudents, "Erase students' data and retrain the models that were trained on it", nil, wire.ForgetStudentsRequest{}, wire.ForgottenReply{}},
-	"POST /v1/forgotten/found": {admin, readsStudents, "Preview an erasure: list the data that the cluster holds about students", nil, wire.ForgetStudentsRequest{}, wire.FoundStudents{}},
+	"POST /v1/forgotten/found": {admin, readsStudents | readOnly, "Preview an erasure: list the data that the cluster holds about students", nil, wire.ForgetStudentsRequest{}, wire.FoundStudents{}},
 	"GET /v1/forgotten":        {admin | worker | coordinator, 0, "List erased students (as hashes) and the erasure work that remains", nil, nil, wire.ForgottenReply{}},
 
 	"POST /v1/blobs/{hash}/write-off": {admin, 0, "Mark a blob as permanently lost. The blob must be missing or corrupt on every coordinator", nil, wire.WriteOffRequest{}, wire.WriteOffReply{}},
@@ -157,7 +158,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		parameter{"starred", false, "If true, return only starred jobs."}, parameter{"before", 0, "Pagination: the create_index of the last job on the previous page."},
 		parameter{"result", "", "Include only this field of each job's result, such as `test`. Repeat the parameter for several fields."}), nil, []wire.JobView{}},
 	"POST /v1/jobs":      {operators, 0, "Submit a job", nil, wire.SubmitRequest{}, wire.SubmitReply{}},
-	"POST /v1/jobs/plan": {operators, 0, "Plan a job without running it (dry run)", nil, wire.SubmitRequest{}, wire.PlanReply{}},
+	"POST /v1/jobs/plan": {operators, readOnly, "Plan a job without running it (dry run)", nil, wire.SubmitRequest{}, wire.PlanReply{}},
 	"GET /v1/jobs/{job}": {readers, 0, "Get a job with its stages and results", withChange(parameter{"stages", "", "Number of stages to include, or `all`. The most relevant stages are chosen first."}), nil, wire.JobView{}},
 	"GET /v1/jobs/{job}/logs": {readers, 0, "Read a job's logs", []parameter{
 		{"from", 0, "Pagination: pass the `next` field of the previous response."}, {"wait", "", "Maximum time to wait for a new line, such as 30s."},
@@ -194,7 +195,7 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 	"POST /v1/schedules/{name}/delete":             {operators, 0, "Delete a schedule", nil, wire.CheckRequest{}, wire.SubmitReply{}},
 	"POST /v1/schedules/{name}/trigger":            {operators, 0, "Trigger a run of a schedule now", nil, nil, wire.TriggerReply{}},
 	"POST /v1/schedules/{name}/backfill":           {operators, 0, "Start a backfill: run a schedule for a past time range", nil, wire.BackfillRequest{}, wire.SubmitReply{}},
-	"POST /v1/schedules/{name}/backfill/plan":      {operators, 0, "Plan a backfill without running it (dry run)", nil, wire.BackfillRequest{}, wire.BackfillPlan{}},
+	"POST /v1/schedules/{name}/backfill/plan":      {operators, readOnly, "Plan a backfill without running it (dry run)", nil, wire.BackfillRequest{}, wire.BackfillPlan{}},
 	"POST /v1/schedules/{name}/backfill/{id}/stop": {operators, 0, "Stop a backfill", nil, wire.StopRequest{}, wire.SubmitReply{}},
 	"GET /v1/studies":                              {readers, 0, "List hyperparameter searches (studies), newest first, without their trials", withChange(limit), nil, []wire.StudyView{}},
 	"GET /v1/studies/{job}":                        {readers, 0, "Get a hyperparameter search (study) with its trials", change, nil, wire.StudyView{}},
@@ -291,11 +292,11 @@ var routes = map[string]route{ //nolint:gochecknoglobals // only read
 		skill,
 		{"fields", "", "Comma-separated optional fields to return: `p`, `next`, `mastery`, `history`. The default is all."},
 	}, nil, wire.StudentView{}},
-	"POST /v1/students/{student}/next": {operators | app, readsStudents | shared | idempotent, "Recommend a student's next question from a list of candidates, with the reason", []parameter{
+	"POST /v1/students/{student}/next": {operators | app, readsStudents | shared | idempotent | readOnly, "Recommend a student's next question from a list of candidates, with the reason", []parameter{
 		model,
 		{"fields", "", "Comma-separated optional fields to return: `blocked`, `unknown`, `reason`. The default is all."},
 	}, wire.NextRequest{}, wire.NextReply{}},
-	"POST /v1/students/standing": {operators | app, readsStudents | shared | idempotent, "Get the knowledge state of each student in a class", []parameter{
+	"POST /v1/students/standing": {operators | app, readsStudents | shared | idempotent | readOnly, "Get the knowledge state of each student in a class", []parameter{
 		model,
 		{"at", "", "Alternative to the `at` field of the request body."},
 		{"zone", "", "Alternative to the `zone` field of the request body."},

@@ -54,6 +54,8 @@ type Core struct {
 	Log   *slog.Logger
 	Now   func() time.Time   // the clock by which commands are dated
 	Sign  ed25519.PrivateKey // the coordinator's own, whose public half the cluster knows
+	// ConfirmTime implements TrueTime. If it is nil, Now is trusted.
+	ConfirmTime func(ctx context.Context) (Interval, error)
 	// Propose commits a command and returns its outcome. Only the leader can do that; other coordinators get
 	// consensus.ErrNotLeader.
 	Propose func(ctx context.Context, env wire.Envelope) (wire.Outcome, error)

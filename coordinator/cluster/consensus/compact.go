@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/hashicorp/raft"
@@ -63,12 +62,8 @@ const (
 // those of which a killed process has removed a part, which the store does not list.
 func removeSnapshots(dir string, before uint64) error {
 	return removeSnapshotFolders(dir, func(name string) bool {
-		parts := strings.Split(name, "-") // term, index, time
-		if len(parts) != 3 || strings.HasSuffix(name, unfinished) {
-			return false
-		}
-		index, err := strconv.ParseUint(parts[1], 10, 64)
-		return err == nil && index < before
+		index, ok := indexOfSnapshot(name)
+		return ok && index < before
 	})
 }
 

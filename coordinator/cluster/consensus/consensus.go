@@ -8,13 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/diskwatch"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
@@ -50,6 +49,7 @@ type Config struct {
 	Keys      *atrest.Keyring // encrypt the log and the snapshots in Dir; nil: they are plain
 	State     *state.Store    // that committed commands are applied to
 	Logger    *slog.Logger
+	Disk      *diskwatch.Monitor // observes the writes to the log; nil: none
 
 	WrapStores WrapStores // nil: the stores are used as they are
 }
@@ -80,7 +80,8 @@ func (c Config) Validate() error {
 		}
 	}
 	need(c.ID != "", "id is missing")
-	need(c.Transport != nil, "transport is missing")
+	_, isFull := c.Transport.(fullTransport)
+	need(isFull, "transport is missing, or does not support pre-vote")
 	need(c.State != nil && c.Logger != nil, "state or logger is missing")
 	t := c.Timings
 	need(t.Heartbeat > 0 && t.Election > 0 && t.Lease > 0 && t.Commit > 0, "every timeout must be positive")
@@ -92,26 +93,35 @@ func (c Config) Validate() error {
 // Node is a running member of the Raft cluster. Its methods may be called from any goroutine.
 // Those that take a context block until Raft has answered, the context ends or the node closes.
 type Node struct {
-	raft       *raft.Raft
-	fsm        *fsm
-	state      *state.Store
-	logs       raft.LogStore
-	file       *store // of the log, in dir; nil in memory
-	dir        string
-	compacting sync.Mutex    // held by Compact
-	down       chan struct{} // closed when raft has shut down
-	stopped    chan struct{} // closed when Close begins
-	loops      sync.WaitGroup
-	once       sync.Once // closes down
-	onceStop   sync.Once // closes stopped
-	operations *operations
-	leaderTerm *leaderTerm
-	caughtUp   atomic.Bool // see CaughtUp
-	ballast    ballast     // until caughtUp
+	id          string
+	header      raft.RPCHeader // of this member's requests
+	replication *replication
+	raft        *raft.Raft
+	fsm         *fsm
+	state       *state.Store
+	logs        raft.LogStore
+	file        *store // of the log, in dir; nil in memory
+	dir         string
+	compacting  sync.Mutex     // held by Compact
+	down        chan struct{}  // closed when raft has shut down
+	stopped     chan struct{}  // closed when Close begins
+	saver       sync.WaitGroup // needs Raft, so it ends first
+	loops       sync.WaitGroup
+	once        sync.Once // closes down
+	onceStop    sync.Once // closes stopped
+	operations  *operations
+	leaderTerm  *leaderTerm
+	caughtUp    atomic.Bool // see CaughtUp
+	rejoined    uint64      // see keyRejoined
+	ballast     ballast     // until caughtUp
 
 	// proposing is read-locked while a command is being committed. Restore locks it for
 	// writing, so that no command is committed while the state is replaced.
-	proposing sync.RWMutex
+	proposing               sync.RWMutex
+	proposals               atomic.Int64 // in progress
+	restoring, transferring atomic.Bool
+
+	heartbeatWanted chan struct{} // see sendHeartbeats
 
 	commitSeconds prometheus.Histogram
 
@@ -120,99 +130,57 @@ type Node struct {
 	addresses *addresses // of the transport; nil: an in-memory transport, which has none
 }
 
-const (
-	// logFile is the file of the log and of Raft's durable values.
-	logFile = "log.db"
-	// keepSnapshots is how many snapshots stay on disk.
-	keepSnapshots = 2
-	// cachedEntries is how many of the newest log entries stay in memory: they are about to
-	// be sent to the followers.
-	cachedEntries = 512
-)
-
-// stores are Raft's stores of one member.
-type stores struct {
-	logs      raft.LogStore
-	stable    raft.StableStore
-	snapshots raft.SnapshotStore
-	file      *store // of logs and stable; nil in memory
-}
-
-func openStores(c Config) (stores, error) {
-	if c.Dir == "" {
-		mem := raft.NewInmemStore()
-		return stores{mem, mem, raft.NewInmemSnapshotStore(), nil}, nil
-	}
-	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
-		return stores{}, fmt.Errorf("make raft folder: %w", err)
-	}
-	log, err := openStore(filepath.Join(c.Dir, logFile), c.Keys)
-	if err != nil {
-		return stores{}, err
-	}
-	snaps, err := openSnapshots(c)
-	if err != nil {
-		return stores{}, errors.Join(err, log.Close())
-	}
-	cache, err := raft.NewLogCache(cachedEntries, log)
-	if err != nil {
-		return stores{}, errors.Join(fmt.Errorf("cache raft log: %w", err), log.Close())
-	}
-	return stores{cache, log, snaps, log}, nil
-}
-
-// encryptOldFiles encrypts what was written to the folder without keys.
-func encryptOldFiles(c Config) error {
-	if c.Dir == "" || c.Keys == nil {
-		return nil
-	}
-	if err := encryptLog(filepath.Join(c.Dir, logFile), c.Keys); err != nil {
-		return err
-	}
-	snaps, err := openSnapshots(c)
-	if err != nil {
-		return err
-	}
-	return snaps.encryptOld(c.Transport, c.Logger)
-}
-
 // Open starts a member. One that has a log continues from it. One without a log forms a new
 // cluster with the voters of Bootstrap; if there are none, it waits until a cluster adds it.
-// On an error the log is closed again; the transport stays the caller's to close.
+// The error wraps ErrCorrupt if the log or a needed snapshot is corrupt. On an error the log is closed again;
+// the transport stays the caller's to close.
 func Open(c Config) (*Node, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	if c.Dir != "" {
-		if err := removeUnfinished(c.Dir); err != nil {
-			return nil, err
-		}
-	}
-	if err := encryptOldFiles(c); err != nil {
-		return nil, err
-	}
-	s, err := openStores(c)
+	s, err := prepareStores(c)
 	if err != nil {
 		return nil, err
 	}
-	if c.WrapStores != nil {
-		s.logs, s.stable, s.snapshots = c.WrapStores(s.logs, s.stable, s.snapshots)
+	n := &Node{
+		id: c.ID, fsm: &fsm{state: c.State}, state: c.State, file: s.file, dir: c.Dir, operations: newOperations(),
+		down: make(chan struct{}), stopped: make(chan struct{}), commitSeconds: newCommitSeconds(), elections: &elections{log: c.Logger},
 	}
-	n := &Node{fsm: &fsm{state: c.State}, state: c.State, logs: s.logs, file: s.file, dir: c.Dir, operations: newOperations(), down: make(chan struct{}), stopped: make(chan struct{})}
-	n.commitSeconds = newCommitSeconds()
-	fail := func(err error) (*Node, error) { return nil, errors.Join(err, n.closeLog()) }
-	conf := raftConfig(c)
-	n.elections = &elections{log: c.Logger}
+	n.fsm.hashes.wanted, n.heartbeatWanted = make(chan struct{}, 1), make(chan struct{}, 1)
 	if c.Dir != "" {
 		n.elections.pauses = watchPauses()
 	}
+	if err := n.start(c, s); err != nil {
+		return nil, errors.Join(err, n.closeLog())
+	}
+	n.leaderTerm = watchLeaderTerm(n.raft)
+	n.loops.Go(func() { n.replication.inbox.run(c.Transport.Consumer(), n.down) })
+	n.loops.Go(n.sendHeartbeats)
+	n.loops.Go(func() { n.fsm.hashes.run(n.stopped) })
+	if limit := cmp.Or(c.Snapshots, DefaultSnapshots()).Replay; c.Dir != "" && limit > 0 {
+		n.saver.Go(func() { n.boundReplay(limit) })
+	}
+	return n, nil
+}
+
+// start wraps the stores and the transport, and starts Raft on them.
+func (n *Node) start(c Config, s stores) error {
+	conf := raftConfig(c)
 	conf.Logger = adaptLogger(c.Logger, n.elections)
 	hasState, err := raft.HasExistingState(s.logs, s.stable, s.snapshots)
 	if err != nil {
-		return fail(fmt.Errorf("read raft log: %w", err))
+		return fmt.Errorf("read raft log: %w", err)
 	}
 	if n.cluster, err = openCluster(s.stable, hasState, c.Bootstrap); err != nil {
-		return fail(err)
+		return err
+	}
+	n.logs = s.logs
+	n.rejoined, _ = s.stable.GetUint64([]byte(keyRejoined)) // an error means that the key was never set
+	n.header = raft.RPCHeader{ProtocolVersion: conf.ProtocolVersion, ID: []byte(c.ID), Addr: c.Transport.EncodePeer(conf.LocalID, c.Transport.LocalAddr())}
+	full, _ := c.Transport.(fullTransport) // Validate has checked it
+	n.replication = newReplication(full, &inbox{requests: make(chan raft.RPC)})
+	if s, err = n.wrapStores(s, c.Disk); err != nil {
+		return err
 	}
 	t, overNetwork := c.Transport.(*transport)
 	if overNetwork {
@@ -223,25 +191,31 @@ func Open(c Config) (*Node, error) {
 	}
 	if !hasState && len(c.Bootstrap) > 0 {
 		if err := raft.BootstrapCluster(conf, s.logs, s.stable, s.snapshots, c.Transport, votersOf(c.Bootstrap)); err != nil {
-			return fail(fmt.Errorf("bootstrap: %w", err))
+			return fmt.Errorf("bootstrap: %w", err)
 		}
 	}
 	if hasState && c.Dir != "" {
 		n.ballast.take()
 	}
-	n.raft, err = raft.NewRaft(conf, n.fsm, s.logs, s.stable, s.snapshots, c.Transport)
-	if err != nil {
-		return fail(fmt.Errorf("start raft: %w", err))
+	if n.raft, err = raft.NewRaft(conf, n.fsm, s.logs, s.stable, s.snapshots, n.replication); err != nil {
+		return fmt.Errorf("start raft: %w", err)
 	}
 	if overNetwork {
 		t.acknowledgeHeartbeats(n.raft, conf)
 	}
 	n.elections.raft.Store(n.raft)
-	n.leaderTerm = watchLeaderTerm(n.raft)
-	if limit := cmp.Or(c.Snapshots, DefaultSnapshots()).Replay; c.Dir != "" && limit > 0 {
-		n.loops.Go(func() { n.boundReplay(limit) })
+	return nil
+}
+
+// wrapStores returns the stores that Raft uses.
+func (n *Node) wrapStores(s stores, disk *diskwatch.Monitor) (stores, error) {
+	snapshots := &installingSnapshots{s.snapshots, s.logs, n.replication.inbox, func() uint64 { return n.elections.raft.Load().AppliedIndex() }}
+	s.snapshots = snapshots
+	if disk != nil {
+		s.logs = trackedLog{s.logs, disk}
+		s.stable = trackedValues{s.stable, disk, func() bool { return n.elections.raft.Load() != nil }, n.stopped}
 	}
-	return n, nil
+	return s, snapshots.loadNewest()
 }
 
 func raftConfig(c Config) *raft.Config {
@@ -290,6 +264,11 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 	}
 	n.proposing.RLock()
 	defer n.proposing.RUnlock()
+	n.proposals.Add(1)
+	defer n.proposals.Add(-1)
+	if n.transferring.Load() || !n.IsLeader() {
+		return wire.Outcome{}, ErrNotLeader
+	}
 	var f raft.ApplyFuture
 	began := time.Now()
 	err = n.await(ctx, func() raft.Future {
@@ -313,11 +292,14 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 // await starts a Raft operation, waits for its result, and returns one of this package's errors or
 // that of ctx.
 func (n *Node) await(ctx context.Context, start func() raft.Future) error {
+	interrupted := n.operations.interruption()
 	done, ok := n.operations.begin(start)
 	if !ok {
 		return ErrNotLeader
 	}
 	select {
+	case <-interrupted:
+		return ErrUnknown
 	case err := <-done:
 		return translateRaftError(err)
 	case <-n.down:
@@ -343,40 +325,24 @@ func translateRaftError(err error) error {
 	return fmt.Errorf("%w: %w", errRaft, err)
 }
 
-// VerifyLeader confirms with a majority that this node leads now.
-func (n *Node) VerifyLeader(ctx context.Context) error { return n.await(ctx, n.raft.VerifyLeader) }
-
 // Barrier waits until every command that was committed before the call is applied to this
 // node's state. Only the leader can do this.
 func (n *Node) Barrier(ctx context.Context) error {
+	if !n.IsLeader() {
+		return ErrNotLeader
+	}
 	return n.await(ctx, func() raft.Future { return n.raft.Barrier(enqueueTimeout) })
 }
-
-// Leader returns the id and the Raft address of the leader that this node knows; both are
-// empty if it knows none.
-func (n *Node) Leader() (id, addr string) {
-	a, i := n.raft.LeaderWithID()
-	return string(i), string(a)
-}
-
-// IsLeader reports whether this node thinks that it leads.
-func (n *Node) IsLeader() bool { return n.raft.State() == raft.Leader }
-
-// Term returns Raft's current term. Any two leaderships have different terms.
-func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
-
-// Changes returns a channel that receives true when this node becomes the leader and false
-// when it stops being it. Only the newest change is buffered, so raft never waits for the reader.
-func (n *Node) Changes() <-chan bool { return n.raft.LeaderCh() }
 
 // Close stops the member, and closes its transport and its log.
 func (n *Node) Close() error {
 	n.onceStop.Do(func() { close(n.stopped) })
-	n.loops.Wait()
+	n.saver.Wait()
 	n.operations.close()
 	err := n.raft.Shutdown().Error()
 	n.leaderTerm.close()
 	n.once.Do(func() { close(n.down) })
+	n.loops.Wait()
 	return errors.Join(err, n.closeLog())
 }
 

@@ -44,7 +44,7 @@ func (s *encryptedSnapshots) Create(
 	if err != nil {
 		return nil, cancelSink(to, err)
 	}
-	return &encryptedSink{to, w}, nil
+	return &notifyingSink{SnapshotSink: &encryptedSink{to, w}, stored: func() error { return s.writeMetaChecksum(to.ID()) }}, nil
 }
 
 // encryptedSink encrypts what is written to a sink.

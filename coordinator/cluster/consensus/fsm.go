@@ -18,6 +18,7 @@ type fsm struct {
 	state   *state.Store
 	applied atomic.Uint64 // index of the last command that Apply has returned for
 	replay  replay
+	hashes  stateHashes
 }
 
 var _ raft.FSM = (*fsm)(nil)
@@ -33,7 +34,9 @@ func (f *fsm) Apply(l *raft.Log) any {
 		panic(fmt.Sprintf("consensus: log entry %d: %v", l.Index, err))
 	}
 	defer f.applied.Store(l.Index)
-	return f.state.Apply(l.Index, env)
+	out := f.state.Apply(l.Index, env)
+	f.hashes.noteApplied(l.AppendedAt, f.state)
+	return out
 }
 
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {

@@ -18,9 +18,28 @@ type operations struct {
 	open   int
 	closed bool
 	idle   chan struct{} // closed once closed is set and open is 0
+
+	interrupted chan struct{} // closed and replaced by interrupt
 }
 
-func newOperations() *operations { return &operations{idle: make(chan struct{})} }
+func newOperations() *operations {
+	return &operations{idle: make(chan struct{}), interrupted: make(chan struct{})}
+}
+
+// interruption returns a channel that the next call of interrupt closes.
+func (o *operations) interruption() <-chan struct{} {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.interrupted
+}
+
+// interrupt releases the callers that wait for Raft. Their operations continue.
+func (o *operations) interrupt() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	close(o.interrupted)
+	o.interrupted = make(chan struct{})
+}
 
 // begin returns a channel that receives the result of a future, or false after close. The future is
 // made by start.

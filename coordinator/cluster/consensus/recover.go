@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/cluster/state"
 	"cohort/dataplane/atrest"
 
@@ -31,11 +32,14 @@ type Survivor struct {
 }
 
 // OpenSurvivor reads a member's folder and replays its log up to the last entry, including
-// entries that the member does not know to be committed. It changes nothing. The caller must
+// entries that the member does not know to be committed. It changes no data. The caller must
 // call Close.
 func OpenSurvivor(dir string, keys *atrest.Keyring, log *slog.Logger) (s *Survivor, err error) {
 	if _, err := os.Stat(filepath.Join(dir, logFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s does not contain a coordinator's Raft log: %w", dir, err)
+	}
+	if err := boltsum.Verify(filepath.Join(dir, logFile)); err != nil {
+		return nil, err
 	}
 	s = &Survivor{State: state.New(), log: log}
 	if s.stores, err = openStores(Config{Dir: dir, Keys: keys, Logger: log}); err != nil {
@@ -117,18 +121,20 @@ func (s *Survivor) Recover(id string) error {
 	if k < 0 {
 		return fmt.Errorf("recover: %s is not a member of the cluster", id)
 	}
-	_, transport := raft.NewInmemTransport(raft.ServerAddress(s.Members[k].Addr))
-	err := raft.RecoverCluster(s.config(id), &fsm{state: state.New()},
-		s.stores.logs, s.stores.stable, s.stores.snapshots, transport, votersOf([]Peer{s.Members[k].Peer}))
-	if err != nil {
-		return fmt.Errorf("recover: %w", err)
-	}
-	err = errors.Join(
+	// The name comes first. After a crash, a single voter with the old name could overwrite the logs of the old members.
+	err := errors.Join(
 		s.stores.stable.Set([]byte(keyCluster), []byte(rand.Text())),
 		s.stores.stable.Set([]byte(keyProvisional), nil),
+		s.stores.stable.SetUint64([]byte(keyRejoined), 0),
 	)
 	if err != nil {
 		return fmt.Errorf("recover: store the cluster's identity: %w", err)
+	}
+	_, transport := raft.NewInmemTransport(raft.ServerAddress(s.Members[k].Addr))
+	err = raft.RecoverCluster(s.config(id), &fsm{state: state.New()},
+		s.stores.logs, s.stores.stable, s.stores.snapshots, transport, votersOf([]Peer{s.Members[k].Peer}))
+	if err != nil {
+		return fmt.Errorf("recover: %w", err)
 	}
 	return nil
 }

@@ -20,6 +20,8 @@ const restoreTimeout = 30 * time.Minute
 func (n *Node) Restore(ctx context.Context, snapshot io.Reader, index uint64, size int64, check func() error) error {
 	n.proposing.Lock()
 	defer n.proposing.Unlock()
+	n.restoring.Store(true)
+	defer n.restoring.Store(false)
 	if err := n.Barrier(ctx); err != nil {
 		return err
 	}

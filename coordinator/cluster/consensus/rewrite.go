@@ -8,6 +8,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/storage/durable"
 )
@@ -31,14 +32,13 @@ func (s *store) copyTo(path string, keys *atrest.Keyring, convert func(index, va
 		err := tx.Bucket([]byte(bucketConf)).ForEach(to.Set)
 		c := tx.Bucket([]byte(bucketLog)).Cursor()
 		for k, v := c.First(); k != nil && err == nil; {
-			err = to.db.Update(func(tx *bolt.Tx) error {
-				b := tx.Bucket([]byte(bucketLog))
+			err = boltsum.Update(to.db, func(tx *boltsum.Tx) error {
 				for n := 0; k != nil && n < copyBatch; n++ {
 					value, err := convert(k, v)
 					if err != nil {
 						return err
 					}
-					if err := b.Put(k, value); err != nil {
+					if err := tx.Put(bucketLog, k, value); err != nil {
 						return err
 					}
 					k, v = c.Next()

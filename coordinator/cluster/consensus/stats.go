@@ -1,7 +1,5 @@
 package consensus
 
-import "github.com/hashicorp/raft"
-
 // Stats describes the progress of a member.
 type Stats struct {
 	Leader                  bool
@@ -13,7 +11,7 @@ type Stats struct {
 // Stats returns this member's current progress.
 func (n *Node) Stats() Stats {
 	s := Stats{
-		Leader: n.raft.State() == raft.Leader, Term: n.raft.CurrentTerm(),
+		Leader: n.IsLeader(), Term: n.raft.CurrentTerm(),
 		Applied: n.raft.AppliedIndex(), Last: n.raft.LastIndex(), Snapshot: n.snapshotIndex(),
 	}
 	if ids, err := n.Voters(); err == nil {

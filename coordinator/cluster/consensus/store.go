@@ -2,7 +2,6 @@ package consensus
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
 
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/dataplane/atrest"
 )
 
@@ -22,8 +22,9 @@ import (
 // reopen a log whose last entries were deleted, which the simulation in this repository shows
 // within minutes of simulated time.
 type store struct {
-	path string
-	keys *atrest.Keyring // nil: new entries are not encrypted
+	path    string
+	keys    *atrest.Keyring // nil: new entries are not encrypted
+	corrupt chan error      // see Node.Corrupt
 
 	replacing sync.RWMutex // held for writing while rewrite replaces db, and for reading while db is used
 	db        *bolt.DB
@@ -51,21 +52,21 @@ func openStore(path string, keys *atrest.Keyring) (*store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	err = db.Update(func(tx *bolt.Tx) error {
+	err = boltsum.Update(db, func(tx *boltsum.Tx) error {
 		if tx.Bucket([]byte(bucketLog)) != nil {
 			return nil
 		}
 		_, err := tx.CreateBucket([]byte(bucketLog))
-		conf, err2 := tx.CreateBucketIfNotExists([]byte(bucketConf))
+		_, err2 := tx.CreateBucketIfNotExists([]byte(bucketConf))
 		if err := errors.Join(err, err2); err != nil || keys == nil {
 			return err
 		}
-		return conf.Put([]byte(keyEncrypted), []byte{1})
+		return tx.Put(bucketConf, []byte(keyEncrypted), []byte{1})
 	})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("make %s: %w", path, err), db.Close())
 	}
-	return &store{path: path, keys: keys, db: db}, nil
+	return &store{path: path, keys: keys, db: db, corrupt: make(chan error, 1)}, nil
 }
 
 func (s *store) Close() error {
@@ -80,10 +81,10 @@ func (s *store) view(read func(*bolt.Tx) error) error {
 	return s.db.View(read)
 }
 
-func (s *store) update(write func(*bolt.Tx) error) error {
+func (s *store) update(write func(*boltsum.Tx) error) error {
 	s.replacing.RLock()
 	defer s.replacing.RUnlock()
-	return s.db.Update(write)
+	return boltsum.Update(s.db, write)
 }
 
 func indexKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
@@ -108,20 +109,27 @@ func (s *store) LastIndex() (uint64, error) { return s.indexAt((*bolt.Cursor).La
 
 // GetLog reads the entry at an index into l. It returns raft.ErrLogNotFound if there is none.
 func (s *store) GetLog(index uint64, l *raft.Log) error {
-	return s.view(func(tx *bolt.Tx) error {
+	err := s.view(func(tx *bolt.Tx) error {
 		b := tx.Bucket([]byte(bucketLog)).Get(indexKey(index))
 		if b == nil {
 			return raft.ErrLogNotFound
 		}
 		text, err := s.keys.Keys().Open(b, indexKey(index))
+		if errors.Is(err, atrest.ErrDamaged) {
+			err = fmt.Errorf("%w: %w", ErrCorrupt, err)
+		}
 		if err != nil {
 			return fmt.Errorf("log entry %d: %w", index, err)
 		}
-		if err := json.Unmarshal(text, l); err != nil {
-			return fmt.Errorf("log entry %d: %w", index, err)
-		}
-		return nil
+		return decodeEntry(text, index, l)
 	})
+	if errors.Is(err, ErrCorrupt) {
+		select {
+		case s.corrupt <- err:
+		default:
+		}
+	}
+	return err
 }
 
 // StoreLog stores an entry.
@@ -129,14 +137,16 @@ func (s *store) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l})
 
 // StoreLogs stores entries in one transaction.
 func (s *store) StoreLogs(logs []*raft.Log) error {
-	return s.update(func(tx *bolt.Tx) error {
-		b := tx.Bucket([]byte(bucketLog))
+	return s.update(func(tx *boltsum.Tx) error {
 		for _, l := range logs {
-			text, err := json.Marshal(l)
-			if err != nil {
-				return fmt.Errorf("log entry %d: %w", l.Index, err)
+			value, err := encodeEntry(l)
+			if err == nil {
+				value, err = s.keys.Keys().Seal(value, indexKey(l.Index))
 			}
-			if err := s.put(b, indexKey(l.Index), text); err != nil {
+			if err == nil {
+				err = tx.Put(bucketLog, indexKey(l.Index), value)
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -144,22 +154,13 @@ func (s *store) StoreLogs(logs []*raft.Log) error {
 	})
 }
 
-// put stores the text of an entry in the bucket of the log.
-func (s *store) put(b *bolt.Bucket, index, text []byte) error {
-	value, err := s.keys.Keys().Seal(text, index)
-	if err != nil {
-		return err
-	}
-	return b.Put(index, value)
-}
-
 // DeleteRange deletes the entries from low to high, both included. It calls Seek after each
 // deletion, because bbolt requires that a cursor is repositioned after a change.
 func (s *store) DeleteRange(low, high uint64) error {
-	return s.update(func(tx *bolt.Tx) error {
+	return s.update(func(tx *boltsum.Tx) error {
 		c := tx.Bucket([]byte(bucketLog)).Cursor()
 		for k, _ := c.Seek(indexKey(low)); k != nil && binary.BigEndian.Uint64(k) <= high; k, _ = c.Seek(indexKey(low)) {
-			if err := c.Delete(); err != nil {
+			if err := tx.Delete(bucketLog, k); err != nil {
 				return err
 			}
 		}
@@ -169,7 +170,7 @@ func (s *store) DeleteRange(low, high uint64) error {
 
 // Set stores a value durably.
 func (s *store) Set(k, v []byte) error {
-	return s.update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketConf)).Put(k, v) })
+	return s.update(func(tx *boltsum.Tx) error { return tx.Put(bucketConf, k, v) })
 }
 
 // Get returns a copy of a value, or errNotFound if the key was never set.

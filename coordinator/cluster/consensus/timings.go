@@ -32,3 +32,6 @@ func MultipliedTimings(by int) Timings {
 	t := time.Duration(by) * shortestTimeout
 	return Timings{Heartbeat: t, Election: t, Lease: t, Commit: 10 * time.Millisecond}
 }
+
+// Stall returns the time after which a write to the disk has stalled. It is far longer than an election, which is the remedy.
+func (t Timings) Stall() time.Duration { return max(5*time.Second, 4*t.Election) }

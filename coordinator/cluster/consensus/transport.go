@@ -153,5 +153,29 @@ func (s *streamLayer) Dial(addr raft.ServerAddress, timeout time.Duration) (net.
 	if err := s.cluster.Load().sendClusterName(conn); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	return conn, nil
+	return &patientConn{Conn: conn}, nil
+}
+
+// minLinkSpeed is the speed of the slowest link over which a follower can catch up, in bytes per second.
+const minLinkSpeed = 128 << 10
+
+// patientConn extends the deadline of an RPC by the time that its bytes take at minLinkSpeed. One goroutine uses it at a time.
+type patientConn struct {
+	net.Conn
+	deadline time.Time
+}
+
+func (c *patientConn) SetDeadline(t time.Time) error {
+	c.deadline = t
+	return c.Conn.SetDeadline(t)
+}
+
+func (c *patientConn) Write(p []byte) (int, error) {
+	const negligible = 1 << 10 // bytes
+	if len(p) > negligible && !c.deadline.IsZero() {
+		if err := c.SetDeadline(c.deadline.Add(time.Duration(len(p)) * time.Second / minLinkSpeed)); err != nil {
+			return 0, err
+		}
+	}
+	return c.Conn.Write(p)
 }

@@ -129,15 +129,15 @@ func (g *Gossip) open(port int) error {
 	c := g.conf
 	conf := memberlist.DefaultLANConfig()
 	if c.Transport == nil {
-		conf = memberlist.DefaultLocalConfig()
 		conf.BindAddr, conf.BindPort, conf.AdvertisePort = c.Bind, port, port
 		if c.advertises() {
 			conf.AdvertiseAddr = g.advertised
 		}
 	}
 	conf.ProbeInterval, conf.ProbeTimeout = 500*time.Millisecond, 250*time.Millisecond
-	conf.SuspicionMult = 2         // a member that does not respond is declared dead after about a second
-	conf.EnableCompression = false // messages are small
+	conf.SuspicionMult = 2            // a member that does not respond is declared dead after about a second
+	conf.TCPTimeout = 2 * time.Second // a join tries its addresses in turn, and some may no longer exist
+	conf.EnableCompression = false    // messages are small
 	if c.Keys != nil {
 		conf.Keyring, conf.GossipVerifyIncoming, conf.GossipVerifyOutgoing = c.Keys.ring, !c.Plain, g.encrypts
 	}

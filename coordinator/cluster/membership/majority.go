@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"cohort/coordinator/api/routes"
-	"cohort/coordinator/ops/metrics/machine"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
 )
@@ -49,7 +48,7 @@ func (n *Node) countCoordinators(ctx context.Context) *routes.Majority {
 	others := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == n.ID })
 	replies := n.queryStatus(ctx, others)
 	m := &routes.Majority{Up: len(ids) - len(others) + len(replies), Voters: len(ids)}
-	if machine.IsDiskFull(n.DataDir) && len(others) < len(ids) {
+	if n.DiskFull() && len(others) < len(ids) {
 		m.Full = append(m.Full, n.ID)
 	}
 	for id, s := range replies {

@@ -102,7 +102,8 @@ func (n *Node) Join(ctx context.Context, q wire.JoinRequest) (r wire.JoinReply, 
 		}
 		// A voter without a log has also lost its record of votes and could vote twice in a term.
 		// It must catch up before it may vote again.
-		if old.Voter && q.Cluster == "" {
+		// A non-voter is demoted again, because an earlier demotion may not be committed yet.
+		if q.Cluster == "" {
 			if err := n.Consensus.Demote(ctx, q.ID); err != nil {
 				return r, err
 			}

@@ -32,6 +32,7 @@ type Config struct {
 	Since              time.Time
 	DataDir            string // empty: in memory
 	Keys               *atrest.Keyring
+	DiskFull           func() bool
 
 	Contacts []string // API addresses of other coordinators, through which it joins their cluster
 	// JoinToken returns a token of that cluster, for the case that the coordinator has founded one with an authority of
@@ -58,6 +59,7 @@ type Node struct {
 	gossip  *gossip.Gossip // nil: there is none
 	peers   *peers
 	machine *machine.Meter
+	anchors *anchors
 
 	changing   sync.Mutex                      // held while the cluster's membership changes, across calls to other nodes
 	refused    chan error                      // see Refused
@@ -73,7 +75,7 @@ type Node struct {
 func Open(c Config) (*Node, error) {
 	n := &Node{
 		Config: c, refused: make(chan error, 1), superseded: make(chan struct{}), machine: machine.NewMeter(machineInterval),
-		peers: openPeers(c.DataDir, c.Keys, c.Log),
+		peers: openPeers(c.DataDir, c.Keys, c.Log), anchors: newAnchors(c.Now()),
 	}
 	if c.Gossip == nil {
 		return n, nil
@@ -104,7 +106,7 @@ func (n *Node) Close() error {
 
 // Declare returns what a coordinator runs.
 func (n *Node) Declare() service.Service {
-	run := []func(context.Context){n.maintain, n.countMajority}
+	run := []func(context.Context){n.maintain, n.countMajority, n.warnOfLevelGap}
 	if n.Credentials != nil && n.DataDir != "" && n.JoinToken != nil && len(n.Contacts) > 0 {
 		run = append(run, n.obtainOlderCertificate)
 	}

@@ -28,9 +28,12 @@ func (n *Node) Superseded() <-chan struct{} { return n.superseded }
 // join request. It reports whether the request was accepted. That takes a majority of that
 // cluster, so the cluster is alive. Nothing is done unless this node's own cluster is provisional.
 func (n *Node) findOlderCluster(ctx context.Context) bool {
+	if !n.Consensus.Provisional() || n.DataDir == "" {
+		return false
+	}
 	n.changing.Lock() // so that no coordinator joins the provisional cluster meanwhile
 	defer n.changing.Unlock()
-	if !n.Consensus.Provisional() || n.DataDir == "" {
+	if !n.Consensus.Provisional() {
 		return false
 	}
 	for _, addr := range n.contacts() {

@@ -56,12 +56,12 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) (leader string
 }
 
 // awaitSuccessor returns one of the voters that has applied all that this node has applied now, or an empty string if none has
-// before ctx ends. It chooses a voter that is rebuilding its attempt index only if all voters that respond are rebuilding.
+// before ctx ends. It chooses a voter that is not fit to lead only if no voter that responds is fit.
 func (n *Node) awaitSuccessor(ctx context.Context, voters []string) string {
 	for now := n.State.Read().Index(); ; {
 		replies := n.queryStatus(ctx, voters)
-		if current := withCurrentIndex(replies); len(current) > 0 {
-			replies = current
+		if fit := fitToLead(replies); len(fit) > 0 {
+			replies = fit
 		}
 		for id, s := range replies {
 			if s.Index >= now {

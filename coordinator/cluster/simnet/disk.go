@@ -1,6 +1,7 @@
 package simnet
 
 import (
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -8,17 +9,25 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// errPowerCut is returned for the writes that a power cut drops.
+var errPowerCut = errors.New("the power is off")
+
 // Disk is a host's disk, on which Raft keeps its log. Each write to it, which includes the sync, can
-// be made to take long. Reads take no time, since the newest entries are in memory. Its methods may
-// be called from any goroutine.
+// be made to take long, to stall or to fail. Reads take no time, since the newest entries are in memory.
+// Its methods may be called from any goroutine.
 type Disk struct {
 	mu          sync.Mutex // guards below
 	rng         *rand.Rand
 	least, most time.Duration // that a write takes
+	thawed      chan struct{} // closed when a freeze ends; nil: the disk is not frozen
+	cut         chan struct{} // closed by the next power cut
+	err         error         // of each write
 }
 
 // NewDisk returns a disk whose writes take no time. Later delays are drawn from seed.
-func NewDisk(seed uint64) *Disk { return &Disk{rng: rand.New(rand.NewPCG(seed, 2))} }
+func NewDisk(seed uint64) *Disk {
+	return &Disk{rng: rand.New(rand.NewPCG(seed, 2)), cut: make(chan struct{})}
+}
 
 // Delay makes each write that begins from now on take a random time between least and most.
 func (d *Disk) Delay(least, most time.Duration) {
@@ -27,18 +36,66 @@ func (d *Disk) Delay(least, most time.Duration) {
 	d.least, d.most = least, max(least, most)
 }
 
-// write waits for as long as a write takes.
-func (d *Disk) write() {
+// Freeze blocks all new writes until Heal or CutPower.
+func (d *Disk) Freeze() {
 	d.mu.Lock()
-	wait := d.least
+	defer d.mu.Unlock()
+	if d.thawed == nil {
+		d.thawed = make(chan struct{})
+	}
+}
+
+// Fail makes all new writes return an error until Heal.
+func (d *Disk) Fail(err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.err = err
+}
+
+// CutPower drops the writes that are not synced yet, and all further ones until Heal.
+func (d *Disk) CutPower() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	close(d.cut)
+	d.cut, d.thawed, d.err = make(chan struct{}), nil, errPowerCut
+}
+
+// Heal ends all faults and delays.
+func (d *Disk) Heal() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.thawed != nil {
+		close(d.thawed)
+	}
+	d.least, d.most, d.thawed, d.err = 0, 0, nil, nil
+}
+
+// Write waits for as long as a write takes. With Close, it makes the disk a diskwatch.Probe.
+func (d *Disk) Write() error {
+	d.mu.Lock()
+	wait, thawed, cut, err := d.least, d.thawed, d.cut, d.err
 	if d.most > d.least {
 		wait += time.Duration(d.rng.Int64N(int64(d.most - d.least)))
 	}
 	d.mu.Unlock()
-	if wait > 0 {
-		<-time.After(wait)
+	if err != nil || thawed == nil && wait == 0 {
+		return err
 	}
+	var synced <-chan time.Time
+	if thawed == nil {
+		synced = time.After(wait)
+	}
+	select {
+	case <-thawed:
+	case <-synced:
+	case <-cut:
+		return errPowerCut
+	}
+	return nil
 }
+
+// Close does nothing.
+func (*Disk) Close() error { return nil }
 
 // Wrap returns stores that write to the disk and then to the given ones.
 func (d *Disk) Wrap(l raft.LogStore, s raft.StableStore, n raft.SnapshotStore) (raft.LogStore, raft.StableStore, raft.SnapshotStore) {
@@ -51,17 +108,23 @@ type diskLog struct {
 }
 
 func (l diskLog) StoreLog(e *raft.Log) error {
-	l.disk.write()
+	if err := l.disk.Write(); err != nil {
+		return err
+	}
 	return l.LogStore.StoreLog(e)
 }
 
 func (l diskLog) StoreLogs(all []*raft.Log) error {
-	l.disk.write()
+	if err := l.disk.Write(); err != nil {
+		return err
+	}
 	return l.LogStore.StoreLogs(all)
 }
 
 func (l diskLog) DeleteRange(low, high uint64) error {
-	l.disk.write()
+	if err := l.disk.Write(); err != nil {
+		return err
+	}
 	return l.LogStore.DeleteRange(low, high)
 }
 
@@ -71,12 +134,16 @@ type diskStable struct {
 }
 
 func (s diskStable) Set(k, v []byte) error {
-	s.disk.write()
+	if err := s.disk.Write(); err != nil {
+		return err
+	}
 	return s.StableStore.Set(k, v)
 }
 
 func (s diskStable) SetUint64(k []byte, n uint64) error {
-	s.disk.write()
+	if err := s.disk.Write(); err != nil {
+		return err
+	}
 	return s.StableStore.SetUint64(k, n)
 }
 
@@ -89,6 +156,8 @@ type diskSnapshots struct {
 func (s diskSnapshots) Create(
 	version raft.SnapshotVersion, index, term uint64, members raft.Configuration, at uint64, t raft.Transport,
 ) (raft.SnapshotSink, error) {
-	s.disk.write()
+	if err := s.disk.Write(); err != nil {
+		return nil, err
+	}
 	return s.SnapshotStore.Create(version, index, term, members, at, t)
 }

@@ -113,6 +113,11 @@ func (p *raftTransport) RequestPreVote(
 	return p.call(to, func() error { return p.InmemTransport.RequestPreVote(id, to, q, r) })
 }
 
+// TimeoutNow tells a member to start an election.
+func (p *raftTransport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, q *raft.TimeoutNowRequest, r *raft.TimeoutNowResponse) error {
+	return p.call(to, func() error { return p.InmemTransport.TimeoutNow(id, to, q, r) })
+}
+
 // InstallSnapshot sends a snapshot.
 func (p *raftTransport) InstallSnapshot(
 	id raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, r *raft.InstallSnapshotResponse,

@@ -47,38 +47,60 @@ func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 		}
 	}
 	l, salts, rest := attemptLog(t.Txn), forgottenSalts(t.Txn), c.Attempts
-	for _, n := range c.Requests {
+	for k, n := range c.Requests {
 		if n < 0 || n > len(rest) {
 			return "", refuseWith(wire.CodeInvalid, "requests of more than %d attempts", len(c.Attempts))
 		}
 		if !t.contradictsLog(rest[:n]) {
-			t.appendRequest(&l, salts, rest[:n])
+			after := int64(0)
+			if k < len(c.After) {
+				after = c.After[k]
+			}
+			t.appendRequest(&l, salts, rest[:n], after)
 		}
 		rest = rest[n:]
 	}
-	t.appendRequest(&l, salts, rest)
+	t.appendRequest(&l, salts, rest, 0)
 	t.put(tableLog, &l)
 	return "", nil
 }
 
 // appendRequest appends those attempts of a request that the log does not have yet.
-func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.Attempt) {
+func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.Attempt, after int64) {
 	for _, a := range request {
 		if _, logged := findAttempt(t.Txn, a.Student, a.Key()); logged && a.Corrects == 0 || isForgotten(t.Txn, salts, a.Student) {
 			continue
 		}
 		l.Last++
 		if a.Seq = l.Last; a.Time == 0 {
-			// Each gets a time of its own: an extraction sorts by time, and so keeps the order of
-			// the log.
-			l.Time = max(t.now*1000, l.Time+1)
-			a.Time = l.Time
+			a.Time = t.assignTime(l, after)
+			after = max(after, a.Time)
 		}
 		if l.Oldest == 0 {
 			l.Oldest = t.now
 		}
 		t.put(tableAttempts, &attempt{a, t.index, t.now})
 	}
+}
+
+// maxClockLag is how far the leader's clock may be behind the last assigned time before it counts as set back, in microseconds.
+const maxClockLag = 60_000_000
+
+// assignTime returns the time of an attempt that was sent without one. after is the time of the student's newest answer.
+//
+// Each attempt gets a time of its own, because an extraction sorts by time. When the clock is set back, only the students who
+// already have later answers stay ahead of it.
+func (t *tx) assignTime(l *wire.AttemptLog, after int64) int64 {
+	now := t.now * 1000
+	if l.Time > now+maxClockLag && t.level() >= wire.LevelClockRecovery {
+		l.Ahead, l.Time = max(l.Ahead, l.Time), 0
+	}
+	l.Time = max(now, l.Time+1)
+	if l.Ahead < l.Time || after < l.Time {
+		return l.Time
+	}
+	l.Ahead = max(l.Ahead, after+1)
+	return after + 1
 }
 
 // contradictsLog reports whether the log has changed since the leader compared it with the attempts of a request: it

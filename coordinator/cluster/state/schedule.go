@@ -91,6 +91,9 @@ func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 		return "", err
 	case s.Paused || c.At == 0 || s.Next != c.At:
 		return "", refuseWith(wire.CodeConflict, "schedule %s has no firing for %d to settle", s.Name, c.At)
+	case len(c.Firings) == 0 && 0 < c.Next && c.Next < c.At && t.level() >= wire.LevelClockRecovery:
+		t.setSchedule(*s, func(s *wire.Schedule) { s.Next, s.Last = c.Next, min(s.Last, t.now) })
+		return s.Name, nil
 	case len(c.Firings) == 0 || c.Next != 0 && c.Next <= c.At:
 		return "", refuseWith(wire.CodeInvalid, "schedule %s: %d firings from %d to %d", s.Name, len(c.Firings), c.At, c.Next)
 	}

@@ -35,7 +35,11 @@ func (s *Service) purgeRegularly(ctx context.Context) {
 
 // PurgeDeleted removes what was deleted long enough ago, and lets go of the blobs of deleted artifacts.
 func (s *Service) PurgeDeleted(ctx context.Context) error {
-	return s.purge(ctx, &tracking.Purge{DeletedBefore: s.Now().Add(-restorableFor).UnixMilli()})
+	now, err := s.TrueTime(ctx)
+	if err != nil {
+		return err
+	}
+	return s.purge(ctx, &tracking.Purge{DeletedBefore: now.Earliest.Add(-restorableFor).UnixMilli()})
 }
 
 // EraseRuns removes the runs that have logged one of some data sets, by their ids. No run can log these afterwards. What

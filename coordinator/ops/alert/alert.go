@@ -25,6 +25,7 @@ type Facts struct {
 
 	Coordinators []wire.Coordinator
 	Checkups     map[string]wire.Checkup     // of coordinators that have answered lately, by id
+	ClockOffsets map[string]time.Duration    // how far their clocks are ahead of this coordinator's, by id
 	Machines     map[string]*wire.MachineUse // of workers, by id
 }
 

@@ -40,6 +40,9 @@ func findProblems(in Input) map[string][]problem {
 	findEndingCertificates(in, add)
 	findPanics(in, add)
 	findOverload(in, add)
+	findDiskFaults(in, add)
+	findClockSkew(in, add)
+	findStateMismatch(in, add)
 	if in.Facts.LeaderChanges >= maxLeaderChanges {
 		add(jobfile.WhenLeaderFlaps, problem{
 			key: "leader", text: fmt.Sprintf("the leader changed %d or more times in %v", maxLeaderChanges, FlapWindow),

@@ -87,8 +87,12 @@ func (s *Service) retire(ctx context.Context) error {
 	if s.c.Rules.Keep == 0 || s.c.State.Read().Level() < wire.LevelSenders {
 		return nil
 	}
+	now, err := s.c.TrueTime(ctx)
+	if err != nil {
+		return err
+	}
 	old := 0
-	for old < len(files) && time.Since(time.UnixMilli(files[old].last.Time)) > s.c.Rules.Keep {
+	for old < len(files) && now.Earliest.Sub(time.UnixMilli(files[old].last.Time)) > s.c.Rules.Keep {
 		old++
 	}
 	if old == 0 {

@@ -63,7 +63,8 @@ type Config struct {
 // Service saves snapshots of the cluster and restores them.
 type Service struct {
 	Config
-	forgottenSaved int // students on the list that stands beside the snapshots; only for save
+	forgottenSaved int       // students on the list that stands beside the snapshots; only for save
+	lastSaved      time.Time // likewise
 }
 
 // New returns what a coordinator runs.
@@ -155,6 +156,7 @@ func (s *Service) saveIfDue(ctx context.Context, b Schedule) (due time.Time, err
 	if _, err := s.record(ctx, command, saved.Backup(where)); err != nil {
 		return due, err
 	}
+	s.lastSaved = began
 	return s.nextDue(saved.Manifest, b), nil
 }
 
@@ -168,15 +170,24 @@ func (s *Service) nextDue(newest *Manifest, b Schedule) time.Time {
 	if len(newest.Missing) > 0 && s.State.Read().LostBlobs().Count == 0 {
 		wait = min(wait, retryInterval)
 	}
-	return time.UnixMilli(newest.Taken).Add(wait)
+	taken := time.UnixMilli(newest.Taken)
+	if time.Until(taken) > wait { // a clock was ahead, and that snapshot remains the newest by name
+		taken = s.lastSaved
+	}
+	return taken.Add(wait)
 }
 
 // prune removes old snapshots. After an error the next prune removes them.
 func (s *Service) prune(ctx context.Context, b Schedule) {
 	keys, err := b.keys()
+	var now service.Interval
+	if err == nil {
+		now, err = s.TrueTime(ctx)
+	}
 	var p Pruned
 	if err == nil {
-		p, err = Prune(ctx, FolderLocation(b.To), keys, b.Keep, false)
+		ahead := s.Now().Sub(now.Earliest) // in a directory, this machine's clock determines the age of a snapshot
+		p, err = Prune(ctx, FolderLocation(b.To), keys, b.Keep+ahead, false)
 	}
 	if err != nil && ctx.Err() == nil {
 		s.Log.Warn("old backups were not removed", "from", PlaceName(b.To), "error", err, "again_in", pruneInterval)

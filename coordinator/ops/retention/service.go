@@ -128,8 +128,11 @@ func (s *Service) applyRules(ctx context.Context) {
 		if s.State.Read().Level() < wire.CmdDeleteJobs.Level() {
 			continue
 		}
-		expired := Expired(s.State.Read(), s.Rules, time.Now())
-		if err := s.deleteJobs(ctx, "leader", expired); err != nil && ctx.Err() == nil {
+		now, err := s.TrueTime(ctx)
+		if err == nil {
+			err = s.deleteJobs(ctx, "leader", Expired(s.State.Read(), s.Rules, now.Earliest))
+		}
+		if err != nil && ctx.Err() == nil {
 			s.Log.Warn("old jobs could not be deleted; retrying", "error", err)
 		}
 		s.deleteLogs(ctx)
@@ -214,7 +217,11 @@ func (s *Service) reasonToKeepAll() string {
 func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found Found, err error) {
 	s.sweeping.Lock()
 	defer s.sweeping.Unlock()
-	since := UnusedSince(s.State.Read(), grace, time.Now())
+	now, err := s.TrueTime(ctx)
+	if err != nil {
+		return found, fmt.Errorf("%w: %w", errOldState, err)
+	}
+	since := UnusedSince(s.State.Read(), grace, now.Earliest)
 	if found, err = s.findUnneeded(ctx, since, s.State.Read); err != nil {
 		return found, err
 	}
@@ -274,8 +281,12 @@ func (s *Service) serveClean(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Service) clean(ctx context.Context, dryRun bool) (reply wire.CleanReply, err error) {
+	now, err := s.TrueTime(ctx)
+	if err != nil {
+		return reply, &wire.Error{Code: wire.CodeNoLeader, Message: err.Error()}
+	}
 	before := s.State.Read()
-	expired := Expired(before, s.Rules, time.Now())
+	expired := Expired(before, s.Rules, now.Earliest)
 	reply = wire.CleanReply{Grace: s.Rules.Grace.Milliseconds(), Jobs: expired, Datasets: []wire.Dataset{}}
 	after, found := before, Found{}
 	if dryRun {
@@ -285,7 +296,7 @@ func (s *Service) clean(ctx context.Context, dryRun bool) (reply wire.CleanReply
 		}
 		env.Time = s.Now().UnixMilli()
 		after, _ = s.State.After(env)
-		found, err = s.findUnneeded(ctx, UnusedSince(after, s.Rules.Grace, time.Now()), func() *state.View { return after })
+		found, err = s.findUnneeded(ctx, UnusedSince(after, s.Rules.Grace, now.Earliest), func() *state.View { return after })
 		if err != nil {
 			return reply, err
 		}

@@ -44,7 +44,8 @@ func New(c *consensus.Node, s *state.Store, lease time.Duration) *Leader {
 
 // Declare returns what a coordinator runs.
 func (l *Leader) Declare(c Config) service.Service {
-	return service.Service{Run: []func(context.Context){(&loop{Config: c, leader: l, paused: map[int]pausedStep{}}).run}}
+	decisions := &loop{Config: c, leader: l, paused: map[int]pausedStep{}}
+	return service.Service{Run: []func(context.Context){decisions.run}, Lead: []func(context.Context){decisions.rewindSchedules}}
 }
 
 // loop makes the leader's decisions.
@@ -54,6 +55,8 @@ type loop struct {
 	health placement.Health   // see placement.Rollout
 	moves  placement.Moves    // see placement.MoveReplicas
 	paused map[int]pausedStep // see runStep
+
+	confirmed time.Time // see hasPassed
 }
 
 // tick is how often the leader looks for expired leases.

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -25,8 +26,21 @@ func (l *loop) raiseFeatureLevel(ctx context.Context) {
 	if u.Check() != nil {
 		return
 	}
-	if level == initialLevel || u.Due > 0 && l.Now().UnixMilli() >= u.Due {
+	if level == initialLevel || u.Due > 0 && l.hasPassed(ctx, u.Due) {
 		l.Log.Info("raising the feature level", "from", level, "to", u.Next)
 		l.Try(ctx, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: u.Next})
 	}
+}
+
+// confirmInterval is the minimum time between two requests for the other coordinators' clocks, which delay the leader's decisions.
+const confirmInterval = time.Minute
+
+// hasPassed reports whether a time in Unix milliseconds has passed, even if this leader's clock is wrong.
+func (l *loop) hasPassed(ctx context.Context, at int64) bool {
+	if l.Now().UnixMilli() < at || time.Since(l.confirmed) < confirmInterval {
+		return false
+	}
+	l.confirmed = time.Now()
+	now, err := l.TrueTime(ctx)
+	return err == nil && now.Earliest.UnixMilli() >= at
 }

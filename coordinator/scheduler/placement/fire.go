@@ -49,6 +49,25 @@ func Due(v *state.View, now int64) (decisions []Decision, next int64) {
 	return append(decisions, stepBackfills(v)...), next
 }
 
+// Rewinds returns the commands for the schedules whose next firing is later than their cron expression allows at time now. That
+// happens when a schedule has fired or was stored while the leader's clock was ahead.
+func Rewinds(v *state.View, now int64) (decisions []Decision) {
+	if v.Level() < wire.LevelClockRecovery {
+		return nil
+	}
+	for _, s := range v.Schedules(nil) {
+		line, err := s.When.Line()
+		if err != nil || s.Paused {
+			continue
+		}
+		// The grace keeps a firing that another leader has just settled from being repeated.
+		if next := line.Next(now + grace); next != 0 && next < s.Next {
+			decisions = append(decisions, Decision{wire.CmdFireSchedule, wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: next}})
+		}
+	}
+	return decisions
+}
+
 // findRunningJob returns the schedule's last run if it has not ended, or nil.
 func findRunningJob(v *state.View, s *wire.Schedule) *wire.Job {
 	j, ok := v.Job(nil, s.Run)

@@ -15,6 +15,7 @@ const maxBatch = 256
 type request struct {
 	ctx      context.Context //nolint:containedctx // the request is skipped if its client has gone
 	attempts []wire.Attempt
+	after    int64 // see wire.AppendAttempts.After
 	sender   wire.Sender
 	done     chan commitResult // has a buffer of one, so that the sender never blocks
 }
@@ -27,9 +28,9 @@ type commitResult struct {
 
 // append commits attempts and returns the Raft index of the command that holds them. Requests that
 // arrive while another command is being committed, or while the pacer waits, share the next command.
-func (l *Log) append(ctx context.Context, attempts []wire.Attempt) (uint64, error) {
+func (l *Log) append(ctx context.Context, attempts []wire.Attempt, after int64) (uint64, error) {
 	id := access.Of(ctx)
-	p := &request{ctx, attempts, wire.Sender{Who: id.Name, Role: id.Role, From: id.From}, make(chan commitResult, 1)}
+	p := &request{ctx, attempts, after, wire.Sender{Who: id.Name, Role: id.Role, From: id.From}, make(chan commitResult, 1)}
 	select {
 	case l.requests <- p:
 	case <-ctx.Done():
@@ -97,6 +98,9 @@ func (l *Log) commitBatch(ctx context.Context, batch []*request) {
 		}
 		if level >= wire.LevelSenders {
 			command.Senders = append(command.Senders, p.sender)
+		}
+		if level >= wire.LevelClockRecovery {
+			command.After = append(command.After, p.after)
 		}
 	}
 	c := commitResult{}

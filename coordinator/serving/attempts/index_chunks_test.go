@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
@@ -44,10 +45,10 @@ func resetIndex(x index, format []byte) error {
 func deleteAttempts(x index) error {
 	file, _ := x.(*fileIndex)
 	file.db.NoSync = true
-	return file.db.Update(func(tx *bolt.Tx) (err error) {
+	return boltsum.Update(file.db, func(tx *boltsum.Tx) (err error) {
 		for _, name := range []string{bucketIDs, bucketAttempts, bucketStudents, bucketHeads, bucketChunks, bucketSummaries} {
 			if tx.Bucket([]byte(name)) != nil {
-				err = errors.Join(err, tx.DeleteBucket([]byte(name)), createBuckets(tx, name))
+				err = errors.Join(err, tx.DeleteBucket([]byte(name)), createBuckets(tx.Tx, name))
 			}
 		}
 		return errors.Join(err, writeThrough(tx, 0))
@@ -174,7 +175,7 @@ func TestChunkLayout_ResumesInterruptedAdd(t *testing.T) {
 	want := c.pages(10)
 	check(t, c.index.add(c.State.Read().AttemptTail(3)))
 	file, _ := c.index.(*fileIndex)
-	check(t, file.db.Update(func(tx *bolt.Tx) error { return writeThrough(tx, 1) }))
+	check(t, boltsum.Update(file.db, func(tx *boltsum.Tx) error { return writeThrough(tx, 1) }))
 	for range 2 {
 		if got := c.record("ann", "4", true); len(got) != 5 {
 			t.Errorf("got %d answers, want 5", len(got))

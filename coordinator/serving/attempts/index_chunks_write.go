@@ -8,6 +8,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
 )
 
@@ -54,7 +55,7 @@ func (x *chunkLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
 	batches, pageSize := x.groupByStudent(attempts), int64(db.Info().PageSize)
 	var c chunkCursor
 	for done := false; !done; {
-		err := updateWithSummaries(db, func(tx *bolt.Tx) error {
+		err := updateWithSummaries(db, func(tx *boltsum.Tx) error {
 			for _, name := range []string{bucketHeads, bucketChunks, bucketSummaries} {
 				tx.Bucket([]byte(name)).FillPercent = pageFill
 			}
@@ -81,7 +82,7 @@ func (x *chunkLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
 }
 
 // addStudent appends to a student's head. It skips the attempts that an interrupted add has stored.
-func (x *chunkLayout) addStudent(tx *bolt.Tx, c *chunkCursor, b *studentBatch) (err error) {
+func (x *chunkLayout) addStudent(tx *boltsum.Tx, c *chunkCursor, b *studentBatch) (err error) {
 	heads, mask := tx.Bucket([]byte(bucketHeads)), b.mask[:]
 	name := b.attempts[0].Student + "\x00"
 	head := heads.Get(mask)
@@ -111,23 +112,23 @@ func (x *chunkLayout) addStudent(tx *bolt.Tx, c *chunkCursor, b *studentBatch) (
 		}
 		head = c.appendAttempt(head, a)
 	}
-	return errors.Join(heads.Put(mask, x.cipher.seal(mask, head)), x.putSummary(tx, mask, c))
+	return errors.Join(tx.Put(bucketHeads, mask, x.cipher.seal(mask, head)), x.putSummary(tx, mask, c))
 }
 
 // putFull stores a copy of a full chunk in bucketChunks.
-func (x *chunkLayout) putFull(tx *bolt.Tx, mask, chunk []byte) error {
+func (x *chunkLayout) putFull(tx *boltsum.Tx, mask, chunk []byte) error {
 	var c chunkCursor
 	value := make([]byte, 0, fingerprintsSize+len(chunk))
 	for c.open(chunk); c.next(); {
 		value = append(value, x.fingerprint(mask, c.texts[textID])...)
 	}
 	key := chunkKey(mask, c.first/chunkLength)
-	return tx.Bucket([]byte(bucketChunks)).Put(key, append(value, x.cipher.seal(key, chunk)...))
+	return tx.Put(bucketChunks, key, append(value, x.cipher.seal(key, chunk)...))
 }
 
 // remove deletes students. Their bytes remain in free pages.
-func (x *chunkLayout) remove(tx *bolt.Tx, masks [][]byte) error {
-	heads, chunks := tx.Bucket([]byte(bucketHeads)), tx.Bucket([]byte(bucketChunks))
+func (x *chunkLayout) remove(tx *boltsum.Tx, masks [][]byte) error {
+	chunks := tx.Bucket([]byte(bucketChunks))
 	var keys [][]byte
 	for _, mask := range masks {
 		if len(mask) != access.MaskBytes {
@@ -137,12 +138,12 @@ func (x *chunkLayout) remove(tx *bolt.Tx, masks [][]byte) error {
 		for key, _ := cursor.Seek(mask); bytes.HasPrefix(key, mask); key, _ = cursor.Next() {
 			keys = append(keys, bytes.Clone(key))
 		}
-		if err := errors.Join(heads.Delete(mask), tx.Bucket([]byte(bucketSummaries)).Delete(mask)); err != nil {
+		if err := errors.Join(tx.Delete(bucketHeads, mask), tx.Delete(bucketSummaries, mask)); err != nil {
 			return err
 		}
 	}
 	for _, key := range keys {
-		if err := chunks.Delete(key); err != nil {
+		if err := tx.Delete(bucketChunks, key); err != nil {
 			return err
 		}
 	}

@@ -9,8 +9,7 @@ import (
 	"fmt"
 	"slices"
 
-	bolt "go.etcd.io/bbolt"
-
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/dataplane/atrest"
 )
 
@@ -26,8 +25,8 @@ const hashSize = 16
 
 // openIndexCipher returns the cipher whose key is in the file's bucket of meta data. A new file gets a
 // key.
-func openIndexCipher(meta *bolt.Bucket, keys atrest.Keys) (*indexCipher, error) {
-	wrapped := meta.Get([]byte(keyCipher))
+func openIndexCipher(tx *boltsum.Tx, keys atrest.Keys) (*indexCipher, error) {
+	wrapped := tx.Bucket([]byte(bucketMeta)).Get([]byte(keyCipher))
 	if wrapped == nil {
 		secret := make([]byte, 2*sha256.Size)
 		_, _ = rand.Read(secret) // never fails
@@ -35,7 +34,7 @@ func openIndexCipher(meta *bolt.Bucket, keys atrest.Keys) (*indexCipher, error) 
 		if err != nil {
 			return nil, err
 		}
-		if err := meta.Put([]byte(keyCipher), sealed); err != nil {
+		if err := tx.Put(bucketMeta, []byte(keyCipher), sealed); err != nil {
 			return nil, err
 		}
 		return newIndexCipher(secret)

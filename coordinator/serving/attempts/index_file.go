@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 )
@@ -73,8 +74,13 @@ type damageError struct{ err error }
 func (e *damageError) Error() string { return e.err.Error() }
 
 // openFileIndex opens an index file. If there is none, it creates one in the given format, see index.format. It returns a
-// *damageError if the file exists but is not a valid database, or was encrypted with keys that are lost.
+// *damageError if the file is corrupt, or was encrypted with keys that are lost.
 func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex, error) {
+	if err := boltsum.Verify(path); errors.Is(err, boltsum.ErrCorrupt) {
+		return nil, &damageError{err}
+	} else if err != nil {
+		return nil, err
+	}
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: lockTimeout})
 	if err != nil {
 		err = fmt.Errorf("open %s: %w", path, err)
@@ -87,7 +93,7 @@ func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex
 	}
 	db.AllocSize = growthStep
 	f := &fileIndex{path: path, keys: keys, db: db}
-	err = updateWithSummaries(db, func(tx *bolt.Tx) (err error) {
+	err = updateWithSummaries(db, func(tx *boltsum.Tx) (err error) {
 		f.layout, err = openLayout(tx, keys, format)
 		if chunks, ok := f.layout.(*chunkLayout); ok && err == nil {
 			return chunks.restoreSummaries(tx)
@@ -105,14 +111,14 @@ func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex
 }
 
 // openLayout returns the layout of a file. It initializes a new file in the given format.
-func openLayout(tx *bolt.Tx, keys *atrest.Keyring, format []byte) (layout, error) {
+func openLayout(tx *boltsum.Tx, keys *atrest.Keyring, format []byte) (layout, error) {
 	meta, err := tx.CreateBucketIfNotExists([]byte(bucketMeta))
 	if err != nil {
 		return nil, err
 	}
 	var cipher *indexCipher
 	if keys != nil {
-		if cipher, err = openIndexCipher(meta, keys.Keys()); err != nil {
+		if cipher, err = openIndexCipher(tx, keys.Keys()); err != nil {
 			return nil, err
 		}
 	}
@@ -122,9 +128,9 @@ func openLayout(tx *bolt.Tx, keys *atrest.Keyring, format []byte) (layout, error
 		key, err := cipher.open(at, meta.Get(at))
 		return &chunkLayout{cipher, bytes.Clone(key)}, err
 	case format != nil:
-		return &chunkLayout{cipher, format}, errors.Join(meta.Put(at, cipher.seal(at, format)), createBuckets(tx, bucketHeads, bucketChunks))
+		return &chunkLayout{cipher, format}, errors.Join(tx.Put(bucketMeta, at, cipher.seal(at, format)), createBuckets(tx.Tx, bucketHeads, bucketChunks))
 	}
-	return &rowLayout{cipher}, createBuckets(tx, bucketIDs, bucketAttempts, bucketStudents)
+	return &rowLayout{cipher}, createBuckets(tx.Tx, bucketIDs, bucketAttempts, bucketStudents)
 }
 
 func (f *fileIndex) view(read func(*bolt.Tx) error) error {
@@ -164,8 +170,8 @@ func readThrough(tx *bolt.Tx) uint64 {
 	return decodeNumber(tx.Bucket([]byte(bucketMeta)).Get([]byte(keyThrough)))
 }
 
-func writeThrough(tx *bolt.Tx, seq uint64) error {
-	return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyThrough), encodeNumber(seq))
+func writeThrough(tx *boltsum.Tx, seq uint64) error {
+	return tx.Put(bucketMeta, []byte(keyThrough), encodeNumber(seq))
 }
 
 func (f *fileIndex) through() (n uint64, err error) {

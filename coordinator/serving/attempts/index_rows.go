@@ -11,6 +11,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 )
@@ -33,15 +34,14 @@ func placeKey(prefix []byte, place uint64) []byte {
 
 func (x *rowLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
 	for part := range slices.Chunk(attempts, segmentLength) { // unsorted puts take quadratic time in one transaction
-		if err := db.Update(func(tx *bolt.Tx) error { return x.put(tx, part) }); err != nil {
+		if err := boltsum.Update(db, func(tx *boltsum.Tx) error { return x.put(tx, part) }); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (x *rowLayout) put(tx *bolt.Tx, attempts []wire.Attempt) error {
-	ids, places := tx.Bucket([]byte(bucketIDs)), tx.Bucket([]byte(bucketAttempts))
+func (x *rowLayout) put(tx *boltsum.Tx, attempts []wire.Attempt) error {
 	students, c := map[string]studentEnd{}, x.cipher
 	for _, a := range attempts {
 		if a.Student == "" {
@@ -51,13 +51,13 @@ func (x *rowLayout) put(tx *bolt.Tx, attempts []wire.Attempt) error {
 		end, ok := students[a.Student]
 		if !ok {
 			var err error
-			if end, err = x.endInFile(tx, student); err != nil {
+			if end, err = x.endInFile(tx.Tx, student); err != nil {
 				return err
 			}
 		}
 		e, at := entryOf(&a, end.progress), placeKey(student, end.count)
 		students[a.Student] = studentEnd{end.count + 1, e.progress}
-		if err := errors.Join(ids.Put(c.id(student, a.Key()), encodeNumber(a.Seq)), places.Put(at, c.seal(at, encodeEntry(&e)))); err != nil {
+		if err := errors.Join(tx.Put(bucketIDs, c.id(student, a.Key()), encodeNumber(a.Seq)), tx.Put(bucketAttempts, at, c.seal(at, encodeEntry(&e)))); err != nil {
 			return err
 		}
 	}

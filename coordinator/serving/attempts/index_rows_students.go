@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/boltsum"
 )
 
 // indexedStudent is a student in bucketStudents.
@@ -24,25 +25,25 @@ const studentOffset = 16
 
 // readMaskKey returns the key of the masks in the file. A new file gets one, so that masks never say who
 // somebody is, although the cluster may not have a key yet.
-func (x *rowLayout) readMaskKey(tx *bolt.Tx) ([]byte, error) {
+func (x *rowLayout) readMaskKey(tx *boltsum.Tx) ([]byte, error) {
 	meta, at := tx.Bucket([]byte(bucketMeta)), []byte(keyMask)
 	if sealed := meta.Get(at); sealed != nil {
 		return x.cipher.open(at, sealed)
 	}
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails
-	return key, meta.Put(at, x.cipher.seal(at, key))
+	return key, tx.Put(bucketMeta, at, x.cipher.seal(at, key))
 }
 
 // putStudent stores a student, and replaces what was stored of the same one.
-func (x *rowLayout) putStudent(tx *bolt.Tx, s indexedStudent) error {
+func (x *rowLayout) putStudent(tx *boltsum.Tx, s indexedStudent) error {
 	key, err := x.readMaskKey(tx)
 	if err != nil {
 		return err
 	}
 	mask := access.MaskStudent(key, s.student)
 	value := append(append(encodeNumber(s.count), encodeNumber(uint64(s.last))...), s.student...)
-	return tx.Bucket([]byte(bucketStudents)).Put(mask, x.cipher.seal(mask, value))
+	return tx.Put(bucketStudents, mask, x.cipher.seal(mask, value))
 }
 
 func (x *rowLayout) decodeStudent(mask, sealed []byte) (s indexedStudent, err error) {
@@ -68,7 +69,7 @@ func (x *rowLayout) maskWith(db *bolt.DB, key []byte) error {
 	if err != nil || same {
 		return err
 	}
-	return db.Update(func(tx *bolt.Tx) error {
+	return boltsum.Update(db, func(tx *boltsum.Tx) error {
 		all := map[string]indexedStudent{} // by the new mask
 		err := tx.Bucket([]byte(bucketStudents)).ForEach(func(mask, sealed []byte) error {
 			s, err := x.decodeStudent(mask, sealed)
@@ -78,7 +79,7 @@ func (x *rowLayout) maskWith(db *bolt.DB, key []byte) error {
 		if err != nil {
 			return err
 		}
-		err = errors.Join(tx.DeleteBucket([]byte(bucketStudents)), createBuckets(tx, bucketStudents), tx.Bucket([]byte(bucketMeta)).Put(at, x.cipher.seal(at, key)))
+		err = errors.Join(tx.DeleteBucket([]byte(bucketStudents)), createBuckets(tx.Tx, bucketStudents), tx.Put(bucketMeta, at, x.cipher.seal(at, key)))
 		for _, mask := range slices.Sorted(maps.Keys(all)) { // unsorted puts take quadratic time
 			err = errors.Join(err, x.putStudent(tx, all[mask]))
 		}

@@ -6,6 +6,8 @@ import (
 	"errors"
 
 	bolt "go.etcd.io/bbolt"
+
+	"cohort/coordinator/cluster/boltsum"
 )
 
 // bucketSummaries is the student list of chunkLayout: mask → attempts, time of the newest attempt, Seq of the last entry.
@@ -15,18 +17,18 @@ const bucketSummaries = "summaries"
 // keySummarized, in bucketMeta, is the ID of the last transaction that maintained bucketSummaries.
 const keySummarized = "summarized"
 
-// updateWithSummaries is db.Update for a transaction that maintains bucketSummaries, if the file has that bucket.
-func updateWithSummaries(db *bolt.DB, write func(*bolt.Tx) error) error {
-	return db.Update(func(tx *bolt.Tx) error {
+// updateWithSummaries is boltsum.Update for a transaction that maintains bucketSummaries, if the file has that bucket.
+func updateWithSummaries(db *bolt.DB, write func(*boltsum.Tx) error) error {
+	return boltsum.Update(db, func(tx *boltsum.Tx) error {
 		if err := write(tx); err != nil || tx.Bucket([]byte(bucketSummaries)) == nil {
 			return err
 		}
-		return tx.Bucket([]byte(bucketMeta)).Put([]byte(keySummarized), encodeNumber(uint64(tx.ID())))
+		return tx.Put(bucketMeta, []byte(keySummarized), encodeNumber(uint64(tx.ID())))
 	})
 }
 
 // restoreSummaries derives the summaries from the heads if the last transaction came from a release that has no summaries.
-func (x *chunkLayout) restoreSummaries(tx *bolt.Tx) error {
+func (x *chunkLayout) restoreSummaries(tx *boltsum.Tx) error {
 	if tx.Bucket([]byte(bucketSummaries)) != nil {
 		if decodeNumber(tx.Bucket([]byte(bucketMeta)).Get([]byte(keySummarized))) == uint64(tx.ID())-1 {
 			return nil
@@ -50,11 +52,11 @@ func (x *chunkLayout) restoreSummaries(tx *bolt.Tx) error {
 }
 
 // putSummary stores the summary of a student, given a cursor at the student's last entry.
-func (x *chunkLayout) putSummary(tx *bolt.Tx, mask []byte, c *chunkCursor) error {
+func (x *chunkLayout) putSummary(tx *boltsum.Tx, mask []byte, c *chunkCursor) error {
 	value := binary.AppendUvarint(nil, c.end-c.current.Corrections)
 	value = binary.AppendUvarint(value, uint64(c.current.Newest))
 	value = binary.AppendUvarint(value, c.current.Seq)
-	return tx.Bucket([]byte(bucketSummaries)).Put(mask, x.cipher.seal(mask, value))
+	return tx.Put(bucketSummaries, mask, x.cipher.seal(mask, value))
 }
 
 func (x *chunkLayout) students(tx *bolt.Tx, after []byte, limit int) (found []maskedStudent, err error) {

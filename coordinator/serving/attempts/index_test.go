@@ -215,14 +215,14 @@ func TestTheTailIsSealedWhenItIsLongOrOld(t *testing.T) {
 	for k := range all {
 		all[k] = wire.Attempt{ID: fmt.Sprint(k), Student: "ann", Skill: "s1"}
 	}
-	if _, err := c.append(t.Context(), all[:maxTailLength]); err != nil {
+	if _, err := c.append(t.Context(), all[:maxTailLength], 0); err != nil {
 		t.Fatal(err)
 	}
 	c.sealDue(t.Context())
 	if l := c.State.Read().AttemptLog(); l.Sealed != 0 {
 		t.Fatalf("sealed too early: %+v", l)
 	}
-	if _, err := c.append(t.Context(), all); err != nil {
+	if _, err := c.append(t.Context(), all, 0); err != nil {
 		t.Fatal(err)
 	}
 	c.sealDue(t.Context())

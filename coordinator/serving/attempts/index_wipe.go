@@ -9,6 +9,8 @@ import (
 	"os"
 
 	bolt "go.etcd.io/bbolt"
+
+	"cohort/coordinator/cluster/boltsum"
 )
 
 // forget deletes students, and then overwrites every page that is not in use. It can be repeated after a crash.
@@ -19,7 +21,7 @@ func (f *fileIndex) forget(key []byte, masks [][]byte) error {
 	if !ok || !bytes.Equal(key, chunks.key) {
 		return errOtherMaskKey
 	}
-	if err := updateWithSummaries(f.db, func(tx *bolt.Tx) error { return chunks.remove(tx, masks) }); err != nil {
+	if err := updateWithSummaries(f.db, func(tx *boltsum.Tx) error { return chunks.remove(tx, masks) }); err != nil {
 		return err
 	}
 	f.replacing.Lock()   // waits for the readers that may still see the freed pages

@@ -6,6 +6,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -62,7 +63,7 @@ func (f *fileIndex) lostCount() (n uint64, err error) {
 func (f *fileIndex) setLostCount(n uint64) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	return updateWithSummaries(f.db, func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyLost), encodeNumber(n)) })
+	return updateWithSummaries(f.db, func(tx *boltsum.Tx) error { return tx.Put(bucketMeta, []byte(keyLost), encodeNumber(n)) })
 }
 
 // An index in memory does not outlive its Log, which has the count.

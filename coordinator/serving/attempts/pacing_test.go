@@ -39,7 +39,7 @@ func startPacedLog(t *testing.T) *pacedLog {
 func (l *pacedLog) send(t *testing.T, n int) time.Duration {
 	t.Helper()
 	start := time.Now()
-	if _, err := l.append(t.Context(), make([]wire.Attempt, n)); err != nil {
+	if _, err := l.append(t.Context(), make([]wire.Attempt, n), 0); err != nil {
 		t.Error(err)
 	}
 	return time.Since(start)

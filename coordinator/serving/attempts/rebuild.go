@@ -83,7 +83,9 @@ func (l *Log) RebuildIndex(ctx context.Context) error {
 
 // replaceIndex adds to next what it lacks of the index, and puts it in the index's place.
 func (l *Log) replaceIndex(ctx context.Context, next index) error {
-	l.sealing.Lock()
+	if err := l.lockSealing(ctx); err != nil {
+		return err
+	}
 	defer l.sealing.Unlock()
 	l.indexing.Lock()
 	defer l.indexing.Unlock()

@@ -36,7 +36,9 @@ func (l *Log) Correct(ctx context.Context, scope *Scope, student string, a wire.
 	if l.State.Read().Level() < wire.LevelCorrections {
 		return nil, apiError(wire.CodeConflict, "attempts cannot be corrected until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
-	return l.record(ctx, scope, student, []wire.Attempt{a}, (*history).selectCorrections)
+	return l.record(ctx, scope, student, []wire.Attempt{a}, func(h *history, all []wire.Attempt) ([]wire.Attempt, error) {
+		return h.selectCorrections(all, l.Now())
+	})
 }
 
 // mostTries is how often attempts are compared with the log anew, because others have changed it meanwhile.
@@ -68,7 +70,11 @@ func (l *Log) record(
 			nameSubmissions(chosen)
 		}
 		if len(chosen) > 0 {
-			if index, err = l.append(ctx, chosen); err != nil {
+			after, err := h.after(chosen, l.Now())
+			if err != nil {
+				return nil, err
+			}
+			if index, err = l.append(ctx, chosen, after); err != nil {
 				return nil, err
 			}
 			if h, err = l.readHistory(ctx, scope, student); err != nil {
@@ -120,7 +126,7 @@ func (h *history) selectNew(all []wire.Attempt) (chosen []wire.Attempt, err erro
 
 // selectCorrections returns the attempts of which the log has another version, with its Seq, and those that it does not
 // have.
-func (h *history) selectCorrections(all []wire.Attempt) (chosen []wire.Attempt, err error) {
+func (h *history) selectCorrections(all []wire.Attempt, now time.Time) (chosen []wire.Attempt, err error) {
 	for k, a := range all {
 		e, ok, err := h.lookUp(a.ID)
 		switch {
@@ -128,7 +134,7 @@ func (h *history) selectCorrections(all []wire.Attempt) (chosen []wire.Attempt, 
 			return nil, err
 		case ok && !e.isSameQuestion(&a):
 			return nil, conflictError(k, &e)
-		case ok && e.isSame(&a):
+		case ok && e.isSame(&a) && !repairsTime(&a, &e, now):
 			continue
 		case ok:
 			a.Corrects, a.Model, a.Course = e.Seq, e.model, e.course // whoever sees the answer must see its correction

@@ -40,7 +40,7 @@ func (l *Log) sealDue(ctx context.Context) {
 		return
 	}
 	now := l.State.Read().AttemptLog()
-	old := now.Oldest != 0 && l.Now().UnixMilli()-now.Oldest >= maxTailAge.Milliseconds()
+	old := now.Oldest != 0 && l.Now().Sub(time.UnixMilli(now.Oldest)).Abs() >= maxTailAge // a clock may have been ahead
 	if now.Last-now.Sealed <= maxTailLength && !old {
 		return
 	}
@@ -56,7 +56,9 @@ func (l *Log) sealDue(ctx context.Context) {
 // the blob, then adds the attempts to the index, and only then commits the command that removes
 // them from the state. So they can be found at any time.
 func (l *Log) Seal(ctx context.Context) error {
-	l.sealing.Lock()
+	if err := l.lockSealing(ctx); err != nil {
+		return err
+	}
 	defer l.sealing.Unlock()
 	for last := l.State.Read().AttemptLog().Last; ; {
 		v := l.State.Read()

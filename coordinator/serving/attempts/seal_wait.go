@@ -7,16 +7,24 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-// sealPoll is how often AwaitSeal looks whether a seal has ended.
+// sealPoll is the time between two checks whether a seal has ended.
 const sealPoll = 20 * time.Millisecond
 
 // AwaitSeal waits until a call of Seal that is in progress has returned, or ctx ends.
 func (l *Log) AwaitSeal(ctx context.Context) error {
+	if err := l.lockSealing(ctx); err != nil {
+		return err
+	}
+	l.sealing.Unlock()
+	return nil
+}
+
+// lockSealing locks l.sealing unless ctx ends first. A seal on a stalled disk holds the lock without a limit.
+func (l *Log) lockSealing(ctx context.Context) error {
 	for !l.sealing.TryLock() {
 		if !sleep.For(ctx, sealPoll) {
 			return ctx.Err()
 		}
 	}
-	l.sealing.Unlock()
 	return nil
 }

@@ -25,6 +25,7 @@ func (w *watcher) askCoordinators(ctx context.Context, now time.Time) {
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	members, latest := w.Coordinators(), map[string]wire.Checkup{}
+	w.offsets = map[string]time.Duration{}
 	for _, one := range members {
 		if last, known := w.checkups[one.ID]; known {
 			latest[one.ID] = last
@@ -41,7 +42,7 @@ func (w *watcher) askCoordinators(ctx context.Context, now time.Time) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			latest[one.ID] = reply
+			latest[one.ID], w.offsets[one.ID] = reply, time.UnixMilli(reply.Time).Sub(w.Now())
 		})
 	}
 	calls.Wait()

@@ -65,9 +65,10 @@ type watcher struct {
 	term     uint64           // Raft's term at the last tick
 	changes  []int64          // when the term changed, Unix milliseconds, within alert.FlapWindow
 
-	began    time.Time               // when this coordinator began to lead; zero: it does not
-	asked    time.Time               // when the coordinators were asked last
-	checkups map[string]wire.Checkup // what they answered, by id
+	began    time.Time                // when this coordinator began to lead; zero: it does not
+	asked    time.Time                // when the coordinators were asked last
+	checkups map[string]wire.Checkup  // what they answered, by id
+	offsets  map[string]time.Duration // see alert.Facts.ClockOffsets
 }
 
 // settleTime is how long after it has begun to lead a coordinator waits until it judges. By then workers have told it how
@@ -148,7 +149,7 @@ func (w *watcher) evaluate(ctx context.Context, v *state.View, now int64) {
 // backup counts as late, while the state cannot record backups or there is nothing to save.
 func (w *watcher) facts(v *state.View) alert.Facts {
 	f := alert.Facts{
-		LeaderChanges: len(w.changes), Coordinators: w.Coordinators(), Checkups: w.checkups, Machines: map[string]*wire.MachineUse{},
+		LeaderChanges: len(w.changes), Coordinators: w.Coordinators(), Checkups: w.checkups, ClockOffsets: w.offsets, Machines: map[string]*wire.MachineUse{},
 	}
 	for _, n := range v.Nodes(nil) {
 		if n.Status != wire.NodeDown {

@@ -1,0 +1,84 @@
+package consensus
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/hashicorp/raft"
+
+	"cohort/coordinator/cluster/boltsum"
+	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/durable"
+)
+
+// ErrCorrupt is wrapped by errors about the content of a member's log or snapshots. See Reset.
+var ErrCorrupt = boltsum.ErrCorrupt
+
+// Corrupt returns a channel that receives an error when the running member reads a corrupt entry. The caller must then close the
+// member. The next Open fails with ErrCorrupt.
+func (n *Node) Corrupt() <-chan error {
+	if n.file == nil {
+		return nil
+	}
+	return n.file.corrupt
+}
+
+// checkStores returns an error unless the newest intact snapshot and the entries after it have all that the member has stored.
+// It then removes the corrupt snapshots, since nothing needs them.
+func checkStores(log *store, snapshots *encryptedSnapshots) error {
+	found, err := snapshots.survey()
+	if err != nil {
+		return err
+	}
+	last, err := log.LastIndex()
+	if err != nil {
+		return err
+	}
+	for index := found.intactThrough + 1; index <= max(last, found.corruptThrough); index++ {
+		err := log.GetLog(index, &raft.Log{})
+		switch {
+		case errors.Is(err, raft.ErrLogNotFound) && index <= found.corruptThrough:
+			return found.corruption
+		case errors.Is(err, raft.ErrLogNotFound):
+			return fmt.Errorf("%s: %w: log entry %d is missing", log.path, ErrCorrupt, index)
+		case err != nil:
+			return fmt.Errorf("%s: %w", log.path, err)
+		}
+	}
+	for _, id := range found.corrupt {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(snapshots.dir, id)))
+	}
+	return err
+}
+
+// keyRejoined, in the stable store, is the index that a member must have applied after Reset to count as caught up.
+const keyRejoined = "rejoined"
+
+// Reset replaces the log and the snapshots in dir by an empty log of a cluster, whose own log ends at the given index. The member
+// forgets its votes and acknowledgments, so the cluster must have committed that the member is not a voter.
+//
+// After a crash, the directory is reset, or Open still reports corruption.
+func Reset(dir string, keys *atrest.Keyring, cluster string, index uint64) error {
+	path := filepath.Join(dir, logFile)
+	if err := os.RemoveAll(path + newSuffix); err != nil {
+		return err
+	}
+	empty, err := openStore(path+newSuffix, keys)
+	if err != nil {
+		return err
+	}
+	err = errors.Join(
+		empty.Set([]byte(keyCluster), []byte(cluster)), empty.SetUint64([]byte(keyRejoined), index),
+		empty.SetUint64([]byte(keyTerm), 1), // a member with a term never bootstraps a cluster
+		empty.Close(),
+	)
+	if err == nil {
+		err = errors.Join(os.RemoveAll(filepath.Join(dir, snapshotFolder)), durable.SyncFolder(dir))
+	}
+	if err != nil {
+		return fmt.Errorf("reset %s: %w", dir, err)
+	}
+	return durable.Rename(durable.OS{}, path+newSuffix, path)
+}

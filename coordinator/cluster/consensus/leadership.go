@@ -1,0 +1,96 @@
+package consensus
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// Leader returns the id and the Raft address of the leader that this node knows; both are
+// empty if it knows none.
+func (n *Node) Leader() (id, addr string) {
+	a, i := n.raft.LeaderWithID()
+	if string(i) == n.id && !n.IsLeader() {
+		return "", ""
+	}
+	return string(i), string(a)
+}
+
+// IsLeader reports whether this node thinks that it leads.
+func (n *Node) IsLeader() bool {
+	return n.raft.State() == raft.Leader && n.Term() > n.replication.abdicated.Load()
+}
+
+// Term returns Raft's current term. Any two leaderships have different terms.
+func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
+
+// Changes returns a channel that receives true when this node becomes the leader and false
+// when it stops being it. Only the newest change is buffered, so raft never waits for the reader.
+func (n *Node) Changes() <-chan bool { return n.raft.LeaderCh() }
+
+// VerifyLeader confirms that this node led at some moment during the call: a quorum of voters must acknowledge messages
+// that were sent after the call began.
+//
+// Raft's own check also counts non-voters, and responses to earlier messages.
+func (n *Node) VerifyLeader(ctx context.Context) error {
+	leading, term, began := n.LeaderTerm(), n.Term(), n.replication.clock.Add(1)
+	voters, err := n.Voters()
+	if err != nil {
+		return err
+	}
+	needed := len(voters)/2 + 1
+	if slices.Contains(voters, n.id) {
+		needed--
+	}
+	select {
+	case n.heartbeatWanted <- struct{}{}:
+	default: // the pending heartbeats have not been sent yet, so they serve this check too
+	}
+	for {
+		confirmed, changed := n.replication.count(voters, term, func(a acknowledgment) bool { return a.sent >= began })
+		if !n.IsLeader() || n.Term() != term {
+			return ErrNotLeader
+		}
+		if confirmed >= needed {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-leading.Done():
+			leading = n.LeaderTerm() // the news may be this node's own election
+			if leading.Err() != nil {
+				return ErrNotLeader
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// sendHeartbeats makes Raft send heartbeats at once whenever VerifyLeader wants them, until Raft has shut down.
+func (n *Node) sendHeartbeats() {
+	for {
+		select {
+		case <-n.heartbeatWanted:
+			n.raft.VerifyLeader() // only its heartbeats are needed, not its result
+		case <-n.down:
+			return
+		}
+	}
+}
+
+// Abdicate ends this node's leadership in a term. The node sends no more heartbeats or entries, so the other members elect a
+// leader. Unlike TransferLeadership, it needs neither the disk nor Raft's main goroutine.
+func (n *Node) Abdicate(term uint64) {
+	n.replication.abdicated.Store(term)
+	n.operations.interrupt()
+	n.leaderTerm.replaceContext()
+}
+
+// Backlog returns the index of the last applied entry, and whether entries or proposals are waiting. A restore does not count as
+// waiting, because it may take very long without a sign of progress.
+func (n *Node) Backlog() (applied uint64, waiting bool) {
+	last, applied := n.Reach()
+	return applied, (last > applied || n.proposals.Load() > 0) && !n.restoring.Load()
+}

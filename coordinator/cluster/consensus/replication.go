@@ -1,0 +1,112 @@
+package consensus
+
+import (
+	"errors"
+	"io"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+)
+
+// errAbdicated is returned in place of the messages of a leader that has abdicated.
+var errAbdicated = errors.New("this member has given up the leadership")
+
+// maxBatchBytes bounds the entries of one message, unless there is only one. Raft itself bounds only their number.
+const maxBatchBytes = 1 << 20
+
+// fullTransport is a transport with the optional methods that this package needs.
+type fullTransport interface {
+	raft.Transport
+	raft.WithPreVote
+	io.Closer
+}
+
+// replication is the transport that Raft uses. It records the responses to a leader's messages, because Raft does not expose them.
+type replication struct {
+	fullTransport
+	inbox     *inbox
+	abdicated atomic.Uint64 // the last term in which this member has abdicated
+	clock     atomic.Uint64 // a logical clock, which each leadership check advances
+
+	mu        sync.Mutex // guards below
+	followers map[raft.ServerID]acknowledgment
+	changed   chan struct{} // closed by the next response; nil: nobody waits
+}
+
+// acknowledgment is what a member has acknowledged in a term.
+type acknowledgment struct {
+	term  uint64
+	sent  uint64 // the logical time at which the newest acknowledged message was sent
+	match uint64 // index of the last entry that the member is known to have
+}
+
+func newReplication(t fullTransport, in *inbox) *replication {
+	return &replication{fullTransport: t, inbox: in, followers: map[raft.ServerID]acknowledgment{}}
+}
+
+// Consumer returns the requests of other members.
+func (t *replication) Consumer() <-chan raft.RPC { return t.inbox.requests }
+
+// AppendEntriesPipeline refuses, because responses in a pipeline would not be recorded. See also rpcsInFlight.
+func (*replication) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}
+
+// AppendEntries sends a heartbeat or entries. It may shorten r.Entries; Raft then sends the rest in the next message.
+func (t *replication) AppendEntries(id raft.ServerID, target raft.ServerAddress, r *raft.AppendEntriesRequest, to *raft.AppendEntriesResponse) error {
+	if r.Term <= t.abdicated.Load() {
+		return errAbdicated
+	}
+	r.Entries = limitBatch(r.Entries)
+	ack := acknowledgment{term: r.Term, sent: t.clock.Load()}
+	if err := t.fullTransport.AppendEntries(id, target, r, to); err != nil || to.Term != r.Term {
+		return err
+	}
+	if to.Success {
+		ack.match = r.PrevLogEntry + uint64(len(r.Entries))
+	}
+	t.record(id, ack)
+	return nil
+}
+
+func limitBatch(entries []*raft.Log) []*raft.Log {
+	size := 0
+	for k, e := range entries {
+		if size += len(e.Data); size > maxBatchBytes && k > 0 {
+			return entries[:k]
+		}
+	}
+	return entries
+}
+
+func (t *replication) record(id raft.ServerID, f acknowledgment) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch old := t.followers[id]; {
+	case old.term > f.term:
+		return
+	case old.term == f.term:
+		f.sent, f.match = max(f.sent, old.sent), max(f.match, old.match)
+	}
+	t.followers[id] = f
+	if t.changed != nil {
+		close(t.changed)
+		t.changed = nil
+	}
+}
+
+// count returns how many of the members meet a condition in a term, and a channel that the next response closes.
+func (t *replication) count(ids []string, term uint64, meets func(acknowledgment) bool) (n int, changed <-chan struct{}) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, id := range ids {
+		if f := t.followers[raft.ServerID(id)]; f.term == term && meets(f) {
+			n++
+		}
+	}
+	if t.changed == nil {
+		t.changed = make(chan struct{})
+	}
+	return n, t.changed
+}

@@ -1,0 +1,101 @@
+package consensus
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cohort/dataplane/storage/durable"
+)
+
+// Raft keeps the checksum of a snapshot's content in metaFile, with the index, the term and the members. metaChecksumFile
+// protects that file in turn. Snapshots of older releases do not have it.
+const (
+	metaFile         = "meta.json"
+	metaChecksumFile = "meta.crc"
+)
+
+func (s *encryptedSnapshots) metaChecksum(id string) ([]byte, error) {
+	text, err := os.ReadFile(filepath.Join(s.dir, id, metaFile))
+	return fmt.Appendf(nil, "%08x\n", crc32.ChecksumIEEE(text)), err
+}
+
+// writeMetaChecksum adds the checksum file to a stored snapshot.
+func (s *encryptedSnapshots) writeMetaChecksum(id string) error {
+	sum, err := s.metaChecksum(id)
+	if errors.Is(err, fs.ErrNotExist) { // newer snapshots have displaced it already
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(durable.OS{}, filepath.Join(s.dir, id, metaChecksumFile), sum)
+}
+
+// verify returns an error that wraps ErrCorrupt if a snapshot does not match its checksums, or lacks a file.
+func (s *encryptedSnapshots) verify(id string) error {
+	sum, err := s.metaChecksum(id)
+	if stored, missing := os.ReadFile(filepath.Join(s.dir, id, metaChecksumFile)); err == nil && missing == nil && !bytes.Equal(stored, sum) {
+		err = errors.New(metaFile + " does not match its checksum")
+	}
+	if err == nil {
+		_, content, failed := s.SnapshotStore.Open(id) // reads the whole content
+		if err = failed; err == nil {
+			return content.Close()
+		}
+	}
+	if _, isIO := errors.AsType[*fs.PathError](err); isIO && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return fmt.Errorf("%s: %w: %w", filepath.Join(s.dir, id), ErrCorrupt, err)
+}
+
+// snapshotSurvey describes a member's snapshots from the newest down to the first intact one.
+type snapshotSurvey struct {
+	intactThrough  uint64   // the last index in the intact snapshot; 0: there is none
+	corrupt        []string // ids of the newer snapshots
+	corruptThrough uint64   // the last index in these
+	corruption     error    // of the newest one
+}
+
+func (s *encryptedSnapshots) survey() (found snapshotSurvey, err error) {
+	entries, err := os.ReadDir(s.dir)
+	if err != nil {
+		return found, err
+	}
+	var ids []string
+	for _, e := range entries {
+		if _, ok := indexOfSnapshot(e.Name()); ok && e.IsDir() {
+			ids = append(ids, e.Name())
+		}
+	}
+	index := func(id string) uint64 { n, _ := indexOfSnapshot(id); return n }
+	slices.SortFunc(ids, func(a, b string) int { return cmp.Or(cmp.Compare(index(b), index(a)), cmp.Compare(b, a)) })
+	for _, id := range ids {
+		err := s.verify(id)
+		if !errors.Is(err, ErrCorrupt) {
+			found.intactThrough = index(id)
+			return found, err
+		}
+		found.corrupt, found.corruptThrough, found.corruption = append(found.corrupt, id), max(found.corruptThrough, index(id)), cmp.Or(found.corruption, err)
+	}
+	return found, nil
+}
+
+// indexOfSnapshot returns the last index in the snapshot whose directory has a name. ok is false unless it is a finished snapshot.
+func indexOfSnapshot(name string) (index uint64, ok bool) {
+	parts := strings.Split(name, "-") // term, index, time
+	if len(parts) != 3 || strings.HasSuffix(name, unfinished) {
+		return 0, false
+	}
+	index, err := strconv.ParseUint(parts[1], 10, 64)
+	return index, err == nil
+}

@@ -1,0 +1,82 @@
+package consensus
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/hashicorp/raft"
+
+	"cohort/coordinator/cluster/boltsum"
+	"cohort/dataplane/storage/durable"
+)
+
+const (
+	// logFile is the file of the log and of Raft's durable values.
+	logFile = "log.db"
+	// keepSnapshots is how many snapshots stay on disk.
+	keepSnapshots = 2
+	// cachedEntries is how many of the newest log entries stay in memory: they are about to
+	// be sent to the followers.
+	cachedEntries = 512
+)
+
+// stores are Raft's stores of one member.
+type stores struct {
+	logs      raft.LogStore
+	stable    raft.StableStore
+	snapshots raft.SnapshotStore
+	file      *store // of logs and stable; nil in memory
+}
+
+func openStores(c Config) (stores, error) {
+	if c.Dir == "" {
+		mem := raft.NewInmemStore()
+		return stores{mem, mem, raft.NewInmemSnapshotStore(), nil}, nil
+	}
+	if err := durable.MakeFolder(filepath.Join(c.Dir, snapshotFolder)); err != nil {
+		return stores{}, fmt.Errorf("make raft folder: %w", err)
+	}
+	log, err := openStore(filepath.Join(c.Dir, logFile), c.Keys)
+	if err != nil {
+		return stores{}, err
+	}
+	snaps, err := openSnapshots(c)
+	if err == nil {
+		err = errors.Join(durable.SyncFolder(c.Dir), checkStores(log, snaps)) // the log may be new
+	}
+	if err != nil {
+		return stores{}, errors.Join(err, log.Close())
+	}
+	cache, err := raft.NewLogCache(cachedEntries, log)
+	if err != nil {
+		return stores{}, errors.Join(fmt.Errorf("cache raft log: %w", err), log.Close())
+	}
+	return stores{cache, log, snaps, log}, nil
+}
+
+// prepareStores verifies and opens the stores of a member that is about to start. It encrypts what was written without keys.
+func prepareStores(c Config) (stores, error) {
+	if c.Dir != "" {
+		path := filepath.Join(c.Dir, logFile)
+		if err := errors.Join(removeUnfinished(c.Dir), boltsum.Verify(path)); err != nil {
+			return stores{}, err
+		}
+		if err := encryptLog(path, c.Keys); err != nil {
+			return stores{}, err
+		}
+	}
+	s, err := openStores(c)
+	if err != nil {
+		return s, err
+	}
+	if files, ok := s.snapshots.(*encryptedSnapshots); ok && c.Keys != nil {
+		if err := files.encryptOld(c.Transport, c.Logger); err != nil {
+			return s, errors.Join(err, s.file.Close())
+		}
+	}
+	if c.WrapStores != nil {
+		s.logs, s.stable, s.snapshots = c.WrapStores(s.logs, s.stable, s.snapshots)
+	}
+	return s, nil
+}

@@ -1,0 +1,37 @@
+package membership
+
+import (
+	"context"
+	"errors"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
+)
+
+// ErrAlone means that a coordinator knows no other coordinator from which it could get its data back.
+var ErrAlone = errors.New("there is no other coordinator")
+
+// GiveUpVote has the cluster demote a coordinator that cannot open its Raft log, so c has no Consensus. It blocks until a quorum
+// of the other coordinators has committed the demotion. Only then may the coordinator discard its log and its record of votes.
+func GiveUpVote(ctx context.Context, c Config) (wire.JoinReply, error) {
+	n := &Node{Config: c, peers: openPeers(c.DataDir, c.Keys, c.Log)}
+	defer c.Transport.CloseIdleConnections()
+	contacts := n.contacts()
+	if len(contacts) == 0 {
+		return wire.JoinReply{}, ErrAlone
+	}
+	for {
+		for _, addr := range contacts {
+			if !n.isListedBy(ctx, addr) {
+				continue
+			}
+			r, err := n.requestJoin(ctx, addr, n.joinRequest(""))
+			if err == nil || isRefusal(err) {
+				return r, err
+			}
+		}
+		if !sleep.For(ctx, joinInterval) {
+			return wire.JoinReply{}, ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"cohort/coordinator/api/routes"
+	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/membership"
+)
+
+// openConsensus opens Raft. If the log is corrupt, it waits until the other coordinators have taken this one's vote, and then
+// starts with an empty log. The node gets the data and the vote back like a new member.
+func (n *Node) openConsensus(ctx context.Context) (err error) {
+	c := n.cfg
+	config := consensus.Config{
+		ID: c.ID, Dir: n.folder("raft"), Transport: c.Raft, Bootstrap: c.Peers, Timings: c.Timings, Snapshots: c.Cut,
+		State: n.core.State, Keys: c.Keys, Logger: n.core.Log, WrapStores: c.Disk, Disk: n.disk,
+	}
+	var damage error
+	if n.consensus, damage = consensus.Open(config); !errors.Is(damage, consensus.ErrCorrupt) {
+		return damage
+	}
+	const waiting = "has corrupt Raft data, and keeps it until a quorum of the other coordinators can replace it"
+	n.core.Log.Error("this coordinator "+waiting, "error", damage)
+	n.server.api.Store(new(routes.Unavailable(c.ID, fmt.Sprintf("%s: %v", waiting, damage))))
+	cluster, err := membership.GiveUpVote(ctx, n.membershipConfig())
+	if err != nil {
+		return fmt.Errorf("%w; the data cannot be repaired: %w; see \"cohort docs high-availability\"", damage, err)
+	}
+	if err := consensus.Reset(config.Dir, c.Keys, cluster.Cluster, cluster.Index); err != nil {
+		return err
+	}
+	n.core.Log.Warn("the corrupt Raft data was discarded; this coordinator will vote again when it has caught up")
+	n.consensus, err = consensus.Open(config)
+	return err
+}
+
+// minVotersForRepair is the size of the smallest cluster that has a quorum without one of its voters.
+const minVotersForRepair = 3
+
+// watchCorruption waits until the running node reads a corrupt log entry.
+func (n *Node) watchCorruption(ctx context.Context) {
+	select {
+	case <-ctx.Done():
+	case damage := <-n.consensus.Corrupt():
+		if voters, _ := n.consensus.Voters(); len(voters) < minVotersForRepair {
+			n.core.Log.Error("the Raft log is corrupt, so this coordinator will not start again; save a snapshot now", "error", damage)
+			return
+		}
+		n.core.Log.Error("the Raft log is corrupt; this coordinator restarts to repair it", "error", damage)
+		close(n.corrupt)
+	}
+}
+
+// Corrupt returns a channel that is closed when the running node has found corruption that a restart repairs. The caller must then
+// close the node and start it again on the same data directory.
+func (n *Node) Corrupt() <-chan struct{} { return n.corrupt }

@@ -1,0 +1,38 @@
+package attempts
+
+import (
+	"slices"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+)
+
+// after returns the entry of wire.AppendAttempts.After for a request: the time of the student's newest answer, or 0 if all
+// attempts have a time of their own.
+func (h *history) after(request []wire.Attempt, now time.Time) (int64, error) {
+	if !slices.ContainsFunc(request, func(a wire.Attempt) bool { return a.Time == 0 }) {
+		return 0, nil
+	}
+	if h.sum.Corrections == 0 || h.sum.Newest <= now.UnixMicro() {
+		return h.sum.Newest, nil
+	}
+	// Newest includes the times that corrections have replaced.
+	times := map[uint64]int64{}
+	err := h.visit(0, h.total(), func(e entry) {
+		delete(times, e.Corrects)
+		times[e.Seq] = e.Time
+	})
+	newest := int64(0)
+	for _, t := range times {
+		if value.Clock(t) {
+			newest = max(newest, t)
+		}
+	}
+	return newest, err
+}
+
+// repairsTime reports whether a correction gives an entry that is dated in the future a time of its own.
+func repairsTime(a *wire.Attempt, e *entry, now time.Time) bool {
+	return a.Time != 0 && e.Time > now.Add(clockTolerance).UnixMicro()
+}
