@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -175,19 +176,22 @@ func (c *cluster) call(web *http.Client, method, addr, path, body string) ([]byt
 }
 
 // term returns the highest Raft term of the coordinators. Each election raises it.
-func (c *cluster) term() (highest int) {
+func (c *cluster) term() int { return slices.Max(c.metric("cohort_raft_term")) }
+
+// metric returns each coordinator's value of an integer metric.
+func (c *cluster) metric(name string) (values []int) {
 	for _, addr := range c.Addrs {
 		text, err := c.call(c.httpClient(false), http.MethodGet, addr, "/metrics", "")
 		must(c.b, err)
-		match := regexp.MustCompile(`(?m)^cohort_raft_term (\d+)$`).FindSubmatch(text)
+		match := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(name) + ` (\d+)$`).FindSubmatch(text)
 		if match == nil {
-			c.b.Fatalf("%s does not export cohort_raft_term", addr)
+			c.b.Fatalf("%s does not export %s", addr, name)
 		}
-		term, err := strconv.Atoi(string(match[1]))
+		value, err := strconv.Atoi(string(match[1]))
 		must(c.b, err)
-		highest = max(highest, term)
+		values = append(values, value)
 	}
-	return highest
+	return values
 }
 
 // probe requests /live on a new connection each time, as Kubernetes does, until ctx ends. It returns the longest time
@@ -205,10 +209,10 @@ func (c *cluster) probe(ctx context.Context) (slowest time.Duration) {
 	return slowest
 }
 
-// cpu returns the CPU time that the nodes have used.
-func (c *cluster) cpu() (sum time.Duration) {
+// cpu returns the CPU time that each node has used.
+func (c *cluster) cpu() (each []time.Duration) {
 	for _, id := range c.IDs() {
-		sum += c.CPU(id)
+		each = append(each, c.CPU(id))
 	}
-	return sum
+	return each
 }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,17 +20,19 @@ import (
 
 var (
 	binary     = flag.String("binary", "../../bin/cohort", "the cohort binary to measure")
-	duration   = flag.Duration("duration", time.Minute, "length of each overload phase")
+	duration   = flag.Duration("duration", 20*time.Second, "length of each overload phase")
+	runs       = flag.Int("runs", 5, "phases for each load")
 	loads      = flag.String("loads", "2,5", "offered loads, as multiples of the capacity")
 	leaderOnly = flag.Bool("leader", false, "send all requests to the leader instead of to each coordinator in turn")
 	clusterCPU = flag.Int("cluster-cpu", 0, "the CPU to which the nodes are pinned")
 	showLogs   = flag.Bool("logs", false, "print the nodes' logs after a failure")
 )
 
-// The targets of each overload phase. In addition, no election may take place.
+// The targets of each load, in successful responses as a fraction of the capacity. In addition, no election may take place.
 const (
-	minGoodput = 0.7 // successful responses, as a fraction of the capacity
-	maxP99     = time.Second
+	minMedian = 0.8
+	minWorst  = 0.6
+	maxP99    = time.Second // the median of the runs
 )
 
 // BenchmarkOverload finds the capacity of a cluster, and then offers multiples of it. It fails if a target is missed.
@@ -48,15 +51,12 @@ func BenchmarkOverload(b *testing.B) {
 			for b.Loop() {
 				clients, peak := findPeak(b, g)
 				report("%s: at most %.0f requests/s in a short run, with %d clients\n", name, peak, clients)
-				report("%5s %10s %9s %12s %11s %7s %7s %8s %8s %7s %14s %11s %12s %11s %7s\n", "load", "capacity/s", "offered/s", "successful/s",
-					"of capacity", "p50 ms", "p99 ms", "429s", "timeouts", "errors", "leader changes", "connections",
-					"max probe ms", "cluster CPU", "steal")
+				report("%5s %10s %12s %11s %7s %7s %8s %8s %7s %9s %11s %12s %6s  %-16s %s\n", "load", "capacity/s", "successful/s", "of capacity",
+					"p50 ms", "p99 ms", "429s", "timeouts", "errors", "elections", "connections", "max probe ms", "steal", "limits", "CPU % of each node")
 				for text := range strings.SplitSeq(*loads, ",") {
 					load, err := strconv.ParseFloat(text, 64)
 					must(b, err)
-					// The capacity is measured before each phase, because the speed of a virtual machine drifts. The run is long
-					// enough to include the deferred work that attempts cause: sealing, indexing and online learning.
-					runPhase(c, g, load, measureRate(b, g, clients, *duration/2))
+					runLoad(c, g, load, clients)
 				}
 			}
 			checkStored(c, g)
@@ -91,8 +91,30 @@ func measureRate(b *testing.B, g *generator, clients int, d time.Duration) float
 	return float64(len(t.latencies)) / time.Since(start).Seconds()
 }
 
-// runPhase offers a multiple of the capacity to a cluster that is at rest, and reports the outcome.
-func runPhase(c *cluster, g *generator, load, capacity float64) {
+// runLoad runs all phases of one load, and reports their median and range.
+func runLoad(c *cluster, g *generator, load float64, clients int) {
+	var shares []float64
+	var p99s []time.Duration
+	for range *runs {
+		// The capacity is measured before each phase, because the speed of a virtual machine drifts. The run is long
+		// enough to include the deferred work that attempts cause: sealing, indexing and online learning.
+		share, p99 := runPhase(c, g, load, measureRate(c.b, g, clients, *duration/2))
+		shares, p99s = append(shares, share), append(p99s, p99)
+	}
+	slices.Sort(shares)
+	slices.Sort(p99s)
+	median, last := len(shares)/2, len(shares)-1
+	report("%4gx: median %.0f%% of the capacity, range %.0f%% to %.0f%%; median p99 %v\n",
+		load, 100*shares[median], 100*shares[0], 100*shares[last], p99s[median].Round(time.Millisecond))
+	if offered := min(load, 1); shares[median] < minMedian*offered || shares[0] < minWorst*offered || p99s[median] > maxP99 {
+		c.b.Errorf("%gx missed a target: want a median of %.0f%% of the capacity, at least %.0f%% in each run, and a p99 under %v",
+			load, 100*minMedian, 100*minWorst, maxP99)
+	}
+}
+
+// runPhase offers a multiple of the capacity to a cluster that is at rest. It returns the successful responses as a fraction of
+// the capacity, and their latency.
+func runPhase(c *cluster, g *generator, load, capacity float64) (share float64, p99 time.Duration) {
 	b := c.b
 	sleep.For(b.Context(), 3*time.Second) // so that the phase includes the onset of the overload
 	term, cpu, stolen := c.term(), c.cpu(), stolenTime(b)
@@ -103,14 +125,19 @@ func runPhase(c *cluster, g *generator, load, capacity float64) {
 	t := g.openLoop(b.Context(), load*capacity, *duration)
 	elapsed := time.Since(start)
 	stopProbes()
-	busy := (c.cpu() - cpu).Seconds() / elapsed.Seconds()
-	goodput, p99, elections := float64(len(t.latencies))/elapsed.Seconds(), t.percentile(99), c.term()-term
-	report("%4gx %10.0f %9.0f %12.0f %10.0f%% %7d %7d %8d %8d %7d %14d %11d %12d %10.0f%% %6.0f%%\n", load, capacity, load*capacity, goodput,
-		100*goodput/capacity, t.percentile(50).Milliseconds(), p99.Milliseconds(), t.shed, t.timeouts, t.failed, elections, t.dialled,
-		(<-slowestProbe).Milliseconds(), 100*busy, 100*(stolenTime(b)-stolen).Seconds()/elapsed.Seconds())
-	if goodput < minGoodput*min(load, 1)*capacity || p99 > maxP99 || elections > 0 {
-		b.Errorf("%gx missed a target: want at least %.0f%% of the capacity, a p99 under %v and no leader change", load, 100*minGoodput, maxP99)
+	busy := make([]int, len(cpu))
+	for k, now := range c.cpu() {
+		busy[k] = int(100 * (now - cpu[k]) / elapsed)
 	}
+	limits := c.metric(`cohort_http_concurrency_limit{class="students"}`) // they keep their last value without requests
+	goodput, elections := float64(len(t.latencies))/elapsed.Seconds(), c.term()-term
+	report("%4gx %10.0f %12.0f %10.0f%% %7d %7d %8d %8d %7d %9d %11d %12d %5.0f%%  %-16s %v\n", load, capacity, goodput, 100*goodput/capacity,
+		t.percentile(50).Milliseconds(), t.percentile(99).Milliseconds(), t.shed, t.timeouts, t.failed, elections, t.dialled,
+		(<-slowestProbe).Milliseconds(), 100*(stolenTime(b)-stolen).Seconds()/elapsed.Seconds(), fmt.Sprint(limits), busy)
+	if elections > 0 {
+		b.Errorf("%gx: got %d elections, want none", load, elections)
+	}
+	return goodput / capacity, t.percentile(99)
 }
 
 // stolenTime returns how long the hypervisor has withheld the cluster's CPU. A phase with much steal is not comparable with its capacity.
