@@ -80,7 +80,7 @@ bench-students: $(if $(BINARY),,build) # costs of the student API with 50,000 an
 	$(GO) run ./bench/students -binary $(or $(BINARY),bin/cohort) $(FLAGS)
 
 # BINARY is as above. FLAGS takes the flags of bench/overload, such as "-leader" or "-loads 1.2,10".
-DURATION ?= 60s
+DURATION ?= 30s
 MODE     ?= plain|tls
 bench-overload: $(if $(BINARY),,build) # a cluster on CPU 0 at 2 and 5 times its capacity, with the load generator on CPU 1
 	$(GO) test -exec 'taskset -c 1' -run '^$$' -bench 'Overload/^($(MODE))$$' -benchtime 1x -timeout 60m ./bench/overload \

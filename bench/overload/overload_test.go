@@ -20,7 +20,7 @@ import (
 
 var (
 	binary     = flag.String("binary", "../../bin/cohort", "the cohort binary to measure")
-	duration   = flag.Duration("duration", 20*time.Second, "length of each overload phase")
+	duration   = flag.Duration("duration", 30*time.Second, "length of each overload phase")
 	runs       = flag.Int("runs", 5, "phases for each load")
 	loads      = flag.String("loads", "2,5", "offered loads, as multiples of the capacity")
 	leaderOnly = flag.Bool("leader", false, "send all requests to the leader instead of to each coordinator in turn")

@@ -34,9 +34,13 @@ func (c Class) String() string {
 // slotsPerCPU is the minimum concurrency limit of a class, for each CPU that the process may use.
 const slotsPerCPU = 32
 
+// forwarders is the usual number of coordinators that forward requests to the leader.
+const forwarders = 2
+
 // Controller admits the requests of one coordinator. It is safe for concurrent use.
 type Controller struct {
 	limiters   [classCount]*limiter // nil for Exempt
+	forwarded  [classCount]*limiter // likewise, for the requests that other coordinators have admitted
 	handshakes *handshakeGate
 	inFlight   [classCount]atomic.Int64
 	shed       [classCount]atomic.Int64
@@ -51,6 +55,8 @@ func newController(cpus int) *Controller {
 	c := &Controller{handshakes: newHandshakeGate(cpus)}
 	for class := Students; class < classCount; class++ {
 		c.limiters[class] = newLimiter(slotsPerCPU*cpus, &c.handshakes.waiting)
+		c.forwarded[class] = newLimiter(forwarders*slotsPerCPU*cpus, &c.handshakes.waiting)
+		c.forwarded[class].patient = true
 	}
 	return c
 }
@@ -61,15 +67,18 @@ func (c *Controller) LastShed() int64 { return c.lastShed.Load() }
 // Admit blocks until a request may run. The caller serves the request with the returned context, and then calls done.
 // The error is ErrOverloaded, or context.Canceled if the client has gone.
 //
-// A forwarded request was already admitted by another coordinator. It waits for its turn, but it is rejected only if
-// the queue is full or does not move.
+// A forwarded request was already admitted by another coordinator. It has a limit and a queue of its own, and is
+// rejected only if that queue is full or does not move.
 func (c *Controller) Admit(ctx context.Context, class Class, forwarded bool) (_ context.Context, done func(), err error) {
 	if class == Exempt {
 		c.inFlight[class].Add(1)
 		return ctx, func() { c.inFlight[class].Add(-1) }, nil
 	}
 	l := c.limiters[class]
-	if err := l.acquire(ctx, forwarded); err != nil {
+	if forwarded {
+		l = c.forwarded[class]
+	}
+	if err := l.acquire(ctx); err != nil {
 		if errors.Is(err, ErrOverloaded) {
 			c.shed[class].Add(1)
 			c.lastShed.Store(time.Now().UnixMilli())

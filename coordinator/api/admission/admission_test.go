@@ -217,8 +217,8 @@ func TestAdmit_DropsCancelledRequest(t *testing.T) {
 		if _, _, err := c.Admit(ctx, Students, false); !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v, want context.Canceled", err)
 		}
-		if l := c.limiters[Students]; l.queue.Len() != 0 || l.direct != 0 || c.LastShed() != 0 {
-			t.Errorf("queue %d, direct %d, LastShed %d; want 0", l.queue.Len(), l.direct, c.LastShed())
+		if l := c.limiters[Students]; l.queue.Len() != 0 || c.LastShed() != 0 {
+			t.Errorf("got %d waiters and LastShed %d, want 0 and 0", l.queue.Len(), c.LastShed())
 		}
 	})
 }
@@ -246,6 +246,24 @@ func TestHandshakeGate_PacesEachHostSeparately(t *testing.T) {
 		}
 		if all.Wait(); time.Since(start) != storm*handshakeTurn {
 			t.Errorf("the handshakes took %v, want %v", time.Since(start), storm*handshakeTurn)
+		}
+	})
+}
+
+func TestAdmit_ForwardedRequestsHaveTheirOwnSlots(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, start := newController(1), time.Now()
+		fill(t, c)
+		for range forwarders * slotsPerCPU {
+			_, done, err := c.Admit(t.Context(), Students, true)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer done()
+		}
+		if got := time.Since(start); got != 0 {
+			t.Errorf("forwarded requests waited for %v of simulated time, want 0", got)
 		}
 	})
 }

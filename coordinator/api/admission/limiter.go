@@ -35,6 +35,7 @@ const (
 // limiter is the concurrency limit and the FIFO queue of one class.
 type limiter struct {
 	minLimit   int
+	patient    bool          // the queue is not shortened during overload
 	handshakes *atomic.Int64 // connections that wait for their TLS handshake; their requests are not visible yet
 
 	mu         sync.Mutex // guards the fields below, and those of slots and waiters
@@ -42,7 +43,6 @@ type limiter struct {
 	running    int // requests that hold a slot
 	parked     int
 	queue      list.List // of *waiter, oldest first
-	direct     int       // waiters that were not forwarded
 	overloaded bool
 	lastShed   time.Time
 
@@ -54,9 +54,8 @@ type limiter struct {
 
 // waiter is a request in the queue.
 type waiter struct {
-	forwarded bool
-	element   *list.Element // nil after the waiter has left the queue
-	admitted  chan bool     // receives one value when the waiter leaves the queue
+	element  *list.Element // nil after the waiter has left the queue
+	admitted chan bool     // receives one value when the waiter leaves the queue
 }
 
 func newLimiter(minLimit int, handshakes *atomic.Int64) *limiter {
@@ -64,8 +63,8 @@ func newLimiter(minLimit int, handshakes *atomic.Int64) *limiter {
 }
 
 // acquire blocks until the request has a slot.
-func (l *limiter) acquire(ctx context.Context, forwarded bool) error {
-	w, err := l.enter(forwarded)
+func (l *limiter) acquire(ctx context.Context) error {
+	w, err := l.enter()
 	if w == nil {
 		return err
 	}
@@ -86,7 +85,7 @@ func (l *limiter) acquire(ctx context.Context, forwarded bool) error {
 }
 
 // enter takes a free slot, rejects the request, or returns its place in the queue.
-func (l *limiter) enter(forwarded bool) (*waiter, error) {
+func (l *limiter) enter() (*waiter, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
@@ -98,15 +97,12 @@ func (l *limiter) enter(forwarded bool) (*waiter, error) {
 	if l.queue.Len() >= maxQueue && !l.overloaded {
 		l.beginOverload(now)
 	}
-	if l.queue.Len() >= maxQueue || l.overloaded && !forwarded && l.direct >= l.shortQueue() {
+	if l.overloaded && l.queue.Len() >= l.shortQueue() {
 		l.lastShed = now
 		return nil, ErrOverloaded
 	}
-	w := &waiter{forwarded: forwarded, admitted: make(chan bool, 1)}
+	w := &waiter{admitted: make(chan bool, 1)}
 	w.element = l.queue.PushBack(w)
-	if !forwarded {
-		l.direct++
-	}
 	return w, nil
 }
 
@@ -128,6 +124,12 @@ func (l *limiter) await(ctx context.Context, w *waiter) bool {
 	return <-w.admitted
 }
 
+func (l *limiter) state() (queued, limit int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.queue.Len(), l.limit
+}
+
 func (l *limiter) isOverloaded() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -135,14 +137,16 @@ func (l *limiter) isOverloaded() bool {
 }
 
 // shortQueue is the length of the queue during overload: enough to keep the slots busy.
-func (l *limiter) shortQueue() int { return l.limit / 2 }
+func (l *limiter) shortQueue() int {
+	if l.patient {
+		return maxQueue
+	}
+	return min(l.limit/2, maxQueue)
+}
 
 func (l *limiter) dequeue(w *waiter, admitted bool) {
 	l.queue.Remove(w.element)
 	w.element = nil
-	if !w.forwarded {
-		l.direct--
-	}
 	w.admitted <- admitted
 }
 
@@ -186,12 +190,9 @@ func (l *limiter) measure(now time.Time) {
 // beginOverload shortens the queue. It rejects the oldest waiters, whose clients are the most likely to give up.
 func (l *limiter) beginOverload(now time.Time) {
 	l.overloaded, l.lastShed = true, now
-	for e := l.queue.Front(); l.direct > l.shortQueue(); {
-		w, _ := e.Value.(*waiter)
-		e = e.Next()
-		if !w.forwarded {
-			l.dequeue(w, false)
-		}
+	for l.queue.Len() > l.shortQueue() {
+		w, _ := l.queue.Front().Value.(*waiter)
+		l.dequeue(w, false)
 	}
 }
 

@@ -39,10 +39,9 @@ func (m *collector) Collect(to chan<- prometheus.Metric) {
 		if l == nil {
 			continue
 		}
-		l.mu.Lock()
-		queued, limit := l.queue.Len(), l.limit
-		l.mu.Unlock()
-		send(m.queued, prometheus.GaugeValue, int64(queued))
+		queued, limit := l.state()
+		forwarded, _ := c.forwarded[class].state()
+		send(m.queued, prometheus.GaugeValue, int64(queued+forwarded))
 		send(m.limit, prometheus.GaugeValue, int64(limit))
 		send(m.shed, prometheus.CounterValue, c.shed[class].Load())
 		send(m.abandoned, prometheus.CounterValue, c.abandoned[class].Load())

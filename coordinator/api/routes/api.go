@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -137,6 +136,8 @@ type api struct {
 	underWay underWay
 	warnings jobWarnings
 	counter  *datasets.Counter
+
+	errorWriters map[string]func(http.ResponseWriter, *wire.Error) // of Parts, by pattern
 
 	hasServed atomic.Bool // whether /serving has succeeded since the start
 }
@@ -321,8 +322,8 @@ func (a *api) writeError(w http.ResponseWriter, r *http.Request, err error) {
 	if reply.Code == wire.CodeUnauthenticated {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 	}
-	if k := slices.IndexFunc(a.Parts, func(p Part) bool { return p.Pattern == r.Pattern }); k >= 0 && a.Parts[k].WriteError != nil {
-		a.Parts[k].WriteError(w, reply)
+	if write := a.errorWriters[r.Pattern]; write != nil {
+		write(w, reply)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

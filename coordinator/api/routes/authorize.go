@@ -118,6 +118,9 @@ const replicationWait = 500 * time.Millisecond
 
 // findToken returns the token whose secret has a hash.
 func (a *api) findToken(ctx context.Context, hash string) (*wire.Token, bool) {
+	if t, ok := a.State.Read().TokenOf(hash); ok { // without a timer, since rejected requests pay for this too
+		return t, true
+	}
 	ctx, cancel := context.WithTimeout(ctx, replicationWait)
 	defer cancel()
 	for {

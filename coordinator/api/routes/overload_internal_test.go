@@ -22,7 +22,7 @@ func overload(t *testing.T, c *admission.Controller) {
 	for _, class := range []admission.Class{admission.Students, admission.Predictions, admission.Management} {
 		for range 64*runtime.GOMAXPROCS(0) + 2100 {
 			held.Go(func() {
-				if _, done, err := c.Admit(ctx, class, true); err == nil {
+				if _, done, err := c.Admit(ctx, class, false); err == nil {
 					<-ctx.Done()
 					done()
 				}

@@ -1,6 +1,11 @@
 package routes
 
-import "cohort/coordinator/api/service"
+import (
+	"net/http"
+
+	"cohort/coordinator/api/service"
+	"cohort/coordinator/wire"
+)
 
 // Part is a part of the API that another package serves.
 type Part = service.Route
@@ -9,7 +14,9 @@ type Part = service.Route
 func HasRow(pattern string) bool { return routes[pattern].callers != 0 }
 
 func (a *api) serveParts() {
+	a.errorWriters = map[string]func(http.ResponseWriter, *wire.Error){}
 	for _, p := range a.Parts {
+		a.errorWriters[p.Pattern] = p.WriteError
 		switch {
 		case p.Leader && routes[p.Pattern].traits&idempotent != 0:
 			a.handleAcrossLeaders(p.Pattern, p.Serve)
