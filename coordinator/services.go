@@ -96,6 +96,11 @@ func (n *Node) openServices() {
 			},
 		}).Named("alerts"),
 	}
+	n.openOptionalServices()
+}
+
+// openOptionalServices adds the services that only some configurations have.
+func (n *Node) openOptionalServices() {
 	if probe := n.cfg.DiskProbe; probe != nil {
 		run := func(ctx context.Context) { n.disk.RunProbe(ctx, probe) }
 		n.services = append(n.services, service.Service{Name: "disk", Run: []func(context.Context){run}})
@@ -114,7 +119,7 @@ func (n *Node) openServices() {
 	}
 	if n.audit != nil {
 		n.services = append(n.services, audit.NewService(audit.ServiceConfig{
-			Core: core, Trail: n.audit, Consensus: n.consensus, PutHead: n.members.ClientFor(n.cfg.HTTPAddr).PutAuditHead,
+			Core: n.core, Trail: n.audit, Consensus: n.consensus, PutHead: n.members.ClientFor(n.cfg.HTTPAddr).PutAuditHead,
 			Rules: n.cfg.Audit,
 		}).Named("audit"))
 	}

@@ -151,17 +151,21 @@ func New(d Deps) http.Handler {
 	return a.shareWithOrigins(a.mux)
 }
 
+func (d Deps) withDefaults() Deps {
+	if d.Now == nil {
+		d.Now = time.Now
+	}
+	if d.Disk == nil {
+		d.Disk = diskwatch.New(time.Hour)
+	}
+	if d.Admission == nil {
+		d.Admission = admission.New()
+	}
+	return d
+}
+
 func newAPI(d Deps) *api {
-	a := &api{Deps: d, mux: http.NewServeMux()}
-	if a.Now == nil {
-		a.Now = time.Now
-	}
-	if a.Disk == nil {
-		a.Disk = diskwatch.New(time.Hour)
-	}
-	if a.Admission == nil {
-		a.Admission = admission.New()
-	}
+	a := &api{Deps: d.withDefaults(), mux: http.NewServeMux()}
 	a.handle("GET /v1/status", a.getStatus)
 	a.handle("GET /live", a.getLive)
 	a.handle("GET /ready", a.getReady)
