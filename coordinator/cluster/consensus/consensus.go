@@ -111,9 +111,10 @@ type Node struct {
 	onceStop    sync.Once // closes stopped
 	operations  *operations
 	leaderTerm  *leaderTerm
-	caughtUp    atomic.Bool // see CaughtUp
-	rejoined    uint64      // see keyRejoined
-	ballast     ballast     // until caughtUp
+	caughtUp    atomic.Bool        // see CaughtUp
+	rejoined    atomic.Uint64      // see WithholdVote
+	disk        *diskwatch.Monitor // nil: none
+	ballast     ballast            // until caughtUp
 
 	// proposing is read-locked while a command is being committed. Restore locks it for
 	// writing, so that no command is committed while the state is replaced.
@@ -143,7 +144,7 @@ func Open(c Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		id: c.ID, fsm: &fsm{state: c.State}, state: c.State, file: s.file, dir: c.Dir, operations: newOperations(),
+		id: c.ID, fsm: &fsm{state: c.State}, state: c.State, file: s.file, dir: c.Dir, disk: c.Disk, operations: newOperations(),
 		down: make(chan struct{}), stopped: make(chan struct{}), commitSeconds: newCommitSeconds(), elections: &elections{log: c.Logger},
 	}
 	n.fsm.hashes.wanted, n.heartbeatWanted = make(chan struct{}, 1), make(chan struct{}, 1)
@@ -175,11 +176,12 @@ func (n *Node) start(c Config, s stores) error {
 		return err
 	}
 	n.logs = s.logs
-	n.rejoined, _ = s.stable.GetUint64([]byte(keyRejoined)) // an error means that the key was never set
+	rejoined, _ := s.stable.GetUint64([]byte(keyRejoined)) // an error means that the key was never set
+	n.rejoined.Store(rejoined)
 	n.header = raft.RPCHeader{ProtocolVersion: conf.ProtocolVersion, ID: []byte(c.ID), Addr: c.Transport.EncodePeer(conf.LocalID, c.Transport.LocalAddr())}
 	full, _ := c.Transport.(fullTransport) // Validate has checked it
 	n.replication = newReplication(full, &inbox{requests: make(chan raft.RPC)})
-	if s, err = n.wrapStores(s, c.Disk); err != nil {
+	if s, err = n.wrapStores(s); err != nil {
 		return err
 	}
 	t, overNetwork := c.Transport.(*transport)
@@ -208,13 +210,14 @@ func (n *Node) start(c Config, s stores) error {
 }
 
 // wrapStores returns the stores that Raft uses.
-func (n *Node) wrapStores(s stores, disk *diskwatch.Monitor) (stores, error) {
+func (n *Node) wrapStores(s stores) (stores, error) {
 	snapshots := &installingSnapshots{s.snapshots, s.logs, n.replication.inbox, func() uint64 { return n.elections.raft.Load().AppliedIndex() }}
 	s.snapshots = snapshots
-	if disk != nil {
+	if disk := n.disk; disk != nil {
 		s.logs = trackedLog{s.logs, disk}
 		s.stable = trackedValues{s.stable, disk, func() bool { return n.elections.raft.Load() != nil }, n.stopped}
 	}
+	s.stable = withheldVotes{s.stable, n}
 	return s, snapshots.loadNewest()
 }
 

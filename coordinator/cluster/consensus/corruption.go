@@ -53,11 +53,9 @@ func checkStores(log *store, snapshots *encryptedSnapshots) error {
 	return err
 }
 
-// keyRejoined, in the stable store, is the index that a member must have applied after Reset to count as caught up.
-const keyRejoined = "rejoined"
-
 // Reset replaces the log and the snapshots in dir by an empty log of a cluster, whose own log ends at the given index. The member
-// forgets its votes and acknowledgments, so the cluster must have committed that the member is not a voter.
+// forgets its votes and acknowledgments, so the cluster must have committed that the member is not a voter. The
+// index has the effect of WithholdVote.
 //
 // After a crash, the directory is reset, or Open still reports corruption.
 func Reset(dir string, keys *atrest.Keyring, cluster string, index uint64) error {

@@ -88,9 +88,8 @@ func (n *Node) Abdicate(term uint64) {
 	n.leaderTerm.replaceContext()
 }
 
-// Backlog returns the index of the last applied entry, and whether entries or proposals are waiting. A restore does not count as
-// waiting, because it may take very long without a sign of progress.
+// Backlog returns the index of the last applied command, and whether entries or proposals are waiting. A restore does not count
+// as waiting, because it may take very long without a sign of progress. Backlog never waits for the disk.
 func (n *Node) Backlog() (applied uint64, waiting bool) {
-	last, applied := n.Reach()
-	return applied, (last > applied || n.proposals.Load() > 0) && !n.restoring.Load()
+	return n.fsm.applied.Load(), (n.raft.LastIndex() > n.raft.AppliedIndex() || n.proposals.Load() > 0) && !n.restoring.Load()
 }

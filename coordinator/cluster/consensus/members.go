@@ -87,7 +87,7 @@ func (n *Node) CaughtUp() bool {
 		return true
 	}
 	committed := n.raft.CommitIndex()
-	if committed == 0 || committed < n.rejoined {
+	if committed == 0 || committed < n.rejoined.Load() {
 		return false
 	}
 	applied := max(n.fsm.applied.Load(), n.snapshotIndex())

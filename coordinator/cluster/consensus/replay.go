@@ -48,9 +48,9 @@ func (n *Node) boundReplay(limit time.Duration) {
 // stopLimit is how long the log may take to apply before an orderly end saves a snapshot for the next start.
 const stopLimit = 50 * time.Millisecond
 
-// SaveIfDue saves a snapshot if the next start would otherwise take long to apply the log.
+// SaveIfDue saves a snapshot if the next start would otherwise take long to apply the log. It does not wait for a faulty disk.
 func (n *Node) SaveIfDue() error {
-	if n.dir == "" || !n.fsm.replay.isDue(stopLimit) {
+	if n.dir == "" || !n.fsm.replay.isDue(stopLimit) || n.disk != nil && n.disk.Fault() != nil {
 		return nil
 	}
 	return n.save()
@@ -70,7 +70,7 @@ func (n *Node) save() error {
 			return nil
 		}
 		return translateRaftError(err)
-	case <-n.down:
+	case <-n.stopped:
 		return nil
 	}
 }

@@ -60,6 +60,9 @@ func (s *store) copyTo(path string, keys *atrest.Keyring, convert func(index, va
 func (s *store) rewrite() error {
 	s.replacing.Lock()
 	defer s.replacing.Unlock()
+	if err := boltsum.Verify(s.path); err != nil { // the copy would get a valid checksum
+		return s.report(err)
+	}
 	next, err := s.copyTo(s.path+newSuffix, s.keys, func(_, value []byte) ([]byte, error) { return value, nil })
 	if err != nil {
 		return fmt.Errorf("rewrite %s: %w", s.path, err)

@@ -123,6 +123,11 @@ func (s *store) GetLog(index uint64, l *raft.Log) error {
 		}
 		return decodeEntry(text, index, l)
 	})
+	return s.report(err)
+}
+
+// report passes an error on to Node.Corrupt if it wraps ErrCorrupt, and returns it.
+func (s *store) report(err error) error {
 	if errors.Is(err, ErrCorrupt) {
 		select {
 		case s.corrupt <- err:

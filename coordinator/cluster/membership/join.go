@@ -161,6 +161,9 @@ func (n *Node) joinAt(ctx context.Context, addr string) error {
 	if n.updatePeers(r.Coordinators); r.Voter {
 		return nil
 	}
+	if err := n.Consensus.WithholdVote(r.Index); err != nil {
+		return err
+	}
 	if err := n.Consensus.Enter(r.Cluster); err != nil {
 		return err
 	}

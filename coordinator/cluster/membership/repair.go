@@ -26,7 +26,7 @@ func GiveUpVote(ctx context.Context, c Config) (wire.JoinReply, error) {
 				continue
 			}
 			r, err := n.requestJoin(ctx, addr, n.joinRequest(""))
-			if err == nil || isRefusal(err) {
+			if e, ok := errors.AsType[*wire.Error](err); err == nil || ok && e.Code == wire.CodeConflict {
 				return r, err
 			}
 		}

@@ -1,0 +1,42 @@
+package consensus
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+)
+
+// Keys of the stable store.
+const (
+	keyRejoined = "rejoined"     // see Node.WithholdVote
+	keyVoteTerm = "LastVoteTerm" // Raft stores it before each vote, also before a vote for itself
+)
+
+var errVoteWithheld = errors.New("this member is still copying the log")
+
+// WithholdVote keeps this member from voting and from counting as caught up until it has the log up to an index, even after a
+// restart. The beginning of the log may list the member as the only voter, so it could otherwise elect itself.
+func (n *Node) WithholdVote(index uint64) error {
+	if err := n.cluster.stable.SetUint64([]byte(keyRejoined), index); err != nil {
+		return fmt.Errorf("store the index to catch up with: %w", err)
+	}
+	n.rejoined.Store(index)
+	return nil
+}
+
+// withheldVotes is a stable store that refuses to store a vote while the member's vote is withheld. Raft then casts none.
+type withheldVotes struct {
+	raft.StableStore
+	node *Node
+}
+
+// SetUint64 stores a number.
+func (v withheldVotes) SetUint64(key []byte, value uint64) error {
+	if index := v.node.rejoined.Load(); index > 0 && string(key) == keyVoteTerm {
+		if r := v.node.elections.raft.Load(); r == nil || r.LastIndex() < index {
+			return errVoteWithheld
+		}
+	}
+	return v.StableStore.SetUint64(key, value)
+}
