@@ -50,8 +50,13 @@ const stopLimit = 50 * time.Millisecond
 
 // SaveIfDue saves a snapshot if the next start would otherwise take long to apply the log. It does not wait for a faulty disk.
 func (n *Node) SaveIfDue() error {
-	if n.dir == "" || !n.fsm.replay.isDue(stopLimit) || n.disk != nil && n.disk.Fault() != nil {
+	if n.dir == "" || !n.fsm.replay.isDue(stopLimit) {
 		return nil
+	}
+	if n.disk != nil {
+		if err := n.disk.Fault(); err != nil {
+			return err
+		}
 	}
 	return n.save()
 }
