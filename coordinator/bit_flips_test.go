@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -200,6 +201,13 @@ func TestCorruptLog_IsKeptWithoutAQuorum(t *testing.T) {
 		w.stopCoordinator("c3", false)
 		w.net.Isolate("c2")
 		path, corrupt := misspell(w, "c3")
+		config, interrupt := w.coordinatorConfig("c3"), make(chan struct{})
+		config.CancelRepair = interrupt
+		time.AfterFunc(10*time.Second, func() { close(interrupt) })
+		_, err := coordinator.Start(t.Context(), config)
+		if err := errors.Join(err, config.Gossip.Transport.Shutdown()); !errors.Is(err, context.Canceled) {
+			t.Errorf("an interrupted Start = %v, want context.Canceled", err)
+		}
 		started := make(chan struct{})
 		go func() {
 			defer close(started)

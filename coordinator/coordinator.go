@@ -69,6 +69,8 @@ type Config struct {
 
 	DiskProbe diskwatch.Probe // tests the disks of DataDir; the node closes it. nil: only Raft's writes are observed
 	DiskFull  func() bool     // nil: the file system of DataDir is asked
+	// CancelRepair, when closed, makes Start give up waiting for the repair of a corrupt log. It may be nil.
+	CancelRepair <-chan struct{}
 
 	Gossip *gossip.Config // nil: no gossip. The node sets its Meta
 	Join   []string       // API addresses of other coordinators, through which this node joins their cluster

@@ -25,6 +25,15 @@ func (n *Node) openConsensus(ctx context.Context) (err error) {
 	const waiting = "has corrupt Raft data, and keeps it until a quorum of the other coordinators can replace it"
 	n.core.Log.Error("this coordinator "+waiting, "error", damage)
 	n.server.api.Store(new(routes.Unavailable(c.ID, fmt.Sprintf("%s: %v", waiting, damage))))
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		select {
+		case <-c.CancelRepair:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
 	cluster, err := membership.GiveUpVote(ctx, n.membershipConfig())
 	if err != nil {
 		return fmt.Errorf("%w; the data cannot be repaired: %w; see \"cohort docs high-availability\"", damage, err)

@@ -121,10 +121,9 @@ func (c Coordinator) open(ctx context.Context, since time.Time) (*opened, error)
 	if err != nil {
 		return nil, errors.Join(err, w.close())
 	}
-	// ctx interrupts only the start, which may wait for a repair. Afterwards the node ends by Close, in its own order.
-	running, interrupt := context.WithCancel(context.WithoutCancel(ctx))
-	defer context.AfterFunc(ctx, interrupt)()
-	node, err := coordinator.Start(running, config)
+	// The node ends by Close, in its own order, not when ctx does.
+	config.CancelRepair = ctx.Done()
+	node, err := coordinator.Start(context.WithoutCancel(ctx), config)
 	if err != nil {
 		return nil, err
 	}
