@@ -49,7 +49,8 @@ func (n *Node) VerifyLeader(ctx context.Context) error {
 	}
 	for {
 		confirmed, changed := n.replication.count(voters, term, func(a acknowledgment) bool { return a.sent >= began })
-		if !n.IsLeader() || n.Term() != term {
+		// Raft reports the loss of the leader before it changes its state, so IsLeader alone could miss the last wake-up.
+		if leader, _ := n.Leader(); leader != n.id || n.Term() != term {
 			return ErrNotLeader
 		}
 		if confirmed >= needed {

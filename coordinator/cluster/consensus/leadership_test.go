@@ -33,7 +33,7 @@ func (t hookedTransport) InstallSnapshot(
 	id raft.ServerID, to raft.ServerAddress, r *raft.InstallSnapshotRequest, got *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
 	err := t.fullTransport.InstallSnapshot(id, to, r, got, data)
-	if err == nil {
+	if err == nil && got.Success {
 		t.group.snapshots.Add(1)
 	}
 	return err
