@@ -58,7 +58,10 @@ func (t *replication) AppendEntries(id raft.ServerID, target raft.ServerAddress,
 	if r.Term <= t.abdicated.Load() {
 		return errAbdicated
 	}
-	r.Entries = limitBatch(r.Entries)
+	// Raft reuses a heartbeat's request, which an in-memory receiver may still be reading, so it must not be written.
+	if batch := limitBatch(r.Entries); len(batch) < len(r.Entries) {
+		r.Entries = batch
+	}
 	ack := acknowledgment{term: r.Term, sent: t.clock.Load()}
 	if err := t.fullTransport.AppendEntries(id, target, r, to); err != nil || to.Term != r.Term {
 		return err
