@@ -49,14 +49,12 @@ func BenchmarkOverload(b *testing.B) {
 				g.addrs = []string{c.Addrs[s.Leader[1]-'1']}
 			}
 			for b.Loop() {
-				clients, peak := findPeak(b, g)
-				report("%s: at most %.0f requests/s in a short run, with %d clients\n", name, peak, clients)
 				report("%5s %10s %12s %11s %7s %7s %8s %8s %7s %9s %11s %12s %6s  %-16s %s\n", "load", "capacity/s", "successful/s", "of capacity",
 					"p50 ms", "p99 ms", "429s", "timeouts", "errors", "elections", "connections", "max probe ms", "steal", "limits", "CPU % of each node")
 				for text := range strings.SplitSeq(*loads, ",") {
 					load, err := strconv.ParseFloat(text, 64)
 					must(b, err)
-					runLoad(c, g, load, clients)
+					runLoad(c, g, load)
 				}
 			}
 			checkStored(c, g)
@@ -70,18 +68,12 @@ func report(format string, args ...any) {
 	_, _ = fmt.Fprintf(os.Stdout, format, args...) // there is nowhere else to report to
 }
 
-// findPeak returns the size of the closed loop that reaches the highest rate in a short run, and that rate.
-func findPeak(b *testing.B, g *generator) (best int, peak float64) {
-	for _, clients := range []int{24, 72, 216} {
-		if rate := measureRate(b, g, clients, min(*duration/4, 5*time.Second)); rate > peak {
-			best, peak = clients, rate
-		}
-	}
-	return best, peak
-}
+// clients is the size of the closed loop that measures the capacity. A smaller loop fills Raft's batches less well, and understates
+// the capacity.
+const clients = 216
 
 // measureRate returns the successful responses per second of a closed loop.
-func measureRate(b *testing.B, g *generator, clients int, d time.Duration) float64 {
+func measureRate(b *testing.B, g *generator, d time.Duration) float64 {
 	sleep.For(b.Context(), 3*time.Second) // ends the overload of an earlier phase
 	start := time.Now()
 	t := g.closedLoop(b.Context(), clients, d)
@@ -92,13 +84,13 @@ func measureRate(b *testing.B, g *generator, clients int, d time.Duration) float
 }
 
 // runLoad runs all phases of one load, and reports their median and range.
-func runLoad(c *cluster, g *generator, load float64, clients int) {
+func runLoad(c *cluster, g *generator, load float64) {
 	var shares []float64
 	var p99s []time.Duration
 	for range *runs {
 		// The capacity is measured before each phase, because the speed of a virtual machine drifts. The run is long
 		// enough to include the deferred work that attempts cause: sealing, indexing and online learning.
-		share, p99 := runPhase(c, g, load, measureRate(c.b, g, clients, *duration/2))
+		share, p99 := runPhase(c, g, load, measureRate(c.b, g, *duration/2))
 		shares, p99s = append(shares, share), append(p99s, p99)
 	}
 	slices.Sort(shares)
