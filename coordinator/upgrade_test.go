@@ -100,3 +100,22 @@ func TestSimulatedUpgradeIsFinishedByAPerson(t *testing.T) {
 		}
 	}, change)
 }
+
+// A job that was accepted before a new cluster has its feature level would run the oldest version of each stage, and get
+// another hash than the same job a moment later.
+func TestSimulatedNewClusterAcceptsNoJobBeforeItHasItsLevel(t *testing.T) {
+	t.Parallel()
+	run, change := releases()
+	run["c1"] = release{level: wire.InitialLevel} // which keeps the cluster in its first moment
+	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
+		api := w.client("person")
+		if _, err := api.Submit(t.Context(), graphJob("early")); code(err) != wire.CodeNoLeader || !strings.Contains(err.Error(), "still starting") {
+			t.Errorf("submit at the initial level: %v", err)
+		}
+		run["c1"] = release{level: wire.FeatureLevel}
+		w.restart("c1")
+		if _, err := api.Submit(t.Context(), graphJob("early")); err != nil {
+			t.Errorf("submit at level %d: %v", w.level("c1"), err)
+		}
+	}, change)
+}

@@ -8,6 +8,9 @@ import (
 	"cohort/coordinator/stagekind"
 )
 
+// InitialLevel is the feature level of a new cluster, until its first leader has raised it.
+const InitialLevel = 1
+
 // UpgradeWait is how long all voters must know a feature level before it is used without
 // a person's word. Until then the release before can return.
 const UpgradeWait = 24 * time.Hour

@@ -17,6 +17,7 @@ stages: [{name: a, kind: noop}]
 
 func TestABackfillIsPlannedBeforeItStarts(t *testing.T) {
 	b := newBench(t)
+	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	ctx := t.Context()
 	if _, err := b.api.PutSchedule(ctx, wire.ScheduleRequest{Spec: nightly}); err != nil {
 		t.Fatal(err)
@@ -52,6 +53,7 @@ func TestABackfillIsPlannedBeforeItStarts(t *testing.T) {
 
 func TestAScheduleSaysWhenItFiresNext(t *testing.T) {
 	b := newBench(t)
+	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	ctx := t.Context()
 	if _, err := b.api.PutSchedule(ctx, wire.ScheduleRequest{Spec: nightly}); err != nil {
 		t.Fatal(err)

@@ -37,9 +37,11 @@ func (a *api) getStatus(w http.ResponseWriter, _ *http.Request) error {
 	})
 }
 
-// runNow returns the Run of a job that is submitted now.
-func (a *api) runNow() placement.Run {
-	return placement.Run{At: a.Now().UnixMilli(), Level: a.State.Read().Level()}
+// runNow returns the Run of a job that is submitted now. It fails until a new cluster has its feature level, because the
+// level selects the version of each stage, and so the job's results.
+func (a *api) runNow() (placement.Run, error) {
+	v := a.State.Read()
+	return placement.Run{At: a.Now().UnixMilli(), Level: v.Level()}, service.CheckStarted(v)
 }
 
 // parseAndExpand returns the specification and the stages of a new job's file.
@@ -110,7 +112,10 @@ func (a *api) submitJob(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	run := a.runNow()
+	run, err := a.runNow()
+	if err != nil {
+		return err
+	}
 	s, err := a.expandJobFile(r.Context(), q.Spec, run)
 	if err != nil {
 		return err
@@ -146,7 +151,11 @@ func (a *api) planJob(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	s, err := parseAndExpand(q.Spec, a.runNow())
+	run, err := a.runNow()
+	if err != nil {
+		return err
+	}
+	s, err := parseAndExpand(q.Spec, run)
 	if err != nil {
 		return err
 	}

@@ -86,7 +86,11 @@ func (a *api) putSchedule(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	submission, err := a.expandJobFile(r.Context(), q.Spec, a.runNow())
+	run, err := a.runNow()
+	if err != nil {
+		return err
+	}
+	submission, err := a.expandJobFile(r.Context(), q.Spec, run)
 	if err != nil {
 		return err
 	}

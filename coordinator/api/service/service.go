@@ -131,3 +131,11 @@ func CheckLevel(v *state.View, n wire.Number) error {
 	}
 	return nil
 }
+
+// CheckStarted returns an error, after which clients try again, until a new cluster has its feature level.
+func CheckStarted(v *state.View) error {
+	if v.Level() == wire.InitialLevel {
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "the cluster is still starting: try again shortly"}
+	}
+	return nil
+}

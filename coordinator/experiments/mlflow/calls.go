@@ -145,7 +145,7 @@ func readStore[T any](ctx context.Context, s *server, f func(*tracking.Store) (T
 // tells clients to try again.
 func (s *server) checkLevel(n wire.Number) error {
 	v := s.State.Read()
-	if err := service.CheckLevel(v, n); err != nil && v.Level() > 1 {
+	if err := service.CheckLevel(v, n); err != nil && v.Level() > wire.InitialLevel {
 		return &wire.Error{Code: codeUpgrading, Message: service.Fault(err).Message}
 	}
 	return nil

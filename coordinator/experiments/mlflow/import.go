@@ -38,8 +38,8 @@ func (s *server) importCalls() map[string]handler {
 // checkImportLevel refuses imports until an upgrade is finished. Unlike checkLevel, it cannot leave a new cluster to
 // the commit, because the journal's commands are older than its import entries.
 func (s *server) checkImportLevel() error {
-	if s.State.Read().Level() <= 1 {
-		return &wire.Error{Code: wire.CodeNoLeader, Message: "the cluster is still starting: try again shortly"}
+	if err := service.CheckStarted(s.State.Read()); err != nil {
+		return err
 	}
 	return s.checkLevel(wire.CmdImportModel)
 }

@@ -7,9 +7,6 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// initialLevel is the feature level of a new cluster's state.
-const initialLevel = 1
-
 // raiseFeatureLevel raises the cluster's feature level to the highest one that all voters
 // support. In a new cluster it does so at once, since there is no previous release to go back to.
 // Otherwise it waits until the time that wire.UpgradeOf returns.
@@ -20,13 +17,13 @@ func (l *loop) raiseFeatureLevel(ctx context.Context) {
 		return
 	}
 	u := wire.UpgradeOf(level, l.Coordinators())
-	if level != initialLevel {
+	if level != wire.InitialLevel {
 		u = u.WithWorkers(v.Nodes(nil))
 	}
 	if u.Check() != nil {
 		return
 	}
-	if level == initialLevel || u.Due > 0 && l.hasPassed(ctx, u.Due) {
+	if level == wire.InitialLevel || u.Due > 0 && l.hasPassed(ctx, u.Due) {
 		l.Log.Info("raising the feature level", "from", level, "to", u.Next)
 		l.Try(ctx, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: u.Next})
 	}
