@@ -169,7 +169,7 @@ func TestTheGPUIsSharedWithoutMovingABit(t *testing.T) {
 			if err != nil || float64(d.Limits().Memory) > share*float64(gpus[0].Memory) {
 				t.Errorf("it may take %d bytes of %v: %v", d.Limits().Memory, gpus, err)
 			}
-			kept := &real{d, map[cuda.Pointer]bool{}}
+			kept := keepOpen(d)
 			for range 5 {
 				seed := rand.Uint32()
 				t.Logf("seed %d", seed)

@@ -37,12 +37,14 @@ func deviceLimits(processors, cluster, memory int) cuda.Limits {
 	return l
 }
 
-// real is a GPU that stays open for the whole test. When an engine closes it, only the memory that
+// keptOpen is a GPU that stays open for the whole test. When an engine closes it, only the memory that
 // the engine took is freed.
-type real struct {
+type keptOpen struct {
 	cuda.Device
 	taken map[cuda.Pointer]bool
 }
+
+func keepOpen(d cuda.Device) cuda.Device { return &keptOpen{d, map[cuda.Pointer]bool{}} }
 
 func openReal(t testing.TB, ordinal int) cuda.Device {
 	d, err := cuda.Open(ordinal, 0)
@@ -50,10 +52,10 @@ func openReal(t testing.TB, ordinal int) cuda.Device {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = d.Close() })
-	return &real{d, map[cuda.Pointer]bool{}}
+	return keepOpen(d)
 }
 
-func (r *real) Alloc(n int) (cuda.Pointer, error) {
+func (r *keptOpen) Alloc(n int) (cuda.Pointer, error) {
 	p, err := r.Device.Alloc(n)
 	if err == nil {
 		r.taken[p] = true
@@ -61,12 +63,12 @@ func (r *real) Alloc(n int) (cuda.Pointer, error) {
 	return p, err
 }
 
-func (r *real) Free(p cuda.Pointer) error {
+func (r *keptOpen) Free(p cuda.Pointer) error {
 	delete(r.taken, p)
 	return r.Device.Free(p)
 }
 
-func (r *real) Close() error {
+func (r *keptOpen) Close() error {
 	var errs []error
 	for p := range r.taken {
 		errs = append(errs, r.Free(p))

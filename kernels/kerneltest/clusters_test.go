@@ -1,0 +1,66 @@
+package kerneltest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"testing"
+
+	"cohort/kernels"
+	"cohort/kernels/cuda"
+)
+
+func skipOnARealGPU(t *testing.T) {
+	t.Helper()
+	if os.Getenv("COHORT_GPU") != "" {
+		t.Skip("this is a test of the interpreter")
+	}
+}
+
+// launches is a device that notes which kernels it has run.
+type launches struct {
+	cuda.Device
+	seen map[string]bool
+}
+
+func (l launches) Launch(kernel string, blocks, threads, shared int, args []byte) error {
+	l.seen[kernel] = true
+	return l.Device.Launch(kernel, blocks, threads, shared, args)
+}
+
+// Each cluster size, with blocks that have all, some and none of their units, and steps enough for every phase to
+// come twice. An old driver's kernels must give the same.
+func TestClustersHandOverEveryStep(t *testing.T) {
+	t.Parallel()
+	skipOnARealGPU(t)
+	for _, c := range []struct{ down, async bool }{{false, true}, {true, true}, {false, false}, {true, false}} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			t.Parallel()
+			device := launches{Interpreted{Profile: "H100", Down: c.down, NoAsync: !c.async}.Start(t), map[string]bool{}}
+			for _, form := range []struct{ hidden, cluster, sequences, slots int }{
+				{12, 1, 16, 16}, {21, 2, 3, 4}, {70, 2, 8, 8}, {69, 4, 16, 16}, {101, 4, 20, 20}, {100, 8, 20, 20}, {256, 8, 3, 4},
+			} {
+				seed := rand.Uint32()
+				t.Logf("seed %d, %+v", seed, form)
+				s := kernels.Shape{Skills: 5, Embed: 3, Hidden: form.hidden, Layers: 2}
+				var seqs []kernels.Sequence
+				for r := rand.New(rand.NewPCG(uint64(seed), 5)); len(seqs) < form.sequences; {
+					if q := sequences(r, s, 1, 9)[0]; len(q.In) == 9 {
+						q.ID = uint32(len(seqs))
+						seqs = append(seqs, q)
+					}
+				}
+				l := deviceLimits(form.cluster, form.cluster, 1<<28)
+				for k := range l.Clusters {
+					if 1<<k != form.cluster {
+						l.Clusters[k] = 0
+					}
+				}
+				sameOn(t, device, l, s, seqs, kernels.Dropout{Seed: seed}, false)
+				if kernel := fmt.Sprintf("backward_fp32_%d_%d", form.cluster, form.slots); !device.seen[kernel] {
+					t.Errorf("%s has not run, but %v", kernel, device.seen)
+				}
+			}
+		})
+	}
+}
