@@ -3,8 +3,8 @@ package cuda
 // The structs below are the arguments of the kernels in src. They must have the same fields in the
 // same order as there, since they are passed as bytes.
 type productArgs struct {
-	a, b, start, c, rows, starts        Pointer
-	n, shift, shiftC, depth, width, one int32
+	a, b, start, c     Pointer
+	n, depth, width, _ int32
 }
 
 type outerArgs struct {
@@ -64,9 +64,24 @@ type headArgs struct {
 	rows, hidden                                                                      int32
 }
 
-type tickArgs struct {
-	gates, start, starts, c, tc, h, head, sums, places, ids, steps, rows, worst Pointer
-	n, all, hidden, _                                                           int32
+type packingArgs struct {
+	to, u     Pointer
+	hidden, _ int32
+}
+
+type timeStepArgs struct {
+	weights, from, to, rows, gates, c, tc Pointer
+	n, previous, hidden, _                int32
+}
+
+type stepForwardArgs struct {
+	step             timeStepArgs
+	start, starts, h Pointer
+}
+
+type stepBackwardArgs struct {
+	step                                  timeStepArgs
+	head, sums, places, ids, steps, worst Pointer
 }
 
 type fixedArgs struct {

@@ -35,6 +35,7 @@ type Engine struct {
 	slopes, dz, logits Buffer
 	mark               Buffer // see errorMark
 	layers             []layer
+	recurrence         recurrence
 
 	mapped [2][]int32 // interactions and questions that maps was written for
 	own    [4]Pointer // lists in maps: own and more (Shape.EmbedParts) of each interaction, then of each question
@@ -139,8 +140,8 @@ func (e *Engine) foldTable() {
 	e.gatherEmbeddings()
 	e.product(product{
 		a: e.embedded.at, b: e.paramPointer(func(p *kernels.Params) []float32 { return p.Wx(0) }),
-		start: e.paramPointer(func(p *kernels.Params) []float32 { return p.B(0) }), one: true,
-		c: table, rows: rows, depth: e.Embed, width: e.Width(),
+		start: e.paramPointer(func(p *kernels.Params) []float32 { return p.B(0) }),
+		c:     table, rows: rows, depth: e.Embed, width: e.Width(),
 	})
 }
 
@@ -235,8 +236,10 @@ func (e *Engine) countFitting(seqs []kernels.Sequence) (n, rows, longest int) {
 	return n, rows, longest
 }
 
-// fixedBytes returns the device memory in bytes for parameters, moments, gradients and sums.
-func (e *Engine) fixedBytes() int { return 28*e.ParamCount() + e.sums.size + e.derived.size }
+// fixedBytes returns the device memory in bytes for parameters, moments, gradients, sums and packed weights.
+func (e *Engine) fixedBytes() int {
+	return 28*e.ParamCount() + e.sums.size + e.derived.size + e.recurrence.weights.size
+}
 
 // rowBytes returns the device memory in bytes for one step of a sequence.
 func (e *Engine) rowBytes() int { return 4 * (8*e.Hidden*e.Layers + 2*e.Hidden + 32) }

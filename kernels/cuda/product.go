@@ -4,15 +4,12 @@ import "strings"
 
 // product describes C = start + A·B, where each entry is one chain (src/product.cuh).
 type product struct {
-	a, b, c       Pointer
-	start, starts Pointer // where chains start, or 0 for +0; starts, if not 0, has the row of start for each row
-	one           bool    // start is a single row, the same for all
-	order         Pointer // the rows to compute; 0 for all
-	rows          int     // number of rows
-	depth, width  int     // length of a chain; columns of C
-	shift, shiftC int     // how many rows before a row of order its rows of a and c lie
-	gated         bool    // sum in blocks of 32 units, as the contract says for products over gates
-	bf16          bool    // use bf16 if the engine does
+	a, b, c      Pointer
+	start        Pointer // the row from which the chains of every row start, or 0 for +0; not for gated products
+	rows         int     // number of rows
+	depth, width int     // length of a chain; columns of C
+	gated        bool    // sum in blocks of 32 units, as the contract says for products over gates
+	bf16         bool    // use bf16 if the engine does
 }
 
 // stage is the number of links of a chain that a block has in shared memory at a time, with
@@ -22,13 +19,7 @@ const stage = 8 + 4
 // product launches the kernel for p.
 func (e *Engine) product(p product) {
 	const high, wide, threads, shared = 64, 128, 256, 4 * 2 * stage * (64 + 128)
-	args := productArgs{
-		a: p.a, b: p.b, start: p.start, c: p.c, rows: p.order, starts: p.starts,
-		n: int32(p.rows), shift: int32(p.shift), shiftC: int32(p.shiftC), depth: int32(p.depth), width: int32(p.width),
-	}
-	if p.one {
-		args.one = 1
-	}
+	args := productArgs{a: p.a, b: p.b, start: p.start, c: p.c, n: int32(p.rows), depth: int32(p.depth), width: int32(p.width)}
 	kernel := "product_plain"
 	if p.gated {
 		kernel = "product_gated"

@@ -49,6 +49,7 @@ compile() {
 }
 
 compile dkt.sm_70 src/cohort.cu 70 7.8
+compile dkt.sm_80 src/cohort.cu 80 7.8
 compile dkt.sm_90 src/cohort.cu 90 7.8
 compile dkt.sm_90.async src/cohort.cu 90 8.1 -DASYNC
 compile rekt.sm_70 rektcuda/src/rekt.cu 70 7.8

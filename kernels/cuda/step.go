@@ -35,8 +35,8 @@ func (e *Engine) forward(d kernels.Dropout) {
 			start, starts = gates, 0
 			e.product(product{
 				a: e.output(l-1, d).at, b: e.paramPointer(func(p *kernels.Params) []float32 { return p.Wx(l) }),
-				start: e.paramPointer(func(p *kernels.Params) []float32 { return p.B(l) }), one: true,
-				c: gates, rows: w.rows, depth: e.Hidden, width: e.Width(), bf16: true,
+				start: e.paramPointer(func(p *kernels.Params) []float32 { return p.B(l) }),
+				c:     gates, rows: w.rows, depth: e.Hidden, width: e.Width(), bf16: true,
 			})
 		}
 		if e.form.cluster > 0 {
@@ -112,47 +112,4 @@ func (e *Engine) backward(d kernels.Dropout, g *kernels.Sums) {
 			e.applyDropout(head, head, 0, 0, l-1, d)
 		}
 	}
-}
-
-// stepArgs returns the arguments that the kernels for one step of n rows have in common.
-func (e *Engine) stepArgs(l int, rows Pointer, n int) tickArgs {
-	s, w := &e.layers[l], &e.wave
-	return tickArgs{
-		gates: s.gates.at, c: s.c.at, tc: s.tc.at, h: s.h.at, ids: w.at(w.ids), steps: w.at(w.steps),
-		rows: rows, worst: e.errorMark(), n: int32(n), all: int32(w.rows), hidden: int32(e.Hidden),
-	}
-}
-
-// forwardSteps computes layer l with a product and a launch for each step.
-func (e *Engine) forwardSteps(l int, start, starts Pointer) {
-	s, u, first := &e.layers[l], e.layerArgs(l).u, true
-	e.wave.eachStep(false, func(rows Pointer, n int) {
-		if !first {
-			e.product(product{
-				a: s.h.at, shift: 1, b: u, start: start, starts: starts, c: s.gates.at,
-				order: rows, rows: n, depth: e.Hidden, width: e.Width(),
-			})
-		}
-		first = false
-		args := e.stepArgs(l, rows, n)
-		args.start, args.starts = start, starts
-		LaunchEach(e.Queue, "tick_forward", n*e.Hidden, args)
-	})
-}
-
-// backwardSteps computes the gradients of layer l with a launch and a product for each step. On
-// return head has the whole gradient of h.
-func (e *Engine) backwardSteps(l int, head, sums, places Pointer) {
-	s, u, left := &e.layers[l], e.layerArgs(l).u, e.wave.rows
-	e.wave.eachStep(true, func(rows Pointer, n int) {
-		args := e.stepArgs(l, rows, n)
-		args.head, args.sums, args.places = head, sums, places
-		LaunchEach(e.Queue, "tick_backward", n*e.Hidden, args)
-		if left -= n; left > 0 {
-			e.product(product{
-				a: s.gates.at, b: u, start: head, c: head, shiftC: 1,
-				order: rows, rows: n, depth: e.Width(), width: e.Hidden, gated: true,
-			})
-		}
-	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -29,6 +30,28 @@ func upAndDown(t *testing.T, test func(t *testing.T, device cuda.Device)) {
 	}
 }
 
+// onEveryGPU runs a test in parallel on an interpreted GPU of each profile, or else on the GPU in COHORT_GPU. Each module
+// runs in both orders of its threads. With -short, only the oldest and the newest GPU run.
+func onEveryGPU(t *testing.T, test func(t *testing.T, device cuda.Device)) {
+	t.Helper()
+	if os.Getenv("COHORT_GPU") != "" {
+		test(t, GPU(t, false))
+		return
+	}
+	for name, gpu := range map[string]Interpreted{
+		"T4": {Profile: "T4"}, "T4 down": {Profile: "T4", Down: true}, "L4": {Profile: "L4"}, "A100": {Profile: "A100", Down: true},
+		"H100": {Profile: "H100"}, "H100 down": {Profile: "H100", Down: true},
+	} {
+		if testing.Short() && name != "T4 down" && name != "H100" {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, gpu.Start(t))
+		})
+	}
+}
+
 // sameOn compares a random step on a GPU with that on the processor.
 func sameOn(t rapid.TB, device cuda.Device, l cuda.Limits, s kernels.Shape, seqs []kernels.Sequence, d kernels.Dropout, stays bool) {
 	t.Helper()
@@ -47,7 +70,7 @@ func sameOn(t rapid.TB, device cuda.Device, l cuda.Limits, s kernels.Shape, seqs
 }
 
 func TestTheGPUGivesTheSameBits(t *testing.T) {
-	upAndDown(t, func(t *testing.T, device cuda.Device) {
+	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		rapid.Check(t, func(t *rapid.T) {
 			s := kernels.Shape{
@@ -98,7 +121,7 @@ func TestTheGPURefusesWhatHasNoPlace(t *testing.T) {
 var wide = flag.Int("wide", 8, "random steps of the widths that models have, each way, of TestTheGPUAtFullWidth")
 
 func TestTheGPUAtFullWidth(t *testing.T) {
-	upAndDown(t, func(t *testing.T, device cuda.Device) {
+	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		for n := range *wide {
 			seed := rand.Uint32()
@@ -112,11 +135,26 @@ func TestTheGPUAtFullWidth(t *testing.T) {
 	})
 }
 
+// The kernels with a launch for each time step, at the edges of their tiles: widths that are padded or have more than eight parts,
+// and more than one tile of sequences, of which the last empties first.
+func TestRecurrence_HandlesPartialTiles(t *testing.T) {
+	t.Parallel()
+	device := GPU(t, true)
+	for _, c := range []struct{ hidden, layers, sequences int }{{1, 1, 17}, {13, 2, 33}, {33, 2, 16}, {261, 1, 18}} {
+		s := kernels.Shape{Skills: 6, Embed: 3, Hidden: c.hidden, Layers: c.layers}
+		seqs := sequences(rand.New(rand.NewPCG(uint64(c.hidden), 2)), s, c.sequences, 4)
+		sameOn(t, device, deviceLimits(8, 0, 1<<28), s, seqs, kernels.Dropout{Seed: 1, Rate: 0.2}, false)
+	}
+}
+
 // In bf16 the gradients are close to those of the contract but not equal. They do not depend on
 // how much the GPU computes at once.
 func TestTheGPUIsNearInBF16(t *testing.T) {
 	upAndDown(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
+		if device.Limits().Clusters[3] == 0 {
+			t.Skip("bf16 needs compute capability 9.0 and clusters of 8 blocks")
+		}
 		steps := max(*wide/20, 5)
 		if testing.Short() {
 			steps = 2
@@ -129,7 +167,7 @@ func TestTheGPUIsNearInBF16(t *testing.T) {
 				return deviceLimits([]int{1, 1 + r.IntN(132)}[r.IntN(2)], 8, 1<<(10+r.IntN(18)))
 			}
 			longest := 6
-			if s.Hidden > 100 && *wide < 100 { // emulated tensor cores are slow; "make soak" has the full sizes
+			if s.Hidden > 100 && *wide < 100 { // interpreted tensor cores are slow; "make soak" has the full sizes
 				s.Layers, longest = 1, 3
 			}
 			seqs, p := sequences(r, s, 1+r.IntN(24), longest), begun(s, seed)

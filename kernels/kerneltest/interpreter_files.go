@@ -29,7 +29,7 @@ func kernelsDir() string {
 // modules returns the paths of the PTX files that a driver would load for the GPU.
 func (c Interpreted) modules(t testing.TB) (paths []string) {
 	t.Helper()
-	variant := map[string]string{"T4": "sm_70", "L4": "sm_70", "A100": "sm_70", "H100": "sm_90.async"}[c.Profile]
+	variant := map[string]string{"T4": "sm_70", "L4": "sm_80", "A100": "sm_80", "H100": "sm_90.async"}[c.Profile]
 	if c.Profile == "H100" && c.NoAsync {
 		variant = "sm_90"
 	}

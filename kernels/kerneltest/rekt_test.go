@@ -176,7 +176,7 @@ func sameReKT(t rapid.TB, device cuda.Device, c rektCase) {
 }
 
 func TestTheGPUGivesTheSameBitsOfReKT(t *testing.T) {
-	upAndDown(t, func(t *testing.T, device cuda.Device) {
+	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		rapid.Check(t, func(t *rapid.T) {
 			s := rekt.NewShape(rapid.IntRange(1, 6).Draw(t, "skills"), rapid.IntRange(0, 9).Draw(t, "items"), 32)
@@ -192,7 +192,7 @@ func TestTheGPUGivesTheSameBitsOfReKT(t *testing.T) {
 
 // Windows are as long as in training, with gaps of all lengths, or the model is wider.
 func TestTheGPUAtFullSizeOfReKT(t *testing.T) {
-	upAndDown(t, func(t *testing.T, device cuda.Device) {
+	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		for n := range max(2, *wide/4) {
 			seed := rand.Uint32()

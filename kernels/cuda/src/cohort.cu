@@ -11,4 +11,5 @@
 #include "lstm.cuh"
 #include "outer.cuh"
 #include "point.cuh"
+#include "recurrent.cuh"
 #include "tensor.cuh"

@@ -190,61 +190,6 @@ DEVICE void head(const Head& p)
 }
 KERNEL(head_rows, 1, 256, Head, head)
 
-// A step of the recurrent layers of a GPU without clusters, or of a model too wide for
-// one, after or before a product: so many rows of a list, all at the same step.
-struct Tick {
-    float* gates; // [rows][4H]: pre-activations; then gates; backward makes dG of them
-    const float* start; // [...][4H]: of a sequence's first step
-    const int* starts; // row of start, by row; null: the same
-    float *c, *tc, *h; // [rows][H]; backward leaves dc·f in c
-    const float* head; // [rows][H]: the gradient of h
-    i64* sums;
-    const int* places;
-    const int *ids, *steps;
-    const int* rows;
-    u64* worst;
-    int n, all, hidden; // rows of the list, of the state
-};
-
-DEVICE void activate(const Tick& p)
-{
-    const int H = p.hidden;
-    EACH(i, i64(p.n) * H) {
-        const i64 row = p.rows[i / H], u = i % H;
-        const bool begins = p.steps[row] == 0;
-        float* g = &p.gates[row * 4 * H + u];
-        const float* from = begins ? &p.start[i64(p.starts ? p.starts[row] : row) * 4 * H + u] : g;
-        const float z[4] = { from[0], from[H], from[2 * H], from[3 * H] };
-        const Gates y = unit<false>(z, begins ? 0 : p.c[(row - 1) * H + u], p.c[row * H + u], p.tc[row * H + u], p.h[row * H + u]);
-        g[0] = y.i, g[H] = y.f, g[2 * H] = y.g, g[3 * H] = y.o;
-    }
-}
-KERNEL(tick_forward, 1, 256, Tick, activate)
-
-DEVICE void slopes(const Tick& p)
-{
-    const int H = p.hidden;
-    EACH(i, i64(p.n) * H) {
-        const i64 row = p.rows[i / H], u = i % H;
-        const bool last = row + 1 == p.all || p.steps[row + 1] == 0;
-        float* g = &p.gates[row * 4 * H + u];
-        const Gates y = { g[0], g[H], g[2 * H], g[3 * H] };
-        float d[4], carry = last ? 0 : p.c[(row + 1) * H + u];
-        slope(d, y, p.tc[row * H + u], p.steps[row] ? p.c[(row - 1) * H + u] : 0, p.head[row * H + u], carry);
-        p.c[row * H + u] = carry;
-        i64* sum = &p.sums[i64(p.places ? p.places[row] : 0) * 4 * H + u];
-        bool good = true;
-        for (int k = 0; k < 4; k++) {
-            g[k * H] = d[k];
-            good = good && passes(d[k]);
-            atomicSum(&sum[k * H], fixed(d[k]));
-        }
-        if (!good)
-            bad(p.worst, p.places ? TABLE : BIAS, p.ids[row], p.steps[row]);
-    }
-}
-KERNEL(tick_backward, 1, 256, Tick, slopes)
-
 // to[i] = fixed(from[i]).
 struct Door {
     i64* to;

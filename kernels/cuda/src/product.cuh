@@ -1,5 +1,4 @@
-// Matrix products, each entry one chain: input weights, the folded table, and the
-// recurrent products of GPUs without clusters and of models too wide for one.
+// Matrix products, each entry one chain: input weights and the folded table.
 #pragma once
 
 // Vec is N adjacent floats that one instruction loads.
@@ -114,22 +113,17 @@ DEVICE Lane lane()
 // STAGE have room.
 static const int ROWS = 64, COLUMNS = 128, DEPTH = 8, STAGE = DEPTH + 4, PRODUCT_THREADS = 256;
 
-// C[r][n] = start + chain over k of A[r − shift][k]·B[k][n], for the rows of a list.
+// C[r][n] = start[n] + chain over k of A[r][k]·B[k][n].
 //
-// Gated: C[r][m] = start + ((P0 + P1) + …), Pj a chain from +0 over the gates of
-// units 32j … 32j+31 of A[r − shift]·B[m]: B is read by rows.
+// Gated: C[r][m] = (P0 + P1) + …, Pj a chain from +0 over the gates of
+// units 32j … 32j+31 of A[r]·B[m]: B is read by rows.
 struct Product {
     const float *a, *b;
-    const float* start; // rows as wide as c's; null: +0
+    const float* start; // as wide as c; null: +0
     float* c;
-    const int* rows; // of c; null: all from 0 on
-    const int* starts; // row of start, by row of c; null: the same row
     int n; // rows
-    int shift; // from a row of c to that of a, down
-    int shiftC; // from a row of the list to that of c, down
     int depth; // links of a chain; gated: 4 × units
     int width; // of c
-    int one; // start is one row for all
 };
 
 template <bool GATED>
@@ -150,7 +144,7 @@ DEVICE void product(const Product& p)
             const int k = k0 + i % DEPTH, r = row0 + i / DEPTH;
             float* to = &as[(buffer * STAGE + i % DEPTH) * ROWS + i / DEPTH];
             if (k < p.depth && r < p.n)
-                copyLater(to, &p.a[i64((p.rows ? p.rows[r] : r) - p.shift) * p.depth + link(k)]);
+                copyLater(to, &p.a[i64(r) * p.depth + link(k)]);
             else
                 *to = 0;
         }
@@ -168,16 +162,13 @@ DEVICE void product(const Product& p)
     float sum[8][4], total[8][4];
     clear(sum);
     clear(total);
-    auto startOf = [&](int row, int n) {
-        return p.start ? p.start[(p.one ? 0 : i64(p.starts ? p.starts[row] : row)) * p.width + n] : 0;
-    };
 #pragma unroll
     for (int r = 0; r < 8; r++)
 #pragma unroll
         for (int c = 0; c < 4; c++) {
-            const int i = row0 + r0 + r, n = column0 + c0 + c;
-            if (!GATED && i < p.n && n < p.width)
-                sum[r][c] = startOf(p.rows ? p.rows[i] : i, n);
+            const int n = column0 + c0 + c;
+            if (!GATED && p.start && n < p.width)
+                sum[r][c] = p.start[n];
         }
 
     stage(0, 0);
@@ -205,15 +196,8 @@ DEVICE void product(const Product& p)
 #pragma unroll
         for (int c = 0; c < 4; c++) {
             const int i = row0 + r0 + r, n = column0 + c0 + c;
-            if (i >= p.n || n >= p.width)
-                continue;
-            const int row = (p.rows ? p.rows[i] : i) - p.shiftC;
-            float v = sum[r][c];
-            if (GATED) {
-                v = p.depth > 128 ? add(total[r][c], v) : v;
-                v = p.start ? add(startOf(row, n), v) : v;
-            }
-            p.c[i64(row) * p.width + n] = v;
+            if (i < p.n && n < p.width)
+                p.c[i64(i) * p.width + n] = GATED && p.depth > 128 ? add(total[r][c], sum[r][c]) : sum[r][c];
         }
 }
 

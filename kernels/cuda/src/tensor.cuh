@@ -39,7 +39,7 @@ DEVICE void eachEntry(float (&sum)[2][4][4], F f)
                 f(i, j, k, warp / 4 * 32 + 16 * i + lane / 4 + k / 2 * 8, warp % 4 * 32 + 8 * j + lane % 4 * 2 + k % 2, sum[i][j][k]);
 }
 
-// Product, of all rows. Gated: C[r][m] = start + Σ A[r]·B[m].
+// A Product on tensor cores. Gated: C[r][m] = Σ A[r]·B[m].
 template <bool GATED>
 DEVICE void productTensor(const Product& p)
 {
@@ -64,7 +64,7 @@ DEVICE void productTensor(const Product& p)
     eachEntry(sum, [&](int, int, int, int r, int n, float v) {
         r += row0, n += column0;
         if (r < p.n && n < p.width)
-            p.c[i64(r) * p.width + n] = p.start ? add(p.start[(p.one ? 0 : i64(r)) * p.width + n], v) : v;
+            p.c[i64(r) * p.width + n] = p.start ? add(p.start[n], v) : v;
     });
 }
 

@@ -1,5 +1,4 @@
-// The part of CUDA that the kernels use. host/device.cuh gives the same to a host
-// compiler. All inline PTX is here, and in mbarrier.cuh.
+// The part of CUDA that the kernels use. All inline PTX is here, and in mbarrier.cuh.
 #pragma once
 
 typedef long long i64;

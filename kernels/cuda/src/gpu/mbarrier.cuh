@@ -1,5 +1,5 @@
 // Stores to other blocks of a cluster that an mbarrier of the receiver counts. They need PTX 8.1, and so are in the
-// module that is compiled with -DASYNC only. host/mbarrier.cuh gives the same to a host compiler.
+// module that is compiled with -DASYNC only.
 #pragma once
 
 #ifndef ASYNC

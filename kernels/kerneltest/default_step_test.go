@@ -3,6 +3,7 @@ package kerneltest
 import (
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"cohort/dkt"
@@ -35,6 +36,49 @@ func runDefaultStep(t testing.TB, device cuda.Device) {
 	adam := kernels.AdamStep{Beta1: 0.9, Beta2: 0.999, Rate: 0.01, Root: 1, Epsilon: 1e-8}
 	if err := errors.Join(err, normErr, n.Update(p, m, v, adam, false), e.Close()); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// dryRun is a device that records the blocks of its launches, and computes nothing.
+type dryRun struct {
+	cuda.Device
+	blocks map[string][]int // by kernel
+}
+
+func (d dryRun) Launch(kernel string, blocks, _, _ int, _ []byte) error {
+	d.blocks[kernel] = append(d.blocks[kernel], blocks)
+	return nil
+}
+
+// Read reports no error in the error mark, which is a single word, and positive counters.
+func (dryRun) Read(to []byte, _ cuda.Pointer) error {
+	for k := range to {
+		if to[k] = 1; len(to) == 8 {
+			to[k] = 0xff
+		}
+	}
+	return nil
+}
+
+func TestDefaultStep_FillsCommonGPUsWithFewLaunches(t *testing.T) {
+	t.Parallel()
+	skipOnARealGPU(t)
+	for _, profile := range []string{"T4", "L4", "A100"} {
+		device := dryRun{Interpreted{Profile: profile}.Start(t), map[string][]int{}}
+		runDefaultStep(t, device)
+		launches := 0
+		for _, blocks := range device.blocks {
+			launches += len(blocks)
+		}
+		recurrent := slices.Concat(device.blocks["step_forward"], device.blocks["step_backward"])
+		if len(recurrent) != 2*200 {
+			t.Fatalf("%s: got %d recurrent launches, want one for each time step and direction", profile, len(recurrent))
+		}
+		fewest, processors := min(slices.Min(recurrent), device.blocks["outer_sums"][0]), device.Limits().Processors
+		t.Logf("%s: %d launches; the recurrence has %d blocks and dU %d, for %d SMs", profile, launches, slices.Min(recurrent), device.blocks["outer_sums"][0], processors)
+		if launches > 450 || 2*fewest < processors {
+			t.Errorf("%s: got %d launches and at least %d blocks, want at most 450 and at least %d", profile, launches, fewest, processors/2)
+		}
 	}
 }
 

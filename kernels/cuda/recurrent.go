@@ -1,0 +1,50 @@
+package cuda
+
+// The tile of a block in src/recurrent.cuh, and the threads of a block in each direction.
+const (
+	stepRows, stepUnits             = 16, 8
+	forwardThreads, backwardThreads = stepRows * stepUnits, 256
+)
+
+// recurrence is the device memory of recurrent layers that take a launch for each time step.
+type recurrence struct {
+	weights Buffer    // U, packed for the current layer and direction
+	results [2]Buffer // of the previous launch and of the current launch
+}
+
+func (e *Engine) unitTiles() int { return (e.Hidden + stepUnits - 1) / stepUnits }
+
+// eachTimeStep packs the weights of layer l with a kernel, and then calls launch for each time step of the wave.
+func (e *Engine) eachTimeStep(l int, pack string, backwards bool, launch func(blocks int, args timeStepArgs)) {
+	r, layer, padded := &e.recurrence, e.layerArgs(l), e.unitTiles()*stepUnits
+	rowTiles := func(rows int) int { return (rows + stepRows - 1) / stepRows }
+	args := timeStepArgs{
+		weights: e.Reserve(&r.weights, padded*padded, 4*4),
+		from:    e.Reserve(&r.results[0], rowTiles(len(e.wave.seqs))*stepRows*padded, 4*4),
+		to:      e.Reserve(&r.results[1], rowTiles(len(e.wave.seqs))*stepRows*padded, 4*4),
+		gates:   layer.gates, c: layer.c, tc: layer.tc, hidden: layer.hidden,
+	}
+	LaunchEach(e.Queue, pack, padded*padded, packingArgs{to: args.weights, u: layer.u, hidden: layer.hidden})
+	e.wave.eachStep(backwards, func(rows Pointer, n int) {
+		args.rows, args.n = rows, int32(n)
+		launch(rowTiles(n)*e.unitTiles(), args)
+		args.from, args.to, args.previous = args.to, args.from, args.n
+	})
+}
+
+// forwardSteps computes layer l with a launch for each time step.
+func (e *Engine) forwardSteps(l int, start, starts Pointer) {
+	e.eachTimeStep(l, "pack_forward", false, func(blocks int, step timeStepArgs) {
+		Launch(e.Queue, "step_forward", blocks, forwardThreads, 0, stepForwardArgs{step, start, starts, e.layers[l].h.at})
+	})
+}
+
+// backwardSteps computes the gradients of layer l with a launch for each time step.
+func (e *Engine) backwardSteps(l int, head, sums, places Pointer) {
+	const shared = backwardThreads * 4 * 4 // four partial sums for each thread
+	w := &e.wave
+	e.eachTimeStep(l, "pack_backward", true, func(blocks int, step timeStepArgs) {
+		Launch(e.Queue, "step_backward", blocks, backwardThreads, shared,
+			stepBackwardArgs{step, head, sums, places, w.at(w.ids), w.at(w.steps), e.errorMark()})
+	})
+}
