@@ -48,7 +48,7 @@ func lowPrioritySuites() []suite {
 		directorySuite("dkt", ".ci/gotest ./dkt/...", ""),
 		directorySuite("kernels", ".ci/gotest $(go list ./kernels/... | grep -v /kerneltest$); .ci/gotest --only floatsums ./kernels/cpu", "COHORT_DRAWS=all"),
 		{
-			name: "gpu", about: "the CUDA kernels on an emulated GPU, and all CPU paths, bit for bit", coverage: true,
+			name: "gpu", about: "the shipped PTX on interpreted GPUs, and all CPU paths, bit for bit", coverage: true,
 			command: ".ci/gpu", soakEnv: "GPU_CHECKS=5000 GPU_WIDE=150",
 		},
 		{

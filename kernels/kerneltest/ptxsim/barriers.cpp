@@ -30,8 +30,11 @@ void wait(Warp& warp, const Barrier& barrier, std::optional<u32>& joined)
     }
 }
 
-void syncBlock(Warp& warp, const Instruction&)
+void syncBlock(Warp& warp, const Instruction& instruction)
 {
+    const Operand &barrier = instruction.operands[0], &threads = instruction.operands[1];
+    if (!barrier.isConstant || Values<u32>(warp, barrier)[0] != 0 || threads.isConstant || threads.index != 0)
+        throw Error(Result::InvalidPTX, "only barrier 0 of a whole block is supported");
     if (!warp.blockGeneration)
         warp.blockGeneration = arrive(warp, warp.block.barrier);
     wait(warp, warp.block.barrier, warp.blockGeneration);

@@ -30,9 +30,9 @@ void readGlobal(Warp& warp, int lane, u64 address, void* to, u32 bytes)
     checkAlignment(address, bytes);
     const auto [data, lastWrite] = warp.block.cluster.memory.locate(address, bytes);
     memcpy(to, data, bytes);
-    for (u32 k = 0; k < bytes / 4; k++)
+    for (u32 k = 0; 4 * k < bytes; k++)
         if (!isVisible(lastWrite[k], warp, lane))
-            memset(static_cast<u8*>(to) + 4 * k, POISON, 4);
+            memset(static_cast<u8*>(to) + 4 * k, POISON, std::min(bytes, 4u));
 }
 
 // writableGlobal records a write and returns its place.
