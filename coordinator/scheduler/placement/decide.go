@@ -26,8 +26,8 @@ const mostPlacements = 256
 //
 // Jobs of higher priority come first, then older ones. All tasks of a gang are assigned or none.
 // An elastic stage gets the least number of tasks that it needs; after all jobs of the same
-// priority had their turn, it grows onto nodes where it has none. Elastic tasks and tests are
-// also granted the cores that are left over on their nodes, since they use all they get. A trial
+// priority had their turn, it grows onto nodes and GPUs where it has none. Elastic tasks on CPUs and tests are
+// also granted the spare cores of their nodes, since they use all they get. A trial
 // is not, because other trials run beside it. If a job finds no room, elastic tasks of lower
 // priority are recalled.
 func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
@@ -39,6 +39,7 @@ func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
 	}
 	jobs := v.OpenJobs()
 	slices.SortStableFunc(jobs, func(a, b *wire.Job) int { return cmp.Compare(b.Priority, a.Priority) })
+	p.largestWaiting = p.findLargestWaiting(jobs)
 	for len(jobs) > 0 && !p.reserved {
 		samePriority := slices.IndexFunc(jobs, func(j *wire.Job) bool { return j.Priority != jobs[0].Priority })
 		if samePriority < 0 {
@@ -76,20 +77,26 @@ type planner struct {
 	v         *state.View
 	now, next int64
 	nodes     []*wire.Node
-	free      map[string]wire.Resources  // by node, after the assignments so far
-	replicas  map[string]map[string]int  // of services: JOB/STAGE → node → tasks
-	occupied  map[string]map[string]bool // of elastic stages: JOB/STAGE → nodes with a task
+	free      map[string]wire.Resources // by node, after the assignments so far
+	replicas  map[string]map[string]int // of services: JOB/STAGE → node → tasks
+	occupied  map[string]places         // of elastic stages, by JOB/STAGE
 	growing   []growingStage
 	unplaced  []unplacedTasks
 	reserved  bool // recalled tasks make room for jobs considered so far; jobs of lower priority must not take it
 	batch     []wire.Placement
 	decisions []Decision
 	placed    int
+
+	reservedGPUs   places // for stages that wait
+	largestWaiting int    // share of a GPU in percent; see rankGPU
 }
 
 // newPlanner returns a planner that has assigned nothing yet.
 func newPlanner(v *state.View, now int64) *planner {
-	p := &planner{v: v, now: now, next: math.MaxInt64, free: map[string]wire.Resources{}, replicas: map[string]map[string]int{}, occupied: map[string]map[string]bool{}}
+	p := &planner{
+		v: v, now: now, next: math.MaxInt64, free: map[string]wire.Resources{}, replicas: map[string]map[string]int{},
+		occupied: map[string]places{}, reservedGPUs: places{},
+	}
 	for _, n := range v.Nodes(nil) {
 		if n.Status == wire.NodeReady {
 			p.nodes = append(p.nodes, n)
@@ -143,71 +150,22 @@ func (p *planner) placeStage(s *wire.Stage) {
 	default:
 	}
 	for at, k := range pending {
-		n := p.bestNode(s, nil)
-		if n == nil || p.placed >= mostPlacements {
-			p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: len(pending) - at, least: 1})
+		o, ok := p.bestOffer(s, nil)
+		if !ok || p.placed >= mostPlacements {
+			p.postpone(s, len(pending)-at, 1)
 			return
 		}
 		if stagekind.Of(s.Kind).Apart {
-			p.countReplicas(s)[n.ID]++
+			p.countReplicas(s)[o.node.ID]++
 		}
-		p.batch = append(p.batch, p.assignTask(k, n, s))
+		p.batch = append(p.batch, p.assignTask(k, s, o))
 	}
 }
 
-// bestNode returns the node that suits the stage's next task best, or nil if none has room.
-// Nodes in taken are left out. Among equals the first by id wins.
-func (p *planner) bestNode(s *wire.Stage, taken map[string]bool) *wire.Node {
-	var best *wire.Node
-	for _, n := range p.nodes {
-		if !taken[n.ID] && fitsNode(s, n, p.free[n.ID]) && (best == nil || p.better(s, n, best)) {
-			best = n
-		}
-	}
-	return best
-}
-
-// fitsNode reports whether a task of the stage can run on a node with these free resources.
-func fitsNode(s *wire.Stage, n *wire.Node, free wire.Resources) bool {
-	_, ok := grantResources(s, n, free)
-	return ok
-}
-
-// grantResources returns the resources that a task of the stage gets on a node with these free
-// ones. Of the GPUs that can run the task and have room, it takes the one with the least left.
-// ok is false if the task can't run there.
-func grantResources(s *wire.Stage, n *wire.Node, free wire.Resources) (granted wire.Resources, ok bool) {
-	granted = s.Resources
-	if n.Resources.MemoryMB == 0 && s.Kind != stagekind.Exec {
-		granted.MemoryMB = 0 // the worker can't tell how much it has, so an estimate says nothing
-	}
-	if !free.Covers(granted) || stagekind.Of(s.Kind).NeedsPermission && !n.Exec || !n.Runs(s) {
-		return granted, false
-	}
-	if s.GPU == 0 {
-		return granted, true
-	}
-	best := -1
-	for k, left := range free.GPUs {
-		if left >= s.GPU && (best < 0 || left < free.GPUs[best]) && n.GPURuns(k, s) {
-			best = k
-		}
-	}
-	if best >= 0 {
-		granted.GPUs[best] = s.GPU
-	}
-	return granted, best >= 0 || s.OrCPU
-}
-
-// assignTask assigns a task of the stage to a node that it fits.
-func (p *planner) assignTask(k *wire.Task, n *wire.Node, s *wire.Stage) wire.Placement {
-	granted, _ := grantResources(s, n, p.free[n.ID])
-	if stagekind.Of(s.Kind).AllCores {
-		granted.Cores = p.free[n.ID].Cores
-	}
-	p.free[n.ID] = p.free[n.ID].Less(granted)
-	p.placed++
-	return wire.Placement{Task: k.ID, Node: n.ID, Session: n.Session, Granted: granted}
+// postpone notes tasks that a stage needs and for which no node has room.
+func (p *planner) postpone(s *wire.Stage, tasks, least int) {
+	p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: tasks, least: least, reserved: p.reservedGPUs})
+	p.reserveGPUs(s, least)
 }
 
 // placeGang assigns all tasks of a gang, or none.
@@ -216,14 +174,14 @@ func (p *planner) placeGang(s *wire.Stage, tasks []*wire.Task) {
 	maps.Copy(before, p.free)
 	placements := make([]wire.Placement, 0, len(tasks))
 	for _, k := range tasks {
-		n := p.bestNode(s, nil)
-		if n == nil {
-			p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: len(tasks), least: len(tasks)})
+		o, ok := p.bestOffer(s, nil)
+		if !ok {
 			p.free = before
 			p.placed -= len(placements)
+			p.postpone(s, len(tasks), len(tasks))
 			return
 		}
-		placements = append(placements, p.assignTask(k, n, s))
+		placements = append(placements, p.assignTask(k, s, o))
 	}
 	p.decisions = append(p.decisions, Decision{wire.CmdAssign, wire.Assign{Placements: placements, Gang: true}})
 }

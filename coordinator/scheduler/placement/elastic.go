@@ -15,12 +15,12 @@ type growingStage struct {
 }
 
 // placeElastic assigns as many tasks as an elastic stage needs to go on, or none. Each gets a
-// node of its own unless there are too few nodes.
+// node or a GPU of its own unless there are too few of those.
 func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
-	occupied := map[string]bool{}
+	occupied := places{}
 	held := 0
 	for k := range p.v.Held(s.Job, s.Name) {
-		occupied[k.Node] = true
+		occupied.add(k.Node, k.Granted)
 		held++
 	}
 	p.occupied[s.Job+"/"+s.Name] = occupied
@@ -30,59 +30,58 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 		if held+g.placed >= s.Min {
 			break
 		}
-		n := p.bestNode(s, occupied)
-		if n == nil {
-			n = p.bestNode(s, nil)
+		o, ok := p.bestOffer(s, occupied)
+		if !ok {
+			o, ok = p.bestOffer(s, nil)
 		}
-		if n == nil {
-			p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: len(pending), least: s.Min - held})
+		if !ok {
 			p.free, p.batch, p.placed = free, p.batch[:g.first], p.placed-g.placed
 			p.occupied[s.Job+"/"+s.Name] = working
+			p.postpone(s, len(pending), s.Min-held)
 			return
 		}
-		occupied[n.ID] = true
-		p.batch = append(p.batch, p.assignTask(k, n, s))
+		occupied.add(o.node.ID, o.granted)
+		p.batch = append(p.batch, p.assignTask(k, s, o))
 		g.placed++
 	}
 	g.pending = pending[g.placed:]
 	p.growing = append(p.growing, g)
 }
 
-// growElastic gives elastic stages, in the order of their jobs, a task on each node where they
-// have none. Then it grants the cores left on their nodes to the tasks assigned now.
+// growElastic gives elastic stages, in the order of their jobs, a task on each node and each GPU where they
+// have none. Then it grants the spare cores of their nodes to the tasks assigned now.
 func (p *planner) growElastic() {
 	for _, g := range p.growing {
 		occupied := p.occupied[g.s.Job+"/"+g.s.Name]
-		placed := p.batch[g.first : g.first+g.placed : g.first+g.placed]
+		var placed []int
+		for k := range g.placed {
+			placed = append(placed, g.first+k)
+		}
 		for at, k := range g.pending {
-			n := p.bestNode(g.s, occupied)
-			if n == nil || p.placed >= mostPlacements {
-				p.unplaced = append(p.unplaced, unplacedTasks{s: g.s, tasks: len(g.pending) - at, least: 1})
+			o, ok := p.bestOffer(g.s, occupied)
+			if !ok || p.placed >= mostPlacements {
+				p.unplaced = append(p.unplaced, unplacedTasks{s: g.s, tasks: len(g.pending) - at, least: 1, isGrowth: true, reserved: p.reservedGPUs})
 				break
 			}
-			occupied[n.ID] = true
-			p.batch = append(p.batch, p.assignTask(k, n, g.s))
-			placed = append(placed, p.batch[len(p.batch)-1])
+			occupied.add(o.node.ID, o.granted)
+			placed = append(placed, len(p.batch))
+			p.batch = append(p.batch, p.assignTask(k, g.s, o))
 		}
 		p.spreadCores(placed)
 	}
 }
 
-// spreadCores grants the free cores on the nodes of placements to them, one at a time in turn.
-func (p *planner) spreadCores(placements []wire.Placement) {
-	extra := map[string]int{}
-	for granted := true; granted; {
-		granted = false
-		for _, at := range placements {
-			if f := p.free[at.Node]; f.Cores > 0 {
-				f.Cores--
-				p.free[at.Node] = f
-				extra[at.Task]++
-				granted = true
+// spreadCores grants spare cores to placements, one at a time in turn. indices are those of the placements in p.batch.
+func (p *planner) spreadCores(indices []int) {
+	for hasGranted := true; hasGranted; {
+		hasGranted = false
+		for _, k := range indices {
+			at := &p.batch[k]
+			if n, _ := p.v.Node(nil, at.Node); p.spareCores(n) > 0 && at.Granted.Cores < usableCores(n, at.Granted) {
+				p.free[n.ID] = p.free[n.ID].Less(wire.Resources{Cores: 1})
+				at.Granted.Cores++
+				hasGranted = true
 			}
 		}
-	}
-	for k := range p.batch {
-		p.batch[k].Granted.Cores += extra[p.batch[k].Task]
 	}
 }

@@ -160,12 +160,12 @@ func (m *mover) leaveDraining(s *wire.Stage, replicas []*wire.Task) bool {
 
 // replaceUnreachable starts another replica if none can be reached. It leaves out their nodes.
 func (m *mover) replaceUnreachable(s *wire.Stage, replicas []*wire.Task) bool {
-	nodes := map[string]bool{}
+	nodes := places{}
 	for _, k := range replicas {
 		if k.Addr == "" || !m.unreachable[k.Addr] {
 			return false
 		}
-		nodes[k.Node] = true
+		nodes.add(k.Node, k.Granted)
 	}
 	return len(replicas) > 0 && m.move(s, replicas[0], nodes)
 }
@@ -183,25 +183,27 @@ func (m *mover) evenOut(s *wire.Stage, replicas []*wire.Task) {
 	if from == nil || on[from.Node] < 2 || !from.Serves() {
 		return
 	}
-	unfit := map[string]bool{}
+	unfit := places{}
 	for id, a := range m.current.arrivals {
-		unfit[id] = on[id] > on[from.Node]-2 || !a.ready || !m.isDue(a.since+a.wait)
+		if on[id] > on[from.Node]-2 || !a.ready || !m.isDue(a.since+a.wait) {
+			unfit.add(id, wire.Resources{})
+		}
 	}
 	m.move(s, from, unfit)
 }
 
 // move starts a replica that takes the place of k on the node that suits it best, but on none of
 // those in unfit. It returns false if no node has room.
-func (m *mover) move(s *wire.Stage, k *wire.Task, unfit map[string]bool) bool {
+func (m *mover) move(s *wire.Stage, k *wire.Task, unfit places) bool {
 	if m.plan == nil {
 		m.plan = newPlanner(m.v, m.now)
 	}
-	n := m.plan.bestNode(s, unfit)
-	if n == nil || n.ID == k.Node {
+	o, ok := m.plan.bestOffer(s, unfit)
+	if !ok || o.node.ID == k.Node {
 		return false
 	}
-	m.plan.countReplicas(s)[n.ID]++
-	p := m.plan.assignTask(k, n, s)
+	m.plan.countReplicas(s)[o.node.ID]++
+	p := m.plan.assignTask(k, s, o)
 	m.decisions = append(m.decisions, Decision{wire.CmdMoveReplica, wire.MoveReplica{
 		Replica: tokenOf(k), Node: p.Node, Session: p.Session, Granted: p.Granted,
 	}})

@@ -14,6 +14,9 @@ type unplacedTasks struct {
 	s     *wire.Stage
 	tasks int
 	least int // room for fewer tasks than this is of no use to the stage
+	// isGrowth means that an elastic stage runs without these tasks, which therefore need nodes or GPUs of their own.
+	isGrowth bool
+	reserved places // GPUs that are withheld from these tasks
 }
 
 // drainNode recalls the elastic tasks of a node that is draining.
@@ -78,35 +81,66 @@ func (p *planner) canRecall(k *wire.Task, priority int) bool {
 // which tasks have to leave for them, and the resources that are then left.
 func (p *planner) findPlaces(w unplacedTasks, soon map[string]wire.Resources, lower []*wire.Task) (found int, victims []wire.TokenOf, left map[string]wire.Resources) {
 	left = maps.Clone(soon)
-	taken := maps.Clone(p.occupied[w.s.Job+"/"+w.s.Name])
-	open := func(node string) bool { return !taken[node] || found < w.least }
+	occupied := maps.Clone(p.occupied[w.s.Job+"/"+w.s.Name])
 	for ; found < w.tasks; found++ {
-		node := ""
-		for _, n := range p.nodes {
-			if open(n.ID) && fitsNode(w.s, n, left[n.ID]) {
-				node = n.ID
-				break
-			}
+		taken := occupied
+		if found < w.least && !w.isGrowth {
+			taken = nil
 		}
-		for at := 0; node == "" && at < len(lower); at++ {
-			k := lower[at]
-			n, _ := p.v.Node(nil, k.Node)
-			if room := left[k.Node].Plus(k.Granted); open(k.Node) && !slices.Contains(victims, tokenOf(k)) && fitsNode(w.s, n, room) {
-				node, left[k.Node] = k.Node, room
-				victims = append(victims, tokenOf(k))
-			}
-		}
-		if node == "" {
+		o, leaving, ok := p.findPlace(w, left, taken, lower)
+		if !ok {
 			break
 		}
-		n, _ := p.v.Node(nil, node)
-		granted, _ := grantResources(w.s, n, left[node])
-		left[node] = left[node].Less(granted)
-		if taken != nil {
-			taken[node] = true
+		for _, k := range leaving {
+			left[k.Node], victims = left[k.Node].Plus(k.Granted), append(victims, tokenOf(k))
+		}
+		lower = slices.DeleteFunc(slices.Clone(lower), func(k *wire.Task) bool { return slices.Contains(leaving, k) })
+		left[o.node.ID] = left[o.node.ID].Less(o.granted)
+		if occupied != nil {
+			occupied.add(o.node.ID, o.granted)
 		}
 	}
 	return found, victims, left
+}
+
+// findPlace returns an offer for one unplaced task, and the tasks of lower that must leave for it. It prefers free resources, then
+// the place of a single task, and then that of all tasks on a GPU.
+func (p *planner) findPlace(w unplacedTasks, left map[string]wire.Resources, taken places, lower []*wire.Task) (offer, []*wire.Task, bool) {
+	without := func(n *wire.Node, leaving ...*wire.Task) (offer, bool) {
+		room := left[n.ID]
+		for _, k := range leaving {
+			room = room.Plus(k.Granted)
+		}
+		return p.offerOf(w.s, n, w.reserved.subtractFrom(n.ID, room), taken)
+	}
+	for _, n := range p.nodes {
+		if o, ok := without(n); ok {
+			return o, nil, true
+		}
+	}
+	for _, k := range lower {
+		n, _ := p.v.Node(nil, k.Node)
+		if o, ok := without(n, k); ok {
+			return o, []*wire.Task{k}, true
+		}
+	}
+	for at := 0; at < len(lower) && w.s.GPU > 0; at++ {
+		leaving := slices.DeleteFunc(slices.Clone(lower), func(k *wire.Task) bool { return !sharesGPU(k, lower[at]) })
+		n, _ := p.v.Node(nil, lower[at].Node)
+		if o, ok := without(n, leaving...); ok {
+			return o, leaving, true
+		}
+	}
+	return offer{}, nil, false
+}
+
+func sharesGPU(a, b *wire.Task) bool {
+	for k, percent := range a.Granted.GPUs {
+		if percent > 0 && b.Granted.GPUs[k] > 0 && a.Node == b.Node {
+			return true
+		}
+	}
+	return false
 }
 
 func tokenOf(k *wire.Task) wire.TokenOf { return wire.TokenOf{Task: k.ID, Token: k.Token} }

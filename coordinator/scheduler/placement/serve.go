@@ -40,21 +40,3 @@ func (p *planner) countReplicas(s *wire.Stage) map[string]int {
 	}
 	return p.replicas[key]
 }
-
-// better reports whether n suits a stage's next task better than another node. Replicas go where
-// there are fewest of them; then a task that asks for a GPU goes where it gets one; then the
-// node with more free cores wins.
-func (p *planner) better(s *wire.Stage, n, than *wire.Node) bool {
-	if stagekind.Of(s.Kind).Apart {
-		if on := p.countReplicas(s); on[n.ID] != on[than.ID] {
-			return on[n.ID] < on[than.ID]
-		}
-	}
-	if s.GPU > 0 {
-		mine, _ := grantResources(s, n, p.free[n.ID])
-		if other, _ := grantResources(s, than, p.free[than.ID]); (mine.GPUs == wire.GPUs{}) != (other.GPUs == wire.GPUs{}) {
-			return mine.GPUs != wire.GPUs{}
-		}
-	}
-	return p.free[n.ID].Cores > p.free[than.ID].Cores
-}

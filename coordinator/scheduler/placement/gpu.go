@@ -1,0 +1,119 @@
+package placement
+
+import (
+	"maps"
+	"slices"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+const (
+	wholeGPU = 100 // percent
+
+	// gpuTaskCores is how many cores a task on a GPU can use: one for the task, and one for the process that drives the GPU.
+	gpuTaskCores = 2
+)
+
+// rankGPU returns a positive rank for a GPU that has room for a task of the stage. Tasks spread over the emptiest GPUs, because tasks
+// on one GPU take turns. While a task waits for a larger share, they fill the fullest GPUs instead, so that another GPU can empty.
+func (p *planner) rankGPU(s *wire.Stage, free int) int {
+	if s.GPU < p.largestWaiting {
+		return wholeGPU + 1 - free
+	}
+	return free
+}
+
+// findLargestWaiting returns the largest share of a GPU for which a stage of the jobs waits, and that the nodes offer.
+func (p *planner) findLargestWaiting(jobs []*wire.Job) (percent int) {
+	if !slices.ContainsFunc(p.nodes, func(n *wire.Node) bool { return n.Resources.GPUs != wire.GPUs{} }) {
+		return 0
+	}
+	for _, j := range jobs {
+		for s := range p.v.Ready(j.ID) {
+			if s.GPU <= percent || s.OrCPU {
+				continue
+			}
+			if missing := p.countMissing(s); missing > 0 && len(p.suitableGPUs(s)) >= missing {
+				percent = s.GPU
+			}
+		}
+	}
+	return percent
+}
+
+// countMissing returns how many tasks of a stage must be assigned together before it can make further progress.
+func (p *planner) countMissing(s *wire.Stage) int {
+	if s.Run == jobfile.Elastic {
+		return s.Min - len(slices.Collect(p.v.Held(s.Job, s.Name)))
+	}
+	for range p.v.Pending(s.Job, s.Name) {
+		return 1
+	}
+	return 0
+}
+
+// freeGPU is a GPU and its free share in percent.
+type freeGPU struct {
+	node        string
+	index, free int
+}
+
+// suitableGPUs returns the unreserved GPUs that could run a task of the stage if their node were idle, the emptiest first.
+func (p *planner) suitableGPUs(s *wire.Stage) (all []freeGPU) {
+	for _, n := range p.nodes {
+		if _, ok := p.offerOf(s, n, n.Resources, nil); !ok {
+			continue
+		}
+		for k, offered := range n.Resources.GPUs {
+			if offered >= s.GPU && !p.reservedGPUs[n.ID][k] && n.GPURuns(k, s) {
+				all = append(all, freeGPU{n.ID, k, p.free[n.ID].GPUs[k]})
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b freeGPU) int { return b.free - a.free })
+	return all
+}
+
+// reserveGPUs withholds a GPU for each of a stage's missing tasks from later jobs, if too few GPUs have room. Otherwise a stream
+// of smaller tasks could keep the stage waiting forever.
+func (p *planner) reserveGPUs(s *wire.Stage, missing int) {
+	if s.GPU == 0 || s.OrCPU {
+		return
+	}
+	all := p.suitableGPUs(s)
+	if len(all) < missing || all[missing-1].free >= s.GPU {
+		return
+	}
+	p.reservedGPUs = maps.Clone(p.reservedGPUs) // unplaced tasks keep the reservations that applied to them
+	for _, gpu := range all[:missing] {
+		var share wire.Resources
+		share.GPUs[gpu.index] = s.GPU
+		p.reservedGPUs.add(gpu.node, share)
+	}
+}
+
+// spareCores returns how many free cores of a node may go to tasks that can do without them. Each GPU with room keeps a core for its
+// next task, up to half of the node's cores.
+func (p *planner) spareCores(n *wire.Node) int {
+	free, kept := p.free[n.ID], 0
+	for _, percent := range free.GPUs {
+		if percent > 0 {
+			kept++
+		}
+	}
+	return free.Cores - min(kept, n.Resources.Cores/2)
+}
+
+// usableCores returns the most cores that an elastic task gets on a node. A task on a GPU gets no larger a fraction of the cores than
+// it has of the node's GPUs, so that the cores suffice for all GPUs.
+func usableCores(n *wire.Node, granted wire.Resources) int {
+	own, all := 0, 0
+	for k, offered := range n.Resources.GPUs {
+		own, all = own+granted.GPUs[k], all+offered
+	}
+	if own == 0 {
+		return n.Resources.Cores
+	}
+	return min(gpuTaskCores, n.Resources.Cores*own/all)
+}

@@ -1,0 +1,203 @@
+package placement_test
+
+import (
+	"fmt"
+	"testing"
+
+	"cohort/coordinator/wire"
+)
+
+// onGPUs returns a training of up to so many tasks, each with a share of a GPU.
+func onGPUs(most, percent int) wire.Stage {
+	s := elastic(1, most)
+	s.GPU = percent
+	return s
+}
+
+func newGPUMachine(t *testing.T) *cluster {
+	t.Helper()
+	c := newCluster(t)
+	c.gpuNode("a", 16, 4)
+	return c
+}
+
+// use returns the resources of a job's tasks, or of all tasks if job is empty.
+func (c *cluster) use(job string) (sum wire.Resources) {
+	for _, k := range c.running() {
+		if job == "" || k.Job == job {
+			sum = sum.Plus(k.Granted)
+		}
+	}
+	return sum
+}
+
+// end completes the first running task of a job.
+func (c *cluster) end(job string) {
+	for _, k := range c.running() {
+		if k.Job == job {
+			c.apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token})
+			return
+		}
+	}
+}
+
+func TestGPUs_TasksTakeOnlyTheCoresThatTheyNeed(t *testing.T) {
+	for percent, want := range map[int]wire.Resources{100: {Cores: 8}, 25: {Cores: 16}} {
+		c := newGPUMachine(t)
+		for k := range 400 / percent {
+			c.submit(fmt.Sprint(k), 0, onGPUs(1, percent))
+			c.decide()
+		}
+		want.GPUs = wire.GPUs{100, 100, 100, 100}
+		c.expect(fmt.Sprint("jobs of ", percent), want, c.use(""))
+	}
+}
+
+func TestGPUs_ACPUJobLeavesACoreForEachGPU(t *testing.T) {
+	c := newGPUMachine(t)
+	c.submit("cpu", 0, elastic(1, 1))
+	c.decide()
+	c.submit("gpu", 0, onGPUs(4, 100))
+	c.decide()
+	c.expect("cpu", wire.Resources{Cores: 12}, c.use("cpu"))
+	c.expect("gpu", wire.Resources{Cores: 4, GPUs: wire.GPUs{100, 100, 100, 100}}, c.use("gpu"))
+}
+
+func TestGPUs_SharesAreSpread(t *testing.T) {
+	c := newGPUMachine(t)
+	for k := range 4 {
+		c.submit(fmt.Sprint(k), 0, onGPUs(1, 25))
+		c.decide()
+	}
+	c.expect("shares", wire.GPUs{25, 25, 25, 25}, c.use("").GPUs)
+}
+
+func TestGPUs_LaterSharesDoNotStarveAWholeGPU(t *testing.T) {
+	c := newGPUMachine(t)
+	for k := range 4 {
+		c.submit(fmt.Sprint("early", k), 0, onGPUs(1, 25))
+	}
+	c.decide()
+	c.submit("whole", 0, onGPUs(1, 100))
+	for k := range 12 {
+		c.submit(fmt.Sprint("late", k), 0, onGPUs(1, 25))
+	}
+	c.decide()
+	c.expect("one GPU is reserved", wire.GPUs{25, 100, 100, 100}, c.use("").GPUs)
+	c.end("early0")
+	c.decide()
+	c.expect("whole", wire.GPUs{100}, c.use("whole").GPUs)
+}
+
+func TestGPUs_AnEarlierSearchMakesRoomForAWholeGPU(t *testing.T) {
+	c := newGPUMachine(t)
+	var trials []wire.Stage
+	for k := range 8 {
+		s := asks(25, false)
+		if s.Name = fmt.Sprint("trial", k); k >= 4 {
+			s.After = []string{fmt.Sprint("trial", k-4)}
+		}
+		trials = append(trials, s)
+	}
+	c.submit("search", 0, trials...)
+	c.decide()
+	c.submit("whole", 0, onGPUs(1, 100))
+	c.end("search")
+	c.decide()
+	c.expect("the next trial joins another trial", wire.GPUs{0, 50, 25, 25}, c.use("search").GPUs)
+	c.expect("whole", wire.GPUs{100}, c.use("whole").GPUs)
+}
+
+func TestGPUs_AStageThatCanNeverRunReservesNothing(t *testing.T) {
+	c := newGPUMachine(t)
+	huge := onGPUs(1, 100)
+	huge.Resources.MemoryMB = 1 << 30
+	for k := range 16 {
+		if k == 4 {
+			c.submit("huge", 0, huge)
+		}
+		c.submit(fmt.Sprint(k), 0, onGPUs(1, 25))
+		c.decide()
+	}
+	c.expect("shares", wire.GPUs{100, 100, 100, 100}, c.use("").GPUs)
+}
+
+func TestGPUs_AJobGrowsOverThemWithOneTaskEach(t *testing.T) {
+	for _, orCPU := range []bool{false, true} {
+		c := newGPUMachine(t)
+		c.submit("first", 0, onGPUs(1, 100))
+		c.decide()
+		s := onGPUs(8, 50)
+		s.OrCPU = orCPU
+		c.submit("j", 0, s)
+		c.decide()
+		c.expect("beside another job", wire.Resources{Cores: 6, GPUs: wire.GPUs{0, 50, 50, 50}}, c.use("j"))
+		c.end("first")
+		c.decide()
+		c.expect("alone", wire.GPUs{50, 50, 50, 50}, c.use("j").GPUs)
+		c.submit("low", -1, elastic(1, 1))
+		c.decide()
+		c.expect("tasks that have no place do not hold back a lower priority", 1, len(c.granted("low")))
+	}
+}
+
+func TestGPUs_AHigherPriorityTakesThemOneByOne(t *testing.T) {
+	c := newGPUMachine(t)
+	c.submit("low", 0, onGPUs(4, 100))
+	c.decide()
+	c.submit("high", 1, onGPUs(3, 100))
+	c.decide()
+	c.expect("preempted", 3, c.leave())
+	c.decide()
+	c.expect("tasks", []int{6, 2}, []int{c.use("high").Cores, c.use("low").Cores})
+}
+
+func TestGPUs_AHigherPriorityEmptiesASharedGPU(t *testing.T) {
+	c := newGPUMachine(t)
+	c.submit("low1", 0, onGPUs(4, 25))
+	c.submit("low2", 0, onGPUs(4, 25))
+	c.decide()
+	c.submit("high", 1, onGPUs(1, 100))
+	c.decide()
+	c.expect("preempted", 2, c.leave())
+	c.decide()
+	c.expect("high", 2, c.use("high").Cores)
+}
+
+func TestGPUs_AReservationDoesNotStallLowerPriorities(t *testing.T) {
+	c := newCluster(t)
+	c.gpuNode("a", 16, 1)
+	c.submit("runs", 1, onGPUs(1, 25))
+	c.decide()
+	c.submit("whole", 1, onGPUs(1, 100))
+	c.submit("behind", 1, onGPUs(1, 25))
+	c.submit("cpu", 0, elastic(1, 1))
+	c.decide()
+	c.expect("nodes of behind and cpu", []int{0, 1}, []int{len(c.granted("behind")), len(c.granted("cpu"))})
+}
+
+func TestGPUs_AStageThatNeedsSeveralReservesThemAll(t *testing.T) {
+	c := newCluster(t)
+	c.gpuNode("a", 16, 2)
+	c.submit("early", 0, onGPUs(1, 25))
+	c.decide()
+	both := onGPUs(2, 100)
+	both.Min = 2
+	c.submit("both", 0, both)
+	c.submit("late", 0, onGPUs(1, 25))
+	c.decide()
+	c.end("early")
+	c.decide()
+	c.expect("both", wire.GPUs{100, 100}, c.use("both").GPUs)
+}
+
+func TestGPUs_SharesAreSpreadBesideARunningTrial(t *testing.T) {
+	c := newGPUMachine(t)
+	c.submit("trial", 0, asks(100, false))
+	c.decide()
+	for k := range 3 {
+		c.submit(fmt.Sprint(k), 0, onGPUs(1, 25))
+	}
+	c.decide()
+	c.expect("shares", wire.GPUs{100, 25, 25, 25}, c.use("").GPUs)
+}

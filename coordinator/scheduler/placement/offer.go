@@ -1,0 +1,91 @@
+package placement
+
+import (
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// places is a set of nodes, and of GPUs on those nodes.
+type places map[string][len(wire.GPUs{})]bool
+
+// add adds a node, and the GPU that a task was granted there.
+func (all places) add(node string, granted wire.Resources) {
+	gpus := all[node]
+	for k, percent := range granted.GPUs {
+		gpus[k] = gpus[k] || percent > 0
+	}
+	all[node] = gpus
+}
+
+// subtractFrom returns a node's free resources without the GPUs in the set.
+func (all places) subtractFrom(node string, free wire.Resources) wire.Resources {
+	for k, isMember := range all[node] {
+		if isMember {
+			free.GPUs[k] = 0
+		}
+	}
+	return free
+}
+
+// offer is what a node would grant a task.
+type offer struct {
+	node    *wire.Node
+	granted wire.Resources
+	// gpuRank is higher for a GPU that suits the task better, and 0 if the offer has no GPU.
+	gpuRank int
+}
+
+// offerOf returns what a task of the stage would get from a node's free resources. A node in taken offers only its GPUs that are
+// not in taken. ok is false if the task cannot run there.
+func (p *planner) offerOf(s *wire.Stage, n *wire.Node, free wire.Resources, taken places) (o offer, ok bool) {
+	o = offer{node: n, granted: s.Resources}
+	if n.Resources.MemoryMB == 0 && s.Kind != stagekind.Exec {
+		o.granted.MemoryMB = 0 // the worker can't tell how much it has, so an estimate says nothing
+	}
+	if !free.Covers(o.granted) || stagekind.Of(s.Kind).NeedsPermission && !n.Exec || !n.Runs(s) {
+		return o, false
+	}
+	takenGPUs, isTaken := taken[n.ID]
+	for k, left := range free.GPUs {
+		if s.GPU > 0 && left >= s.GPU && !takenGPUs[k] && p.rankGPU(s, left) > o.gpuRank && n.GPURuns(k, s) {
+			o.granted.GPUs, o.gpuRank = wire.GPUs{}, p.rankGPU(s, left)
+			o.granted.GPUs[k] = s.GPU
+		}
+	}
+	return o, o.gpuRank > 0 || !isTaken && (s.GPU == 0 || s.OrCPU)
+}
+
+// bestOffer returns the offer that suits the stage's next task best. Among equal offers, the first node by ID wins.
+func (p *planner) bestOffer(s *wire.Stage, taken places) (best offer, found bool) {
+	for _, n := range p.nodes {
+		if o, ok := p.offerOf(s, n, p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID]), taken); ok && (!found || p.isBetter(s, o, best)) {
+			best, found = o, true
+		}
+	}
+	return best, found
+}
+
+// isBetter reports whether an offer suits a stage's next task better than another offer. Replicas go where there are fewest of
+// them. Then the better GPU wins, and then the node with more free cores.
+func (p *planner) isBetter(s *wire.Stage, o, than offer) bool {
+	if stagekind.Of(s.Kind).Apart {
+		if on := p.countReplicas(s); on[o.node.ID] != on[than.node.ID] {
+			return on[o.node.ID] < on[than.node.ID]
+		}
+	}
+	if o.gpuRank != than.gpuRank {
+		return o.gpuRank > than.gpuRank
+	}
+	return p.free[o.node.ID].Cores > p.free[than.node.ID].Cores
+}
+
+// assignTask assigns a task of the stage according to an offer.
+func (p *planner) assignTask(k *wire.Task, s *wire.Stage, o offer) wire.Placement {
+	n := o.node
+	if stagekind.Of(s.Kind).AllCores {
+		o.granted.Cores = max(o.granted.Cores, p.spareCores(n))
+	}
+	p.free[n.ID] = p.free[n.ID].Less(o.granted)
+	p.placed++
+	return wire.Placement{Task: k.ID, Node: n.ID, Session: n.Session, Granted: o.granted}
+}
