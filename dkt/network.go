@@ -35,6 +35,13 @@ type Network interface {
 	Settle(p *kernels.Params, m, v []float32) error
 }
 
+// Preparer is a Network that waits for a device in Gradients, and can prepare the next step meanwhile.
+type Preparer interface {
+	// Prepare announces the next step before Gradients of the current step. all will be the argument of the next Begin, and own,
+	// unless it is empty, that of the next Gradients. The slices must not change until then.
+	Prepare(all, own []kernels.Sequence)
+}
+
 // lstm is the network of a Backend: the LSTM of DKT.
 type lstm struct {
 	Backend

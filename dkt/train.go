@@ -102,10 +102,36 @@ type trainer struct {
 	st   *State
 	o    Observer
 
-	queue  *reduceQueue
-	dealer kernels.Partitioner
-	drawn  []kernels.Sequence // the step's sequences, of all members
-	part   []kernels.Sequence // this member's share of them
+	queue         *reduceQueue
+	dealer        kernels.Partitioner
+	current, next batch
+}
+
+// batch is the sequences of a step.
+type batch struct {
+	all []kernels.Sequence // of all members
+	own []kernels.Sequence // this member's share; empty until it is known
+}
+
+// setShare makes the sequences with the given indices this member's share.
+func (b *batch) setShare(indices []int) {
+	b.own = b.own[:0]
+	for _, k := range indices {
+		b.own = append(b.own, b.all[k])
+	}
+}
+
+// drawNext makes the next batch of the first sequences in order. An even partition is already known; Member.Deal is asked when
+// the step begins.
+func (t *trainer) drawNext(order []int32) {
+	b := &t.next
+	b.all, b.own = b.all[:0], b.own[:0]
+	for _, at := range order[:min(len(order), t.c.Batch*t.c.Accumulate)] {
+		b.all = append(b.all, t.d.Train.Seqs[at])
+	}
+	if t.seat.Deal == nil && len(b.all) > 0 {
+		b.setShare(t.dealer.Deal(b.all, t.seat.Size)[t.seat.Rank])
+	}
 }
 
 // runEpoch runs the remaining steps of the current epoch, then ends it.
@@ -113,33 +139,35 @@ func (t *trainer) runEpoch(ctx context.Context) error {
 	order := t.d.Train.Order(t.c.Seed, uint32(t.st.Epoch))
 	size := t.c.Batch * t.c.Accumulate
 	steps := (len(order) + size - 1) / size
+	from := func(step int) []int32 { return order[min(step*size, len(order)):] }
+	t.drawNext(from(t.st.Step))
 	for t.st.Step < steps {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		at := t.st.Step * size
-		if err := t.runStep(ctx, order[at:min(at+size, len(order))], steps); err != nil {
+		t.current, t.next = t.next, t.current
+		t.drawNext(from(t.st.Step + 1))
+		if err := t.runStep(ctx, steps); err != nil {
 			return fmt.Errorf("epoch %d, step %d: %w", t.st.Epoch+1, t.st.Step+1, err)
 		}
 	}
 	return t.finishEpoch(ctx, steps)
 }
 
-// runStep runs one step on the sequences drawn: this member computes its share, the members reduce
+// runStep runs one step on the current batch: this member computes its share, the members reduce
 // the sums, and each updates its weights. steps is the number of steps of the epoch.
-func (t *trainer) runStep(ctx context.Context, drawn []int32, steps int) error {
-	t.drawn = t.drawn[:0]
-	for _, at := range drawn {
-		t.drawn = append(t.drawn, t.d.Train.Seqs[at])
-	}
+func (t *trainer) runStep(ctx context.Context, steps int) error {
 	st, n := t.st, t.n
-	if err := n.Begin(st.Params, st.Moment1, st.Moment2, t.drawn); err != nil {
+	if err := n.Begin(st.Params, st.Moment1, st.Moment2, t.current.all); err != nil {
 		return err
 	}
 	drop := kernels.Dropout{Seed: t.c.Seed, Epoch: uint32(st.Epoch), Rate: t.c.Dropout}
 	mine, err := t.ownSequences(ctx)
 	if err != nil {
 		return err
+	}
+	if p, ok := n.(Preparer); ok {
+		p.Prepare(t.next.all, t.next.own)
 	}
 	if err := n.Gradients(mine, drop, t); err != nil {
 		return err
@@ -189,23 +217,16 @@ func (t *trainer) Sum(v []int64) error { return t.queue.reduceNow(t.st.Epoch, t.
 // fixedMean returns the mean over n of a fixed-point sum, as a float64.
 func fixedMean(sum, n int64) float64 { return float64(sum) / kernels.FixedOne / float64(n) }
 
-// ownSequences returns this member's share of the drawn sequences.
+// ownSequences returns this member's share of the current batch.
 func (t *trainer) ownSequences(ctx context.Context) ([]kernels.Sequence, error) {
-	deal := t.seat.Deal
-	if deal == nil {
-		deal = func(_ context.Context, seqs []kernels.Sequence) ([][]int, error) {
-			return t.dealer.Deal(seqs, t.seat.Size), nil
+	if t.seat.Deal != nil {
+		parts, err := t.seat.Deal(ctx, t.current.all)
+		if err != nil {
+			return nil, err
 		}
+		t.current.setShare(parts[t.seat.Rank])
 	}
-	parts, err := deal(ctx, t.drawn)
-	if err != nil {
-		return nil, err
-	}
-	t.part = t.part[:0]
-	for _, k := range parts[t.seat.Rank] {
-		t.part = append(t.part, t.drawn[k])
-	}
-	return t.part, nil
+	return t.current.own, nil
 }
 
 // update clips the gradient, whose norm is given, and applies Adam. steps is the number of steps of the epoch.

@@ -351,3 +351,42 @@ func TestTheGradientsNormIsTold(t *testing.T) {
 		}
 	}
 }
+
+// announced is a network that checks each step against what Prepare has said of it.
+type announced struct {
+	dkt.Network
+	t                 *testing.T
+	all, own, nextOwn []kernels.Sequence
+	prepared          int
+}
+
+func (n *announced) Prepare(all, own []kernels.Sequence) { n.all, n.nextOwn = all, own }
+
+func (n *announced) expect(got, want []kernels.Sequence) {
+	if len(want) > 0 && (len(got) != len(want) || &got[0] != &want[0]) {
+		n.t.Errorf("got %d sequences that are not the %d announced ones", len(got), len(want))
+	}
+}
+
+func (n *announced) Begin(p *kernels.Params, m, v []float32, seqs []kernels.Sequence) error {
+	n.expect(seqs, n.all)
+	n.own = n.nextOwn
+	return n.Network.Begin(p, m, v, seqs)
+}
+
+func (n *announced) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels.Reduction) error {
+	n.expect(seqs, n.own)
+	n.prepared += min(len(n.own), 1)
+	return n.Network.Gradients(seqs, d, r)
+}
+
+func TestTrainNetwork_AnnouncesEachStepButTheFirstOfAnEpoch(t *testing.T) {
+	c, d := config(), data(t)
+	n, st := &announced{Network: dkt.NetworkOf(engine(t, c, cpu.Options{}), c.Shape), t: t}, dkt.NewState(c)
+	if err := dkt.TrainNetwork(t.Context(), c, d, n, dkt.Member{Size: 1}, dkt.Alone{}, st, &watcher{}); err != nil {
+		t.Fatal(err)
+	}
+	if want := st.Epoch * ((len(d.Train.Seqs) - 1) / (c.Batch * c.Accumulate)); n.prepared != want || want == 0 {
+		t.Errorf("got %d announced steps, want %d", n.prepared, want)
+	}
+}

@@ -68,6 +68,13 @@ func (t timedNetwork) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r ke
 	return t.Network.Gradients(seqs, d, r)
 }
 
+// Prepare implements dkt.Preparer.
+func (t timedNetwork) Prepare(all, own []kernels.Sequence) {
+	if p, ok := t.Network.(dkt.Preparer); ok {
+		p.Prepare(all, own)
+	}
+}
+
 // exchangeTimes exchanges the members' median times by a reduction, and updates the shares.
 func (b *balancer) exchangeTimes(ctx context.Context) error {
 	times := make([]int64, len(b.shares))

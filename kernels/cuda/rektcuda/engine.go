@@ -14,6 +14,9 @@ import (
 
 var errNotBegun = errors.New("rektcuda: Begin must be called first")
 
+// Module is the value of cuda.Options.Module for a device that trains rekt.
+const Module = "rekt"
+
 // mostUnits is the number of threads that a block may have, each of which computes one unit.
 const mostUnits = 1024
 
@@ -29,6 +32,7 @@ type Engine struct {
 	checker   kernels.Check
 	hideItems bool
 	wave      wave
+	next      nextStep
 
 	rows rekt.StepRows
 	// data has the step's sums, laid out as on the processor, then the counters, then the error mark: the word in which
@@ -53,7 +57,8 @@ func New(s kernels.Shape, d cuda.Device) (*Engine, error) {
 	}
 	q := cuda.NewQueue(d)
 	return &Engine{
-		Queue: q, shape: s, tensors: s.Tensors(), limits: d.Limits(), model: cuda.NewModel(s, q), checker: kernels.NewCheck(s), rows: rekt.NewStepRows(s),
+		Queue: q, shape: s, tensors: s.Tensors(), limits: d.Limits(), model: cuda.NewModel(s, q), checker: kernels.NewCheck(s),
+		rows: rekt.NewStepRows(s), next: nextStep{rows: rekt.NewStepRows(s)},
 	}, nil
 }
 
@@ -75,7 +80,8 @@ func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 	}
 	var all []float32
 	for done := 0; done < len(seqs); done += len(e.wave.sequences) {
-		e.writeWave(seqs[done:], &args)
+		e.wave.fill(e.shape, seqs[done:], nil, e.answerRoom())
+		e.writeWave(&args)
 		e.forward(args)
 		all = slices.Grow(all[:0], int(args.n))[:args.n]
 		cuda.Read(e.Queue, all, args.logits)
@@ -92,10 +98,9 @@ func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 // Begin begins a step on the sequences of all members: it loads the weights p. The moments of Adam are for other
 // architectures.
 func (e *Engine) Begin(p *kernels.Params, _, _ []float32, seqs []kernels.Sequence) error {
-	if err := errors.Join(e.Load(p), e.rows.Check(seqs)); err != nil {
+	if err := errors.Join(e.Load(p), e.assignRows(seqs)); err != nil {
 		return err
 	}
-	e.rows.Assign(seqs)
 	n := e.rows.Len() + 1
 	e.data = slices.Grow(e.data[:0], n)[:n]
 	e.Reserve(&e.sums, cap(e.data), 8)
@@ -110,21 +115,28 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels
 	if e.data == nil {
 		return errNotBegun
 	}
-	if err := e.rows.Check(seqs); err != nil {
-		return err
-	}
-	if err := e.rows.Covers(seqs); err != nil {
-		return err
+	isPrepared := e.takePreparedLists(seqs)
+	if !isPrepared {
+		if err := e.rows.Check(seqs); err != nil {
+			return err
+		}
+		if err := e.rows.Covers(seqs); err != nil {
+			return err
+		}
 	}
 	args := e.trainingArgs(d)
 	e.Fill(e.sums.At(), 0, 8*e.markIndex())
 	e.Fill(args.worst, 0xff, 8)
 	cuda.LaunchEach(e.Queue, "rekt_transpose", e.matrixEntries(), args)
 	for done := 0; done < len(seqs); done += len(e.wave.sequences) {
-		e.writeWave(seqs[done:], &args)
+		if !isPrepared {
+			e.wave.fill(e.shape, seqs[done:], &e.rows, e.answerRoom())
+		}
+		e.writeWave(&args)
 		e.forward(args)
 		e.backward(args)
 	}
+	e.prepareAnnounced()
 	_, members := r.Seat()
 	if e.alone = members == 1; e.alone {
 		return e.readSums(e.counterIndex())

@@ -1,9 +1,12 @@
 package rektcuda
 
 import (
+	"crypto/sha256"
 	"errors"
+	"hash"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"cohort/kernels"
 	"cohort/kernels/cuda"
@@ -14,18 +17,32 @@ import (
 type idle struct {
 	cuda.Device
 	launches, waits int
+	written         hash.Hash // of all writes; may be nil
+	lastLaunch      time.Time
+	overlapped      time.Duration // between launches and the read that waits for them
 }
 
-func (d *idle) Limits() cuda.Limits                        { return cuda.Limits{Processors: 132, Memory: 64 << 30} }
-func (d *idle) Alloc(int) (cuda.Pointer, error)            { d.waits++; return 256, nil }
-func (d *idle) Free(cuda.Pointer) error                    { return nil }
-func (d *idle) Write(cuda.Pointer, []byte) error           { return nil }
-func (d *idle) Fill(cuda.Pointer, byte, int) error         { return nil }
-func (d *idle) Launch(string, int, int, int, []byte) error { d.launches++; return nil }
+func (d *idle) Limits() cuda.Limits                { return cuda.Limits{Processors: 132, Memory: 64 << 30} }
+func (d *idle) Alloc(int) (cuda.Pointer, error)    { d.waits++; return 256, nil }
+func (d *idle) Free(cuda.Pointer) error            { return nil }
+func (d *idle) Fill(cuda.Pointer, byte, int) error { return nil }
+
+func (d *idle) Write(_ cuda.Pointer, from []byte) error {
+	if d.written != nil {
+		_, _ = d.written.Write(from)
+	}
+	return nil
+}
+
+func (d *idle) Launch(string, int, int, int, []byte) error {
+	d.launches, d.lastLaunch = d.launches+1, time.Now()
+	return nil
+}
 
 // Read sets the last word, which is the error mark, to "no error", and the counters before it to more than 0.
 func (d *idle) Read(to []byte, _ cuda.Pointer) error {
 	d.waits++
+	d.overlapped += time.Since(d.lastLaunch)
 	for k := range to {
 		if to[k] = 1; k >= len(to)-8 {
 			to[k] = 0xff
@@ -41,8 +58,9 @@ func (alone) Seat() (rank, size int) { return 0, 1 }
 func (alone) Start([]int64)          {}
 func (alone) Wait() error            { return nil }
 
-// defaultStep returns a function that runs a step of the default size on d: 32 windows of 200 answers.
-func defaultStep(t testing.TB, d *idle) func() {
+// defaultSteps returns a function that runs the next step of the default size on d: 32 windows of 200 answers. Two batches take
+// turns. If isPrepared, each step announces the next one.
+func defaultSteps(t testing.TB, d *idle, isPrepared bool) (*Engine, func()) {
 	t.Helper()
 	s, r := rekt.NewShape(110, 9000, 32), rand.New(rand.NewPCG(1, 1))
 	s.Clocks = rekt.TwoClocks
@@ -50,7 +68,7 @@ func defaultStep(t testing.TB, d *idle) func() {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seqs := make([]kernels.Sequence, 32)
+	seqs := make([]kernels.Sequence, 2*32)
 	for k := range seqs {
 		q := kernels.Sequence{Right: make([]uint8, 199), Items: []int32{1}, Asked: make([]int64, 200), Answered: make([]int64, 200)}
 		for range 199 {
@@ -58,31 +76,60 @@ func defaultStep(t testing.TB, d *idle) func() {
 		}
 		seqs[k] = q
 	}
+	current, next := seqs[:32], seqs[32:]
 	p, m, v := kernels.InitParams(s, 1), make([]float32, s.ParamCount()), make([]float32, s.ParamCount())
-	return func() {
-		err := errors.Join(
-			e.Begin(p, m, v, seqs), e.Gradients(seqs, kernels.Dropout{Rate: 0.3}, alone{}), e.Reduce(alone{}), e.Update(p, m, v, kernels.AdamStep{}, false),
-		)
+	return e, func() {
+		err := e.Begin(p, m, v, current)
+		if isPrepared {
+			e.Prepare(next, next)
+		}
+		err = errors.Join(err, e.Gradients(current, kernels.Dropout{Rate: 0.3}, alone{}), e.Reduce(alone{}), e.Update(p, m, v, kernels.AdamStep{}, false))
 		if err != nil {
 			t.Fatal(err)
 		}
+		current, next = next, current
 	}
 }
 
 func TestAStepHasTwelveLaunchesAndWaitsTwice(t *testing.T) {
 	d := &idle{}
-	step := defaultStep(t, d)
-	step() // it allocates
+	_, step := defaultSteps(t, d, true)
+	step() // each batch allocates
+	step()
 	*d = idle{}
 	if step(); d.launches != 12 || d.waits != 2 {
 		t.Errorf("%d launches, and %d calls that wait for the device", d.launches, d.waits)
 	}
 }
 
-// BenchmarkHost measures what the processor does for a GPU's step, while the GPU waits.
+func TestPrepare_ChangesNothingThatTheDeviceGets(t *testing.T) {
+	written := map[bool]string{}
+	for _, isPrepared := range []bool{false, true} {
+		d := &idle{written: sha256.New()}
+		e, step := defaultSteps(t, d, isPrepared)
+		for range 3 {
+			step()
+		}
+		if got := e.next.own != nil; got != isPrepared {
+			t.Errorf("the next step is ready: got %v, want %v", got, isPrepared)
+		}
+		written[isPrepared] = string(d.written.Sum(nil))
+	}
+	if written[true] != written[false] {
+		t.Error("prepared steps write other data")
+	}
+}
+
+// BenchmarkHost measures the CPU's work for a step, and how much of that time the GPU would have nothing to do.
 func BenchmarkHost(b *testing.B) {
-	step := defaultStep(b, &idle{})
-	for b.Loop() {
-		step()
+	for name, isPrepared := range map[string]bool{"unprepared": false, "prepared": true} {
+		b.Run(name, func(b *testing.B) {
+			d := &idle{}
+			_, step := defaultSteps(b, d, isPrepared)
+			for b.Loop() {
+				step()
+			}
+			b.ReportMetric(float64(b.Elapsed()-d.overlapped)/float64(b.N), "gpu-idle-ns/op")
+		})
 	}
 }

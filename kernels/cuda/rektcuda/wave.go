@@ -15,29 +15,37 @@ const mostAnswers = 1 << 18
 
 // wave is the sequences that are on the device together, see src/wave.cuh.
 type wave struct {
+	lists
+	written, state cuda.Buffer // what the host writes; what kernels compute
+}
+
+// lists are what the host writes of a wave.
+type lists struct {
 	sequences []sequence
 	answers   []answer
 	times     []times
-
-	lists, state cuda.Buffer // what the host writes; what kernels compute
 }
 
-// writeWave makes the wave of as many of the first sequences as the device has memory for, at least one. It writes its
-// lists to the device and sets what args say of it.
-func (e *Engine) writeWave(seqs []kernels.Sequence, args *waveArgs) {
-	w := &e.wave
+// fill makes the lists of as many of the first sequences as have room for their answers, and at least of one. It returns the
+// number of those sequences. rows are those of a training step, or nil in an evaluation.
+func (w *lists) fill(s kernels.Shape, seqs []kernels.Sequence, rows *rekt.StepRows, room int) int {
 	w.sequences, w.answers, w.times = w.sequences[:0], w.answers[:0], w.times[:0]
-	room := e.answerRoom()
 	for k := range seqs {
 		if k > 0 && len(w.answers)+len(seqs[k].Items) > room {
 			break
 		}
-		e.addSequence(&seqs[k], args.training == 1)
+		w.addSequence(s, &seqs[k], rows)
 	}
+	return len(w.sequences)
+}
+
+// writeWave writes the wave's lists to the device, and sets what args say of it.
+func (e *Engine) writeWave(args *waveArgs) {
+	w := &e.wave
 	n := len(w.answers)
 	args.n, args.sequenceCount = int32(n), int32(len(w.sequences))
 
-	args.times = e.Reserve(&w.lists, n, listBytes)
+	args.times = e.Reserve(&w.written, n, listBytes)
 	args.answers = args.times + cuda.Pointer(n*timesBytes)
 	args.sequences = args.answers + cuda.Pointer(n*answerBytes)
 	cuda.Write(e.Queue, args.times, w.times)
@@ -51,9 +59,9 @@ func (e *Engine) writeWave(seqs []kernels.Sequence, args *waveArgs) {
 	}
 }
 
-// addSequence adds a sequence and its answers to the wave.
-func (e *Engine) addSequence(q *kernels.Sequence, training bool) {
-	w, skills := &e.wave, int32(e.shape.Skills)
+// addSequence adds a sequence and its answers to the lists.
+func (w *lists) addSequence(s kernels.Shape, q *kernels.Sequence, rows *rekt.StepRows) {
+	skills := int32(s.Skills)
 	first := len(w.answers)
 	w.answers = slices.Grow(w.answers, len(q.Items))[:first+len(q.Items)]
 	for t, item := range q.Items {
@@ -70,7 +78,7 @@ func (e *Engine) addSequence(q *kernels.Sequence, training bool) {
 		if t > 0 && q.Known != nil {
 			a.known = int32(first) + q.Known[t-1]
 		}
-		if !training {
+		if rows == nil {
 			continue
 		}
 		if t > 0 {
@@ -78,12 +86,12 @@ func (e *Engine) addSequence(q *kernels.Sequence, training bool) {
 		} else if q.First {
 			a.label = a.right
 		}
-		a.skillSum = int32(e.rows.Skills().Find(a.skill))
-		if int(item) <= e.shape.Items {
-			a.itemSum = int32(e.rows.Items().Find(item))
+		a.skillSum = int32(rows.Skills().Find(a.skill))
+		if int(item) <= s.Items {
+			a.itemSum = int32(rows.Items().Find(item))
 		}
 	}
-	for t := 0; t < len(q.Items) && e.shape.Clocks != rekt.NoClock; t++ {
+	for t := 0; t < len(q.Items) && s.Clocks != rekt.NoClock; t++ {
 		w.times = append(w.times, times{q.Asked[t], q.Answered[t]})
 	}
 	w.sequences = append(w.sequences, sequence{int32(first), int32(len(w.answers)), q.ID})
