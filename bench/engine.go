@@ -43,15 +43,17 @@ func (o On) precision() cuda.Precision {
 	return cuda.FP32
 }
 
-// startGPU opens the first GPU as a task does.
-func startGPU() (cuda.Device, error) { return cuda.Start(context.Background(), cuda.Options{}) }
+// startGPU opens the first GPU as a task does. module is as in cuda.Options.
+func startGPU(module string) (cuda.Device, error) {
+	return cuda.Start(context.Background(), cuda.Options{Module: module})
+}
 
 // open makes an engine; path is the processor's, empty the best.
 func (o On) open(s kernels.Shape, path cpu.Path) (Engine, error) {
 	if !o.GPU {
 		return cpu.New(s, cpu.Options{Threads: o.Threads, Path: path, BF16: o.BF16})
 	}
-	d, err := startGPU()
+	d, err := startGPU("")
 	if err != nil {
 		return nil, err
 	}

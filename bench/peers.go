@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"cohort/dkt"
+	"cohort/kernels/cuda"
 )
 
 // Race is a comparison with other people's DKT on the same batches, from the
@@ -43,11 +44,14 @@ func Peers(folder, python string, on On) []Peer {
 		of := func(name, mode string) Peer {
 			return Peer{Name: name, Command: []string{python, script, mode}, Sorted: mode[0] == 'm', Coarse: strings.Contains(name, "bf16") || strings.Contains(name, "tf32")}
 		}
-		return []Peer{
-			of("torch-usual", "usual:cuda"), of("torch-mended", "mended:cuda"), of("torch-mended-graph", "mended:cuda:graph"),
+		exact := []Peer{of("torch-usual", "usual:cuda"), of("torch-mended", "mended:cuda"), of("torch-mended-graph", "mended:cuda:graph")}
+		if gpus, _ := cuda.GPUs(); len(gpus) > 0 && gpus[0].Capability < 8 { // it has neither tf32 nor bf16
+			return exact
+		}
+		return append(exact,
 			of("torch-mended-tf32", "mended:cuda:tf32"), of("torch-mended-bf16", "mended:cuda:bf16"),
 			of("torch-mended-bf16-graph", "mended:cuda:bf16:graph"), of("torch-usual-bf16", "usual:cuda:bf16"),
-		}
+		)
 	}
 	return []Peer{
 		{Name: "torch-usual", Command: []string{python, script, "usual"}},

@@ -79,7 +79,7 @@ func openReKT(s kernels.Shape, path cpu.Path, on On) (*rektEngine, error) {
 		e, err := rekt.New(s, rekt.Options{Threads: on.Threads, Path: path})
 		return &rektEngine{rektBackend: e}, err
 	}
-	d, err := startGPU()
+	d, err := startGPU(rektcuda.Module)
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +93,13 @@ func openReKTOn(s kernels.Shape, d cuda.Device) (*rektEngine, error) {
 		return nil, errors.Join(err, d.Close())
 	}
 	return &rektEngine{rektBackend: rektOnGPU{e}}, nil
+}
+
+// Prepare implements dkt.Preparer.
+func (e *rektEngine) Prepare(all, own []kernels.Sequence) {
+	if p, ok := e.rektBackend.(dkt.Preparer); ok {
+		p.Prepare(all, own)
+	}
 }
 
 // run measures an epoch.

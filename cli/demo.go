@@ -186,7 +186,7 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 		return err
 	}
 	api := p.connect(cluster.URL())
-	if err := stopLeftOvers(ctx, api); err != nil {
+	if err := errors.Join(checkGPUOffered(ctx, api, spec.Train), stopLeftOvers(ctx, api)); err != nil {
 		return err
 	}
 	p.talk("page     %s is the web UI, which shows the progress", cluster.URL())

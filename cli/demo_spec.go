@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/settings"
@@ -200,4 +202,16 @@ func canTrain(t jobfile.TrainSpec) error {
 		_, err = cuda.Open(0, 0)
 	}
 	return fmt.Errorf("a job with train.gpu set to %q and train.precision set to %q requires a GPU on this machine: %w", t.GPU, t.Precision, err)
+}
+
+// checkGPUOffered refuses a training that needs a GPU if the workers have disabled theirs. The job would wait forever.
+func checkGPUOffered(ctx context.Context, api *client.Client, t jobfile.TrainSpec) error {
+	if _, orCPU, _ := t.GPUShare(); orCPU {
+		return nil
+	}
+	nodes, err := api.Nodes(ctx)
+	if err != nil || slices.ContainsFunc(nodes, func(n wire.NodeView) bool { return n.Resources.GPUs != wire.GPUs{} }) {
+		return err
+	}
+	return errors.New(`the job requires a GPU, but no GPU passed its check: run "cohort doctor"`)
 }

@@ -26,12 +26,17 @@ type finding struct {
 func (p *program) doctorCommand() *cli.Command {
 	flags := clientFlags(&cli.StringFlag{Name: "data-dir", Value: os.TempDir(), Usage: "check that the data directory `DIR` is writable and has enough free space"})
 	c := p.command("doctor", "", "check this machine and its connection to the cluster", flags, p.doctor)
-	c.Description = "The exit code is 0 if no check failed, 1 if this machine failed a check, and 7 if the cluster at --addr is unreachable."
+	c.Description = "On a machine with GPUs, doctor trains a few steps on each GPU and compares the weights with the CPU's.\n\n" +
+		"The exit code is 0 if no check failed, 1 if this machine failed a check, and 7 if the cluster at --addr is unreachable."
 	return c
 }
 
 func (p *program) doctor(c *cli.Context) error {
-	list := append([]finding{checkCPU(), checkMemory()}, checkFolder(c.String("data-dir")), checkLoopback(c.Context))
+	list := append([]finding{checkCPU(), checkMemory()}, checkGPUs(c.Context)...)
+	if err := c.Err(); err != nil {
+		return err
+	}
+	list = append(list, checkFolder(c.String("data-dir")), checkLoopback(c.Context))
 	cluster, err := p.checkCluster(c)
 	if err != nil {
 		return err

@@ -43,13 +43,13 @@ small tasks is not counted. CPU and RAM show the actual usage of the whole machi
 	return c
 }
 
-// gpuUsage lists a worker's GPUs, with what is in use of the memory of each. A worker does not offer one that has
-// had faults in a row.
+// gpuUsage lists a worker's GPUs, with what is in use of the memory of each. A worker does not offer a GPU that has
+// failed its check or had consecutive faults.
 func gpuUsage(n wire.NodeView) (all []string) {
 	for k, g := range n.GPUs {
 		use := fmt.Sprintf("%d %% used", n.Used.GPUs[k])
 		if n.Resources.GPUs[k] == 0 {
-			use = "disabled after repeated errors: restart the worker"
+			use = "disabled after errors: see the worker's log, and restart the worker"
 		}
 		if g.Capability > 0 {
 			use = fmt.Sprintf("compute capability %.1f, %s", g.Capability, use)

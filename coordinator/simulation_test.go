@@ -37,12 +37,13 @@ type simCluster struct {
 	log   *slog.Logger
 	cut   consensus.Snapshots // see coordinator.Config
 
-	rules     []jobfile.AlertRule
-	receivers []notify.Named
-	ids       []string                    // of the coordinators
-	kernels   string                      // that the workers use; empty: the best for this machine
-	cores     int                         // of each worker; 0: two
-	configure func(c *coordinator.Config) // changes the configuration of each coordinator; may be nil
+	rules           []jobfile.AlertRule
+	receivers       []notify.Named
+	ids             []string                    // of the coordinators
+	kernels         string                      // that the workers use; empty: the best for this machine
+	cores           int                         // of each worker; 0: two
+	configure       func(c *coordinator.Config) // changes the configuration of each coordinator; may be nil
+	configureWorker func(c *worker.Config)      // likewise
 
 	coordinators map[string]*coordinator.Node
 	addrs        []string
@@ -151,7 +152,7 @@ func (w *simCluster) startWorker(id string) {
 	w.t.Helper()
 	host := w.net.Host(id)
 	api := w.client(id)
-	n, err := worker.Start(w.t.Context(), worker.Config{
+	c := worker.Config{
 		ID: id, DataDir: filepath.Join(w.dir, id), API: api, Blobs: w.blobs, Listener: host.Listen(0),
 		Dial: func(ctx context.Context, addr string) (net.Conn, error) { return host.Dial(ctx, "", addr) },
 		Serve: func(context.Context) (net.Listener, string, error) {
@@ -159,7 +160,11 @@ func (w *simCluster) startWorker(id string) {
 			return l, l.Addr().String(), nil
 		},
 		Resources: wire.Resources{Cores: cmp.Or(w.cores, 2), MemoryMB: 1000}, Kernels: w.kernels, Logger: w.log,
-	})
+	}
+	if w.configureWorker != nil {
+		w.configureWorker(&c)
+	}
+	n, err := worker.Start(w.t.Context(), c)
 	if err != nil {
 		w.t.Fatal(err)
 	}

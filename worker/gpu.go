@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
 	"cohort/kernels/cuda"
+	"cohort/worker/device"
 )
 
 // mostGPUFaults is how many faults in a row make a node stop offering a GPU. A stage has three attempts, so its last
@@ -48,14 +51,45 @@ func (h *gpuHealth) record(use gpuUse, err error) bool {
 	return h.withdrawn[k]
 }
 
+// openGPU opens a GPU with the node's kernel cache.
+func (n *Node) openGPU(ctx context.Context, o cuda.Options) (cuda.Device, error) {
+	o.Cache = filepath.Join(n.cfg.DataDir, "kernels")
+	return n.cfg.OpenGPU(ctx, o)
+}
+
+// checkGPUs withdraws each GPU that does not train exactly as the CPU does. It must return before the node first registers.
+func (n *Node) checkGPUs(ctx context.Context) {
+	for k := 0; k < len(n.cfg.GPUs) && ctx.Err() == nil; k++ {
+		n.log.Info("checking a GPU against the CPU", "gpu", k, "name", n.cfg.GPUs[k].Name)
+		if err := n.checkGPU(ctx, k); err != nil && ctx.Err() == nil {
+			n.log.Error("a GPU failed its check and is disabled: restart the worker to check it again", "gpu", k, "error", err)
+			n.mu.Lock()
+			n.gpus.withdrawn[k] = true
+			n.mu.Unlock()
+		}
+	}
+}
+
+// checkGPU repeats a check whose error may pass, as when another process has the GPU or its memory.
+func (n *Node) checkGPU(ctx context.Context, ordinal int) error {
+	const attempts, pause = 4, 5 * time.Second
+	for attempt := 1; ; attempt++ {
+		err := device.CheckGPU(ctx, n.openGPU, cuda.Options{Ordinal: ordinal})
+		isFinal := err == nil || errors.Is(err, device.ErrWrongResults) || errors.Is(err, cuda.ErrLost)
+		if isFinal || attempt == attempts || !sleep.For(ctx, pause) {
+			return err
+		}
+	}
+}
+
 // gpuOpener returns the function by which a task that runs under ctx opens its GPU. The task may go on without one
 // that can't be opened, so a fault is noted here, too.
-func (n *Node) gpuOpener(ctx context.Context, t *task) func(ordinal int, share float64) (cuda.Device, error) {
-	return func(ordinal int, share float64) (cuda.Device, error) {
+func (n *Node) gpuOpener(ctx context.Context, t *task) func(cuda.Options) (cuda.Device, error) {
+	return func(o cuda.Options) (cuda.Device, error) {
 		n.mu.Lock()
-		use := gpuUse{ordinal, n.gpus.faults[ordinal]}
+		use := gpuUse{o.Ordinal, n.gpus.faults[o.Ordinal]}
 		n.mu.Unlock()
-		d, err := n.cfg.OpenGPU(ctx, cuda.Options{Ordinal: ordinal, Share: share, Cache: filepath.Join(n.cfg.DataDir, "kernels")})
+		d, err := n.openGPU(ctx, o)
 		if err != nil {
 			n.recordGPUUse(use, err)
 			return nil, err

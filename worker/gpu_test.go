@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/kernels/cuda"
+	"cohort/kernels/kerneltest"
 )
 
 // faultyGPU is one that a fault takes from the process at its first use.
@@ -44,7 +45,7 @@ func TestOnlyFaultsInARowWithdrawAGPU(t *testing.T) {
 	}
 }
 
-// The coordinator knows before it places the task again.
+// The coordinator knows before it places the task again. A GPU that computes wrongly is never offered.
 func TestAGPUThatKeepsFaultingIsNoLongerOffered(t *testing.T) {
 	blobs := lake.NewMemory()
 	events, _, err := blobs.Put(t.Context(), strings.NewReader(studentLog()))
@@ -53,12 +54,19 @@ func TestAGPUThatKeepsFaultingIsNoLongerOffered(t *testing.T) {
 	}
 	c := newCluster()
 	cfg := testConfig(t, c)
-	cfg.Blobs, cfg.GPUs = blobs, []wire.GPU{{Name: "sound"}, {Name: "faulty"}, {Name: "lost"}}
+	cfg.Blobs, cfg.GPUs = blobs, []wire.GPU{{Name: "sound"}, {Name: "faulty"}, {Name: "lost"}, {Name: "wrong"}}
+	sound := kerneltest.Interpreted{Profile: "T4"}.Start(t)
+	wrong := kerneltest.Interpreted{Profile: "T4", Edit: func(ptx string) string { return strings.ReplaceAll(ptx, "sqrt.rn", "abs") }}.Start(t)
 	cfg.OpenGPU = func(_ context.Context, o cuda.Options) (cuda.Device, error) {
 		if o.Cache != filepath.Join(cfg.DataDir, "kernels") {
 			t.Errorf("kernels are kept in %q", o.Cache)
 		}
-		if o.Ordinal == 2 {
+		switch {
+		case o.Ordinal == 3:
+			return wrong, nil
+		case o.Share == 0: // the worker checks the GPU
+			return sound, nil
+		case o.Ordinal == 2:
 			return nil, cuda.ErrLost
 		}
 		return faultyGPU{}, nil
@@ -102,8 +110,8 @@ func TestAGPUThatKeepsFaultingIsNoLongerOffered(t *testing.T) {
 		})
 		return result, after
 	}
-	if got := offered(); got != [3]int{100, 100, 100} {
-		t.Errorf("at first %v are offered", got)
+	if got, want := c.nodes[0].Resources.GPUs, (wire.GPUs{100, 100, 100, 0}); got != want {
+		t.Errorf("the first registration offers %v, want %v", got, want)
 	}
 	for _, want := range [][3]int{{100, 100, 100}, {100, 0, 100}} {
 		if result, after := train(1, false); !strings.Contains(result.Error, "result 700") || result.Cause != wire.CauseTask || after != want {

@@ -92,6 +92,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 	n.wg.Go(func() { n.reports.run(ctx) })
 	n.wg.Go(func() {
 		n.encryptOldCache(ctx)
+		n.checkGPUs(ctx)
 		n.runSessions(ctx)
 	})
 	return n, nil

@@ -67,7 +67,7 @@ type Config struct {
 	StreamTLS *tls.Config     // for that address; nil: the connection is plain
 	Resources wire.Resources  // zero fields: what the machine has
 	GPUs      []wire.GPU      // nil: those of the machine
-	OpenGPU   OpenGPU         // nil: cuda.Start
+	OpenGPU   device.OpenGPU  // nil: cuda.Start
 	Kernels   string          // auto | avx512 | avx2 | portable; empty is auto
 	Exec      []string        // programs that exec stages may run, see stage.CheckExec; none: no such stages
 	Version   string
@@ -79,9 +79,6 @@ type Config struct {
 	// is nil, the worker knows only the addresses from its last registration.
 	ListCoordinators func(ctx context.Context) ([]wire.Coordinator, error)
 }
-
-// OpenGPU opens a GPU for a task that runs under ctx.
-type OpenGPU func(ctx context.Context, o cuda.Options) (cuda.Device, error)
 
 // Listen opens a listener that others reach at addr.
 type Listen func(ctx context.Context) (l net.Listener, addr string, err error)

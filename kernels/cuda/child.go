@@ -2,6 +2,7 @@ package cuda
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -54,7 +55,7 @@ type reply struct {
 func bytesOfOne[T any](v *T) []byte { return bytesOf(unsafe.Slice(v, 1)) }
 
 // IsChild reports whether a program's arguments, of which the first is its name, say that Start has started it.
-func IsChild(args []string) bool { return len(args) == 5 && args[1] == childWord }
+func IsChild(args []string) bool { return len(args) == 6 && args[1] == childWord }
 
 // ChildMain is the main function of a process of which IsChild is true. The process must exit at once, with the code
 // that it returns.
@@ -74,6 +75,14 @@ func runChild(args []string, open func(Options) (Device, error)) int {
 		return 1
 	}
 	return 0
+}
+
+// pinner is a Device that can copy asynchronously from the staging memory.
+type pinner interface {
+	// pin makes each Write from memory return before the device has read it.
+	pin(memory []byte)
+	// finishWrites returns when the device has read all that was written.
+	finishWrites() error
 }
 
 // server carries out a parent's requests.
@@ -96,8 +105,11 @@ func serveParent(args []string, open func(Options) (Device, error)) error {
 		return fmt.Errorf("%s can be started only by a worker: %w", childWord, err)
 	}
 	s := server{staging: staging}
-	if s.device, s.failed = open(Options{ordinal, share, args[4]}); s.failed == nil {
+	if s.device, s.failed = open(Options{ordinal, share, args[4], args[5]}); s.failed == nil {
 		defer s.device.Close() //nolint:errcheck // it fails after a fault, and the process ends anyway
+	}
+	if d, ok := s.device.(pinner); ok {
+		d.pin(staging)
 	}
 	requests, replies := bufio.NewReader(os.NewFile(4, "requests")), os.NewFile(5, "replies")
 	for r := new(request); ; {
@@ -110,6 +122,10 @@ func serveParent(args []string, open func(Options) (Device, error)) error {
 		if r.op < opAlloc {
 			s.failed = err
 			continue
+		}
+		if d, ok := s.device.(pinner); ok && s.failed == nil { // after a reply, the parent overwrites the staging memory
+			s.failed = d.finishWrites()
+			err = cmp.Or(err, s.failed)
 		}
 		answer := reply{value: value}
 		if err != nil {
@@ -140,7 +156,7 @@ func (s *server) apply(r *request) (int64, error) {
 		return int64(at), err
 	case opRead:
 		return 0, d.Read(s.staging[:r.bytes], r.at)
-	case opLimits:
+	case opLimits: // the first request, so no write is in progress
 		copy(s.staging, bytesOf([]Limits{d.Limits()}))
 	case opBusy:
 		if d, ok := d.(interface{ Busy() time.Duration }); ok {

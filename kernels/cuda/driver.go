@@ -33,6 +33,9 @@ type gpu struct {
 	functions map[string]cu.Function
 	limits    Limits
 
+	pinned    []byte // host memory from which writes are asynchronous
+	isCopying bool   // such a write may still be in progress
+
 	begin, end cu.Event      // of the launches between two reads, to measure busy
 	running    bool          // begin was recorded since the last read
 	busy       time.Duration // since Busy was last called
@@ -145,7 +148,8 @@ func (g *gpu) open(d cu.Device, o Options) error {
 		}
 	}
 	// A driver that can't compile fails here, where a task can still take the processor.
-	if _, err := g.loadModuleOf("burn_processors"); err != nil {
+	name := cmp.Or(o.Module, dktModule)
+	if _, err := g.loadNewest(func() (module, error) { return moduleNamed(g.modules, name) }); err != nil {
 		return err
 	}
 	if g.limits.Processors, err = d.Attribute(cu.MultiprocessorCount); err != nil {
@@ -155,7 +159,7 @@ func (g *gpu) open(d cu.Device, o Options) error {
 		return err
 	}
 	g.limits.Clusters[0] = g.limits.Processors
-	for k := 1; k < 4 && major >= 9; k++ {
+	for k := 1; k < 4 && major >= 9 && name == dktModule; k++ {
 		if g.limits.Clusters[k], err = g.clusters(1 << k); err != nil {
 			return err
 		}
@@ -196,13 +200,10 @@ func (g *gpu) Free(p Pointer) error {
 	return g.do(func() error { return cu.MemFree(cu.DevicePtr(p)) })
 }
 
-func (g *gpu) Write(to Pointer, from []byte) error {
-	return g.do(func() error { return cu.MemcpyHtoD(cu.DevicePtr(to), unsafe.Pointer(&from[0]), int64(len(from))) })
-}
-
 func (g *gpu) Read(to []byte, from Pointer) error {
 	return g.do(func() error {
 		ran := g.running
+		g.isCopying = false // the read waits for all earlier copies
 		if g.running = false; !ran {
 			return cu.MemcpyDtoH(unsafe.Pointer(&to[0]), cu.DevicePtr(from), int64(len(to)))
 		}
@@ -239,7 +240,7 @@ func (g *gpu) function(name string) (cu.Function, error) {
 	if f, known := g.functions[name]; known {
 		return f, nil
 	}
-	m, err := g.loadModuleOf(name)
+	m, err := g.loadNewest(func() (module, error) { return moduleOf(g.modules, name) })
 	if err != nil {
 		return cu.Function{}, err
 	}

@@ -6,6 +6,7 @@ import (
 	"embed"
 	"fmt"
 	"slices"
+	"strings"
 
 	"gorgonia.org/cu"
 )
@@ -13,9 +14,10 @@ import (
 //go:embed ptx/*.ptx
 var ptxFiles embed.FS
 
-// loadModuleOf returns the module that has a kernel. It is loaded when the first of its kernels is needed.
-func (g *gpu) loadModuleOf(kernel string) (cu.Module, error) {
-	m, err := moduleOf(g.modules, kernel)
+// loadNewest loads the module that find selects from g.modules, unless it is loaded. If the driver cannot compile the module's
+// version of PTX, find selects again from the older modules.
+func (g *gpu) loadNewest(find func() (module, error)) (cu.Module, error) {
+	m, err := find()
 	if err != nil {
 		return cu.Module{}, err
 	}
@@ -25,8 +27,8 @@ func (g *gpu) loadModuleOf(kernel string) (cu.Module, error) {
 	loaded, err := g.loadModule(m)
 	if resultOf(err) == resultNewPTX { // the driver's compiler is older than the driver, as in some containers
 		g.modules = slices.DeleteFunc(g.modules, func(other module) bool { return other.isa >= m.isa })
-		if _, none := moduleOf(g.modules, kernel); none == nil {
-			return g.loadModuleOf(kernel)
+		if _, none := find(); none == nil {
+			return g.loadNewest(find)
 		}
 		return loaded, fmt.Errorf("the driver's PTX compiler is too old: %s", neededDriver(m.isa))
 	}
@@ -68,4 +70,17 @@ func compileModule(m module) (string, error) {
 		return "", err
 	}
 	return link.Complete()
+}
+
+// dktModule is the default of Options.Module.
+const dktModule = "dkt"
+
+// moduleNamed returns the first of the modules that is a variant of ptx/NAME.*.ptx.
+func moduleNamed(modules []module, name string) (module, error) {
+	for _, m := range modules {
+		if strings.HasPrefix(m.file, "ptx/"+name+".") {
+			return m, nil
+		}
+	}
+	return module{}, fmt.Errorf("there is no module %s for this GPU", name)
 }

@@ -11,8 +11,8 @@ import (
 var ErrLost = errors.New("the GPU had a fault")
 
 // losingResults are the CUresults after which "the process must be terminated and relaunched", as cuda.h says, and
-// those of memory and links that are broken: 214 and 220.
-func losingResults() []int { return []int{214, 220, 700, 702, 714, 715, 716, 717, 718, 719} }
+// those of broken hardware: 214 for memory, 220 for links, and 999 for a GPU that has left the bus.
+func losingResults() []int { return []int{214, 220, 700, 702, 714, 715, 716, 717, 718, 719, 999} }
 
 // explainResult adds to an error of the driver what it means for the user, and ErrLost if the GPU can't be used any more.
 func explainResult(err error) error {

@@ -14,14 +14,21 @@ func (q *Queue) Busy() time.Duration {
 // Peak measures for about d how many floating-point operations a second the GPU does when it runs
 // nothing but independent FMAs. It returns 0 after an error.
 func (q *Queue) Peak(d time.Duration) float64 {
-	const threads, chains, rounds = 256, 16, 1 << 14
-	blocks, one := 8*q.limits.Processors, []float32{0}
+	const threads, chains, maxRounds = 256, 16, 1 << 14
+	rounds, blocks, one := 4, 8*q.limits.Processors, []float32{0}
 	at := q.Reserve(&q.word, 1, 8)
 	run := func() {
-		Launch(q, "burn_processors", blocks, threads, 0, burnArgs{at, rounds, 0})
+		Launch(q, "burn_processors", blocks, threads, 0, burnArgs{at, int32(rounds), 0})
 		Read(q, one, at)
 	}
 	run() // the first launch may include compiling the kernel
+	// Longer launches hide the cost of launching, but a slow device must not take much longer than d.
+	for ; rounds < maxRounds && q.err == nil; rounds *= 4 {
+		start := time.Now()
+		if run(); time.Since(start) > d/2 {
+			break
+		}
+	}
 	start, times := time.Now(), 0
 	for ; times == 0 || q.err == nil && time.Since(start) < d; times++ {
 		run()

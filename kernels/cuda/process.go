@@ -21,6 +21,9 @@ type Options struct {
 	// this share of all. 0 means 1.
 	Share float64
 	Cache string // folder that keeps compiled kernels; empty: none
+	// Module names the kernels that are loaded at once: rektcuda.Module, or by default those of this package. Other kernels are
+	// loaded at their first launch. Only a device that is opened for this package reports clusters.
+	Module string
 }
 
 // exitGrace is how long a child may go on after its device was closed, or its context has ended. A task that is told to
@@ -60,7 +63,7 @@ func Start(ctx context.Context, o Options) (Device, error) {
 func startProcess(ctx context.Context, o Options, grace time.Duration) (*process, error) {
 	ctx, stop := context.WithCancel(ctx)
 	// This is the same program even if its file was replaced.
-	cmd := exec.CommandContext(ctx, "/proc/self/exe", childWord, strconv.Itoa(o.Ordinal), fmt.Sprint(o.Share), o.Cache)
+	cmd := exec.CommandContext(ctx, "/proc/self/exe", childWord, strconv.Itoa(o.Ordinal), fmt.Sprint(o.Share), o.Cache, o.Module)
 	p := &process{cmd: cmd, stop: stop}
 	cmd.Args[0], cmd.Stderr, cmd.Cancel, cmd.WaitDelay = os.Args[0], &p.stderr, nil, grace
 	if err := p.spawn(); err != nil {

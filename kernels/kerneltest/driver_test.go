@@ -14,6 +14,8 @@ import (
 
 	"cohort/kernels"
 	"cohort/kernels/cuda"
+	"cohort/kernels/cuda/rektcuda"
+	"cohort/kernels/rekt"
 )
 
 func TestMain(m *testing.M) {
@@ -24,14 +26,14 @@ func TestMain(m *testing.M) {
 }
 
 // needDriver skips a test without a driver, or, if the test changes the driver, without the emulated one
-// (cuda/src/host/driver.cpp).
+// (ptxsim/driver/driver.cpp).
 func needDriver(t *testing.T, emulated bool) {
 	t.Helper()
 	gpus, err := cuda.GPUs()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(gpus) == 0 || emulated && gpus[0].Name != "emulated" {
+	if len(gpus) == 0 || emulated && !strings.HasPrefix(gpus[0].Name, "emulated") {
 		t.Skip("this is a test of kernels/cuda/libcuda/with emulated")
 	}
 }
@@ -55,10 +57,12 @@ func sameStep(t *testing.T, d cuda.Device) {
 	sameOn(t, d, d.Limits(), s, sequences(rand.New(rand.NewPCG(uint64(seed), 6)), s, 4, 6), kernels.Dropout{Seed: seed, Rate: 0.1}, false)
 }
 
-// compilations returns a function that says which versions of PTX the driver has compiled since it was last called.
+// compilations returns a function that says which modules the driver has compiled since it was last called: the target and
+// the version of PTX of each. It makes the GPU an H100.
 func compilations(t *testing.T) func() string {
 	log := filepath.Join(t.TempDir(), "log")
 	t.Setenv("EMULATED_LOG", log)
+	t.Setenv("EMULATED_GPU", "H100")
 	return func() string {
 		text, _ := os.ReadFile(log)
 		_ = os.Remove(log)
@@ -98,22 +102,24 @@ func TestTheGPUWorksWithWhatADriverHas(t *testing.T) {
 		clusters    [4]int
 		err         string
 	}{
-		{name: "EMULATED_CUDA", value: "12010", compiled: "8.1", clusters: all},
-		{name: "EMULATED_CUDA", value: "12000", compiled: "7.8", clusters: all},
+		{name: "EMULATED_CUDA", value: "12010", compiled: "sm_90/8.1", clusters: all},
+		{name: "EMULATED_CUDA", value: "12000", compiled: "sm_90/7.8", clusters: all},
 		{name: "EMULATED_CUDA", value: "11040", err: "supports only CUDA 11.4: NVIDIA's driver 520 (CUDA 11.8) or later is needed"},
-		{name: "COHORT_GPU_ASYNC", value: "0", compiled: "7.8", clusters: all},
-		{name: "EMULATED_COMPILER", value: "11080", compiled: "7.8", clusters: all},
+		{name: "COHORT_GPU_ASYNC", value: "0", compiled: "sm_90/7.8", clusters: all},
+		{name: "EMULATED_COMPILER", value: "11080", compiled: "sm_90/7.8", clusters: all},
 		{name: "EMULATED_COMPILER", value: "11040", err: "compiler is too old: NVIDIA's driver 520"},
-		{name: "EMULATED_CAPABILITY", value: "86", compiled: "7.8", clusters: [4]int{132}},
+		{name: "EMULATED_GPU", value: "T4", compiled: "sm_70/7.8", clusters: [4]int{40}},
+		{name: "EMULATED_GPU", value: "L4", compiled: "sm_80/7.8", clusters: [4]int{58}},
+		{name: "EMULATED_LACKS", value: "cuMemHostRegister", compiled: "sm_90/8.1", clusters: all},
 		{name: "EMULATED_CAPABILITY", value: "61", err: "capability 6.1, but 7.0 or later is required"},
-		{name: "EMULATED_CLUSTER", value: "4", compiled: "8.1", clusters: [4]int{132, 66, 31}},
-		{name: "EMULATED_LACKS", value: "cuOccupancyMaxActiveClusters cuLinkCreate", compiled: "8.1", clusters: [4]int{132}},
+		{name: "EMULATED_CLUSTER", value: "4", compiled: "sm_90/8.1", clusters: [4]int{132, 66, 31}},
+		{name: "EMULATED_LACKS", value: "cuOccupancyMaxActiveClusters cuLinkCreate", compiled: "sm_90/8.1", clusters: [4]int{132}},
 		{name: "EMULATED_LACKS", value: "cuMemGetInfo", err: "lacks a function: NVIDIA's driver 520"},
 	} {
 		t.Run(c.name+"="+c.value, func(t *testing.T) {
 			t.Setenv("COHORT_GPU_ASYNC", "")
-			t.Setenv(c.name, c.value)
 			compiled := compilations(t)
+			t.Setenv(c.name, c.value)
 			d, err := cuda.Start(t.Context(), cuda.Options{Cache: t.TempDir()})
 			if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 				t.Fatalf("want %q, got %v", c.err, err)
@@ -143,18 +149,47 @@ func TestTheGPUsKernelsAreCompiledOnce(t *testing.T) {
 			t.Errorf("%s: compiled were %q", what, got)
 		}
 	}
-	task("at first", "8.1")
+	task("at first", "sm_90/8.1")
 	task("again", "")
 	file := filepath.Join(cache, "dkt.sm_90.async-90.cubin")
 	if err := os.Truncate(file, 1<<20); err != nil {
 		t.Fatal(err)
 	}
-	task("of a damaged file", "8.1")
+	task("of a damaged file", "sm_90/8.1")
 	t.Setenv("EMULATED_CUDA", "12040")
-	task("with another driver", "8.1")
+	task("with another driver", "sm_90/8.1")
 	task("with that again", "")
 	cache = filepath.Join(file, "no folder")
-	task("where nothing can be kept", "8.1")
+	task("where nothing can be kept", "sm_90/8.1")
+}
+
+func TestDriver_LoadsOnlyTheModuleOfTheModel(t *testing.T) {
+	needDriver(t, true)
+	compiled := compilations(t)
+	sameReKT(t, startGPU(t, cuda.Options{Module: rektcuda.Module}), randomReKT(rekt.NewShape(3, 4, 32), 1, 5))
+	if got := compiled(); got != "sm_70/7.8" {
+		t.Errorf("got the modules %q, want only that of rekt", got)
+	}
+}
+
+// Alloc lets the parent reuse the staging memory, from which the first write may still be copying.
+func TestDriver_FinishesAsynchronousWritesBeforeAReply(t *testing.T) {
+	needDriver(t, false)
+	d := startGPU(t, cuda.Options{Module: rektcuda.Module})
+	var written []cuda.Pointer
+	for k := range byte(3) {
+		at, err := d.Alloc(1)
+		if err := errors.Join(err, d.Write(at, []byte{k})); err != nil {
+			t.Fatal(err)
+		}
+		written = append(written, at)
+	}
+	for k, at := range written {
+		got := make([]byte, 1)
+		if err := d.Read(got, at); err != nil || got[0] != byte(k) {
+			t.Errorf("write %d: got %d, %v", k, got[0], err)
+		}
+	}
 }
 
 // Trials run side by side, each with a share of the memory: the smallest has room for a few sequences at a time.

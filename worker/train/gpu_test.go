@@ -46,9 +46,9 @@ func TestGPUsAndProcessorsTrainTogether(t *testing.T) {
 		r := newRound(t, members, traintest.NewStudents(80))
 		results, errs := trainOnGPUs(t.Context(), r, traintest.Settings(), func(env *Env, _ *wire.Assignment) {
 			device := kerneltest.GPU(t, false)
-			env.GPU = func(ordinal int, share float64) (cuda.Device, error) {
-				if ordinal != 1 || share != 0.5 {
-					t.Errorf("GPU %d is opened, %g of it", ordinal, share)
+			env.GPU = func(o cuda.Options) (cuda.Device, error) {
+				if want := (cuda.Options{Ordinal: 1, Share: 0.5}); o != want {
+					t.Errorf("got options %+v, want %+v", o, want)
 				}
 				return device, nil
 			}
@@ -81,7 +81,12 @@ func TestAGPUTrainsReKTAloneAndBesideAProcessor(t *testing.T) {
 	t.Parallel()
 	device := &launchCounter{Device: kerneltest.GPU(t, true)}
 	withDevice := func(env *Env, _ *wire.Assignment) {
-		env.GPU = func(int, float64) (cuda.Device, error) { return device, nil }
+		env.GPU = func(o cuda.Options) (cuda.Device, error) {
+			if o.Module != "rekt" {
+				t.Errorf("got module %q, want rekt", o.Module)
+			}
+			return device, nil
+		}
 	}
 	first := newRound(t, 1, traintest.NewStudents(80))
 	first.students.WithItems(t, first.blobs)
@@ -113,7 +118,7 @@ func TestAGPUThatFailsIsDoneWithoutWhereTheJobSaysSo(t *testing.T) {
 	for _, orCPU := range []bool{true, false} {
 		var log bytes.Buffer
 		_, errs := trainOnGPUs(t.Context(), newRound(t, 1, traintest.NewStudents(80)), traintest.Settings(), func(env *Env, a *wire.Assignment) {
-			env.GPU = func(int, float64) (cuda.Device, error) { return nil, broken }
+			env.GPU = func(cuda.Options) (cuda.Device, error) { return nil, broken }
 			env.Logger = slog.New(slog.NewTextHandler(&log, nil))
 			a.Stage.OrCPU = orCPU
 		}, 0)
@@ -132,7 +137,7 @@ func TestBF16TrainsOnAGPUAlone(t *testing.T) {
 		r := newRound(t, 1, traintest.NewStudents(80))
 		env, a := r.env(0), r.assignment(0, s)
 		a.Task.Granted.GPUs[0] = 100
-		env.GPU = func(int, float64) (cuda.Device, error) { return device, nil }
+		env.GPU = func(cuda.Options) (cuda.Device, error) { return device, nil }
 		result, err := Train(t.Context(), env, a)
 		if err != nil {
 			t.Fatal(err)

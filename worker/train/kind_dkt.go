@@ -45,7 +45,7 @@ func openDKT(
 		e, err := cuda.New(shape, d, cmp.Or(cuda.Precision(t.Precision), cuda.FP32))
 		return lstmEngine{dkt.NetworkOf(e, shape), e, pathGPU}, err
 	}
-	if e, err := openGPUEngine(env, a, onGPU); e != nil || err != nil {
+	if e, err := openGPUEngine(env, a, "", onGPU); e != nil || err != nil {
 		return e, err
 	}
 	e, err := cpu.New(shape, cpu.Options{Threads: threads, Path: KernelPath(env, t), BF16: t.BF16OnCPU()})

@@ -33,7 +33,7 @@ func openReKT(env Env, a wire.Assignment, s kernels.Shape, _ jobfile.ModelSpec, 
 		e, err := rektcuda.New(s, d)
 		return rektOnGPU{e}, err
 	}
-	if e, err := openGPUEngine(env, a, onGPU); e != nil || err != nil {
+	if e, err := openGPUEngine(env, a, rektcuda.Module, onGPU); e != nil || err != nil {
 		return e, err
 	}
 	e, err := rekt.New(s, rekt.Options{Threads: a.Task.Granted.Cores, Path: KernelPath(env, t)})

@@ -82,13 +82,13 @@ func (e lstmEngine) Close() error { return e.backend.Close() } //nolint:wrapchec
 const pathGPU cpu.Path = "cuda"
 
 // openGPUEngine returns the engine that newEngine makes on the GPU that the task was granted. It returns nil if the
-// processor is to compute: the task was granted no GPU, or may do without one that can't be opened.
-func openGPUEngine(env Env, a wire.Assignment, newEngine func(cuda.Device) (Engine, error)) (Engine, error) {
+// processor is to compute: the task was granted no GPU, or may do without one that can't be opened. module is as in cuda.Options.
+func openGPUEngine(env Env, a wire.Assignment, module string, newEngine func(cuda.Device) (Engine, error)) (Engine, error) {
 	ordinal := slices.IndexFunc(a.Task.Granted.GPUs[:], func(percent int) bool { return percent > 0 })
 	if ordinal < 0 {
 		return nil, nil
 	}
-	d, err := env.GPU(ordinal, float64(a.Task.Granted.GPUs[ordinal])/100)
+	d, err := env.GPU(cuda.Options{Ordinal: ordinal, Share: float64(a.Task.Granted.GPUs[ordinal]) / 100, Module: module})
 	if err == nil {
 		var e Engine
 		if e, err = newEngine(d); err == nil {

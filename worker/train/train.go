@@ -47,8 +47,8 @@ type Env struct {
 	Updates *Updates // the assignment's newest version; nil: it never changes
 	Logger  *slog.Logger
 
-	// GPU opens the GPU with a number, for the use of a share (0 to 1) of its memory.
-	GPU func(ordinal int, share float64) (cuda.Device, error)
+	// GPU opens a GPU. It adds the worker's kernel cache to the options.
+	GPU func(cuda.Options) (cuda.Device, error)
 	// RequestRound has this request sent to the leader again and again, until the next call. nil
 	// ends that. It never blocks.
 	RequestRound func(*wire.RoundRequest)

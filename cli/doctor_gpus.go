@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"cohort/coordinator/wire"
+	"cohort/kernels/cuda"
+	"cohort/worker/device"
+)
+
+// checkGPUs returns a finding for each GPU of this machine. A machine without an NVIDIA device has no findings.
+func checkGPUs(ctx context.Context) []finding {
+	gpus, err := device.GPUs()
+	if err == nil && len(gpus) == 0 {
+		err = device.ExplainNoGPU()
+	}
+	if err != nil {
+		return []finding{{"gpu", "warn", "no GPU can be used: " + err.Error()}}
+	}
+	return trainOnGPUs(ctx, gpus, cuda.Start)
+}
+
+func trainOnGPUs(ctx context.Context, gpus []wire.GPU, open device.OpenGPU) (list []finding) {
+	for k, gpu := range gpus {
+		name := fmt.Sprintf("%s, %s, compute capability %.1f", gpu.Name, formatBytes(gpu.MemoryMB<<20), gpu.Capability)
+		f := finding{fmt.Sprintf("gpu %d", k), "ok", name + ": training gives the same weights as on the CPU"}
+		if err := device.CheckGPU(ctx, open, cuda.Options{Ordinal: k}); err != nil {
+			f.Status, f.Detail = "bad", fmt.Sprintf("%s: %v; a worker will not use this GPU", name, err)
+		}
+		list = append(list, f)
+	}
+	return list
+}
