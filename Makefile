@@ -16,8 +16,12 @@ override GOFLAGS := -trimpath -vet=off $(filter-out -trimpath -vet=off,$(or $(GO
 export GOFLAGS
 
 # Where `make install` puts the binary, and which target makes it: BUILD=build-gpu, or BUILD= for
-# the one that is there.
+# the one that is there. By default it keeps the GPU support of the binary that was built or installed.
 PREFIX ?= /usr/local
+TARGET  = $(DESTDIR)$(patsubst ~%,$(HOME)%,$(PREFIX))
+ifneq ($(filter install,$(MAKECMDGOALS)),)
+BUILD  ?= $(if $(filter build-gpu,$(MAKECMDGOALS))$(shell $(GO) version -m bin/cohort "$(TARGET)/bin/cohort" 2> /dev/null | grep -e -tags=gpu),build-gpu,build)
+endif
 BUILD  ?= build
 
 # What "cohort version" says.
@@ -32,7 +36,7 @@ PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-all soak kubernetes suites lint build image install dist packages check fmt bench clean
+.PHONY: help run test test-all soak kubernetes suites lint build build-gpu image install dist packages check fmt bench clean
 
 help: ## list these targets
 	@grep -hE '^[a-z-]+:.*##' Makefile | sed -E 's/:[^#]*## /\t/' | expand -t 12
@@ -66,6 +70,9 @@ bin/runner: $(wildcard .ci/runner/*.go)
 build: bin/rootfs.tar ## the one static binary, bin/cohort
 	CGO_ENABLED=0 $(GO) build -ldflags "$(LINK)" -o bin/cohort ./cli/cohort
 
+build-gpu: ## the same with GPU support; it needs a C compiler, and also runs without a GPU
+	kernels/cuda/libcuda/with $(GO) build -ldflags "$(LINK)" -tags gpu -o bin/cohort ./cli/cohort
+
 # The image builder runs on this machine, even when the binary is cross-compiled.
 IMAGE_BUILDER = GOOS= GOARCH= $(GO) run ./cli/package/image
 IMAGE ?= cohort:latest
@@ -76,7 +83,6 @@ image: build ## the container image as bin/cohort-image.tar, for `docker load`; 
 bin/rootfs.tar: go.mod $(wildcard cli/package/container/*.go cli/package/image/*.go)
 	@$(IMAGE_BUILDER) -rootfs -o $@
 
-TARGET = $(DESTDIR)$(patsubst ~%,$(HOME)%,$(PREFIX))
 install: $(BUILD) ## the binary and its shell completion, below PREFIX: make install PREFIX=~/.local
 	install -D bin/cohort "$(TARGET)/bin/cohort"
 	install -D -m 644 cli/completion.bash "$(TARGET)/share/bash-completion/completions/cohort"

@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-overload web kernels screens build-gpu sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students
+.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students
 
 ## Generated files
 
@@ -18,9 +18,6 @@ screens: build # pictures of every screen with a small cluster at work, bin/scre
 	$(WEB) run screens
 
 ## Special builds
-
-build-gpu: # the binary with code for GPUs; it starts without one, too
-	kernels/cuda/libcuda/with $(GO) build -ldflags "$(LINK)" -tags gpu -o bin/cohort ./cli/cohort
 
 SBOM = bin/cohort.cdx.json
 sbom: $(BUILD) # the binary's modules and their licences as CycloneDX, bin/cohort.cdx.json

@@ -48,8 +48,10 @@ workers:
   affinity: {}               # replaces the default, which prefers a different node for each pod
   config: {}                 # extra configuration; see "cohort job init worker"
 
-gpuWorkers:                  # workers with dedicated GPUs; their image needs the binary from "make build-gpu"
+gpuWorkers:                  # workers with dedicated GPUs; see "cohort docs gpu"
   replicas: 0
+  image: ""                  # needs the binary from "make build-gpu"; empty appends -gpu to image.repository
+  runtimeClassName: ""       # for example nvidia, unless the NVIDIA runtime is the nodes' default
   gpus: 1
   cores: 4
   memory: 16Gi
@@ -62,7 +64,6 @@ gpuWorkers:                  # workers with dedicated GPUs; their image needs th
   tolerations: []
   affinity: {}
   config: {}
-  image: ""                  # such as cohort-gpu:latest; empty uses image.repository and image.tag
 
 # Secrets to expose as environment variables on all nodes. Refer to a variable in the configuration as, for example, env:MASK_KEY.
 secrets: []

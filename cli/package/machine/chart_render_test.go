@@ -143,6 +143,23 @@ func TestChart_ReusedValuesRenderLikeTheDefaults(t *testing.T) {
 	}
 }
 
+func TestChart_GPUWorkersHaveTheirOwnImageAndRuntime(t *testing.T) {
+	for values, want := range map[string][2]string{
+		"image.tag=2":                      {"cohort-gpu:2", ""},
+		"image.repository=team/cohort-gpu": {"team/cohort-gpu:latest", ""},
+		"gpuWorkers.image=mine:1,gpuWorkers.runtimeClassName=nvidia": {"mine:1", "nvidia"},
+	} {
+		r := mustRender(t, chartDir, nil, "gpuWorkers.replicas=1,"+values)
+		pod := r.object(t, "StatefulSet/learn-gpu-worker").Spec.Template.Spec
+		if got := [2]string{pod.Containers[0].Image, pod.RuntimeClassName}; got != want {
+			t.Errorf("%s: got %q, want %q", values, got, want)
+		}
+		if got := r.object(t, "StatefulSet/learn-worker").Spec.Template.Spec.RuntimeClassName; got != "" {
+			t.Errorf("%s: CPU workers have the runtime class %q", values, got)
+		}
+	}
+}
+
 // Kubernetes rejects an upgrade that changes one of these fields.
 func TestChart_KeepsImmutableFields(t *testing.T) {
 	r := mustRender(t, chartDir, nil, "gpuWorkers.replicas=1,podLabels.team=research")

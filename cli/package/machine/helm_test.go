@@ -49,7 +49,9 @@ type named struct{ Name string }
 type podSpec struct {
 	ServiceAccountName string  `yaml:"serviceAccountName"`
 	ImagePullSecrets   []named `yaml:"imagePullSecrets"`
+	RuntimeClassName   string  `yaml:"runtimeClassName"`
 	Containers         []struct {
+		Image          string
 		Args           []string
 		VolumeMounts   []named `yaml:"volumeMounts"`
 		ReadinessProbe struct {

@@ -27,6 +27,9 @@ spec:
     - name: {{ . | quote }}
     {{- end }}
   {{- end }}
+  {{- with .values.runtimeClassName }}
+  runtimeClassName: {{ . | quote }}
+  {{- end }}
   {{- with .values.nodeSelector }}
   nodeSelector: {{- toYaml . | nindent 4 }}
   {{- end }}

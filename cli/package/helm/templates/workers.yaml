@@ -6,7 +6,12 @@
 {{- $group := dict "root" $ "name" $name "component" (lower $kind) }}
 {{- $config := include "cohort.config.worker" (dict "root" $ "values" $values) }}
 {{- $resources := dict "requests" (dict "cpu" (toString $values.cores) "memory" $values.memory) "limits" (dict "memory" $values.memory) }}
+{{- $image := include "cohort.image" $ }}
 {{- if eq $kind "gpuWorkers" }}
+{{- /* The standard image has no GPU support. An image that is named for GPUs serves all pods. */}}
+{{- if not (contains "gpu" (base $image)) }}
+{{- $image = printf "%s-gpu:%v" $.Values.image.repository $.Values.image.tag }}
+{{- end }}
 {{- $_ := set $resources.limits "nvidia.com/gpu" $values.gpus }}
 {{- end }}
 ---
@@ -27,7 +32,7 @@ spec:
   template:
     {{- include "cohort.pod" (dict "root" $ "values" $values "component" $group.component "role" "worker"
           "file" (printf "%s.yaml" $kind) "config" $config "tokens" (list "worker-token")
-          "probePort" "metrics" "readyPath" "/ready" "image" ($values.image | default (include "cohort.image" $))
+          "probePort" "metrics" "readyPath" "/ready" "image" ($values.image | default $image)
           "ports" (dict "members" 7075 "serve" 7076 "gossip" 7072 "metrics" (splitList ":" (fromYaml $config).metrics | last))
           "resources" $resources) | nindent 4 }}
   volumeClaimTemplates:
