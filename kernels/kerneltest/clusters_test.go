@@ -34,6 +34,9 @@ func TestClustersHandOverEveryStep(t *testing.T) {
 	t.Parallel()
 	skipOnARealGPU(t)
 	for _, c := range []struct{ down, async bool }{{false, true}, {true, true}, {false, false}, {true, false}} {
+		if testing.Short() && c.down != c.async {
+			continue
+		}
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			t.Parallel()
 			device := launches{Interpreted{Profile: "H100", Down: c.down, NoAsync: !c.async}.Start(t), map[string]bool{}}

@@ -123,7 +123,11 @@ var wide = flag.Int("wide", 8, "random steps of the widths that models have, eac
 func TestTheGPUAtFullWidth(t *testing.T) {
 	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
-		for n := range *wide {
+		steps := *wide
+		if testing.Short() {
+			steps = min(steps, 2)
+		}
+		for n := range steps {
 			seed := rand.Uint32()
 			r := rand.New(rand.NewPCG(uint64(seed), 3))
 			s := kernels.Shape{
