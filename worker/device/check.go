@@ -57,7 +57,7 @@ func checkDKT(d cuda.Device, hidden int) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(compare("dkt", s, dkt.NetworkOf(onGPU, s), dkt.NetworkOf(onCPU, s)), onCPU.Close())
+	return errors.Join(compareTraining("dkt", s, dkt.NetworkOf(onGPU, s), dkt.NetworkOf(onCPU, s)), onCPU.Close())
 }
 
 func checkReKT(d cuda.Device) error {
@@ -70,10 +70,10 @@ func checkReKT(d cuda.Device) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(compare(rekt.Name, s, onGPU, onCPU), onCPU.Close())
+	return errors.Join(compareTraining(rekt.Name, s, onGPU, onCPU), onCPU.Close())
 }
 
-func compare(kind string, s kernels.Shape, onGPU, onCPU dkt.Network) error {
+func compareTraining(kind string, s kernels.Shape, onGPU, onCPU dkt.Network) error {
 	want, err := trainBriefly(s, onCPU)
 	if err != nil {
 		return fmt.Errorf("train %s on the CPU: %w", kind, err)
