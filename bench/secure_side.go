@@ -74,7 +74,7 @@ func (s *secureSide) start(ctx context.Context, dir string, students int) error 
 	s.spec.Name, s.spec.Fresh = "secure", true
 	s.spec.Data.Events, s.spec.Data.EventsName = "sha256:"+hash, "simulated.csv"
 	s.spec.Model.Embed, s.spec.Model.Hidden = 64, 64
-	s.spec.Train.Epochs, s.spec.Train.Workers = 5, jobfile.UpTo(2)
+	s.spec.Train.Epochs, s.spec.Train.Workers = 5, jobfile.Workers{Min: 1, Max: 2, Grow: jobfile.GrowAlways}
 	s.content = bytes.Repeat([]byte("0123456789abcdef"), blobSize/16)
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err

@@ -99,7 +99,11 @@ func (p *program) printTraining(t *wire.TrainingView) {
 			p.printf(" %.0f %%", float64(m.Share)/10)
 		}
 	}
-	if p.printf("\n"); t.Losses == 0 {
+	p.printf("\n")
+	if t.Limit > 0 {
+		p.printf("limited to %s: more workers would mostly wait for each other; see cohort docs distributed-training\n", plural(t.Limit, "member"))
+	}
+	if t.Losses == 0 {
 		return
 	}
 	p.printf("%s lost: no step for %.2f s at the longest, %s computed twice", plural(t.Losses, "member"), float64(t.WorstMS)/1000, plural(t.Twice, "step"))

@@ -94,7 +94,7 @@ func newTrainingSimulation(t *testing.T, seed uint64, workers, minWorkers int) *
 		t.Fatal(err)
 	}
 	s.events = hash
-	s.job = s.submit("school", 0, 30, fmt.Sprintf("{min: %d, max: 16}", minWorkers))
+	s.job = s.submit("school", 0, 30, fmt.Sprintf("{min: %d, max: 16, grow: always}", minWorkers))
 	return s
 }
 
@@ -385,6 +385,24 @@ func TestSimulatedJobGivesWayToAMoreImportantOne(t *testing.T) {
 		}
 		if s.status(s.api, urgent).Status != wire.Done {
 			t.Error("the important job ended later than the other")
+		}
+	})
+}
+
+// In the simulation, computing takes no time and the network does, so a single worker is the fastest.
+func TestSimulatedJobGivesUpWorkersThatSlowItDown(t *testing.T) {
+	t.Parallel()
+	skipInLightRace(t)
+	chance := seed(t)
+	synctest.Test(t, func(t *testing.T) {
+		s := newTrainingSimulation(t, chance, 3, 1)
+		defer s.close()
+		if end := s.awaitEnd(); end.Limit != 0 || len(end.Members) != 3 {
+			t.Errorf("with grow: always, got the limit %d and %d members, want 3 members", end.Limit, len(end.Members))
+		}
+		s.job = s.submit("limited", 0, 30, "3")
+		if end := s.awaitEnd(); end.Limit != 1 || len(end.Members) != 1 || end.Losses > 0 || end.Twice > 0 {
+			t.Errorf("got %+v, want a limit of one member, reached without losing a step", end)
 		}
 	})
 }

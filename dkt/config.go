@@ -29,9 +29,14 @@ type Config struct {
 	// MinGain ends the run after the first restarted cycle (see Rate.Restarts) that lowers the validation log loss by
 	// less than this, in nats per answer. 0 disables it.
 	MinGain float64
+	// Beta1 and Beta2 are the decay rates of Adam's moments. 0 means 0.9 and 0.999.
+	Beta1, Beta2 float64
+	// SharedMetrics divides the computation of the validation metrics among the members. It changes the last bits of the
+	// log loss and the calibration error, in the same way for any number of members.
+	SharedMetrics bool
 }
 
-// Adam's constants (Kingma and Ba 2015).
+// Adam's usual constants (Kingma and Ba 2015).
 const (
 	beta1   = 0.9
 	beta2   = 0.999
@@ -52,6 +57,7 @@ func (c Config) Validate() error {
 	need(c.Accumulate >= 1, "accumulate is %d, want at least 1", c.Accumulate)
 	need(c.Epochs >= 1, "epochs is %d, want at least 1", c.Epochs)
 	need(c.Decay >= 0, "weight decay is %g, want at least 0", c.Decay)
+	need(min(c.Beta1, c.Beta2) >= 0 && max(c.Beta1, c.Beta2) < 1, "the betas are %g and %g; they must be at least 0 and less than 1", c.Beta1, c.Beta2)
 	need(c.Clip >= 0, "clip is %g, want at least 0", c.Clip)
 	need(c.Patience >= 0, "patience is %d, want at least 0", c.Patience)
 	need(c.MinGain == 0 || c.MinGain > 0 && c.Rate.Restarts, "minimum gain is %g, want 0, or above 0 with restarts", c.MinGain)
@@ -70,6 +76,8 @@ type Rate struct {
 	// Restarts adds warm restarts to Falls. The rate returns to Base and decays again, first over half of Falls
 	// (rounded up), and then over twice as many epochs each time.
 	Restarts bool
+	// Warmup applies to Falls. Step k of each cycle, counted from 1, multiplies the rate by min(k/Warmup, 1).
+	Warmup int
 }
 
 // Validate returns an error that names every invalid field.
@@ -98,13 +106,18 @@ func (r Rate) AtStep(epoch, step, steps int) float64 {
 	}
 	first, length := r.cycle(epoch)
 	all := length * steps
-	return r.Base * (float64(max(0, all-(epoch-first)*steps-step)) / float64(all))
+	done, rate := (epoch-first)*steps+step, r.Base
+	if done < r.Warmup {
+		rate *= float64(done+1) / float64(r.Warmup)
+	}
+	return rate * (float64(max(0, all-done)) / float64(all))
 }
 
-// At returns the learning rate of the first step of a zero-based epoch. Cosine is the annealing of SGDR (Loshchilov and
+// At returns the learning rate of the first step of a zero-based epoch, ignoring Warmup. Cosine is the annealing of SGDR (Loshchilov and
 // Hutter 2017), applied per epoch instead of per step.
 func (r Rate) At(epoch int) float64 {
 	if r.Falls > 0 {
+		r.Warmup = 0
 		return r.AtStep(epoch, 0, 1)
 	}
 	if !r.Cosine {

@@ -3,6 +3,7 @@ package dkt
 import (
 	"context"
 	"math"
+	"slices"
 
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
@@ -14,7 +15,7 @@ import (
 func Measure(
 	ctx context.Context, b Predictor, p *kernels.Params, set *sequence.Set, seat Member, r Reducer,
 ) (metric.Binary, error) {
-	measured, _, err := evaluateShare(ctx, b, p, set, seat, reduceCall{r, 0, 0})
+	measured, _, err := newEvaluator(set, seat, false).evaluate(ctx, b, p, reduceCall{r, 0, 0})
 	return measured, err
 }
 
@@ -31,69 +32,97 @@ type reduceCall struct {
 	epoch, step uint32
 }
 
+// sum adds a vector up across the members.
+func (c reduceCall) sum(ctx context.Context, v []int64) error {
+	return c.r.Reduce(ctx, c.epoch, c.step, v)
+}
+
 // Predict returns the logits of the set's predicted answers, in the order of its sequences.
 func Predict(b Predictor, p *kernels.Params, set *sequence.Set) ([]float32, error) {
-	z, err := computeLogits(b, p, set, Member{Size: 1})
+	z, err := shareOfSet(set, Member{Size: 1}).predict(b, p)
 	if err != nil {
 		return nil, err
 	}
 	return sequence.Predicted(set, z), nil
 }
 
-// computeLogits returns a logit for every step of the set, in order. Only the steps of this
-// member's sequences are computed; the others are 0.
-func computeLogits(b Predictor, p *kernels.Params, set *sequence.Set, seat Member) ([]float32, error) {
+// setShare is the part of a set that one member predicts.
+type setShare struct {
+	seqs   []kernels.Sequence
+	starts []int // for each sequence, the index of its first step among all steps of the set
+	steps  int   // number of steps in the whole set
+}
+
+func shareOfSet(set *sequence.Set, seat Member) setShare {
+	all := setShare{seqs: set.Seqs, starts: make([]int, len(set.Seqs))}
+	for k := range set.Seqs {
+		all.starts[k] = all.steps
+		all.steps += len(set.Seqs[k].In)
+	}
+	if seat.Size == 1 {
+		return all
+	}
+	own := setShare{steps: all.steps}
+	for _, k := range new(kernels.Partitioner).Deal(set.Seqs, seat.Size)[seat.Rank] {
+		own.seqs, own.starts = append(own.seqs, all.seqs[k]), append(own.starts, all.starts[k])
+	}
+	return own
+}
+
+// predict returns a logit for every step of the set, in order. The logits of other members' sequences are 0.
+func (s setShare) predict(b Predictor, p *kernels.Params) ([]float32, error) {
 	if err := b.Load(p); err != nil {
 		return nil, err
 	}
-	total := 0
-	for k := range set.Seqs {
-		total += len(set.Seqs[k].In)
+	z, rows := make([]float32, s.steps), make([][]float32, len(s.seqs))
+	for k, start := range s.starts {
+		rows[k] = z[start:][:len(s.seqs[k].In)]
 	}
-	z, rows, at := make([]float32, total), make([][]float32, len(set.Seqs)), 0
-	for k := range set.Seqs {
-		end := at + len(set.Seqs[k].In)
-		rows[k], at = z[at:end], end
-	}
-	if seat.Size == 1 {
-		return z, b.Logits(set.Seqs, rows)
-	}
-	var dealer kernels.Partitioner
-	own := dealer.Deal(set.Seqs, seat.Size)[seat.Rank]
-	seqs, out := make([]kernels.Sequence, len(own)), make([][]float32, len(own))
-	for n, k := range own {
-		seqs[n], out[n] = set.Seqs[k], rows[k]
-	}
-	return z, b.Logits(seqs, out)
+	return z, b.Logits(s.seqs, rows)
 }
 
-// evaluateShare computes this member's logits, exchanges them with the other members, and computes the metrics. It also
-// returns the logits of the predicted answers.
-func evaluateShare(
-	ctx context.Context, b Predictor, p *kernels.Params, set *sequence.Set, seat Member, c reduceCall,
-) (metric.Binary, []float32, error) {
-	z, err := computeLogits(b, p, set, seat)
+// evaluator measures weights on one set together with the other members. It can be used repeatedly.
+type evaluator struct {
+	set           *sequence.Set
+	seat          Member
+	own           setShare
+	right         []uint8
+	sharesMetrics bool    // see Config.SharedMetrics
+	bits          []int64 // see gatherLogits
+}
+
+func newEvaluator(set *sequence.Set, seat Member, sharesMetrics bool) *evaluator {
+	return &evaluator{set: set, seat: seat, own: shareOfSet(set, seat), right: set.Right(), sharesMetrics: sharesMetrics}
+}
+
+// evaluate returns the metrics of the weights p, and the logits of the predicted answers.
+func (e *evaluator) evaluate(ctx context.Context, b Predictor, p *kernels.Params, c reduceCall) (metric.Binary, []float32, error) {
+	z, err := e.own.predict(b, p)
+	if err == nil && e.seat.Size > 1 {
+		err = e.gatherLogits(ctx, z, c)
+	}
 	if err != nil {
 		return metric.Binary{}, nil, err
 	}
-	if seat.Size > 1 {
-		if err := shareLogits(ctx, z, c); err != nil {
-			return metric.Binary{}, nil, err
-		}
+	z = sequence.Predicted(e.set, z)
+	if !e.sharesMetrics {
+		measured, err := metric.Compute(z, e.right)
+		return measured, z, err
 	}
-	z = sequence.Predicted(set, z)
-	measured, err := metric.Compute(z, set.Right())
+	measured, err := metric.ComputeShared(z, e.right, e.seat.Rank, e.seat.Size, func(v []int64) error { return c.sum(ctx, v) })
 	return measured, z, err
 }
 
-// shareLogits fills in the logits that other members have computed. Each member sends the bit patterns of its own
-// logits as integers, and 0 for all other logits, so summing across the members yields every logit exactly.
-func shareLogits(ctx context.Context, z []float32, c reduceCall) error {
-	bits := make([]int64, len(z))
+// gatherLogits fills in the logits that other members have computed. Each member sends the bit patterns of its own
+// logits as integers, and 0 for all other logits, so summing across the members yields every logit exactly. The
+// integers are signed, so that they travel as 32 bits.
+func (e *evaluator) gatherLogits(ctx context.Context, z []float32, c reduceCall) error {
+	e.bits = slices.Grow(e.bits[:0], len(z))[:len(z)]
+	bits := e.bits
 	for k, v := range z {
-		bits[k] = int64(math.Float32bits(v))
+		bits[k] = int64(int32(math.Float32bits(v)))
 	}
-	if err := c.r.Reduce(ctx, c.epoch, c.step, bits); err != nil {
+	if err := c.sum(ctx, bits); err != nil {
 		return err
 	}
 	for k, v := range bits {

@@ -1,6 +1,7 @@
 package dkt_test
 
 import (
+	"math"
 	"testing"
 
 	"cohort/dkt"
@@ -48,6 +49,23 @@ func TestConfig_EndsAfterTheFirstCycleWithoutGain(t *testing.T) {
 		}
 		if useful := c.UsefulEpochs(st.History); st.Epoch != test.epochs || planned != test.epochs || useful != test.useful {
 			t.Errorf("%s: ran %d epochs of %d planned, %d useful; want %d, %d useful", name, st.Epoch, planned, useful, test.epochs, test.useful)
+		}
+	}
+}
+
+func TestRate_WarmsUpInEachCycle(t *testing.T) {
+	t.Parallel()
+	plain := dkt.Rate{Base: 0.5, Falls: 6, Restarts: true}
+	r := plain
+	r.Warmup = 4
+	for _, epoch := range []int{0, 6} {
+		for step, factor := range []float64{0.25, 0.5, 0.75, 1, 1} {
+			if got, want := r.AtStep(epoch, step, 7), factor*plain.AtStep(epoch, step, 7); math.Abs(got-want) > 1e-15 {
+				t.Errorf("epoch %d, step %d: rate %v, want %v", epoch, step, got, want)
+			}
+		}
+		if got := r.At(epoch); got != r.Base {
+			t.Errorf("epoch %d is reported with the rate %v, want %v", epoch, got, r.Base)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package dkt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,6 +105,7 @@ type trainer struct {
 	queue         *reduceQueue
 	dealer        kernels.Partitioner
 	current, next batch
+	validator     *evaluator // nil until the first epoch ends
 }
 
 // batch is the sequences of a step.
@@ -249,10 +251,11 @@ func (st *State) NextAdam(c Config) kernels.AdamStep { return st.nextAdam(c, c.R
 
 // nextAdam is like NextAdam for the given learning rate.
 func (st *State) nextAdam(c Config, rate float64) kernels.AdamStep {
-	st.Power1 = float64(st.Power1 * beta1)
-	st.Power2 = float64(st.Power2 * beta2)
+	b1, b2 := cmp.Or(c.Beta1, beta1), cmp.Or(c.Beta2, beta2)
+	st.Power1 = float64(st.Power1 * b1)
+	st.Power2 = float64(st.Power2 * b2)
 	return kernels.AdamStep{
-		Beta1: beta1, Beta2: beta2, Epsilon: epsilon,
+		Beta1: float32(b1), Beta2: float32(b2), Epsilon: epsilon,
 		Rate: float32(rate / (1 - st.Power1)), Root: float32(1 / math.Sqrt(1-st.Power2)),
 		Decay: float32(rate * c.Decay),
 	}
@@ -265,7 +268,10 @@ func (t *trainer) finishEpoch(ctx context.Context, steps int) error {
 	if err := t.applyDeferred(); err != nil {
 		return err
 	}
-	valid, logits, err := evaluateShare(ctx, t.n, st.Params, t.d.Valid, t.seat, reduceCall{t.r, uint32(st.Epoch), uint32(steps)})
+	if t.validator == nil {
+		t.validator = newEvaluator(t.d.Valid, t.seat, t.c.SharedMetrics)
+	}
+	valid, logits, err := t.validator.evaluate(ctx, t.n, st.Params, reduceCall{t.r, uint32(st.Epoch), uint32(steps)})
 	if err != nil {
 		return fmt.Errorf("validation after epoch %d: %w", st.Epoch+1, err)
 	}

@@ -36,8 +36,8 @@ import (
 var (
 	studentsFlag = flag.Int("students", 170_000, "simulate so many students, with about 59 answers each")
 	logFlag      = flag.String("log", "", "use this ASSISTments `file` of COHORT_TEST_DATA instead of simulated students")
-	seedsFlag    = flag.String("seeds", "1,2,3", "values of train.seed")
-	batchesFlag  = flag.String("batches", "32,0", "values of train.batch, each with an optional train.lr, as in 64@0.02; 0 selects the default")
+	seedsFlag    = flag.String("seeds", "1,2,3,4,5", "values of train.seed")
+	batchesFlag  = flag.String("batches", "auto,large", "values of train.batch or train.batch_scaling, each with an optional train.lr, as in 64@0.02")
 	epochsFlag   = flag.Int("epochs", 0, "train.epochs; 0 selects the default")
 )
 
@@ -62,11 +62,14 @@ func BenchmarkBatch(b *testing.B) {
 	}
 }
 
-// batchSettings returns the training settings of a new rekt job. batch is "SIZE" or "SIZE@LEARNING_RATE".
+// batchSettings returns the training settings of a new rekt job. batch is one value of -batches.
 func batchSettings(b *testing.B, batch, seed string) wire.TrainSettings {
 	b.Helper()
 	size, rate, hasRate := strings.Cut(batch, "@")
 	keys := fmt.Sprintf("batch: %s, seed: %s", size, seed)
+	if _, err := strconv.Atoi(size); err != nil {
+		keys = fmt.Sprintf("batch_scaling: %s, seed: %s", size, seed)
+	}
 	if hasRate {
 		keys += ", lr: " + rate
 	}

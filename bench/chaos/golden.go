@@ -35,7 +35,7 @@ data:
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
 split: {test: 0.1, valid: 0.1, seed: 1}
 model: %s
-train: {workers: {min: 1, max: 32}, batch: 320, epochs: 40, patience: 0, seed: 42}
+train: {workers: {min: 1, max: 32, grow: always}, batch: 320, epochs: 40, patience: 0, seed: 42}
 `
 
 // writeEvents writes the job's events to a file.

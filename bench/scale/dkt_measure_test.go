@@ -68,13 +68,13 @@ func measureJob(ctx context.Context, t *chaos.Trial, workers int, took map[Netwo
 	if err != nil {
 		return 0, err
 	}
-	begin, before := time.Now(), cpuTimeOfWorkers(t, workers)
+	begin, before := time.Now(), cpuTimeOf(t.Cluster, workers)
 	over, end := context.WithCancel(ctx)
 	spans := make(chan []span, 1)
 	go func() { spans <- visitNetworks(over, t.Net, workers) }()
 	job, err := t.Await(ctx, id, func(chaos.Job) bool { return false })
 	end()
-	visited, after := <-spans, cpuTimeOfWorkers(t, workers)
+	visited, after := <-spans, cpuTimeOf(t.Cluster, workers)
 	if err == nil && job.Hash != chaos.Models()[0].Golden {
 		err = fmt.Errorf("the job ended %s with hash %q: %s", job.Status, job.Hash, job.Reason)
 	}
@@ -90,10 +90,10 @@ func measureJob(ctx context.Context, t *chaos.Trial, workers int, took map[Netwo
 	return (after - before) / time.Duration(len(steps)*workers), nil
 }
 
-// cpuTimeOfWorkers returns the total CPU time that the workers have used.
-func cpuTimeOfWorkers(t *chaos.Trial, workers int) (sum time.Duration) {
+// cpuTimeOf returns the total CPU time that the workers have used.
+func cpuTimeOf(c *chaos.Cluster, workers int) (sum time.Duration) {
 	for k := range workers {
-		sum += t.CPU(chaos.WorkerID(k))
+		sum += c.CPU(chaos.WorkerID(k))
 	}
 	return sum
 }

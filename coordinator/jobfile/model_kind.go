@@ -93,7 +93,7 @@ func ModelKinds() []string {
 func (m ModelSpec) ReadsItems() bool { return m.Describe().Items }
 
 // MaxAnswers returns the maximum number of answers in a training step for which the gradient sums are exact.
-func (m ModelSpec) MaxAnswers() int { return MaxContributions / max(m.Describe().Contributions, 1) }
+func (m ModelSpec) MaxAnswers() int { return MaxStepContributions / max(m.Describe().Contributions, 1) }
 
 // UsesGPU reports whether a GPU can train the model.
 func (m ModelSpec) UsesGPU() bool {

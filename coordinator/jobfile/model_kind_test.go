@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
 )
 
 const repetitive = `name: a
@@ -53,7 +53,7 @@ func TestFaultsOfAKindOfModelAreNamed(t *testing.T) {
 		"model.cell=lstm":         "model.cell applies only to model kind dkt",
 		"train.precision=bf16":    "train.precision bf16 applies only to model kind dkt",
 		"train.lazy=true":         "train.lazy applies only to model kind dkt",
-		"train.batch=400":         "exact gradient sums is 65536",
+		"train.batch=1400":        "exact gradient sums is 262080",
 		"model.dropout=1":         "less than 1",
 		"model.inputs=[elapsed]":  "model.inputs applies only to model kind dkt",
 		"model.engine=graph":      "model.engine applies only to model kind dkt",

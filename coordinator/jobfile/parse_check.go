@@ -9,8 +9,12 @@ import (
 	"cohort/dataplane/storage/secret"
 )
 
-// MaxContributions is the maximum number of terms that one training step may add to a gradient entry. The limit keeps
-// the entry's int64 sum from overflowing (see kernels/DESIGN.md).
+// MaxStepContributions is the maximum number of terms that one training step may add to a gradient entry. Up to this
+// limit, an overflow of the entry's int64 sum is always detected (see kernels/DESIGN.md).
+const MaxStepContributions = 1<<19 - 1<<7
+
+// MaxContributions is the limit that applies instead of MaxStepContributions below the feature level
+// stagekind.LargerBatches.
 const MaxContributions = 1 << 17
 
 var (
@@ -239,7 +243,7 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 	if s.Schedule == Falling { // 0 lets training choose the batch size
 		minBatch = 0
 	}
-	d.between("train.batch", float64(s.Batch), minBatch, MaxContributions)
+	d.between("train.batch", float64(s.Batch), minBatch, MaxStepContributions)
 	d.between("train.accumulate", float64(s.Accumulate), 1, MaxContributions)
 	d.between("train.epochs", float64(s.Epochs), 1, 1<<20)
 	d.oneOf("train.optimizer", s.Optimizer, "adam", "adamw")
@@ -274,6 +278,9 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 const maxWorkers = 1024
 
 func (d *decoder) checkWorkers(w Workers) {
+	if w.Grow != "" {
+		d.oneOf("train.workers.grow", w.Grow, GrowAuto, GrowAlways)
+	}
 	if !d.has("train.workers.min") && !d.has("train.workers.max") {
 		d.between("train.workers", float64(w.Max), 1, maxWorkers)
 		return

@@ -2,6 +2,7 @@ package jobfile
 
 import (
 	"cmp"
+	"math"
 
 	"cohort/coordinator/stagekind"
 )
@@ -10,11 +11,18 @@ import (
 // parsing, and an empty value selects the earlier default. Stored jobs and models therefore keep their results. A
 // coordinator writes the current default into each newly submitted job (see WithRulesOf).
 type rule struct {
-	path             string
-	level            int // the first feature level that supports the setting
-	earlier, current string
-	field            func(s *Spec) *string
-	applies          func(s *Spec) bool
+	path     string
+	earlier  string
+	defaults []ruleDefault // newest first
+	field    func(s *Spec) *string
+	applies  func(s *Spec) bool
+}
+
+// ruleDefault is a value of a rule, and the feature level that made it the default.
+type ruleDefault struct {
+	level int
+	value string
+	suits func(s *Spec) bool // if not nil, the other jobs get the next older default
 }
 
 // The values of model.forgetting.
@@ -37,6 +45,7 @@ const (
 
 // The values of train.batch_scaling.
 const (
+	BatchScalingLarge = "large" // like BatchScalingAuto, with batches four times as large and an optimizer tuned for them
 	BatchScalingAuto  = "auto"  // the default batch size and learning rate grow with the number of training answers
 	BatchScalingFixed = "fixed" // the default batch has at most 32 sequences
 )
@@ -45,28 +54,40 @@ func rules() []rule {
 	hasRules := func(s *Spec) bool { return s.Model.Describe().Rules }
 	// A job that sets train.batch does not need train.batch_scaling.
 	hasBatchRule := func(s *Spec) bool { return hasRules(s) && (s.Train.Batch == 0 || s.Train.BatchScaling != "") }
-	const reliable, large = stagekind.ReliablePredictions, stagekind.LargeBatches
+	reliable := func(value string) []ruleDefault { return []ruleDefault{{stagekind.ReliablePredictions, value, nil}} }
+	scalings := []ruleDefault{{stagekind.LargerBatches, BatchScalingLarge, leavesRateAndBatchOpen}, {stagekind.LargeBatches, BatchScalingAuto, nil}}
 	return []rule{
-		{"model.forgetting", reliable, ForgettingUnbounded, ForgettingBounded, func(s *Spec) *string { return &s.Model.Forgetting }, hasRules},
-		{"train.first_answers", reliable, FirstAnswersExcluded, FirstAnswersIncluded, func(s *Spec) *string { return &s.Train.FirstAnswers }, hasRules},
-		{"train.length", reliable, LengthFixed, LengthAuto, func(s *Spec) *string { return &s.Train.Length }, hasLengthRule},
-		{"train.batch_scaling", large, BatchScalingFixed, BatchScalingAuto, func(s *Spec) *string { return &s.Train.BatchScaling }, hasBatchRule},
+		{"model.forgetting", ForgettingUnbounded, reliable(ForgettingBounded), func(s *Spec) *string { return &s.Model.Forgetting }, hasRules},
+		{"train.first_answers", FirstAnswersExcluded, reliable(FirstAnswersIncluded), func(s *Spec) *string { return &s.Train.FirstAnswers }, hasRules},
+		{"train.length", LengthFixed, reliable(LengthAuto), func(s *Spec) *string { return &s.Train.Length }, hasLengthRule},
+		{"train.batch_scaling", BatchScalingFixed, scalings, func(s *Spec) *string { return &s.Train.BatchScaling }, hasBatchRule},
 	}
 }
 
-// WithRulesOf is like WithCurrentRules, but leaves a setting empty if the given feature level does not support it.
+// leavesRateAndBatchOpen reports whether a job neither sets nor searches the learning rate and the batch size. A rate
+// that was chosen for the batches of BatchScalingAuto would be too low for those of BatchScalingLarge.
+func leavesRateAndBatchOpen(s *Spec) bool {
+	_, searchesRate := s.Tune.Space["train.lr"]
+	_, searchesBatch := s.Tune.Space["train.batch"]
+	return s.Train.LR == 0 && !searchesRate && !searchesBatch
+}
+
+// WithRulesOf is like WithCurrentRules, but uses the defaults of the given feature level. It leaves a setting empty if
+// that level does not support it.
 func (s Spec) WithRulesOf(level int) Spec {
 	return s.withRules(func(r rule) string {
-		if level < r.level {
-			return ""
+		for _, d := range r.defaults {
+			if level >= d.level && (d.suits == nil || d.suits(&s)) {
+				return d.value
+			}
 		}
-		return r.current
+		return ""
 	})
 }
 
 // WithCurrentRules returns a copy of s with this release's defaults for the omitted rules. Rules are the settings whose
 // default has changed between releases, such as model.forgetting.
-func (s Spec) WithCurrentRules() Spec { return s.withRules(func(r rule) string { return r.current }) }
+func (s Spec) WithCurrentRules() Spec { return s.WithRulesOf(math.MaxInt) }
 
 // WithEarlierRules is like WithCurrentRules, but fills in the defaults of earlier releases. Use it to submit a stored
 // job file again and get the same weights.
@@ -99,7 +120,11 @@ func (d *decoder) checkRules(s *Spec) {
 		case !r.applies(s):
 			d.at(r.path, "does not apply to this model; remove it, or set model.kind: %s", ReKT)
 		default:
-			d.oneOf(r.path, value, r.current, r.earlier)
+			var known []string
+			for _, d := range r.defaults {
+				known = append(known, d.value)
+			}
+			d.oneOf(r.path, value, append(known, r.earlier)...)
 		}
 	}
 	d.checkLength(s)

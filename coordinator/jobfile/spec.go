@@ -168,10 +168,11 @@ type ModelSpec struct {
 // TrainSpec sets the training hyperparameters and the hardware that training uses.
 type TrainSpec struct {
 	// Workers is the maximum number of workers for distributed training. With a range such as `{min: 2, max: 8}`, training
-	// also waits until `min` workers are available.
+	// also waits until `min` workers are available. It gives up workers that do not make it faster, unless the range has
+	// `grow: always`.
 	Workers Workers `yaml:"workers" json:"workers"`
 	// Batch is the batch size, in sequences. For `rekt`, the default is 16 with fewer than 100,000 training answers, and
-	// otherwise 32 to 320: see `train.batch_scaling`.
+	// otherwise 32 to 1,280: see `train.batch_scaling`.
 	//
 	// With the schedule Falling, 0 selects that default.
 	Batch int `yaml:"batch" json:"batch"`
@@ -230,10 +231,11 @@ type TrainSpec struct {
 	//
 	// Empty means LengthFixed in a stored job or model.
 	Length string `yaml:"length,omitempty" json:"length,omitempty"`
-	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `auto` uses up to 64 sequences for each
-	// full million training answers, between 32 and 320. It aims for at least 1,800 steps in the first six epochs.
-	// The default learning rate
-	// grows with the square root of the batch size, up to 0.02. `fixed` uses at most 32 sequences. Default: `auto`.
+	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `large` uses up to 256 sequences for
+	// each full million training answers, between 32 and 1,280, and leaves at least 450 steps in the first six epochs. Its
+	// default learning rate grows with the square root of the batch size, up to 0.06. `auto`, the previous default, uses a
+	// quarter of that batch size. `fixed` uses at most 32 sequences. Default: `large`, or `auto` if the job sets
+	// `train.lr`, or searches `train.lr` or `train.batch`.
 	//
 	// Empty means BatchScalingFixed in a stored job or model.
 	BatchScaling string `yaml:"batch_scaling,omitempty" json:"batch_scaling,omitempty"`

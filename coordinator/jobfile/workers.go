@@ -11,7 +11,15 @@ import (
 type Workers struct {
 	Min int `yaml:"min"`
 	Max int `yaml:"max"`
+	// Grow is GrowAlways or GrowAuto. Empty means GrowAuto.
+	Grow string `yaml:"grow"`
 }
+
+// The values of train.workers.grow.
+const (
+	GrowAuto   = "auto"   // training gives up workers, down to Min, that do not make it faster
+	GrowAlways = "always" // training uses all available workers, up to Max
+)
 
 // UpTo returns the range that a plain number n stands for: from 1 to n.
 func UpTo(n int) Workers { return Workers{Min: min(n, 1), Max: n} }
@@ -21,7 +29,11 @@ func (w Workers) fileValue() any {
 	if w == UpTo(w.Max) {
 		return w.Max
 	}
-	return map[string]int{"min": w.Min, "max": w.Max}
+	mapping := map[string]any{"min": w.Min, "max": w.Max}
+	if w.Grow != "" {
+		mapping["grow"] = w.Grow
+	}
+	return mapping
 }
 
 // MarshalYAML implements yaml.Marshaler.

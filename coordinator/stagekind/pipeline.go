@@ -104,6 +104,11 @@ const BatchScores = 19
 // read sparse gradients.
 const LargeBatches = 20
 
+// LargerBatches is the first feature level with train.batch_scaling large, and with steps of more than
+// jobfile.MaxContributions terms. It raised the versions of the stages that train, whose members now share the work
+// after the last epoch.
+const LargerBatches = 22
+
 // MasteryEvidence is the first feature level at which a skill counts as mastered only if the student's own answers
 // support it, and each practised skill has a status. It raised the versions of the stages that fit, compare or export
 // mastery verdicts.

@@ -82,6 +82,15 @@ type Progress struct {
 	LengthNote string `json:"length_note,omitempty"`
 
 	Membership *Membership `json:"membership,omitempty"` // set for a task of an elastic stage
+	Pace       *Pace       `json:"pace,omitempty"`       // set by the first member of a round, once it has timed enough steps
+}
+
+// Pace is the speed of a training round, from which the leader decides whether the stage gains from its members.
+type Pace struct {
+	Round     uint64 `json:"round"`
+	StepNS    int64  `json:"step_ns"`    // median duration of a step
+	ComputeNS int64  `json:"compute_ns"` // median time in which the member computed its part of a step
+	Shares    []int  `json:"shares"`     // each member's fraction of a step, in thousandths, by rank
 }
 
 // RoundRequest tells the leader that a task of an elastic stage is waiting to join the next round (see Round). The
@@ -131,6 +140,7 @@ type TrainingView struct {
 	LastMS     int64        `json:"last_recovery_ms"`
 	WorstMS    int64        `json:"worst_recovery_ms"`
 	Members    []MemberView `json:"members"`
+	Limit      int          `json:"limit,omitempty"` // see Stage.Limit
 }
 
 // MemberView is one member of the newest round.

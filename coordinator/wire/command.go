@@ -195,6 +195,18 @@ type RecallTasks struct {
 	Reason string    `json:"reason"`
 }
 
+// LevelGrowthLimit is the first feature level at which an elastic stage gives up workers that do not make it faster.
+const LevelGrowthLimit = 22
+
+// LimitStage sets the Limit of an elastic stage, and recalls the tasks beyond that limit.
+type LimitStage struct {
+	Job    string    `json:"job"`
+	Stage  string    `json:"stage"`
+	Round  uint64    `json:"round"` // the stage's newest round
+	Limit  int       `json:"limit"`
+	Recall []TokenOf `json:"recall,omitempty"`
+}
+
 // MoveReplica moves a replica to another node by starting a new replica there. Both replicas serve until the old
 // replica ends or is released. The new replica then takes its place.
 type MoveReplica struct {

@@ -51,6 +51,7 @@ const (
 
 	CmdFormRound   Number = 70
 	CmdRecallTasks Number = 71
+	CmdLimitStage  Number = 72
 
 	CmdPutBackup           Number = 80
 	CmdPutIncompleteBackup Number = 160
@@ -187,6 +188,8 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 	CmdDropErasureLookups: {LevelScale, "drop_erasure_lookups", ""},
 
 	CmdRecordDownload: {19, "record_download", "$job"},
+
+	CmdLimitStage: {LevelGrowthLimit, "limit_stage", ""},
 }
 
 // Level returns the feature level that introduced the command, or math.MaxInt if the command is unknown.

@@ -54,9 +54,13 @@ type Stage struct {
 	Line     string          `json:"line,omitempty"`
 	Settings json.RawMessage `json:"settings"` // ImportSettings, ShardSettings, …
 	Tasks    int             `json:"tasks"`
-	Min      int             `json:"min,omitempty"`    // for an elastic stage: the minimum number of tasks; tasks is the maximum
-	Fan      bool            `json:"fan,omitempty"`    // true for a fan-out stage, which waits for child stages that are added at run time; see CloseFanOut
-	Closed   bool            `json:"closed,omitempty"` // for a fan-out stage: true once no more child stages will be added
+	Min      int             `json:"min,omitempty"` // for an elastic stage: the minimum number of tasks; tasks is the maximum
+	// Limit is the number of tasks beyond which an elastic stage does not get faster; 0 if none is known. A stage with
+	// GrowsAlways never gets a limit.
+	Limit       int  `json:"limit,omitempty"`
+	GrowsAlways bool `json:"grows_always,omitempty"`
+	Fan         bool `json:"fan,omitempty"`    // true for a fan-out stage, which waits for child stages that are added at run time; see CloseFanOut
+	Closed      bool `json:"closed,omitempty"` // for a fan-out stage: true once no more child stages will be added
 	// Of is the parent stage, which receives this stage's result. If the parent is a fan-out stage, it also receives a
 	// failure of this stage, and the job continues.
 	Of        string    `json:"of,omitempty"`

@@ -30,25 +30,31 @@ type Binary struct {
 // Compute returns the metrics of the logits z for the labels right, which are 0 or 1. The slices must have the same
 // length.
 func Compute(z []float32, right []uint8) (Binary, error) {
-	if len(z) != len(right) {
-		return Binary{}, fmt.Errorf("%d logits for %d answers", len(z), len(right))
-	}
-	if len(z) == 0 {
-		return Binary{}, ErrEmpty
-	}
-	for k, v := range z {
-		if v != v {
-			return Binary{}, fmt.Errorf("the logit of answer %d is not a number", k)
-		}
+	if err := checkLogits(z, right); err != nil {
+		return Binary{}, err
 	}
 	auc, err := AUC(z, right)
 	if err != nil {
 		return Binary{}, err
 	}
-	b := Binary{AUC: auc, Answers: int64(len(z))}
-	b.setDecisions(z, right)
-	b.setProbabilities(z, right)
-	return b, nil
+	t := tallyOf(z, right)
+	return t.metrics(auc), nil
+}
+
+// checkLogits returns an error unless the logits have metrics.
+func checkLogits(z []float32, right []uint8) error {
+	if len(z) != len(right) {
+		return fmt.Errorf("%d logits for %d answers", len(z), len(right))
+	}
+	if len(z) == 0 {
+		return ErrEmpty
+	}
+	for k, v := range z {
+		if v != v {
+			return fmt.Errorf("the logit of answer %d is not a number", k)
+		}
+	}
+	return nil
 }
 
 // AUC returns the fraction of (correct, wrong) answer pairs in which the correct answer has the higher logit. Ties
@@ -72,6 +78,11 @@ func countTies(z []float32, right []uint8) iter.Seq2[int64, int64] {
 	for k, v := range z {
 		sorted[k] = sortEntry{sortKey(v), uint32(min(right[k], 1))}
 	}
+	return countTiesOf(sorted)
+}
+
+// countTiesOf is like countTies for entries whose values are the labels. It sorts the entries.
+func countTiesOf(sorted []sortEntry) iter.Seq2[int64, int64] {
 	sortByKey(sorted)
 	return func(yield func(rights, wrongs int64) bool) {
 		for at := 0; at < len(sorted); {
@@ -87,43 +98,40 @@ func countTies(z []float32, right []uint8) iter.Seq2[int64, int64] {
 	}
 }
 
-// setDecisions sets accuracy and F1.
-func (b *Binary) setDecisions(z []float32, right []uint8) {
-	var hits, found, called, all int64
-	for k, v := range z {
-		said, is := v >= 0, right[k] != 0
-		if said == is {
-			hits++
-		}
-		if said && is {
-			found++
-		}
-		if said {
-			called++
-		}
-		if is {
-			all++
-		}
-	}
-	b.Accuracy = float64(hits) / float64(len(z))
-	if called+all > 0 {
-		b.F1 = float64(2*found) / float64(called+all)
-	}
+// tally holds the sums from which all metrics except the AUC follow. The counts are exact.
+type tally struct {
+	hits, found, called float64 // answers that were predicted correctly; true positives; answers predicted to be correct
+	loss                float64
+	bins                calibrationBins
 }
 
-// setProbabilities sets log loss and calibration error.
-func (b *Binary) setProbabilities(z []float32, right []uint8) {
-	var bins calibrationBins
-	var loss float64
+func tallyOf(z []float32, right []uint8) (t tally) {
 	for k, v := range z {
 		x, y := float64(v), float64(right[k])
 		p, e := logistic(x)
-		loss += kernels.Log1p(e) - float64(x*y)
+		t.loss += kernels.Log1p(e) - float64(x*y)
 		if x > 0 {
-			loss += x
+			t.loss += x
 		}
-		bins.add(p, y)
+		t.bins.add(p, y)
+		if x >= 0 {
+			t.hits, t.found, t.called = t.hits+y, t.found+y, t.called+1
+		} else {
+			t.hits += 1 - y
+		}
 	}
-	b.LogLoss = loss / float64(len(z))
-	b.Calibration = bins.gap() / float64(len(z))
+	return t
+}
+
+// metrics returns the metrics of at least one answer.
+func (t *tally) metrics(auc float64) Binary {
+	var answers, rights float64
+	for k := range bins {
+		answers, rights = answers+t.bins.count[k], rights+t.bins.observed[k]
+	}
+	b := Binary{AUC: auc, Answers: int64(answers), Accuracy: t.hits / answers, LogLoss: t.loss / answers, Calibration: t.bins.gap() / answers}
+	if t.called+rights > 0 {
+		b.F1 = 2 * t.found / (t.called + rights)
+	}
+	return b
 }

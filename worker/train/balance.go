@@ -54,17 +54,21 @@ func (b *balancer) recordTime(seqs []kernels.Sequence, took time.Duration) {
 	}
 }
 
-// timedNetwork wraps a network and reports the duration of each Gradients call to the balancer.
+// timedNetwork wraps a network and reports the duration of each Gradients call.
 type timedNetwork struct {
 	dkt.Network
 	balancer *balancer
+	pace     *paceMeter
 }
 
 // Gradients implements dkt.Network.
 func (t timedNetwork) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels.Reduction) error {
 	begin := t.balancer.now()
-	defer func() { t.balancer.recordTime(seqs, t.balancer.now().Sub(begin)) }()
-	return t.Network.Gradients(seqs, d, r)
+	err := t.Network.Gradients(seqs, d, r)
+	took := t.balancer.now().Sub(begin)
+	t.balancer.recordTime(seqs, took)
+	t.pace.record(begin, took, t.balancer.shares)
+	return err
 }
 
 // Prepare implements dkt.Preparer.

@@ -9,26 +9,35 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/lake"
+	"cohort/dkt"
 	"cohort/worker/task"
 )
 
 // The constants of BatchAndRate. DESIGN.md has the measurements.
 const (
-	fewAnswers = 100_000 // a training set with fewer answers gets a smaller batch, and thus more steps
-	baseBatch  = 32
-	baseRate   = 0.01
-	maxRate    = 0.02 // higher rates lose accuracy even with large batches
-
-	sequencesPerMillion = 64  // sequences per step, for each full million training answers
-	maxStepSequences    = 320 // maximum sequences per step; with the default window, slightly more could overflow the fixed-point sums
-
-	maxStepAnswers = jobfile.MaxContributions / 2 // maximum answers per step; halved, because an answer can contribute twice to one gradient entry
-
-	// A batch must be small enough to leave at least minSteps steps in the first countedEpochs epochs. Larger batches
-	// lose accuracy.
-	minSteps      = 1800
-	countedEpochs = 6
+	fewAnswers    = 100_000 // a training set with fewer answers gets a smaller batch, and thus more steps
+	baseBatch     = 32
+	baseRate      = 0.01
+	countedEpochs = 6 // see batchRule.minSteps
 )
+
+// batchRule has the limits within which a value of train.batch_scaling grows the batch and the learning rate.
+type batchRule struct {
+	perMillion   int // sequences per step, for each full million training answers
+	maxSequences int // per step
+	maxAnswers   int // per step, for exact sums; an answer can contribute twice to one gradient entry
+	minSteps     int // in the first countedEpochs epochs; with fewer steps, the model loses accuracy
+	maxRate      float64
+}
+
+// batchRuleOf returns the rule of a value of train.batch_scaling, or false if the batch does not grow.
+func batchRuleOf(scaling string) (batchRule, bool) {
+	if scaling == jobfile.BatchScalingLarge {
+		return batchRule{perMillion: 256, maxSequences: 1280, maxAnswers: jobfile.MaxStepContributions / 2, minSteps: 450, maxRate: 0.06}, true
+	}
+	rule := batchRule{perMillion: 64, maxSequences: 320, maxAnswers: jobfile.MaxContributions / 2, minSteps: 1800, maxRate: 0.02}
+	return rule, scaling == jobfile.BatchScalingAuto
+}
 
 // Size is the size of the training part of a dataset.
 type Size struct {
@@ -41,16 +50,25 @@ type Size struct {
 // of workers.
 func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate float64) {
 	batch, rate = baseBatch, baseRate
-	switch {
+	switch r, grows := batchRuleOf(t.BatchScaling); {
 	case data.Answers < fewAnswers:
-		batch, rate = baseBatch/2, maxRate
-	case t.BatchScaling == jobfile.BatchScalingAuto && t.Batch == 0:
-		exact := maxStepAnswers / window
-		step := min(int(data.Answers/1_000_000)*sequencesPerMillion, data.Sequences*min(t.Epochs, countedEpochs)/minSteps, exact, maxStepSequences)
+		batch, rate = baseBatch/2, 2*baseRate
+	case grows && t.Batch == 0:
+		steady := data.Sequences * min(t.Epochs, countedEpochs) / r.minSteps
+		step := min(int(data.Answers/1_000_000)*r.perMillion, steady, r.maxAnswers/window, r.maxSequences)
 		batch = max(step/max(t.Accumulate, 1)/baseBatch, 1) * baseBatch
-		rate = min(scaledRate(batch), maxRate)
+		rate = min(scaledRate(batch), r.maxRate)
+	case t.BatchScaling == jobfile.BatchScalingLarge && t.Batch > baseBatch:
+		rate = min(scaledRate(t.Batch), r.maxRate)
 	}
 	return cmp.Or(t.Batch, batch), cmp.Or(t.LR, rate)
+}
+
+// tuneForLargeBatch adapts a training run to the few, precise steps of train.batch_scaling large. Adam forgets earlier
+// gradients sooner, and a warm-up makes the high learning rate safe. The validation set of such a log is large too, so
+// the members share its metrics.
+func tuneForLargeBatch(c *dkt.Config) {
+	c.Beta1, c.Beta2, c.Rate.Warmup, c.SharedMetrics = 0.8, 0.95, 30, true
 }
 
 // scaledRate returns baseRate·√(batch/baseBatch), rounded to three decimals. IEEE 754 defines the result of each

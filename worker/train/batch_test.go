@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/worker/task"
 	"cohort/worker/train/traintest"
 )
 
 func TestBatchAndRate_FollowsTheSizeOfTheData(t *testing.T) {
 	t.Parallel()
-	const auto = jobfile.BatchScalingAuto
+	const auto, larger = jobfile.BatchScalingAuto, jobfile.BatchScalingLarge
 	large := Size{6_000_000, 102_000}
 	for _, c := range []struct {
 		train         jobfile.TrainSpec
@@ -34,6 +35,14 @@ func TestBatchAndRate_FollowsTheSizeOfTheData(t *testing.T) {
 		{jobfile.TrainSpec{BatchScaling: auto, Accumulate: 5}, large, 200, 64, 0.014},
 		{jobfile.TrainSpec{BatchScaling: auto, LR: 0.005}, large, 200, 320, 0.005},
 		{jobfile.TrainSpec{BatchScaling: auto, Batch: 100}, large, 200, 100, 0.01},
+		{jobfile.TrainSpec{BatchScaling: larger}, Size{99_999, 40_000}, 200, 16, 0.02},
+		{jobfile.TrainSpec{BatchScaling: larger}, Size{999_999, 40_000}, 200, 32, 0.01},
+		{jobfile.TrainSpec{BatchScaling: larger}, Size{1_000_000, 40_000}, 200, 256, 0.028},
+		{jobfile.TrainSpec{BatchScaling: larger}, Size{1_000_000, 6_000}, 200, 64, 0.014},
+		{jobfile.TrainSpec{BatchScaling: larger}, large, 200, 1280, 0.06},
+		{jobfile.TrainSpec{BatchScaling: larger, Epochs: 1}, large, 200, 224, 0.026},
+		{jobfile.TrainSpec{BatchScaling: larger}, large, 500, 512, 0.04},
+		{jobfile.TrainSpec{BatchScaling: larger, Batch: 128}, large, 200, 128, 0.02},
 		{jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingFixed}, large, 200, 32, 0.01},
 		{jobfile.TrainSpec{}, large, 200, 32, 0.01}, // a job that was stored before train.batch_scaling existed
 	} {
@@ -49,7 +58,7 @@ func TestBatchAndRate_NeverGrowsBeyondTheFixedPointLimit(t *testing.T) {
 	limit := jobfile.ModelSpec{Kind: jobfile.ReKT}.MaxAnswers()
 	for window := 2; window <= 4096; window++ {
 		for accumulate := 1; accumulate <= 12; accumulate++ {
-			batch, _ := BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingAuto, Epochs: 6, Accumulate: accumulate}, Size{1 << 40, 1 << 30}, window)
+			batch, _ := BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingLarge, Epochs: 6, Accumulate: accumulate}, Size{1 << 40, 1 << 30}, window)
 			if n := batch * accumulate * (window - 1); batch > baseBatch && n > limit {
 				t.Fatalf("window %d, accumulate %d: a step has up to %d answers, want at most %d", window, accumulate, n, limit)
 			}
@@ -80,5 +89,31 @@ func TestWithChosenBatch_ReproducesTheWeights(t *testing.T) {
 	}
 	if got, want := decode(t, again[0]).Weights, decode(t, first[0]).Weights; got != want {
 		t.Errorf("the recorded values give the weights %s, want %s", got, want)
+	}
+}
+
+// The members share the validation metrics and the item corrections. Neither may depend on the number of members.
+func TestLargeBatch_HasOneHashAndOneValidation(t *testing.T) {
+	t.Parallel()
+	const wantWeights, wantFile = "48bed4d2911c8864e11924eb39f04f0895f3bd317e4e9a7c1c5f2b36fb2d5119",
+		"5d6d3dba10641207616949b7977c3cd8763b961b104383e8a8fb572a2eb5e894"
+	s := fastReKT()
+	s.Train.Schedule, s.Train.Batch, s.Train.BatchScaling = jobfile.Falling, 40, jobfile.BatchScalingLarge
+	var first trained
+	for _, members := range []int{1, 2, 5} {
+		r := newRound(t, members, traintest.NewStudents(200))
+		r.students.WithItems(t, r.blobs)
+		r.version = stagekind.VersionAt(stagekind.Train, stagekind.LargerBatches)
+		results, errs := r.run(t.Context(), s)
+		if err := errors.Join(errs...); err != nil {
+			t.Fatal(err)
+		}
+		first = cmp.Or(first, decode(t, results[0]))
+		for rank, result := range results {
+			if got, file := decode(t, result), result.Outputs["weights"]; got.Weights != wantWeights || file != wantFile || got.Valid != first.Valid {
+				t.Errorf("member %d of %d: got the weights %s in %s with %+v, want %s in %s with %+v",
+					rank, members, got.Weights, file, got.Valid, wantWeights, wantFile, first.Valid)
+			}
+		}
 	}
 }

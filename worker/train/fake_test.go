@@ -21,6 +21,7 @@ type round struct {
 	t        *testing.T
 	blobs    *traintest.Blobs
 	students *traintest.Students
+	version  int // code version of the stage; 0 is an early version
 
 	mu          sync.Mutex
 	checkpoints []wire.Checkpoint
@@ -73,7 +74,11 @@ func fastReKT() wire.TrainSettings {
 	return s
 }
 
-func (r *round) assignment(rank int, s any) wire.Assignment { return r.Assignment(r.t, rank, s) }
+func (r *round) assignment(rank int, s any) wire.Assignment {
+	a := r.Assignment(r.t, rank, s)
+	a.Stage.Code = r.version
+	return a
+}
 
 // run trains with all members at the same time.
 func (r *round) run(ctx context.Context, s wire.TrainSettings) ([]wire.TaskResult, []error) {

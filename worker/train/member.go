@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt"
 	"cohort/dkt/sequence"
@@ -189,13 +190,17 @@ func (m *member) reportLoss(ctx context.Context, g *collective.Group, r wire.Rou
 // trainInRound trains from the state that the members have agreed on.
 func (m *member) trainInRound(ctx context.Context, g *collective.Group, seat dkt.Member, r wire.Round) error {
 	m.monitor.beginRound(r, seat, m.st)
+	m.monitor.reportsPace = seat.Rank == 0 && !m.gang && m.j.version >= stagekind.VersionAt(stagekind.Train, wire.LevelGrowthLimit)
 	data := dkt.Data{Train: m.j.data.Parts[sequence.Train], Valid: m.j.data.Parts[sequence.Valid], Best: &m.j.validation}
 	b := newBalancer(g, seat, m.monitor.now)
 	if seat.Size > 1 {
 		seat.Deal = b.partition
 	}
-	err := dkt.TrainNetwork(ctx, m.j.config, data, timedNetwork{m.j.engine, b}, seat, &steppedGroup{g, m.monitor, b}, m.st,
+	err := dkt.TrainNetwork(ctx, m.j.config, data, timedNetwork{m.j.engine, b, &m.monitor.pace}, seat, &steppedGroup{g, m.monitor, b}, m.st,
 		m.monitor)
+	if err == nil && m.j.sharesFinish() {
+		m.j.questions, err = m.j.sumQuestions(ctx, m.st, seat, g)
+	}
 	if err == nil {
 		err = agreeOnHash(ctx, g, seat, m.st.BestHash)
 	}

@@ -37,6 +37,9 @@ type monitor struct {
 	stepsPerEpoch int
 	gradientNorm  float64 // gradient norm of the last step that measured it
 
+	pace        paceMeter
+	reportsPace bool // true for rank 0 of an elastic stage
+
 	savesCheckpoints bool      // true for rank 0, which alone saves checkpoints
 	lastSave         time.Time // when a state was last handed to the saver
 
@@ -56,7 +59,7 @@ func (m *monitor) beginRound(r wire.Round, seat dkt.Member, st *dkt.State) {
 	if n := len(st.History); n > 0 {
 		m.lastEpoch = st.History[n-1]
 	}
-	m.savesCheckpoints = seat.Rank == 0
+	m.savesCheckpoints, m.pace = seat.Rank == 0, paceMeter{round: r.Number}
 	if m.epoch != st.Epoch {
 		m.epoch, m.epochSince = st.Epoch, time.Time{}
 		if st.Step == 0 {
@@ -160,11 +163,15 @@ func (m *monitor) waitingProgress(st *dkt.State) wire.Progress {
 // progress returns a progress report. epoch is counted from 1, and step is the number of completed steps in that epoch.
 func (m *monitor) progress(message string, epoch, step int) wire.Progress {
 	membership, epochs := m.membership(), m.config.PlannedEpochs(epoch-1)
+	var pace *wire.Pace
+	if m.reportsPace {
+		pace = m.pace.latest
+	}
 	return wire.Progress{
 		Message: message, Epoch: epoch, Epochs: epochs, LengthNote: lengthNote(m.config, epochs),
 		Done: int64(epoch-1)*int64(m.stepsPerEpoch) + int64(step), Total: int64(epochs) * int64(m.stepsPerEpoch),
 		Loss: m.lastEpoch.Loss, ValidAUC: m.lastEpoch.Valid.AUC, Norm: m.gradientNorm, Rate: m.rate(m.rateSince),
-		Membership: &membership,
+		Membership: &membership, Pace: pace,
 	}
 }
 

@@ -34,6 +34,9 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		c.Rate.Falls = t.Epochs
 		part := data.Parts[sequence.Train]
 		c.Batch, c.Rate.Base = BatchAndRate(t, Size{part.Answers(), len(part.Seqs)}, s.Window)
+		if t.BatchScaling == jobfile.BatchScalingLarge && c.Batch > baseBatch {
+			tuneForLargeBatch(&c)
+		}
 	}
 	if t.Length == jobfile.LengthAuto {
 		c.Epochs, c.Rate.Restarts, c.MinGain = t.MaxEpochs(), true, minCycleGain

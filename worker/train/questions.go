@@ -3,6 +3,7 @@ package train
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"cohort/dataplane/table/value"
@@ -17,8 +18,8 @@ import (
 const clockRules = 3
 
 // sumQuestions returns each item's summed prediction errors, from which its correction is computed. It uses the best
-// weights' predictions on the training and validation data.
-func (j *Job) sumQuestions(ctx context.Context, st *dkt.State) ([]checkpoint.Question, error) {
+// weights' predictions on the training and validation data. Each member predicts a part of the sequences.
+func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, seat dkt.Member, r dkt.Reducer) ([]checkpoint.Question, error) {
 	c := j.data
 	if c.ItemNames == nil {
 		return nil, nil
@@ -27,16 +28,17 @@ func (j *Job) sumQuestions(ctx context.Context, st *dkt.State) ([]checkpoint.Que
 	if err != nil {
 		return nil, err
 	}
-	unpredicted := []*sequence.Set{c.Parts[sequence.Train]}
-	if valid := c.Parts[sequence.Valid]; j.validation.Weights == st.BestHash {
-		sums.add(valid.Seqs, j.validation.Logits)
+	_, unpredicted := consecutivePart(c.Parts[sequence.Train].Seqs, seat)
+	if earlier, valid := consecutivePart(c.Parts[sequence.Valid].Seqs, seat); j.validation.Weights == st.BestHash {
+		sums.add(valid, j.validation.Logits[(&sequence.Set{Seqs: earlier}).Answers():])
 	} else { // the best epoch was validated before this task joined or resumed, so its logits must be recomputed
-		unpredicted = append(unpredicted, valid)
+		unpredicted = slices.Concat(unpredicted, valid)
 	}
-	for _, set := range unpredicted {
-		if err := sums.predict(ctx, j.engine, st.Best, set); err != nil {
-			return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
-		}
+	if err := sums.predict(ctx, j.engine, st.Best, &sequence.Set{Seqs: unpredicted}); err != nil {
+		return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
+	}
+	if err := sums.addOtherMembers(ctx, r); err != nil {
+		return nil, err
 	}
 	var all []checkpoint.Question
 	for k, name := range c.ItemNames {
@@ -46,6 +48,13 @@ func (j *Job) sumQuestions(ctx context.Context, st *dkt.State) ([]checkpoint.Que
 		}
 	}
 	return all, nil
+}
+
+// consecutivePart divides sequences into consecutive parts, and returns the sequences before a member's part and the part
+// itself. The sequences are sorted by masked student ID, so all parts have about the same number of answers.
+func consecutivePart(seqs []kernels.Sequence, seat dkt.Member) (earlier, own []kernels.Sequence) {
+	from, end := len(seqs)*seat.Rank/seat.Size, len(seqs)*(seat.Rank+1)/seat.Size
+	return seqs[:from], seqs[from:end]
 }
 
 // questionSums sums the prediction errors per item. The sums are in fixed point, so that they do not depend on the
@@ -105,6 +114,21 @@ func (s *questionSums) add(seqs []kernels.Sequence, z []float32) {
 			}
 		}
 	}
+}
+
+// addOtherMembers adds the sums of the other members.
+func (s *questionSums) addOtherMembers(ctx context.Context, r dkt.Reducer) error {
+	v := make([]int64, 0, 2*len(s.byNumber))
+	for _, q := range s.byNumber {
+		v = append(v, q.Excess, q.Variance)
+	}
+	if err := r.Reduce(ctx, math.MaxUint32, 2, v); err != nil {
+		return err
+	}
+	for k := range s.byNumber {
+		s.byNumber[k].Excess, s.byNumber[k].Variance = v[2*k], v[2*k+1]
+	}
+	return nil
 }
 
 // longestPause returns the longest time between two consecutive answers of a sequence, in milliseconds, or 0 if there

@@ -96,10 +96,37 @@ func TestSumQuestions_ReusesOnlyTheValidationOfTheBestWeights(t *testing.T) {
 	} {
 		counted := &countingEngine{Engine: engine}
 		j.engine, j.validation = counted, c.validation
-		got, err := j.sumQuestions(t.Context(), st)
+		got, err := j.sumQuestions(t.Context(), st, dkt.Member{Size: 1}, dkt.Alone{})
 		if d := cmp.Diff(want, got); err != nil || d != "" || counted.predicted != c.predicted {
 			t.Errorf("%s: predicted %d sequences, want %d; error %v; %s", name, counted.predicted, c.predicted, err, d)
 		}
+	}
+}
+
+// Some members have the validation logits of the best epoch, and others have joined later.
+func TestSumQuestions_DividesTheWorkAmongTheMembers(t *testing.T) {
+	t.Parallel()
+	j, st := questionsJob(t, 60, 45)
+	want, z := sumOneByOne(t, j, st.Best)
+	counted := &countingEngine{Engine: j.engine}
+	j.engine = counted
+	var got []checkpoint.Question
+	var total []int64
+	for rank, validation := range []dkt.Validation{{Weights: st.BestHash, Logits: z}, {}, {Weights: st.BestHash, Logits: z}, {}} {
+		j.validation = validation
+		var err error
+		got, err = j.sumQuestions(t.Context(), st, dkt.Member{Rank: rank, Size: 4}, reducer(func(v []int64) {
+			for k := range total {
+				v[k] += total[k]
+			}
+			total = v
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if d := cmp.Diff(want, got); d != "" || counted.predicted != 70 {
+		t.Errorf("predicted %d sequences, want 70; %s", counted.predicted, d)
 	}
 }
 
@@ -107,13 +134,13 @@ func TestSumQuestions_SumsAllChunks(t *testing.T) {
 	t.Parallel()
 	j, st := questionsJob(t, predictChunk+3, 2)
 	want, _ := sumOneByOne(t, j, st.Best)
-	got, err := j.sumQuestions(t.Context(), st)
+	got, err := j.sumQuestions(t.Context(), st, dkt.Member{Size: 1}, dkt.Alone{})
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("error %v; %s", err, d)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := j.sumQuestions(ctx, st); !errors.Is(err, context.Canceled) {
+	if _, err := j.sumQuestions(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v after the task ended, want %v", err, context.Canceled)
 	}
 }
@@ -121,7 +148,7 @@ func TestSumQuestions_SumsAllChunks(t *testing.T) {
 func BenchmarkSumQuestions(b *testing.B) {
 	j, st := questionsJob(b, 3000, 120)
 	for b.Loop() {
-		if _, err := j.sumQuestions(b.Context(), st); err != nil {
+		if _, err := j.sumQuestions(b.Context(), st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
 			b.Fatal(err)
 		}
 	}

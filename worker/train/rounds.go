@@ -1,7 +1,6 @@
 package train
 
 import (
-	"slices"
 	"time"
 
 	"cohort/coordinator/wire"
@@ -99,7 +98,7 @@ func (r *roundStats) medianStep() time.Duration {
 	if len(r.recent) == 0 {
 		return 0
 	}
-	return slices.Sorted(slices.Values(r.recent))[len(r.recent)/2]
+	return median(r.recent)
 }
 
 func (m *monitor) medianStep() time.Duration {

@@ -10,6 +10,7 @@ import (
 	"math"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt"
 	"cohort/dkt/checkpoint"
@@ -35,10 +36,11 @@ type Job struct {
 	version    int // code version of the stage
 	mastered   jobfile.MasteredSpec
 	threads    int
-	path       vector.Path    // CPU kernels for computations outside the engine
-	validation dkt.Validation // validation logits of the latest best epoch that this task validated
-	hasLength  bool           // true if the stage must output lengthFile
-	hasBatch   bool           // true if the stage must output batchFile
+	path       vector.Path           // CPU kernels for computations outside the engine
+	validation dkt.Validation        // validation logits of the latest best epoch that this task validated
+	questions  []checkpoint.Question // the result of sumQuestions, if the members computed it together
+	hasLength  bool                  // true if the stage must output lengthFile
+	hasBatch   bool                  // true if the stage must output batchFile
 }
 
 // Open loads a training task's data and opens its engine. The caller must call Close.
@@ -185,6 +187,12 @@ func (j *Job) putChoices(ctx context.Context, st *dkt.State, outputs map[string]
 	return err
 }
 
+// sharesFinish reports whether the members compute the item corrections together, before their last round ends. Workers
+// that compute them alone can run only earlier versions of the stage.
+func (j *Job) sharesFinish() bool {
+	return j.version >= stagekind.VersionAt(stagekind.Train, stagekind.LargerBatches)
+}
+
 // Finish stores the best weights and returns the task's result. The outputs of all members are the
 // same, because blobs are named by their content.
 func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err error) {
@@ -198,8 +206,10 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	})
 	m := checkpoint.Model{Skills: j.data.Skills, Items: j.data.Items, Inputs: j.data.Inputs, Cell: j.cell, SkillsOnly: j.data.skillsOnly()}
 	if j.version >= clockRules {
-		if m.Questions, err = j.sumQuestions(ctx, st); err != nil {
-			return r, err
+		if m.Questions = j.questions; !j.sharesFinish() {
+			if m.Questions, err = j.sumQuestions(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
+				return r, err
+			}
 		}
 		m.LongestPause = longestPause(j.data.Parts[sequence.Train])
 	}

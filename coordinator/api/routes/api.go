@@ -62,8 +62,12 @@ type Leases interface {
 	Machine(node string) *wire.MachineUse
 }
 
-// RoundRequests collects, on the leader, the requests of tasks that are waiting for their next training round.
-type RoundRequests interface{ Add(r wire.RoundRequest) }
+// RoundRequests collects, on the leader, the requests of tasks that are waiting for their next training round, and
+// the paces of the current rounds.
+type RoundRequests interface {
+	Add(r wire.RoundRequest)
+	AddPace(k *wire.Task, p wire.Pace)
+}
 
 // Logs stores the output of tasks.
 type Logs interface {

@@ -45,6 +45,7 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdSealAttempts:    applyBody((*tx).sealAttempts),
 	wire.CmdFormRound:       applyBody((*tx).formRound),
 	wire.CmdRecallTasks:     applyBody((*tx).recallTasks),
+	wire.CmdLimitStage:      applyBody((*tx).limitStage),
 	wire.CmdPutBackup:       applyBody((*tx).putBackup),
 	wire.CmdPutToken:        applyBody((*tx).putToken),
 	wire.CmdDeleteToken:     applyBody((*tx).deleteToken),

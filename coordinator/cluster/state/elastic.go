@@ -46,18 +46,38 @@ func (t *tx) recallTasks(c wire.RecallTasks) (string, *wire.Error) {
 	if c.Reason == "" {
 		return "", refuseWith(wire.CodeInvalid, "a task is recalled for a reason")
 	}
-	recalled := 0
-	for _, held := range c.Tasks {
+	if t.markRecalled(c.Tasks, c.Reason) == 0 {
+		return "", refuseWith(wire.CodeConflict, "none of the %d tasks can be recalled", len(c.Tasks))
+	}
+	return "", nil
+}
+
+// markRecalled recalls those of the tasks that can be recalled, and returns their number.
+func (t *tx) markRecalled(tasks []wire.TokenOf, reason string) (recalled int) {
+	for _, held := range tasks {
 		k, refused := t.checkToken(held.Task, held.Token)
 		if refused != nil || k.Recalled != "" || t.stage(k.Job, k.Stage).Run != jobfile.Elastic {
 			continue
 		}
-		t.setTask(*k, func(k *wire.Task) { k.Recalled = c.Reason })
+		t.setTask(*k, func(k *wire.Task) { k.Recalled = reason })
 		recalled++
 	}
-	if recalled == 0 {
-		return "", refuseWith(wire.CodeConflict, "none of the %d tasks can be recalled", len(c.Tasks))
+	return recalled
+}
+
+// limitStage sets the maximum number of tasks of an elastic stage, and recalls the listed tasks.
+func (t *tx) limitStage(c wire.LimitStage) (string, *wire.Error) {
+	s := t.stage(c.Job, c.Stage)
+	switch {
+	case s == nil:
+		return "", refuseWith(wire.CodeNotFound, "no stage %s in job %s", c.Stage, c.Job)
+	case s.Run != jobfile.Elastic || s.Status.Final() || s.Round != c.Round:
+		return "", refuseWith(wire.CodeConflict, "stage %s/%s is not training in round %d", s.Job, s.Name, c.Round)
+	case c.Limit != 0 && c.Limit < max(s.Min, 1):
+		return "", refuseWith(wire.CodeInvalid, "the limit %d is below the minimum number of tasks of stage %s/%s", c.Limit, s.Job, s.Name)
 	}
+	t.setStage(*s, func(s *wire.Stage) { s.Limit = c.Limit })
+	t.markRecalled(c.Recall, "released, because more workers do not make this training run faster")
 	return "", nil
 }
 

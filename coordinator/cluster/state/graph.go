@@ -70,7 +70,7 @@ func (t *tx) resetStage(s *wire.Stage, from *wire.Checkpoint) {
 	}
 	s.Status, s.Reason = wire.Pending, ""
 	s.Outputs, s.Result, s.Round, s.Checkpoint = nil, nil, 0, from
-	s.Started, s.Ended, s.Cause = 0, 0, wire.CauseNone
+	s.Started, s.Ended, s.Cause, s.Limit = 0, 0, wire.CauseNone, 0
 	s.ModifyIndex = t.index
 	if s.Waits == 0 {
 		s.Reason = "waits for " + workerFor(s)

@@ -44,7 +44,7 @@ func New(c *consensus.Node, s *state.Store, lease time.Duration) *Leader {
 
 // Declare returns the service that runs the leader loop.
 func (l *Leader) Declare(c Config) service.Service {
-	decisions := &loop{Config: c, leader: l, paused: map[int]pausedStep{}}
+	decisions := &loop{Config: c, leader: l, paused: map[int]pausedStep{}, growth: placement.Growth{}}
 	return service.Service{Run: []func(context.Context){decisions.run}, Lead: []func(context.Context){decisions.rewindSchedules}}
 }
 
@@ -54,6 +54,7 @@ type loop struct {
 	leader *Leader
 	health placement.Health   // kept between calls of placement.Rollout
 	moves  placement.Moves    // kept between calls of placement.MoveReplicas
+	growth placement.Growth   // kept between calls of placement.LimitGrowth
 	paused map[int]pausedStep // steps of decide that have panicked, by index
 
 	confirmed time.Time // when hasPassed last asked for the other coordinators' clocks
@@ -80,6 +81,7 @@ func (l *loop) run(ctx context.Context) {
 			}
 		} else {
 			clear(rounds)
+			clear(l.growth)
 			changed = nil // a follower makes no decisions, so state changes need not wake it
 			if !l.leader.Leadership.consensus.IsLeader() {
 				ticks = nil // a follower needs no ticks; consensus.Changes wakes the loop after an election
@@ -116,6 +118,7 @@ func (l *loop) decide(ctx context.Context, studies map[string]placement.Looked, 
 		l.fireSchedules,
 		l.rollOutDeployments,
 		func(ctx context.Context) time.Duration { return l.formRounds(ctx, rounds) },
+		noWait(func() { l.limitGrowth(ctx) }),
 		l.moveReplicas,
 		l.placeTasks,
 	} {
@@ -183,6 +186,14 @@ func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Dur
 		return 0
 	}
 	return time.Duration(max(next-now, 1)) * time.Millisecond
+}
+
+// limitGrowth proposes to shrink the elastic stages that do not gain from all their members, and to let the others grow.
+func (l *loop) limitGrowth(ctx context.Context) {
+	v := l.State.Read()
+	for _, d := range placement.LimitGrowth(v, l.leader.currentPaces(v), l.growth, l.leader.now()) {
+		l.Try(ctx, d.Number, d.Body)
+	}
 }
 
 // extendStudies proposes the next trials of running studies, and ends the studies that are complete.

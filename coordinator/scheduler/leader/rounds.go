@@ -10,8 +10,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Rounds holds the requests of tasks that are waiting for their next training round. The requests exist only in the
-// leader's memory. Tasks repeat their requests, so a new leader soon has them.
+// Rounds holds the requests of tasks that are waiting for their next training round, and the paces of the current
+// rounds. They exist only in the leader's memory. Tasks repeat them, so a new leader soon has them.
 type Rounds struct {
 	added chan struct{} // receives a value after a new request; wakes the leader loop
 
@@ -19,10 +19,11 @@ type Rounds struct {
 
 	mu     sync.Mutex // guards the fields below
 	byTask map[string]placement.PendingRequest
+	paces  map[[2]string]wire.Pace // the latest pace of each stage, by job and stage
 }
 
 func newRounds() *Rounds {
-	return &Rounds{started: time.Now(), added: make(chan struct{}, 1), byTask: map[string]placement.PendingRequest{}}
+	return &Rounds{started: time.Now(), added: make(chan struct{}, 1), byTask: map[string]placement.PendingRequest{}, paces: map[[2]string]wire.Pace{}}
 }
 
 // now returns a monotonic time in milliseconds. With the wall clock, setting the clock back by an hour would turn a
@@ -53,4 +54,24 @@ func (q *Rounds) pending(v *state.View) map[string]placement.PendingRequest {
 		return !ok || k.Status.Final() || k.Token > r.Token // not !=, because the request may have a newer token than this view of the state
 	})
 	return maps.Clone(q.byTask)
+}
+
+// AddPace stores the pace that a task has reported, unless its stage has a pace of a newer round.
+func (q *Rounds) AddPace(k *wire.Task, p wire.Pace) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if key := [2]string{k.Job, k.Stage}; q.paces[key].Round <= p.Round {
+		q.paces[key] = p
+	}
+}
+
+// currentPaces returns the paces by job and stage. It deletes those of stages that have ended.
+func (q *Rounds) currentPaces(v *state.View) map[[2]string]wire.Pace {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	maps.DeleteFunc(q.paces, func(key [2]string, _ wire.Pace) bool {
+		s, ok := v.Stage(nil, key[0], key[1])
+		return !ok || s.Status.Final()
+	})
+	return maps.Clone(q.paces)
 }

@@ -45,6 +45,9 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 		g.placed++
 	}
 	g.pending = pending[g.placed:]
+	if s.Limit > 0 {
+		g.pending = g.pending[:min(len(g.pending), max(s.Limit-held-g.placed, 0))]
+	}
 	p.growing = append(p.growing, g)
 }
 

@@ -103,7 +103,8 @@ func expandTrain(spec jobfile.Spec) ([]wire.Stage, error) {
 func trainStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
 	return withGPU(spec, wire.Stage{
 		Name: "train", Kind: stagekind.Train, Run: jobfile.Elastic, Tasks: spec.Train.Workers.Max, Min: spec.Train.Workers.Min, Inputs: inputs,
-		Settings: b.settings(trainSettings(spec, split)),
+		GrowsAlways: spec.Train.Workers.Grow == jobfile.GrowAlways,
+		Settings:    b.settings(trainSettings(spec, split)),
 	})
 }
 

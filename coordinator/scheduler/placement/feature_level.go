@@ -15,6 +15,7 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 	columns, rules := spec.Data.Columns, spec.NamedRules()
 	lacksItems := (spec.Kind == "train" || spec.Kind == "pipeline") && spec.Model.ReadsItems() && columns.Item == "" &&
 		!strings.HasPrefix(spec.Data.Events, "dataset:")
+	contributions := spec.Train.Batch * spec.Train.Accumulate * (spec.Data.Window - 1) * max(spec.Model.Describe().Contributions, 1)
 	for _, feature := range []struct {
 		used  bool
 		level int
@@ -29,6 +30,9 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		{spec.Mastered.Right > 0, stagekind.Clocks, `the key "mastered" requires`},
 		{gpuPercent > 0, spec.Model.Describe().GPULevel, "train.gpu for a model of kind " + spec.Model.Kind + " requires"},
 		{spec.Train.BF16OnCPU(), stagekind.BF16OnCPUs, "train.precision bf16 with train.gpu none requires"},
+		{spec.Train.BatchScaling == jobfile.BatchScalingLarge, stagekind.LargerBatches, "train.batch_scaling large requires"},
+		{contributions > jobfile.MaxContributions, stagekind.LargerBatches, "a train.batch of this size requires"},
+		{spec.Train.Workers.Grow != "", wire.LevelGrowthLimit, "train.workers.grow requires"},
 		{spec.Train.BatchScaling != "", stagekind.LargeBatches, "train.batch_scaling requires"},
 		{len(rules) > 0, stagekind.ReliablePredictions, strings.Join(rules[:min(len(rules), 1)], "") + " requires"},
 		{spec.Split.By != "", stagekind.TimeSplits, "split.by: time requires"},

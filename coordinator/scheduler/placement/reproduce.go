@@ -36,7 +36,8 @@ func Reproduce(spec jobfile.Spec, run Run, m wire.ModelManifest, hash string) ([
 	b.addAfter(shardStage(&b, spec, m.Split, data), "data")
 	b.addAfter(withGPU(spec, wire.Stage{
 		Name: "train", Kind: stagekind.Train, Run: jobfile.Elastic, Tasks: spec.Train.Workers.Max, Min: spec.Train.Workers.Min, Inputs: inputs,
-		Settings: b.settings(wire.TrainSettings{Window: m.Window, Split: m.Split, Model: m.Spec, Train: m.Train, Mastered: spec.Mastered}),
+		GrowsAlways: spec.Train.Workers.Grow == jobfile.GrowAlways,
+		Settings:    b.settings(wire.TrainSettings{Window: m.Window, Split: m.Split, Model: m.Spec, Train: m.Train, Mastered: spec.Mastered}),
 	}), "shard")
 	b.addAfter(compareStage("reproduce", hash, map[string]string{weights: "train/" + weights}), "train")
 	if b.err != nil {

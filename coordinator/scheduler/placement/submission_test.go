@@ -65,6 +65,10 @@ func TestSubmit_ScalesTheBatchOnlyIfTheFileSetsNone(t *testing.T) {
 		{"{}", level, jobfile.BatchScalingAuto},
 		{"{lr: 0.005}", level, jobfile.BatchScalingAuto},
 		{"{}", level - 1, ""},
+		{"{}", stagekind.LargerBatches, jobfile.BatchScalingLarge},
+		{"{lr: 0.005}", stagekind.LargerBatches, jobfile.BatchScalingAuto},
+		{"{}\ntune: {trials: 2, space: {train.lr: {values: [0.01, 0.02]}}}", stagekind.LargerBatches, jobfile.BatchScalingAuto},
+		{"{batch_scaling: auto}", stagekind.LargerBatches, jobfile.BatchScalingAuto},
 		{"{batch: 32}", level, ""},
 		{"{schedule: constant}", level, ""},
 		{"{batch_scaling: fixed}", level, jobfile.BatchScalingFixed},
@@ -82,7 +86,13 @@ func TestSubmit_ScalesTheBatchOnlyIfTheFileSetsNone(t *testing.T) {
 }
 
 func TestSubmit_RejectsRulesBeforeTheirFeatureLevel(t *testing.T) {
-	for train, level := range map[string]int{"{first_answers: include}": stagekind.ReliablePredictions, "{batch_scaling: auto}": stagekind.LargeBatches} {
+	for train, level := range map[string]int{
+		"{first_answers: include}": stagekind.ReliablePredictions, "{batch_scaling: auto}": stagekind.LargeBatches,
+		"{batch_scaling: large}": stagekind.LargerBatches, "{batch: 330}": stagekind.LargerBatches, "{workers: {grow: always}}": wire.LevelGrowthLimit,
+	} {
+		if _, err := placement.Submit(rektFile+"train: "+train, placement.Run{Level: level}); err != nil {
+			t.Errorf("%s at level %d: %v", train, level, err)
+		}
 		if _, err := placement.Submit(rektFile+"train: "+train, placement.Run{Level: level - 1}); err == nil {
 			t.Errorf("%s was accepted at level %d", train, level-1)
 		}

@@ -95,6 +95,7 @@ export function Members({ training: t }: { training: Training }) {
       )}
       <p class="dim">
         {plural(t.rounds, 'round')} so far, {plural(t.losses, 'worker')} lost
+        {t.limit !== undefined && `; limited to ${plural(t.limit, 'worker')}, because more would mostly wait`}
         {t.recoveries > 0 && `; the last recovery took ${duration(t.last_recovery_ms)}`}
       </p>
     </section>

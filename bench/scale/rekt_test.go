@@ -1,0 +1,203 @@
+package scale
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cohort/bench/chaos"
+	"cohort/coordinator/jobfile"
+	"cohort/worker/train"
+)
+
+var (
+	studentsFlag = flag.Int("students", 17_000, "simulate so many students, with about 59 answers each")
+	skillsFlag   = flag.String("skills", "30,400", "the numbers of skills; each skill has 40 items")
+	workersFlag  = flag.String("workers", "2,4,8", "the numbers of workers to compare with one worker")
+	roundsFlag   = flag.Int("rounds", 5, "repeat all measurements so many times")
+	batchFlag    = flag.Int("batch", 0, "train.batch; 0 selects each release's default for 10 million answers")
+)
+
+// tenGigabits is the network that the speedups are modelled for.
+var tenGigabits = Network{Latency: 100 * time.Microsecond, Rate: 1250e6}
+
+// BenchmarkScaleReKT measures the train stage of the default model with real workers, for this release and the
+// previous one. It prints the modelled speedups over one worker of the faster release.
+func BenchmarkScaleReKT(b *testing.B) {
+	before, err := chaos.BuildRelease(b.Context(), chaos.ReleaseBefore)
+	if err != nil {
+		b.Fatal(err)
+	}
+	releases := map[string]Release{"previous release": {before, cmp.Or(*batchFlag, 320), ""}, "this release": thisRelease(b)}
+	forEachLog(b, func(events string, f figures) {
+		all, alone := map[string]Series{}, time.Duration(1<<62)
+		for _, name := range []string{"previous release", "this release"} {
+			run := Run{Release: releases[name], Events: events}
+			s := measureSeries(b, run)
+			run.Workers, run.Cores = 1, 2
+			s.TwoCores = mustMeasure(b, run)
+			single, _ := s.TwoCoreWorkers(1, tenGigabits)
+			all[name], alone = s, min(alone, single)
+		}
+		for name, s := range all {
+			f.add(s.TwoCores.Wall.Seconds(), "%s, 1 worker: seconds on two cores", name)
+			f.add(s.OneCore[1].CPU.Seconds(), "%s, 1 worker: CPU seconds", name)
+			for _, w := range numbers(b, *workersFlag) {
+				f.add(s.OneCore[w].CPU.Seconds(), "%s, %d workers: CPU seconds of each", name, w)
+				f.add(float64(s.OneCore[w].Bytes)/1e6, "%s, %d workers: MB of the busiest", name, w)
+				for _, gigabits := range []int{10, 1} {
+					slow, fast := s.TwoCoreWorkers(w, Network{tenGigabits.Latency, gigabits * 125e6})
+					f.add(alone.Seconds()/slow.Seconds(), "%s, %d workers: speedup at %d Gbit/s, lower bound", name, w, gigabits)
+					f.add(alone.Seconds()/fast.Seconds(), "%s, %d workers: speedup at %d Gbit/s, upper bound", name, w, gigabits)
+				}
+			}
+		}
+	})
+}
+
+// BenchmarkScaleThrottled checks the model against real workers that each have an eighth of a core. That is a sixteenth
+// of a two-core worker, so the links are 16 times as slow as 10 Gbit/s.
+func BenchmarkScaleThrottled(b *testing.B) {
+	const slowdown = 2 * throttleSlots
+	release, links := thisRelease(b), Network{slowdown * tenGigabits.Latency, tenGigabits.Rate / slowdown}
+	forEachLog(b, func(events string, f figures) {
+		run := Run{Release: release, Events: events}
+		s := measureSeries(b, run)
+		run.Cores, run.Network = 1, links
+		took := measureThrottled(b, run, append([]int{1}, numbers(b, *workersFlag)...))
+		for _, w := range numbers(b, *workersFlag) {
+			measured, modelled := took[1].Seconds()/took[w].Seconds(), s.Throttled(1, links).Seconds()/s.Throttled(w, links).Seconds()
+			f.add(measured, "%d workers: measured speedup", w)
+			f.add(modelled, "%d workers: modelled speedup", w)
+			f.add(modelled/measured, "%d workers: modelled / measured", w)
+		}
+	})
+}
+
+// thisRelease builds the working tree.
+func thisRelease(b *testing.B) Release {
+	b.Helper()
+	binary, err := chaos.Build(b.Context(), b.TempDir())
+	if err != nil {
+		b.Fatal(err)
+	}
+	const window = 200
+	spec := jobfile.Spec{Model: jobfile.ModelSpec{Kind: jobfile.ReKT}, Train: jobfile.TrainSpec{Epochs: 6}}.WithCurrentRules()
+	batch, _ := train.BatchAndRate(spec.Train, train.Size{Answers: 6_000_000, Sequences: 102_000}, window)
+	return Release{binary, cmp.Or(*batchFlag, batch), ", batch_scaling: " + spec.Train.BatchScaling}
+}
+
+// forEachLog calls round -rounds times for each value of -skills, and prints the figures that it adds.
+func forEachLog(b *testing.B, round func(events string, f figures)) {
+	b.Helper()
+	for _, skills := range numbers(b, *skillsFlag) {
+		events, err := writeEvents(b.TempDir(), *studentsFlag, skills)
+		if err != nil {
+			b.Fatal(err)
+		}
+		f := figures{}
+		for range *roundsFlag {
+			round(events, f)
+		}
+		fmt.Fprintf(os.Stdout, "%d students, %d items: median (range) of %d rounds\n%s\n", *studentsFlag, 40*skills, *roundsFlag, f) // b.Log would truncate it
+	}
+}
+
+// measureSeries runs a job on each number of one-core workers. All of them must train the same weights.
+func measureSeries(b *testing.B, run Run) Series {
+	b.Helper()
+	s := Series{OneCore: map[int]Cost{}}
+	for _, w := range append([]int{1}, numbers(b, *workersFlag)...) {
+		run.Workers, run.Cores = w, 1
+		s.OneCore[w] = mustMeasure(b, run)
+		if got, want := s.OneCore[w].Weights, s.OneCore[1].Weights; got != want {
+			b.Fatalf("%d workers: got the weights %s, want %s", w, got, want)
+		}
+	}
+	return s
+}
+
+func mustMeasure(b *testing.B, run Run) Cost {
+	b.Helper()
+	c, err := run.Measure(b.Context())
+	if err != nil {
+		b.Fatal(err)
+	}
+	return c
+}
+
+// measureThrottled returns the time of the train stage for each number of throttled workers. Runs share the throttle
+// while it has slots for them.
+func measureThrottled(b *testing.B, run Run, workers []int) map[int]time.Duration {
+	b.Helper()
+	ctx, cancel := context.WithCancel(b.Context())
+	var throttling sync.WaitGroup
+	defer throttling.Wait()
+	defer cancel()
+	run.Throttle = &Throttle{}
+	throttling.Go(func() { run.Throttle.Run(ctx) })
+	var mu sync.Mutex
+	took := map[int]time.Duration{}
+	for len(workers) > 0 {
+		if workers[0] > throttleSlots {
+			b.Fatalf("-workers: at most %d workers can be throttled", throttleSlots)
+		}
+		var runs errgroup.Group
+		for free := throttleSlots; len(workers) > 0 && workers[0] <= free; free, workers = free-workers[0], workers[1:] {
+			one := run
+			one.Workers = workers[0]
+			runs.Go(func() error {
+				c, err := one.Measure(ctx)
+				mu.Lock()
+				defer mu.Unlock()
+				took[one.Workers] = c.Wall
+				return err
+			})
+		}
+		if err := runs.Wait(); err != nil {
+			b.Fatal(err)
+		}
+	}
+	return took
+}
+
+// numbers parses a flag's comma-separated numbers.
+func numbers(b *testing.B, list string) (all []int) {
+	b.Helper()
+	for word := range strings.SplitSeq(list, ",") {
+		n, err := strconv.Atoi(word)
+		if err != nil || n < 1 {
+			b.Fatalf("%q is not a list of positive numbers", list)
+		}
+		all = append(all, n)
+	}
+	return all
+}
+
+// figures holds the values of each figure, one for each round.
+type figures map[string][]float64
+
+func (f figures) add(value float64, format string, args ...any) {
+	name := fmt.Sprintf(format, args...)
+	f[name] = append(f[name], value)
+}
+
+func (f figures) String() string {
+	var lines []string
+	for name, values := range f {
+		slices.Sort(values)
+		lines = append(lines, fmt.Sprintf("%-66s %7.2f (%.2f–%.2f)\n", name, values[len(values)/2], values[0], values[len(values)-1]))
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}

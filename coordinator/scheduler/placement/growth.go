@@ -1,0 +1,114 @@
+package placement
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// paceLife is how long the measurements of a stage remain valid, in milliseconds. The stage then grows and is measured
+// again, so that a temporary slowdown of the network does not limit it for good.
+const paceLife = 10 * 60_000
+
+// Growth records the measured speeds of elastic stages, by job and stage. LimitGrowth modifies it. It is not replicated,
+// so a new leader measures again.
+type Growth map[[2]string]*paces
+
+// paces holds the speeds of one stage.
+type paces struct {
+	since  int64             // time of the first measurement
+	round  uint64            // the latest round that was measured
+	bySize map[int]wire.Pace // by the number of members
+}
+
+// LimitGrowth returns the commands that keep each elastic stage at the number of members that is fastest. reports has
+// each stage's latest pace, keyed by job and stage. now is a monotonic time in milliseconds.
+func LimitGrowth(v *state.View, reports map[[2]string]wire.Pace, memory Growth, now int64) (decisions []Decision) {
+	running := map[[2]string]bool{}
+	for _, j := range v.OpenJobs() {
+		for s := range v.Running(j.ID) {
+			if s.Run != jobfile.Elastic || s.GrowsAlways {
+				continue
+			}
+			key := [2]string{s.Job, s.Name}
+			running[key] = true
+			r, ok := v.Round(nil, s.Job, s.Name)
+			pace := reports[key]
+			if !ok || r.Number != s.Round || pace.Round != r.Number || len(pace.Shares) != len(r.Members) {
+				continue
+			}
+			if memory[key] == nil {
+				memory[key] = &paces{since: now, bySize: map[int]wire.Pace{}}
+			}
+			if limit := memory[key].limitAfter(pace, max(s.Min, 1), now); limit != s.Limit {
+				decisions = append(decisions, Decision{wire.CmdLimitStage, wire.LimitStage{
+					Job: s.Job, Stage: s.Name, Round: r.Number, Limit: limit, Recall: tasksBeyond(limit, v, r, pace.Shares),
+				}})
+			}
+		}
+	}
+	maps.DeleteFunc(memory, func(key [2]string, _ *paces) bool { return !running[key] })
+	return decisions
+}
+
+// limitAfter records the pace of the current round, and returns the stage's limit, or 0 for no limit.
+//
+// Members that compute for at least half of a step cannot be faster with fewer members. Otherwise, the stage tries half
+// as many members for as long as that is no slower, and settles on the fastest number.
+func (p *paces) limitAfter(current wire.Pace, minSize int, now int64) int {
+	size := len(current.Shares)
+	if now-p.since > paceLife {
+		p.since, p.round = now, 0
+		clear(p.bySize)
+	}
+	if p.round != current.Round {
+		p.round, p.bySize[size] = current.Round, current
+	}
+	sizes := slices.Sorted(maps.Keys(p.bySize))
+	largest, at := sizes[len(sizes)-1], slices.Index(sizes, size)
+	if !mostlyWaits(p.bySize[largest]) {
+		return 0
+	}
+	half := max((size+1)/2, minSize)
+	isHalfKnown := half >= size || at > 0 && sizes[at-1] >= half
+	if !isHalfKnown && mostlyWaits(p.bySize[size]) && p.fastest(sizes[at:]) == size {
+		return half
+	}
+	if best := p.fastest(sizes); best < largest {
+		return best
+	}
+	return 0
+}
+
+// mostlyWaits reports whether a member computes for less than half of a step.
+func mostlyWaits(p wire.Pace) bool { return 2*p.ComputeNS < p.StepNS }
+
+// fastest returns the first of the ascending sizes whose step takes at most 5 % longer than the shortest.
+func (p *paces) fastest(sizes []int) int {
+	step := func(size int) int64 { return p.bySize[size].StepNS }
+	shortest := step(slices.MinFunc(sizes, func(a, b int) int { return cmp.Compare(step(a), step(b)) }))
+	return sizes[slices.IndexFunc(sizes, func(size int) bool { return step(size)-shortest <= shortest/20 })]
+}
+
+// tasksBeyond returns the tasks that must leave so that at most limit tasks remain. The members with the largest shares,
+// which are the fastest, remain. Tasks that have not joined the round yet leave first.
+func tasksBeyond(limit int, v *state.View, r *wire.Round, shares []int) (leaving []wire.TokenOf) {
+	share := func(k *wire.Task) int {
+		if rank := r.Rank(k.ID); rank >= 0 {
+			return shares[rank]
+		}
+		return -1
+	}
+	tasks := slices.DeleteFunc(slices.Collect(v.Held(r.Job, r.Stage)), func(k *wire.Task) bool { return k.Recalled != "" })
+	slices.SortFunc(tasks, func(a, b *wire.Task) int {
+		return cmp.Or(cmp.Compare(share(b), share(a)), cmp.Compare(a.Index, b.Index))
+	})
+	for at := limit; limit > 0 && at < len(tasks); at++ {
+		leaving = append(leaving, tokenOf(tasks[at]))
+	}
+	return leaving
+}

@@ -1,0 +1,112 @@
+package placement_test
+
+import (
+	"math"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+)
+
+// growthTest simulates an elastic stage whose members report their pace.
+type growthTest struct {
+	*roundTest
+	growth placement.Growth
+	// step returns the time of a step, and the part of it in which a member computes, in milliseconds.
+	step  func(members float64) (total, compute float64)
+	share func(node string) int
+}
+
+func newGrowthTest(t *testing.T, minTasks, workers int, step func(float64) (float64, float64)) *growthTest {
+	return &growthTest{newRoundTest(t, minTasks, workers), placement.Growth{}, step, func(string) int { return 1 }}
+}
+
+// settle lets the stage train until the leader changes nothing, and returns the sizes of its rounds and its limit.
+func (c *growthTest) settle() (sizes []int, limit int) {
+	for range 20 {
+		c.decide()
+		for _, k := range c.running() {
+			if k.Recalled == "" && c.round().Rank(k.ID) < 0 {
+				c.request(k, 0, "")
+			}
+		}
+		r := c.form()
+		c.leave()
+		c.decide()
+		total, compute := c.step(float64(len(r.Members)))
+		pace := wire.Pace{Round: r.Number, StepNS: int64(1e6 * total), ComputeNS: int64(1e6 * compute)}
+		for _, m := range r.Members {
+			pace.Shares = append(pace.Shares, c.share(m.Node))
+		}
+		sizes = append(sizes, len(r.Members))
+		decisions := placement.LimitGrowth(c.s.Read(), map[[2]string]wire.Pace{{"j", "train"}: pace}, c.growth, c.now)
+		if len(decisions) == 0 {
+			c.expect("running tasks", len(r.Members), len(c.running()))
+			s, _ := c.s.Read().Stage(nil, "j", "train")
+			return sizes, s.Limit
+		}
+		if out := c.apply(decisions[0].Number, decisions[0].Body); out.Code != wire.OK {
+			c.t.Fatalf("a decision was refused: %s", out.Error)
+		}
+	}
+	c.t.Fatalf("the stage does not settle: %v", sizes)
+	return nil, 0
+}
+
+// stepOf returns a step that divides its work among the members, and costs a fixed time plus a time for each peer.
+func stepOf(work, exchange, peer float64) func(float64) (float64, float64) {
+	return func(w float64) (float64, float64) { return work/w + math.Min(w-1, 1)*exchange + peer*(w-1), work / w }
+}
+
+func TestLimitGrowth_SettlesOnTheFastestSize(t *testing.T) {
+	for name, c := range map[string]struct {
+		minTasks int
+		step     func(float64) (float64, float64)
+		sizes    []int
+		limit    int
+	}{
+		"every worker helps":      {1, stepOf(640, 1, 0.1), []int{64}, 0},
+		"small batch":             {1, stepOf(3, 0.5, 0.1), []int{64, 32, 16, 8, 4, 2, 4}, 4},
+		"the probe was slower":    {1, stepOf(30, 4, 0.05), []int{64, 32, 16, 8, 16}, 16},
+		"waiting, but faster":     {1, stepOf(256, 5, 0), []int{64, 32, 64}, 0},
+		"slow network":            {1, stepOf(3, 50, 1), []int{64, 32, 16, 8, 4, 2, 1}, 1},
+		"never below train's min": {12, stepOf(3, 50, 1), []int{64, 32, 16, 12}, 12},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newGrowthTest(t, c.minTasks, 64, c.step)
+			sizes, limit := g.settle()
+			g.expect("sizes", c.sizes, sizes)
+			g.expect("limit", c.limit, limit)
+		})
+	}
+}
+
+func TestLimitGrowth_KeepsTheFastestWorkers(t *testing.T) {
+	c := newGrowthTest(t, 1, 4, stepOf(3, 50, 1))
+	c.share = func(node string) int { return map[string]int{"c": 700}[node] + 75 }
+	c.settle()
+	c.expect("workers", map[string]int{"c": 1}, c.granted("j"))
+}
+
+func TestLimitGrowth_MeasuresAgainLater(t *testing.T) {
+	c := newGrowthTest(t, 1, 4, stepOf(3, 50, 1))
+	c.settle()
+	c.step = stepOf(30, 1, 0)
+	_, limit := c.settle()
+	c.expect("limit soon after the network has recovered", 1, limit)
+	c.now += 11 * 60_000
+	sizes, limit := c.settle()
+	c.expect("sizes later", []int{1, 4}, sizes)
+	c.expect("limit later", 0, limit)
+}
+
+func TestSubmit_MarksAStageThatGrowsAlways(t *testing.T) {
+	for grow, want := range map[string]bool{jobfile.GrowAlways: true, jobfile.GrowAuto: false} {
+		for _, s := range submitAsCLI(t, rektFile+"train: {workers: {max: 4, grow: "+grow+"}}", wire.LevelGrowthLimit).Stages {
+			if s.Run == jobfile.Elastic && (s.GrowsAlways != want || s.Min != 1 || s.Tasks != 4) {
+				t.Errorf("grow: %s: got the stage %+v", grow, s)
+			}
+		}
+	}
+}

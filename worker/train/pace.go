@@ -1,0 +1,40 @@
+package train
+
+import (
+	"slices"
+	"time"
+
+	"cohort/coordinator/wire"
+)
+
+// A pace is measured over at least paceSteps steps and at least paceTime. The steps include two rebalancings, so that a
+// slow member has had its share reduced for most of them.
+const (
+	paceSteps = 3 * balanceEvery
+	paceTime  = time.Second
+)
+
+// paceMeter times the steps of a round, so that the leader can tell whether the stage gains from its members.
+type paceMeter struct {
+	round           uint64
+	since, previous time.Time // when the first and the latest step of this measurement began
+	steps, computes []time.Duration
+	latest          *wire.Pace // nil until the first measurement is complete
+}
+
+// record adds a step whose computation began at the given time. shares is balancer.shares.
+func (m *paceMeter) record(begin time.Time, compute time.Duration, shares []int) {
+	if m.since.IsZero() {
+		m.since, m.previous = begin, begin
+		return
+	}
+	m.steps, m.computes, m.previous = append(m.steps, begin.Sub(m.previous)), append(m.computes, compute), begin
+	if len(m.steps) < paceSteps || begin.Sub(m.since) < paceTime {
+		return
+	}
+	m.latest = &wire.Pace{Round: m.round, StepNS: median(m.steps).Nanoseconds(), ComputeNS: median(m.computes).Nanoseconds(), Shares: shares}
+	m.since, m.steps, m.computes = begin, m.steps[:0], m.computes[:0]
+}
+
+// median returns the median of at least one duration.
+func median(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
