@@ -31,7 +31,6 @@ func demoSpec(c *cli.Context) (jobfile.Spec, error) {
 	s.Name, s.Kind, s.Data = demoName, "pipeline", data
 	s.Data.Shards = c.Int("shards")
 	s.Train.Workers, s.Train.Seed = jobfile.UpTo(c.Int("workers")), uint32(c.Uint("seed"))
-	s.Train.Workers.Grow = jobfile.GrowAlways // the demo shows all workers at work, even if they share a core
 	s.Register, s.Deploy = jobfile.RegisterSpec{Model: demoName, Promote: true}, jobfile.DefaultDeploy()
 	s.Split.Seed = uint32(max(0, c.Int("fold")))
 	if s.Data.Events == "" {

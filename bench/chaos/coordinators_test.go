@@ -14,11 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/serving/attempts"
-
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/membership/rejoin"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dkt/simulate"
@@ -125,7 +124,7 @@ kind: train
 data: {events: "sha256:%s", columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}}
 split: {test: 0.2, valid: 0.2, seed: 1}
 model: {embed: 64, hidden: 64, dropout: 0.1}
-train: {workers: 2, batch: 16, epochs: 150, patience: 0, seed: 42}
+train: {workers: {max: 2, grow: always}, batch: 16, epochs: 150, patience: 0, seed: 42}
 `, hash))
 	s.must(err)
 	return r.ID

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"cohort/coordinator/wire"
 )
@@ -47,7 +48,8 @@ func (s *site) repeatGolden() *trainings {
 	}
 	r := &trainings{
 		s: s, quit: make(chan struct{}), ended: make(chan error, 1),
-		spec: fmt.Sprintf(jobText, s.upload(events), golden.spec), want: golden.Golden,
+		// The previous release does not know train.workers.grow.
+		spec: fmt.Sprintf(strings.Replace(jobText, ", grow: always", "", 1), s.upload(events), golden.spec), want: golden.Golden,
 	}
 	go func() { r.ended <- r.run() }()
 	return r

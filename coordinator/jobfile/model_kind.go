@@ -95,6 +95,15 @@ func (m ModelSpec) ReadsItems() bool { return m.Describe().Items }
 // MaxAnswers returns the maximum number of answers in a training step for which the gradient sums are exact.
 func (m ModelSpec) MaxAnswers() int { return MaxStepContributions / max(m.Describe().Contributions, 1) }
 
+// AnswersPerWindow returns the maximum number of answers that training predicts in a window. That is all answers except
+// the first, which only a kind with train.first_answers can predict.
+func (m ModelSpec) AnswersPerWindow(window int) int {
+	if m.Describe().Rules {
+		return window
+	}
+	return window - 1
+}
+
 // UsesGPU reports whether a GPU can train the model.
 func (m ModelSpec) UsesGPU() bool {
 	return !m.Describe().CPUOnly && (m.Engine == "" || m.Engine == "kernels")

@@ -280,6 +280,9 @@ const maxWorkers = 1024
 func (d *decoder) checkWorkers(w Workers) {
 	if w.Grow != "" {
 		d.oneOf("train.workers.grow", w.Grow, GrowAuto, GrowAlways)
+		if !d.has("train.workers.max") {
+			d.at("train.workers.grow", "needs train.workers.max, as in {max: 8, grow: always}")
+		}
 	}
 	if !d.has("train.workers.min") && !d.has("train.workers.max") {
 		d.between("train.workers", float64(w.Max), 1, maxWorkers)
@@ -322,11 +325,11 @@ func (d *decoder) checkContributions(s *Spec) {
 	if s.Train.Batch < 1 || s.Train.Accumulate < 1 || s.Data.Window < 2 {
 		return
 	}
-	answers := float64(s.Train.Batch) * float64(s.Train.Accumulate) * float64(s.Data.Window-1)
+	answers := float64(s.Train.Batch) * float64(s.Train.Accumulate) * float64(s.Model.AnswersPerWindow(s.Data.Window))
 	limit := s.Model.MaxAnswers()
 	if answers > float64(limit) {
-		d.at("train.batch", "%d × accumulate %d × (window − 1) %d is %.0f answers per step, but the maximum for exact gradient sums is %d: use a smaller batch",
-			s.Train.Batch, s.Train.Accumulate, s.Data.Window-1, answers, limit)
+		d.at("train.batch", "%d × accumulate %d × %d answers per window is %.0f answers per step, but the maximum for exact gradient sums is %d: use a smaller batch",
+			s.Train.Batch, s.Train.Accumulate, s.Model.AnswersPerWindow(s.Data.Window), answers, limit)
 	}
 }
 

@@ -233,7 +233,8 @@ type TrainSpec struct {
 	Length string `yaml:"length,omitempty" json:"length,omitempty"`
 	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `large` uses up to 256 sequences for
 	// each full million training answers, between 32 and 1,280, and leaves at least 450 steps in the first six epochs. Its
-	// default learning rate grows with the square root of the batch size, up to 0.06. `auto`, the previous default, uses a
+	// default learning rate grows with the square root of the batch size, up to 0.06. A batch above 32, even one that the job
+	// sets, also gets a warm-up and other betas for Adam. `auto`, the previous default, uses a
 	// quarter of that batch size. `fixed` uses at most 32 sequences. Default: `large`, or `auto` if the job sets
 	// `train.lr`, or searches `train.lr` or `train.batch`.
 	//

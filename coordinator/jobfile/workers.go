@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Workers is the range of the number of training workers. Training uses as many workers as are available, up to Max,
+// Workers is the range of the number of training workers. Training uses as many workers as make it faster, up to Max,
 // and waits if fewer than Min are available. A job file has either {min: 1, max: 8} or a number, which sets Max.
 type Workers struct {
 	Min int `yaml:"min"`

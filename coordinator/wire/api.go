@@ -140,7 +140,7 @@ type TrainingView struct {
 	LastMS     int64        `json:"last_recovery_ms"`
 	WorstMS    int64        `json:"worst_recovery_ms"`
 	Members    []MemberView `json:"members"`
-	Limit      int          `json:"limit,omitempty"` // see Stage.Limit
+	Limit      int          `json:"limit,omitempty"` // Stage.Limit, if the round has reached it
 }
 
 // MemberView is one member of the newest round.

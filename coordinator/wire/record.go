@@ -135,7 +135,7 @@ type Task struct {
 	Error    string    `json:"error"`           // the task's last error
 	Cause    Cause     `json:"cause,omitempty"` // cause of the error
 	Addr     string    `json:"addr,omitempty"`  // HOST:PORT at which a service task is ready; cleared when the assignment ends
-	// Recalled is the reason why a task of an elastic stage is being preempted. The task finishes a training step
+	// Recalled is the reason why a task of an elastic stage must leave, such as preemption. The task finishes a training step
 	// before it leaves, so no work is lost. The field is cleared when the assignment ends.
 	Recalled string `json:"recalled,omitempty"`
 	// Replaces is the id of the replica that this one will replace. It is cleared when that replica ends.

@@ -50,7 +50,8 @@ type Size struct {
 // of workers.
 func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate float64) {
 	batch, rate = baseBatch, baseRate
-	switch r, grows := batchRuleOf(t.BatchScaling); {
+	r, grows := batchRuleOf(t.BatchScaling)
+	switch {
 	case data.Answers < fewAnswers:
 		batch, rate = baseBatch/2, 2*baseRate
 	case grows && t.Batch == 0:
@@ -58,10 +59,16 @@ func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate f
 		step := min(int(data.Answers/1_000_000)*r.perMillion, steady, r.maxAnswers/window, r.maxSequences)
 		batch = max(step/max(t.Accumulate, 1)/baseBatch, 1) * baseBatch
 		rate = min(scaledRate(batch), r.maxRate)
-	case t.BatchScaling == jobfile.BatchScalingLarge && t.Batch > baseBatch:
-		rate = min(scaledRate(t.Batch), r.maxRate)
 	}
-	return cmp.Or(t.Batch, batch), cmp.Or(t.LR, rate)
+	if batch = cmp.Or(t.Batch, batch); isLargeBatch(t, batch) {
+		rate = min(scaledRate(batch*max(t.Accumulate, 1)), r.maxRate)
+	}
+	return batch, cmp.Or(t.LR, rate)
+}
+
+// isLargeBatch reports whether train.batch_scaling large changes the optimizer of a run with this batch size.
+func isLargeBatch(t jobfile.TrainSpec, batch int) bool {
+	return t.BatchScaling == jobfile.BatchScalingLarge && batch > baseBatch
 }
 
 // tuneForLargeBatch adapts a training run to the few, precise steps of train.batch_scaling large. Adam forgets earlier

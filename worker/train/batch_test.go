@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
+	"cohort/dkt"
 	"cohort/worker/task"
 	"cohort/worker/train/traintest"
 )
@@ -42,6 +43,7 @@ func TestBatchAndRate_FollowsTheSizeOfTheData(t *testing.T) {
 		{jobfile.TrainSpec{BatchScaling: larger}, large, 200, 1280, 0.06},
 		{jobfile.TrainSpec{BatchScaling: larger, Epochs: 1}, large, 200, 224, 0.026},
 		{jobfile.TrainSpec{BatchScaling: larger}, large, 500, 512, 0.04},
+		{jobfile.TrainSpec{BatchScaling: larger, Accumulate: 8}, large, 200, 160, 0.06},
 		{jobfile.TrainSpec{BatchScaling: larger, Batch: 128}, large, 200, 128, 0.02},
 		{jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingFixed}, large, 200, 32, 0.01},
 		{jobfile.TrainSpec{}, large, 200, 32, 0.01}, // a job that was stored before train.batch_scaling existed
@@ -59,7 +61,7 @@ func TestBatchAndRate_NeverGrowsBeyondTheFixedPointLimit(t *testing.T) {
 	for window := 2; window <= 4096; window++ {
 		for accumulate := 1; accumulate <= 12; accumulate++ {
 			batch, _ := BatchAndRate(jobfile.TrainSpec{BatchScaling: jobfile.BatchScalingLarge, Epochs: 6, Accumulate: accumulate}, Size{1 << 40, 1 << 30}, window)
-			if n := batch * accumulate * (window - 1); batch > baseBatch && n > limit {
+			if n := batch * accumulate * window; batch > baseBatch && n > limit {
 				t.Fatalf("window %d, accumulate %d: a step has up to %d answers, want at most %d", window, accumulate, n, limit)
 			}
 		}
@@ -114,6 +116,19 @@ func TestLargeBatch_HasOneHashAndOneValidation(t *testing.T) {
 				t.Errorf("member %d of %d: got the weights %s in %s with %+v, want %s in %s with %+v",
 					rank, members, got.Weights, file, got.Valid, wantWeights, wantFile, first.Valid)
 			}
+		}
+	}
+}
+
+func TestCheckStepSize_KeepsTheLimitOfEarlierVersions(t *testing.T) {
+	t.Parallel()
+	s := traintest.ReKT()
+	s.Window = 200
+	current := stagekind.VersionAt(stagekind.Train, stagekind.LargerBatches)
+	for version, largest := range map[int]int{current - 1: 329, current: 1310} {
+		fits, exceeds := dkt.Config{Batch: largest, Accumulate: 1}, dkt.Config{Batch: largest + 1, Accumulate: 1}
+		if checkStepSize(fits, s, version) != nil || checkStepSize(exceeds, s, version) == nil {
+			t.Errorf("version %d: want %d to be the largest batch", version, largest)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package train
 
 import (
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt"
 	"cohort/dkt/sequence"
@@ -34,7 +35,7 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		c.Rate.Falls = t.Epochs
 		part := data.Parts[sequence.Train]
 		c.Batch, c.Rate.Base = BatchAndRate(t, Size{part.Answers(), len(part.Seqs)}, s.Window)
-		if t.BatchScaling == jobfile.BatchScalingLarge && c.Batch > baseBatch {
+		if isLargeBatch(t, c.Batch) {
 			tuneForLargeBatch(&c)
 		}
 	}
@@ -50,14 +51,23 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 	if t.Optimizer == "adamw" {
 		c.Decay = t.WeightDecay
 	}
-	if n := c.Batch * c.Accumulate * (s.Window - 1); n > m.MaxAnswers() {
-		return c, inputf("train: batch × accumulate × (window − 1) is %d, but the maximum for exact gradient sums is %d: use a smaller batch", n,
-			m.MaxAnswers())
-	}
 	if err := c.Validate(); err != nil {
 		return c, inputf("train: %v", err)
 	}
 	return c, nil
+}
+
+// checkStepSize returns a *model.InputError if the sums of a step might not be exact. Earlier versions of the stage keep
+// their lower limit, so that workers of two releases reject the same jobs.
+func checkStepSize(c dkt.Config, s wire.TrainSettings, version int) error {
+	answers, limit := s.Model.AnswersPerWindow(s.Window), s.Model.MaxAnswers()
+	if version < stagekind.VersionAt(stagekind.Train, stagekind.LargerBatches) {
+		answers, limit = s.Window-1, jobfile.MaxContributions/max(s.Model.Describe().Contributions, 1)
+	}
+	if n := c.Batch * c.Accumulate * answers; n > limit {
+		return inputf("train: a step has up to %d answers, but the maximum for exact gradient sums is %d: use a smaller batch", n, limit)
+	}
+	return nil
 }
 
 // KernelPath returns the kernels that a task uses on the CPU.

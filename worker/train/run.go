@@ -85,6 +85,9 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	if err != nil {
 		return nil, err
 	}
+	if err := checkStepSize(config, s, a.Stage.CodeVersion()); err != nil {
+		return nil, err
+	}
 	e, err := NewEngine(env, a, config.Shape, s.Model, s.Train)
 	if err != nil {
 		return nil, err

@@ -21,7 +21,10 @@ func (v *View) trainingView(w *Watch, stages []*wire.Stage) *wire.TrainingView {
 	if !ok {
 		return nil
 	}
-	t := &wire.TrainingView{Stage: stage.Name, Round: r.Number, Rounds: r.Count, Losses: r.Losses, Limit: stage.Limit, Members: []wire.MemberView{}}
+	t := &wire.TrainingView{Stage: stage.Name, Round: r.Number, Rounds: r.Count, Losses: r.Losses, Members: []wire.MemberView{}}
+	if len(r.Members) >= stage.Limit {
+		t.Limit = stage.Limit
+	}
 	for rank, m := range r.Members {
 		t.Members = append(t.Members, wire.MemberView{Member: m, Rank: rank})
 	}

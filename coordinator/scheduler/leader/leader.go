@@ -117,8 +117,8 @@ func (l *loop) decide(ctx context.Context, studies map[string]placement.Looked, 
 		noWait(func() { l.extendStudies(ctx, studies) }),
 		l.fireSchedules,
 		l.rollOutDeployments,
+		noWait(func() { l.limitGrowth(ctx) }), // before formRounds, which makes the requests stale
 		func(ctx context.Context) time.Duration { return l.formRounds(ctx, rounds) },
-		noWait(func() { l.limitGrowth(ctx) }),
 		l.moveReplicas,
 		l.placeTasks,
 	} {
@@ -191,7 +191,7 @@ func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Dur
 // limitGrowth proposes to shrink the elastic stages that do not gain from all their members, and to let the others grow.
 func (l *loop) limitGrowth(ctx context.Context) {
 	v := l.State.Read()
-	for _, d := range placement.LimitGrowth(v, l.leader.currentPaces(v), l.growth, l.leader.now()) {
+	for _, d := range placement.LimitGrowth(v, l.leader.currentPaces(v), l.leader.pending(v), l.growth, l.leader.now()) {
 		l.Try(ctx, d.Number, d.Body)
 	}
 }

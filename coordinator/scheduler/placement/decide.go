@@ -26,7 +26,7 @@ const maxPlacements = 256
 //
 // Jobs are considered by descending priority, and then from oldest to newest. The tasks of a gang are assigned together
 // or not at all. An elastic stage first gets its minimum number of tasks. After all jobs of the same priority have been
-// considered, it grows onto the nodes and GPUs that it does not use yet.
+// considered, it grows onto the nodes and GPUs that it does not use yet, up to its limit (see LimitGrowth).
 //
 // Elastic tasks on CPUs and test tasks also get the spare cores of their nodes, because they can use any number of
 // cores. Trials do not, because other trials run on the same node. If a job finds no capacity, it preempts (recalls)

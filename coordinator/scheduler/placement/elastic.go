@@ -51,8 +51,8 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	p.growing = append(p.growing, g)
 }
 
-// growElastic gives each elastic stage, in job order, a task on every node and GPU that it does not use yet. It then
-// grants the spare cores of the nodes to the newly assigned tasks.
+// growElastic gives each elastic stage, in job order, a task on every node and GPU that it does not use yet, up to the
+// stage's limit. It then grants the spare cores of the nodes to the newly assigned tasks.
 func (p *planner) growElastic() {
 	for _, g := range p.growing {
 		occupied := p.occupied[g.s.Job+"/"+g.s.Name]

@@ -2,6 +2,7 @@ package placement
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"cohort/coordinator/jobfile"
@@ -15,7 +16,6 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 	columns, rules := spec.Data.Columns, spec.NamedRules()
 	lacksItems := (spec.Kind == "train" || spec.Kind == "pipeline") && spec.Model.ReadsItems() && columns.Item == "" &&
 		!strings.HasPrefix(spec.Data.Events, "dataset:")
-	contributions := spec.Train.Batch * spec.Train.Accumulate * (spec.Data.Window - 1) * max(spec.Model.Describe().Contributions, 1)
 	for _, feature := range []struct {
 		used  bool
 		level int
@@ -31,7 +31,7 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		{gpuPercent > 0, spec.Model.Describe().GPULevel, "train.gpu for a model of kind " + spec.Model.Kind + " requires"},
 		{spec.Train.BF16OnCPU(), stagekind.BF16OnCPUs, "train.precision bf16 with train.gpu none requires"},
 		{spec.Train.BatchScaling == jobfile.BatchScalingLarge, stagekind.LargerBatches, "train.batch_scaling large requires"},
-		{contributions > jobfile.MaxContributions, stagekind.LargerBatches, "a train.batch of this size requires"},
+		{maxContributions(spec) > jobfile.MaxContributions, stagekind.LargerBatches, "a train.batch of this size requires"},
 		{spec.Train.Workers.Grow != "", wire.LevelGrowthLimit, "train.workers.grow requires"},
 		{spec.Train.BatchScaling != "", stagekind.LargeBatches, "train.batch_scaling requires"},
 		{len(rules) > 0, stagekind.ReliablePredictions, strings.Join(rules[:min(len(rules), 1)], "") + " requires"},
@@ -50,4 +50,22 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		}
 	}
 	return nil
+}
+
+// maxContributions returns the number of terms that a step of the job, or of one of its trials, may add to a gradient
+// entry, as earlier releases count them.
+func maxContributions(spec jobfile.Spec) float64 {
+	largest := func(key string, value int) float64 {
+		domain, n := spec.Tune.Space[key], float64(value)
+		if domain.High != nil {
+			n = max(n, *domain.High)
+		}
+		for _, v := range domain.Values {
+			listed, _ := strconv.ParseFloat(fmt.Sprint(v), 64) // the parser has accepted it as a number
+			n = max(n, listed)
+		}
+		return n
+	}
+	sequences := largest("train.batch", spec.Train.Batch) * largest("train.accumulate", spec.Train.Accumulate)
+	return sequences * float64((spec.Data.Window-1)*max(spec.Model.Describe().Contributions, 1))
 }

@@ -10,7 +10,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// paceLife is how long the measurements of a stage remain valid, in milliseconds. The stage then grows and is measured
+// paceLife is how long the measurements of a stage remain valid, in milliseconds. The stage is then measured
 // again, so that a temporary slowdown of the network does not limit it for good.
 const paceLife = 10 * 60_000
 
@@ -26,28 +26,32 @@ type paces struct {
 }
 
 // LimitGrowth returns the commands that keep each elastic stage at the number of members that is fastest. reports has
-// each stage's latest pace, keyed by job and stage. now is a monotonic time in milliseconds.
-func LimitGrowth(v *state.View, reports map[[2]string]wire.Pace, memory Growth, now int64) (decisions []Decision) {
+// each stage's latest pace, keyed by job and stage. The other arguments are like those of FormRounds.
+func LimitGrowth(
+	v *state.View, reports map[[2]string]wire.Pace, requests map[string]PendingRequest, memory Growth, now int64,
+) (decisions []Decision) {
 	running := map[[2]string]bool{}
 	for _, j := range v.OpenJobs() {
 		for s := range v.Running(j.ID) {
-			if s.Run != jobfile.Elastic || s.GrowsAlways {
+			r, ok := v.Round(nil, s.Job, s.Name)
+			if s.Run != jobfile.Elastic || s.GrowsAlways || !ok || r.Number != s.Round {
 				continue
 			}
 			key := [2]string{s.Job, s.Name}
 			running[key] = true
-			r, ok := v.Round(nil, s.Job, s.Name)
-			pace := reports[key]
-			if !ok || r.Number != s.Round || pace.Round != r.Number || len(pace.Shares) != len(r.Members) {
-				continue
+			c := wire.LimitStage{Job: s.Job, Stage: s.Name, Round: r.Number, Limit: s.Limit}
+			if isPartitioned(r, requests) { // the stage may need other workers to continue at all
+				c.Limit = 0
+				delete(memory, key)
+			} else if pace := reports[key]; pace.Round == r.Number && len(pace.Shares) == len(r.Members) {
+				if memory[key] == nil {
+					memory[key] = &paces{since: now, bySize: map[int]wire.Pace{}}
+				}
+				c.Limit = memory[key].limitAfter(pace, s, now)
+				c.Recall = tasksBeyond(c.Limit, v, r, pace.Shares)
 			}
-			if memory[key] == nil {
-				memory[key] = &paces{since: now, bySize: map[int]wire.Pace{}}
-			}
-			if limit := memory[key].limitAfter(pace, max(s.Min, 1), now); limit != s.Limit {
-				decisions = append(decisions, Decision{wire.CmdLimitStage, wire.LimitStage{
-					Job: s.Job, Stage: s.Name, Round: r.Number, Limit: limit, Recall: tasksBeyond(limit, v, r, pace.Shares),
-				}})
+			if c.Limit != s.Limit {
+				decisions = append(decisions, Decision{wire.CmdLimitStage, c})
 			}
 		}
 	}
@@ -55,11 +59,19 @@ func LimitGrowth(v *state.View, reports map[[2]string]wire.Pace, memory Growth, 
 	return decisions
 }
 
+// isPartitioned reports whether a member of a round could not connect to another member.
+func isPartitioned(r *wire.Round, requests map[string]PendingRequest) bool {
+	return slices.ContainsFunc(r.Members, func(m wire.Member) bool {
+		return requests[m.Task].Round == r.Number && requests[m.Task].Accused != ""
+	})
+}
+
 // limitAfter records the pace of the current round, and returns the stage's limit, or 0 for no limit.
 //
 // Members that compute for at least half of a step cannot be faster with fewer members. Otherwise, the stage tries half
-// as many members for as long as that is no slower, and settles on the fastest number.
-func (p *paces) limitAfter(current wire.Pace, minSize int, now int64) int {
+// as many members for as long as that is no slower, and settles on the fastest number. If that is the largest number
+// measured, an existing limit doubles. Lifting it at once could preempt many tasks for nothing.
+func (p *paces) limitAfter(current wire.Pace, s *wire.Stage, now int64) int {
 	size := len(current.Shares)
 	if now-p.since > paceLife {
 		p.since, p.round = now, 0
@@ -70,18 +82,20 @@ func (p *paces) limitAfter(current wire.Pace, minSize int, now int64) int {
 	}
 	sizes := slices.Sorted(maps.Keys(p.bySize))
 	largest, at := sizes[len(sizes)-1], slices.Index(sizes, size)
-	if !mostlyWaits(p.bySize[largest]) {
+	if mostlyWaits(p.bySize[largest]) {
+		half := max((size+1)/2, s.Min)
+		isHalfKnown := half >= size || at > 0 && sizes[at-1] >= half
+		if !isHalfKnown && mostlyWaits(p.bySize[size]) && p.fastest(sizes[at:]) == size {
+			return half
+		}
+		if best := p.fastest(sizes); best < largest {
+			return best
+		}
+	}
+	if s.Limit == 0 || 2*largest >= s.Tasks {
 		return 0
 	}
-	half := max((size+1)/2, minSize)
-	isHalfKnown := half >= size || at > 0 && sizes[at-1] >= half
-	if !isHalfKnown && mostlyWaits(p.bySize[size]) && p.fastest(sizes[at:]) == size {
-		return half
-	}
-	if best := p.fastest(sizes); best < largest {
-		return best
-	}
-	return 0
+	return 2 * largest
 }
 
 // mostlyWaits reports whether a member computes for less than half of a step.

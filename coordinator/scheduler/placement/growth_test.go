@@ -40,7 +40,7 @@ func (c *growthTest) settle() (sizes []int, limit int) {
 			pace.Shares = append(pace.Shares, c.share(m.Node))
 		}
 		sizes = append(sizes, len(r.Members))
-		decisions := placement.LimitGrowth(c.s.Read(), map[[2]string]wire.Pace{{"j", "train"}: pace}, c.growth, c.now)
+		decisions := placement.LimitGrowth(c.s.Read(), map[[2]string]wire.Pace{{"j", "train"}: pace}, c.requests, c.growth, c.now)
 		if len(decisions) == 0 {
 			c.expect("running tasks", len(r.Members), len(c.running()))
 			s, _ := c.s.Read().Stage(nil, "j", "train")
@@ -90,15 +90,28 @@ func TestLimitGrowth_KeepsTheFastestWorkers(t *testing.T) {
 }
 
 func TestLimitGrowth_MeasuresAgainLater(t *testing.T) {
-	c := newGrowthTest(t, 1, 4, stepOf(3, 50, 1))
+	c := newGrowthTest(t, 1, 12, stepOf(3, 50, 1))
 	c.settle()
 	c.step = stepOf(30, 1, 0)
 	_, limit := c.settle()
 	c.expect("limit soon after the network has recovered", 1, limit)
 	c.now += 11 * 60_000
 	sizes, limit := c.settle()
-	c.expect("sizes later", []int{1, 4}, sizes)
+	c.expect("sizes later", []int{1, 2, 4, 8, 12}, sizes)
 	c.expect("limit later", 0, limit)
+}
+
+// Two members that cannot reach each other would never complete a step.
+func TestLimitGrowth_LiftsTheLimitDuringAPartition(t *testing.T) {
+	c := newGrowthTest(t, 2, 8, stepOf(3, 50, 1))
+	c.settle()
+	members := c.running()
+	c.request(members[0], 0, members[1].ID)
+	for _, d := range placement.LimitGrowth(c.s.Read(), nil, c.requests, c.growth, c.now) {
+		c.apply(d.Number, d.Body)
+	}
+	c.decide()
+	c.expect("tasks before and during the partition", []int{2, 8}, []int{len(members), len(c.running())})
 }
 
 func TestSubmit_MarksAStageThatGrowsAlways(t *testing.T) {

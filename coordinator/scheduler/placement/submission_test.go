@@ -88,7 +88,8 @@ func TestSubmit_ScalesTheBatchOnlyIfTheFileSetsNone(t *testing.T) {
 func TestSubmit_RejectsRulesBeforeTheirFeatureLevel(t *testing.T) {
 	for train, level := range map[string]int{
 		"{first_answers: include}": stagekind.ReliablePredictions, "{batch_scaling: auto}": stagekind.LargeBatches,
-		"{batch_scaling: large}": stagekind.LargerBatches, "{batch: 330}": stagekind.LargerBatches, "{workers: {grow: always}}": wire.LevelGrowthLimit,
+		"{batch_scaling: large}": stagekind.LargerBatches, "{batch: 330}": stagekind.LargerBatches, "{workers: {max: 2, grow: always}}": wire.LevelGrowthLimit,
+		"{}\ntune: {trials: 2, space: {train.batch: {values: [256, 512]}}}": stagekind.LargerBatches,
 	} {
 		if _, err := placement.Submit(rektFile+"train: "+train, placement.Run{Level: level}); err != nil {
 			t.Errorf("%s at level %d: %v", train, level, err)
