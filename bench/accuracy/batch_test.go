@@ -34,10 +34,11 @@ import (
 )
 
 var (
+	skillsFlag   = flag.Int("skills", simulate.DefaultConfig().Skills, "simulate so many skills, with 40 items each")
 	studentsFlag = flag.Int("students", 170_000, "simulate so many students, with about 59 answers each")
 	logFlag      = flag.String("log", "", "use this ASSISTments `file` of COHORT_TEST_DATA instead of simulated students")
 	seedsFlag    = flag.String("seeds", "1,2,3,4,5", "values of train.seed")
-	batchesFlag  = flag.String("batches", "auto,large", "values of train.batch or train.batch_scaling, each with an optional train.lr, as in 64@0.02")
+	batchesFlag  = flag.String("batches", "auto,large", "values of train.batch_scaling, train.batch or both, each with an optional train.lr, as in large+64@0.02")
 	epochsFlag   = flag.Int("epochs", 0, "train.epochs; 0 selects the default")
 )
 
@@ -66,9 +67,13 @@ func BenchmarkBatch(b *testing.B) {
 func batchSettings(b *testing.B, batch, seed string) wire.TrainSettings {
 	b.Helper()
 	size, rate, hasRate := strings.Cut(batch, "@")
-	keys := fmt.Sprintf("batch: %s, seed: %s", size, seed)
-	if _, err := strconv.Atoi(size); err != nil {
-		keys = fmt.Sprintf("batch_scaling: %s, seed: %s", size, seed)
+	keys := "seed: " + seed
+	for word := range strings.SplitSeq(size, "+") {
+		if _, err := strconv.Atoi(word); err != nil {
+			keys += ", batch_scaling: " + word
+		} else {
+			keys += ", batch: " + word
+		}
 	}
 	if hasRate {
 		keys += ", lr: " + rate
@@ -158,7 +163,7 @@ func loadStudents(b *testing.B) (*traintest.Students, *traintest.Blobs) {
 		err = readAnswers(logtest.RealLog(b, *logFlag), add)
 	} else {
 		config := simulate.DefaultConfig()
-		config.Students = *studentsFlag
+		config.Students, config.Skills = *studentsFlag, *skillsFlag
 		_, err = simulate.Learners(config, add)
 	}
 	names, encodeErr := json.Marshal(s.Items)
