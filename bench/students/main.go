@@ -1,5 +1,6 @@
 // Students measures whether the costs of the student API grow with the attempt log. It runs real
-// processes at two sizes, prints one table, and exits with code 1 if a cost exceeds its limit.
+// processes at two sizes, prints one table, and exits with code 1 if a cost exceeds its limit. With -before, it
+// compares the cost of requests with two binaries instead.
 // "make bench-students" runs it, and DESIGN.md describes the workload and the method.
 package main
 
@@ -20,6 +21,8 @@ import (
 // options are the command-line flags.
 type options struct {
 	binary       string
+	before       string // if set, the binary with which to compare the cost of requests
+	pairs        int
 	small, large int // numbers of students
 	active       int // number of students whose answers are interleaved in the log; 0 means all
 	coordinators int
@@ -30,6 +33,8 @@ type options struct {
 func main() {
 	var o options
 	flag.StringVar(&o.binary, "binary", "bin/cohort", "the cohort binary to measure")
+	flag.StringVar(&o.before, "before", "", "compare the CPU time of a read and an attempt with this binary, at the small size only")
+	flag.IntVar(&o.pairs, "pairs", 5, "number of paired measurements for -before")
 	flag.IntVar(&o.small, "small", 50_000, "number of students at the small size; each has 20 attempts")
 	flag.IntVar(&o.large, "large", 500_000, "number of students at the large size")
 	flag.IntVar(&o.active, "active", 5_000, "number of students who answer in the same stretch of the log; 0 means all")
@@ -68,6 +73,12 @@ func run(ctx context.Context, o options, out io.Writer, log *slog.Logger) (err e
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
 
+	if o.before != "" {
+		if o.before, err = filepath.Abs(o.before); err != nil {
+			return err
+		}
+		return compare(ctx, o, out, log)
+	}
 	var small, large costs
 	for _, part := range []struct {
 		name      string

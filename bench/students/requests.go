@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
 )
 
 const (
@@ -29,22 +30,31 @@ const (
 // requests.
 func samplesFor(o options) int { return min(2_000, o.small/10) }
 
-// repeat calls request for k from 0 to n-1, but starts no call once limit has elapsed. A limit of 0 means none. It
-// returns the number of calls.
-func repeat(ctx context.Context, n int, limit time.Duration, request func(ctx context.Context, k int) error) (calls int, err error) {
+// traffic describes how a series of requests is sent.
+type traffic struct {
+	rate  int           // requests per second; if 0, each client sends a request as soon as it has a response
+	limit time.Duration // no request starts after this time; 0 means no limit
+}
+
+// repeat calls request for k from 0 to n-1, and returns the number of calls.
+func (t traffic) repeat(ctx context.Context, n int, request func(ctx context.Context, k int) error) (calls int, err error) {
 	requests, ctx := errgroup.WithContext(ctx)
-	requests.SetLimit(clients)
-	for began := time.Now(); calls < n && (limit == 0 || time.Since(began) < limit); calls++ {
+	requests.SetLimit(max(clients, t.rate/10))
+	for began := time.Now(); calls < n && (t.limit == 0 || time.Since(began) < t.limit); calls++ {
 		k := calls
+		if t.rate > 0 {
+			sleep.For(ctx, time.Duration(k)*time.Second/time.Duration(t.rate)-time.Since(began))
+		}
 		requests.Go(func() error { return request(ctx, k) })
 	}
 	return calls, requests.Wait()
 }
 
 // costPerRead sends up to n requests. It returns their mean cost and the number sent.
-func (c *cluster) costPerRead(ctx context.Context, n int, request func(ctx context.Context, k int) error) (mean float64, calls int, err error) {
+func (c *cluster) costPerRead(ctx context.Context, t traffic, n int, request func(ctx context.Context, k int) error) (mean float64, calls int, err error) {
+	t.limit = maxSampling
 	total, err := c.cost(ctx, func() (err error) {
-		calls, err = repeat(ctx, n, maxSampling, request)
+		calls, err = t.repeat(ctx, n, request)
 		return err
 	})
 	return total / float64(calls), calls, err
@@ -54,7 +64,7 @@ func (c *cluster) measurePages(ctx context.Context, into *costs) (err error) {
 	if into.firstPage, err = c.cost(ctx, func() error { return c.listPage(ctx, "") }); err != nil {
 		return err
 	}
-	into.page, _, err = c.costPerRead(ctx, pagesPerSample*c.samples, func(ctx context.Context, _ int) error {
+	into.page, _, err = c.costPerRead(ctx, traffic{}, pagesPerSample*c.samples, func(ctx context.Context, _ int) error {
 		// Masked IDs are uniformly distributed, so a page that starts in the lower half of the ID range is full.
 		return c.listPage(ctx, fmt.Sprintf("%016x%016x", rand.Uint64()/2, 0))
 	})
@@ -70,11 +80,15 @@ func (c *cluster) listPage(ctx context.Context, after string) error {
 	return err
 }
 
-// measureRequests reads students who are in no cache, and then records single attempts for the same students.
-func (c *cluster) measureRequests(ctx context.Context, into *costs) (err error) {
-	n, read, singleAttempts := c.samples, 0, attemptsPerSample*c.samples
-	into.coldRead, read, err = c.costPerRead(ctx, n, func(ctx context.Context, k int) error {
-		view, err := c.API.Student(ctx, modelName, studentID(c.sample(k, n)))
+func (c *cluster) measureRequests(ctx context.Context, into *costs) error {
+	return c.measureStudents(ctx, into, traffic{}, c.samples, attemptsPerSample, func(k int) int { return c.sample(k, c.samples) })
+}
+
+// measureStudents reads n students who are in no cache, and then records single attempts for the same students.
+func (c *cluster) measureStudents(ctx context.Context, into *costs, t traffic, n, attemptsEach int, student func(k int) int) (err error) {
+	read, singleAttempts := 0, attemptsEach*n
+	into.coldRead, read, err = c.costPerRead(ctx, t, n, func(ctx context.Context, k int) error {
+		view, err := c.API.Student(ctx, modelName, studentID(student(k)))
 		if err == nil && (view.Model == nil || view.Answers != attemptsPerStudent) {
 			err = fmt.Errorf("%s has %d answers, want %d and a prediction: %s", view.Student, view.Answers, attemptsPerStudent, view.Why)
 		}
@@ -84,7 +98,7 @@ func (c *cluster) measureRequests(ctx context.Context, into *costs) (err error) 
 		return err
 	}
 	total, err := c.cost(ctx, func() error {
-		_, err := repeat(ctx, singleAttempts, 0, func(ctx context.Context, k int) error { return c.send(ctx, c.sample(k%read, n), 1) })
+		_, err := t.repeat(ctx, singleAttempts, func(ctx context.Context, k int) error { return c.send(ctx, student(k%read), 1) })
 		if err != nil {
 			return err
 		}
@@ -101,7 +115,7 @@ func (c *cluster) sendLiveAttempts(ctx context.Context) error {
 	if err := c.send(ctx, erasedStudent, 5); err != nil {
 		return err
 	}
-	_, err := repeat(ctx, c.students/studentsPerNewcomer, 0, func(ctx context.Context, k int) error {
+	_, err := traffic{}.repeat(ctx, c.students/studentsPerNewcomer, func(ctx context.Context, k int) error {
 		return c.send(ctx, c.students+k, attemptsPerStudent)
 	})
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,6 +83,18 @@ func TestReport_EnforcesLimits(t *testing.T) {
 func TestPhaseSeconds_ReadsOneCounter(t *testing.T) {
 	const metrics = "# HELP a_total text\na_total{phase=\"datasets\"} 1.5e+01\na_total{node=\"c1\",phase=\"disk\"} 2\nba_total{phase=\"other\"} 3\n"
 	if diff := cmp.Diff(map[string]float64{"datasets": 15, "disk": 2}, phaseSeconds(metrics, "a_total")); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestReportPairs_TakesTheMedianOfTheRatios(t *testing.T) {
+	round := func(seconds float64) []float64 { return slices.Repeat([]float64{seconds}, len(comparedRows())) }
+	var out strings.Builder
+	if err := reportPairs(&out, [][]float64{round(1), round(2), round(4)}, [][]float64{round(.9), round(.4), round(2)}); err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Fields(strings.TrimPrefix(strings.Split(out.String(), "\n")[1], comparedRows()[0]))
+	if diff := cmp.Diff([]string{"2000.000", "900.000", "0.50", "0.20", "to", "0.90"}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
