@@ -29,6 +29,7 @@ func (r *Replica) handler() http.Handler {
 	mux.Handle("GET /metrics", r.metrics.handler())
 	mux.Handle("POST /invocations", r.metrics.instrument("/invocations", r.handleInvocations))
 	mux.Handle("POST /v1/step", r.metrics.instrument("/v1/step", r.handleStep))
+	mux.HandleFunc("GET /v1/step", r.handleStream)
 	return mux
 }
 
@@ -59,29 +60,37 @@ func badRequest(format string, args ...any) error {
 
 // writeFailure sends an error response in the format of MLflow's scoring server.
 func (r *Replica) writeFailure(w http.ResponseWriter, err error) {
-	var bad *requestError
-	switch {
-	case errors.As(err, &bad) && bad.status == http.StatusUnsupportedMediaType:
+	if bad, ok := errors.AsType[*requestError](err); ok && bad.status == http.StatusUnsupportedMediaType {
 		writeText(w, bad.status, bad.text)
-	case errors.As(err, &bad):
-		writeError(w, bad.status, "BAD_REQUEST", bad.text)
-	case errors.Is(err, context.DeadlineExceeded):
-		writeError(w, http.StatusGatewayTimeout, "DEADLINE_EXCEEDED", "Request processing time exceeded limit")
-	case errors.Is(err, batch.ErrBusy), errors.Is(err, batch.ErrClosed):
-		w.Header().Set("Retry-After", "1")
-		writeError(w, http.StatusServiceUnavailable, "TEMPORARILY_UNAVAILABLE", err.Error())
-	case errors.Is(err, context.Canceled):
-		writeError(w, http.StatusServiceUnavailable, "CANCELLED", "the request was cancelled")
-	default:
-		r.log.Error("request failed", "error", err)
-		writeError(w, http.StatusInternalServerError, "INTERNAL_ERROR", err.Error())
+		return
 	}
+	if errors.Is(err, batch.ErrBusy) || errors.Is(err, batch.ErrClosed) {
+		w.Header().Set("Retry-After", "1")
+	}
+	status, body := r.describeFailure(err)
+	writeJSON(w, status, body)
 }
 
-// writeError sends a JSON response with an error code and a message.
-func writeError(w http.ResponseWriter, status int, code, message string) {
+// describeFailure returns the status and the JSON body of an error response. It logs unexpected errors.
+func (r *Replica) describeFailure(err error) (status int, body []byte) {
+	var bad *requestError
+	switch {
+	case errors.As(err, &bad):
+		return bad.status, errorBody("BAD_REQUEST", bad.text)
+	case errors.Is(err, context.DeadlineExceeded):
+		return http.StatusGatewayTimeout, errorBody("DEADLINE_EXCEEDED", "Request processing time exceeded limit")
+	case errors.Is(err, batch.ErrBusy), errors.Is(err, batch.ErrClosed):
+		return http.StatusServiceUnavailable, errorBody("TEMPORARILY_UNAVAILABLE", err.Error())
+	case errors.Is(err, context.Canceled):
+		return http.StatusServiceUnavailable, errorBody("CANCELLED", "the request was cancelled")
+	}
+	r.log.Error("request failed", "error", err)
+	return http.StatusInternalServerError, errorBody("INTERNAL_ERROR", err.Error())
+}
+
+func errorBody(code, message string) []byte {
 	body, _ := json.Marshal(map[string]string{"error_code": code, "message": message}) // strings can always be encoded
-	writeJSON(w, status, append(body, '\n'))
+	return append(body, '\n')
 }
 
 // contentType returns a request's media type, which is application/json or text/csv. UTF-8 is the

@@ -3,6 +3,7 @@ package serve
 import (
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -63,6 +64,12 @@ func (s *metrics) addGauges(m *served, st *lru.Cache[string, cachedState]) {
 
 // observeBatch records how many sequences a lane computes side by side.
 func (s *metrics) observeBatch(together int) { s.batchSize.Observe(float64(together)) }
+
+// observeStep counts and times a step from a stream, as instrument does for POST /v1/step.
+func (s *metrics) observeStep(status int, took time.Duration) {
+	s.requests.WithLabelValues("/v1/step", strconv.Itoa(status)).Inc()
+	s.seconds.WithLabelValues("/v1/step").Observe(took.Seconds())
+}
 
 func (s *metrics) handler() http.Handler {
 	return promhttp.HandlerFor(s.registry, promhttp.HandlerOpts{})

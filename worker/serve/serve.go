@@ -45,18 +45,20 @@ const (
 
 // Replica is a running replica. Its methods may be called from any goroutine.
 type Replica struct {
-	model   *served
-	version string
-	timeout time.Duration
-	states  *lru.Cache[string, cachedState] // knowledge states by student; a miss costs a replay, but does not change the response
-	learned *learnedQuestions
-	buffers sync.Pool // pool of *[]byte for step responses
-	metrics *metrics
-	log     *slog.Logger
-	server  *Server
-	mount   *mount // the replica's path on the server
-	once    sync.Once
-	closed  error // the error that Close returns
+	model    *served
+	version  string
+	timeout  time.Duration
+	states   *lru.Cache[string, cachedState] // knowledge states by student; a miss costs a replay, but does not change the response
+	learned  *learnedQuestions
+	buffers  sync.Pool // pool of *[]byte for step responses
+	metrics  *metrics
+	log      *slog.Logger
+	server   *Server
+	mount    *mount          // the replica's path on the server
+	stopping context.Context //nolint:containedctx // ends when the replica or its server begins to close; it ends the step streams
+	stop     func()
+	once     sync.Once
+	closed   error // the error that Close returns
 
 	// headroom is a GC ballast. It is never written, so it takes no physical memory, but the garbage collector counts
 	// it and runs less often. With a small heap, collections would otherwise take several percent of the time and delay
@@ -103,6 +105,7 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 		headroom: make([]byte, headroomFor(device.Inventory().MemoryMB)), states: lru.New(c.States, sizeOf),
 		learned: newLearnedQuestions(c, m.Network),
 	}
+	r.stopping, r.stop = context.WithCancel(c.Server.closing)
 	r.metrics.addGauges(m, r.states)
 	r.mount = c.Server.add(r.handler()) //nolint:contextcheck // it serves until Close
 	r.log.Info("serving", "model", m.name, "version", m.version, "addr", r.Addr(), "skills", len(m.skills),
@@ -116,6 +119,7 @@ func (r *Replica) Addr() string { return r.server.addr + r.mount.path }
 // Close stops accepting requests, gives running requests closeGrace to finish, and stops the replica.
 func (r *Replica) Close() error {
 	r.once.Do(func() {
+		r.stop()
 		r.closed = r.server.remove(r.mount)
 		r.learned.Close()
 		r.model.Close()

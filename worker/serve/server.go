@@ -28,6 +28,8 @@ type Server struct {
 	unusedConns unusedConns
 	done        chan struct{} // closed when the server stops accepting connections; err is set by then
 	err         error
+	closing     context.Context //nolint:containedctx // ends when Close begins
+	beginClose  func()
 
 	mu       sync.Mutex // guards the fields below
 	replicas []*mount   // oldest first
@@ -44,6 +46,7 @@ type mount struct {
 // NewServer starts serving on l, which Close closes. addr is the advertised address, as HOST:PORT.
 func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 	s := &Server{addr: addr, done: make(chan struct{}), unusedConns: unusedConns{conns: map[net.Conn]bool{}}}
+	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: headerTimeout, ReadTimeout: defaultTimeout, IdleTimeout: idleTimeout,
 		MaxHeaderBytes: maxHeader, ConnState: s.unusedConns.connState,
@@ -60,6 +63,7 @@ func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 func (s *Server) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeGrace)
 	defer cancel()
+	s.beginClose()
 	s.unusedConns.Close()
 	err := s.http.Shutdown(ctx)
 	if err != nil {

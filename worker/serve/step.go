@@ -24,12 +24,15 @@ const maxStudent = 1024
 func (r *Replica) handleStep(w http.ResponseWriter, req *http.Request) {
 	ctx, cancel := context.WithTimeout(req.Context(), r.timeout)
 	defer cancel()
-	room, _ := r.buffers.Get().(*[]byte)
-	if room == nil {
-		room = new([]byte)
+	w.Header().Set(wire.HeaderStepStream, wire.StepProtocol)
+	q, err := readStep(w, req)
+	if err != nil {
+		r.writeFailure(w, err)
+		return
 	}
+	room := r.takeBuffer()
 	defer r.buffers.Put(room)
-	out, status, err := r.runStep(ctx, w, req, *room)
+	out, status, err := r.runStep(ctx, q, *room)
 	if err != nil {
 		r.writeFailure(w, err)
 		return
@@ -38,26 +41,36 @@ func (r *Replica) handleStep(w http.ResponseWriter, req *http.Request) {
 	*room = out[:0]
 }
 
-// runStep returns the response and its HTTP status. If the student's state is not cached and the request lacks the
-// earlier answers that are needed to rebuild it, the status is 409, and the response gives the position from which to
-// resend. room is a buffer that the response may reuse.
-func (r *Replica) runStep(
-	ctx context.Context, w http.ResponseWriter, req *http.Request, room []byte,
-) (out []byte, status int, err error) {
+// takeBuffer returns an empty buffer for a response. The caller puts it back into r.buffers.
+func (r *Replica) takeBuffer() *[]byte {
+	if room, ok := r.buffers.Get().(*[]byte); ok {
+		return room
+	}
+	return new([]byte)
+}
+
+// readStep reads and decodes the body of POST /v1/step.
+func readStep(w http.ResponseWriter, req *http.Request) (q wire.StepRequest, err error) {
 	if kind, err := contentType(req); err != nil || kind != "application/json" {
-		return nil, 0, &requestError{http.StatusUnsupportedMediaType, "a step must have the content type application/json"}
+		return q, &requestError{http.StatusUnsupportedMediaType, "a step must have the content type application/json"}
 	}
 	text, err := readBody(w, req)
 	if err != nil {
-		return nil, 0, err
+		return q, err
 	}
 	if err := checkStepSize(text); err != nil {
-		return nil, 0, err
+		return q, err
 	}
-	q, err := decodeStep(text)
-	if err != nil {
-		return nil, 0, badRequest("the step is not valid: %v", err)
+	if q, err = decodeStep(text); err != nil {
+		return q, badRequest("the step is not valid: %v", err)
 	}
+	return q, nil
+}
+
+// runStep appends the response to room, and returns the result and the HTTP status. If the student's state is not cached
+// and the request lacks the earlier answers that are needed to rebuild it, the status is 409, and the response gives
+// the position from which to resend.
+func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) (out []byte, status int, err error) {
 	answers, err := r.model.readAttempts(q)
 	if err != nil {
 		return nil, 0, err
@@ -83,7 +96,7 @@ func (r *Replica) runStep(
 			refusal.Has = had.End()
 		}
 		out, err = json.Marshal(refusal)
-		return out, http.StatusConflict, err
+		return append(room, out...), http.StatusConflict, err
 	}
 	// Do not store the state after a read-only request, because the cache may hold a newer state by now.
 	if o.From != "state" || o.State.End() != had.End() {

@@ -80,6 +80,7 @@ const (
 type Gateway struct {
 	Config
 	transport    *http.Transport
+	streams      idleStreams
 	maxAnswer    int64 // maximum size of a replica's response in bytes
 	table        atomic.Pointer[table]
 	updating     sync.Mutex    // held while the table is replaced
@@ -109,16 +110,20 @@ func New(c Config) *Gateway {
 }
 
 // Close closes idle connections to replicas.
-func (g *Gateway) Close() { g.transport.CloseIdleConnections() }
+func (g *Gateway) Close() {
+	g.streams.close()
+	g.transport.CloseIdleConnections()
+}
 
 // Run runs the gateway's background tasks until ctx ends. They update the routing table, check for a leader, report
-// live statistics, probe suspect replicas and run shadow comparisons.
+// live statistics, close idle streams, probe suspect replicas and run shadow comparisons.
 func (g *Gateway) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	for _, loop := range []func(context.Context){
 		g.followState,
 		func(ctx context.Context) { g.repeat(ctx, contactInterval, g.checkContact) },
 		func(ctx context.Context) { g.repeat(ctx, reportInterval, func() { g.sendReport(ctx) }) },
+		func(ctx context.Context) { g.repeat(ctx, idleTime, func() { g.streams.closeIdle(idleTime) }) },
 		g.followSuspects,
 		g.runShadows,
 	} {

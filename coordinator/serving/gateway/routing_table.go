@@ -44,6 +44,8 @@ type replica struct {
 	penalizedUntil atomic.Int64 // the replica is tried last until this time, in Unix nanoseconds
 	downUntil      atomic.Int64 // the replica is skipped until this time after a failed dial, in Unix nanoseconds
 	answered       atomic.Int64 // time of the last response, in Unix nanoseconds
+	offersStreams  atomic.Bool  // the replica accepts step streams; see wire.StepProtocol
+	refusedStream  atomic.Bool  // an upgrade to a stream has failed, for example at a proxy
 }
 
 // noteAnswer records that the replica has responded, and clears its penalties.

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -76,12 +75,5 @@ func (g *Gateway) sendStep(
 			return nil, &finalError{err}
 		}
 	}
-	body, err := json.Marshal(q)
-	if err != nil {
-		return nil, &finalError{fmt.Errorf("encode step: %w", err)}
-	}
-	// A step is idempotent. The nil Idempotency-Key header is not sent, but it tells http.Transport that it may retry
-	// the POST if an idle connection turns out to be closed.
-	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": nil, "User-Agent": nil}
-	return g.send(ctx, r, replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: attemptTimeout})
+	return g.deliverStep(ctx, r, &q)
 }

@@ -1,0 +1,167 @@
+package gateway
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"cohort/coordinator/wire"
+)
+
+// maxStreams is the maximum number of step streams to one replica. Further steps use HTTP, which limits its connections
+// itself.
+const maxStreams = 256
+
+// errNoStream means that a step must be sent over HTTP instead.
+var errNoStream = errors.New("no step stream is available")
+
+// deliverStep sends a step to a replica. It uses a step stream (see wire.StepProtocol) once the replica has offered
+// streams, and HTTP otherwise.
+func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepRequest) (*replicaResponse, error) {
+	if r.offersStreams.Load() && !r.refusedStream.Load() && r.outstanding.Load() < maxStreams {
+		if a, err := g.streamStep(ctx, r, q); !errors.Is(err, errNoStream) {
+			return a, err
+		}
+	}
+	body, err := json.Marshal(*q)
+	if err != nil {
+		return nil, &finalError{fmt.Errorf("encode step: %w", err)}
+	}
+	// A step is idempotent. The nil Idempotency-Key header is not sent, but it tells http.Transport that it may retry
+	// the POST if an idle connection turns out to be closed.
+	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": nil, "User-Agent": nil}
+	a, err := g.send(ctx, r, replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: attemptTimeout})
+	if err == nil {
+		r.offersStreams.Store(a.header.Get(wire.HeaderStepStream) == wire.StepProtocol)
+	}
+	return a, err
+}
+
+// streamStep sends a step on an idle or a new stream.
+func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepRequest) (_ *replicaResponse, err error) {
+	frame := wire.AppendStep(make([]byte, wire.FrameHeaderSize, 256+32*(len(q.Attempts)+len(q.Ask))), q)
+	if len(frame) > wire.MaxStreamedStep {
+		return nil, errNoStream
+	}
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	r.outstanding.Add(1)
+	defer r.outstanding.Add(-1)
+	s := g.streams.take(r)
+	if s == nil {
+		if s, err = g.openStream(ctx, r); err != nil {
+			return nil, err
+		}
+	}
+	stop := context.AfterFunc(ctx, s.close)
+	a, err := s.exchange(frame, g.maxAnswer)
+	if isOpen := stop(); isOpen && err == nil {
+		g.streams.put(r, s)
+		return a, nil
+	}
+	s.close()
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	return nil, errNoStream // the stream may have broken while it was idle; HTTP finds out whether the replica has failed
+}
+
+// openStream upgrades an HTTP connection to a step stream.
+func (g *Gateway) openStream(ctx context.Context, r *replica) (*stream, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.addr+"/v1/step", nil)
+	if err != nil {
+		return nil, err
+	}
+	req.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {wire.StepProtocol}}
+	reply, err := g.transport.RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	conn, ok := reply.Body.(io.ReadWriteCloser)
+	if !ok || reply.StatusCode != http.StatusSwitchingProtocols {
+		_ = reply.Body.Close() // read only
+		r.refusedStream.Store(true)
+		return nil, errNoStream
+	}
+	return &stream{conn: conn, in: bufio.NewReaderSize(conn, connBuffer)}, nil
+}
+
+// stream is a step stream. It carries one step at a time.
+type stream struct {
+	conn      io.ReadWriteCloser
+	in        *bufio.Reader
+	idleSince time.Time
+}
+
+func (s *stream) close() { _ = s.conn.Close() } // nothing is buffered, and it may be closed already
+
+// exchange sends a frame and reads the response, whose body may have up to limit bytes.
+func (s *stream) exchange(frame []byte, limit int64) (*replicaResponse, error) {
+	if err := wire.WriteFrame(s.conn, 0, frame); err != nil {
+		return nil, err
+	}
+	status, body, err := wire.ReadFrame(s.in, limit)
+	return &replicaResponse{status: status, body: body}, err
+}
+
+// idleStreams holds the streams that carry no step. The zero value is ready for use.
+type idleStreams struct {
+	mu        sync.Mutex             // guards the fields below
+	byReplica map[*replica][]*stream // least recently used first
+	closed    bool
+}
+
+// take removes and returns the replica's most recently used stream, or nil if there is none.
+func (p *idleStreams) take(r *replica) *stream {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all := p.byReplica[r]
+	if len(all) == 0 {
+		return nil
+	}
+	p.byReplica[r] = all[:len(all)-1]
+	return all[len(all)-1]
+}
+
+func (p *idleStreams) put(r *replica, s *stream) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed {
+		s.close()
+		return
+	}
+	if p.byReplica == nil {
+		p.byReplica = map[*replica][]*stream{}
+	}
+	s.idleSince = time.Now()
+	p.byReplica[r] = append(p.byReplica[r], s)
+}
+
+// closeIdle closes the streams that have been idle for at least d.
+func (p *idleStreams) closeIdle(d time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for r, all := range p.byReplica {
+		for len(all) > 0 && time.Since(all[0].idleSince) >= d {
+			all[0].close()
+			all = all[1:]
+		}
+		if p.byReplica[r] = all; len(all) == 0 {
+			delete(p.byReplica, r)
+		}
+	}
+}
+
+// close closes the idle streams, and any that are put later.
+func (p *idleStreams) close() {
+	p.mu.Lock()
+	p.closed = true
+	p.mu.Unlock()
+	p.closeIdle(0)
+}
