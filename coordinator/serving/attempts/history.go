@@ -19,6 +19,8 @@ type history struct {
 	// off as lost. Two histories with different values of Lost may differ at any position.
 	Lost    uint64
 	count   uint64         // number of the student's entries in the index
+	indexed progress       // summary of those entries
+	newest  []entry        // the last of those entries; see studentEnd
 	through uint64         // the index has all of the student's entries up to this Seq
 	tail    []entry        // the student's remaining entries, which are not in the index
 	ids     map[string]int // index in tail of the last entry with each wire.AttemptKey
@@ -33,20 +35,26 @@ type history struct {
 }
 
 // historyOf returns a student's history as of view v. It updates the index first if necessary.
-func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, student string) (h *history, err error) {
-	h = &history{index: l.index, Student: student, Lost: l.lost.Load(), ids: map[string]int{}, selections: l.selections}
-	if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
+func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, student string) (*history, error) {
+	lost := l.lost.Load()
+	end, through, err := l.index.last(student)
+	if err == nil && !indexFits(through, v) {
+		if err = l.updateForRequest(ctx, v); err == nil {
+			end, through, err = l.index.last(student)
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
-	if !indexFits(h.through, v) {
-		if err := l.updateForRequest(ctx, v); err != nil {
-			return nil, err
-		}
-		if h.count, h.sum, h.through, err = l.index.last(student); err != nil {
-			return nil, err
-		}
-	}
-	tail := v.AttemptsOf(student)
+	h := history{index: l.index, Student: student, Lost: lost, through: through, selections: l.selections}
+	h.count, h.indexed, h.newest = end.count, end.progress, end.newest
+	return h.withTail(v, scope)
+}
+
+// withTail sets the entries of h that are not in the index, selects the entries in a scope, and returns h.
+func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
+	h.sum, h.ids = h.indexed, map[string]int{}
+	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))
 	for k := range tail {
 		if a := &tail[k]; a.Seq > h.through {
@@ -69,8 +77,14 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 // total returns the number of the student's entries.
 func (h *history) total() uint64 { return h.count + uint64(len(h.tail)) }
 
+// firstNewest returns the position of h.newest[0].
+func (h *history) firstNewest() uint64 { return h.count - uint64(len(h.newest)) }
+
 // position returns the position of the first entry with at least the given Seq.
 func (h *history) position(seq uint64) (uint64, error) {
+	if first := h.firstNewest(); seq <= h.through && len(h.newest) > 0 && (first == 0 || h.newest[0].Seq <= seq) {
+		return first + uint64(sort.Search(len(h.newest), func(k int) bool { return h.newest[k].Seq >= seq })), nil
+	}
 	if seq <= h.through {
 		return h.index.position(h.Student, seq)
 	}
@@ -90,10 +104,14 @@ func (h *history) visit(from, to uint64, add func(entry)) error {
 	if from > to || to > h.total() {
 		return missingAttempts(from, to)
 	}
-	if from < h.count {
-		if err := h.index.window(h.Student, from, min(to, h.count), add); err != nil {
+	first := h.firstNewest()
+	if from < first {
+		if err := h.index.window(h.Student, from, min(to, first), add); err != nil {
 			return err
 		}
+	}
+	for at := max(from, first); at < min(to, h.count); at++ {
+		add(h.newest[at-first])
 	}
 	for at := max(from, h.count); at < to; at++ {
 		add(h.tail[at-h.count])
@@ -188,9 +206,8 @@ func (h *history) Newest() (uint64, error) {
 // Begin returns the time, in Unix microseconds, and the Seq of the first logged attempt in the scope that has a
 // plausible time. seq is 0 if there is no such attempt.
 func (h *history) Begin() (at int64, seq uint64, err error) {
-	const page = 100
-	for from, n := uint64(0), h.selected.count; from < n; from += page {
-		found, err := h.selectedEntries(from, min(from+page, n))
+	for from, page := uint64(0), uint64(1); from < h.selected.count; from, page = from+page, 100 { // the first entry usually suffices
+		found, err := h.selectedEntries(from, min(from+page, h.selected.count))
 		if err != nil {
 			return 0, 0, err
 		}

@@ -22,9 +22,9 @@ type index interface {
 	add(attempts []wire.Attempt) error
 	// seqOf returns the Seq of the student's newest attempt with the given wire.AttemptKey.
 	seqOf(student, key string) (seq uint64, ok bool, err error)
-	// last returns the number of a student's indexed entries and their summary p. through is a Seq up to which the
-	// index has all of this student's entries; it may exceed the Seq up to which the whole index is complete.
-	last(student string) (count uint64, p progress, through uint64, err error)
+	// last returns the end of a student's indexed entries. through is a Seq up to which the index has all of this
+	// student's entries; it may exceed the Seq up to which the whole index is complete.
+	last(student string) (end studentEnd, through uint64, err error)
 	// position returns the number of a student's entries whose Seq is lower than seq.
 	position(student string, seq uint64) (uint64, error)
 	// window calls visit for each of a student's entries at the positions [from, to). visit must not use the index.

@@ -70,9 +70,9 @@ func measureIndex(b *testing.B, size int, keys *atrest.Keyring, format []byte) {
 	check(b, err)
 	b.ReportMetric(float64(segment.Bytes)/segmentLength, "segment-B/attempt")
 	repeat(samples, "µs/read", func(student string) error {
-		count, _, _, err := x.last(student)
+		end, _, err := x.last(student)
 		check(b, err)
-		return x.window(student, 0, count, func(entry) {})
+		return x.window(student, 0, end.count, func(entry) {})
 	})
 	repeat(samples, "µs/page", func(student string) error {
 		_, _, err := x.students(access.MaskStudent(testKey, student), 100)

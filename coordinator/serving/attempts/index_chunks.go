@@ -32,6 +32,9 @@ const (
 	fingerprintsSize = chunkLength * fingerprintSize
 )
 
+// typicalEntryBytes is a low estimate of the size of an entry whose ID is a UUID. It only sizes allocations.
+const typicalEntryBytes = 32
+
 // errOtherMaskKey means that the index cannot look up masks that were computed with the given key.
 var errOtherMaskKey = errors.New("the attempt index does not use the cluster's current key for masked student ids")
 
@@ -83,8 +86,11 @@ func (x *chunkLayout) last(tx *bolt.Tx, student string) (end studentEnd, seq uin
 	if err := x.openHead(tx, &c, access.MaskStudent(x.key, student)); err != nil {
 		return end, 0, err
 	}
-	err = c.skipToEnd()
-	return studentEnd{c.end, c.current.progress}, c.current.Seq, err
+	newest := make([]entry, 0, min(chunkLength, len(c.rest)/typicalEntryBytes+1))
+	for c.next() {
+		newest = append(newest, c.entry())
+	}
+	return studentEnd{c.end, c.current.progress, newest}, c.current.Seq, c.err()
 }
 
 // seqOf returns the Seq of the student's newest entry with the given wire.AttemptKey, or 0 if there is none. It uses

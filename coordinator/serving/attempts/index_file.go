@@ -55,6 +55,8 @@ type layoutReader interface {
 type studentEnd struct {
 	count uint64
 	progress
+	// newest holds the last entries, if the index had to decode them anyway. It may be empty, and must not be changed.
+	newest []entry
 }
 
 // bucketMeta and its keys are common to all layouts.
@@ -214,13 +216,13 @@ func (f *fileIndex) seqOf(student, key string) (seq uint64, ok bool, err error) 
 	return seq, seq != 0, err
 }
 
-func (f *fileIndex) last(student string) (count uint64, p progress, through uint64, err error) {
-	err = f.view(func(tx *bolt.Tx) error {
-		end, seq, err := f.layout.last(tx, student)
-		count, p, through = end.count, end.progress, max(seq, readThrough(tx))
+func (f *fileIndex) last(student string) (end studentEnd, through uint64, err error) {
+	err = f.view(func(tx *bolt.Tx) (err error) {
+		end, through, err = f.layout.last(tx, student)
+		through = max(through, readThrough(tx))
 		return err
 	})
-	return count, p, through, err
+	return end, through, err
 }
 
 func (f *fileIndex) position(student string, seq uint64) (position uint64, err error) {

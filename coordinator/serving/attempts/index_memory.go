@@ -66,11 +66,11 @@ func lastProgress(all []entry) progress {
 	return all[len(all)-1].progress
 }
 
-func (m *memoryIndex) last(student string) (uint64, progress, uint64, error) {
+func (m *memoryIndex) last(student string) (studentEnd, uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	all := m.entries[student]
-	return uint64(len(all)), lastProgress(all), m.newest, nil
+	return studentEnd{count: uint64(len(all)), progress: lastProgress(all)}, m.newest, nil
 }
 
 func (m *memoryIndex) position(student string, seq uint64) (uint64, error) {

@@ -57,7 +57,7 @@ func (x *rowLayout) put(tx *boltsum.Tx, attempts []wire.Attempt) error {
 			}
 		}
 		e, at := entryOf(&a, end.progress), placeKey(student, end.count)
-		students[a.Student] = studentEnd{end.count + 1, e.progress}
+		students[a.Student] = studentEnd{count: end.count + 1, progress: e.progress}
 		if err := errors.Join(tx.Put(bucketIDs, c.id(student, a.Key()), encodeNumber(a.Seq)), tx.Put(bucketAttempts, at, c.seal(at, encodeEntry(&e)))); err != nil {
 			return err
 		}
@@ -143,7 +143,7 @@ func (x *rowLayout) endInFile(tx *bolt.Tx, prefix []byte) (studentEnd, error) {
 		return studentEnd{}, nil
 	}
 	e, err := x.readEntry(k, v)
-	return studentEnd{decodeNumber(k[len(prefix):]) + 1, e.progress}, err
+	return studentEnd{count: decodeNumber(k[len(prefix):]) + 1, progress: e.progress}, err
 }
 
 func (x *rowLayout) seqOf(tx *bolt.Tx, student, key string) (uint64, error) {

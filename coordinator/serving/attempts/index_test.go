@@ -61,7 +61,8 @@ func TestIndexesAgree(t *testing.T) {
 				r.Fatal("a gap was taken")
 			}
 			for _, s := range students {
-				n, end, through, err := x.last(s)
+				end, through, err := x.last(s)
+				n := end.count
 				if err != nil || n != uint64(len(want[s])) || through != uint64(len(log)) {
 					r.Fatalf("%q stands at %d of %d, through %d: %v", s, n, len(want[s]), through, err)
 				}
@@ -76,7 +77,7 @@ func TestIndexesAgree(t *testing.T) {
 						r.Fatalf("%q %s: at %d, place %d", s, a.ID, seq, place)
 					}
 				}
-				if end != p {
+				if end.progress != p || !slices.Equal(end.newest, steps[len(steps)-len(end.newest):]) {
 					r.Fatalf("%q came to %+v, want %+v", s, end, p)
 				}
 				from := uint64(rapid.IntRange(0, len(steps)).Draw(r, "from"))

@@ -59,7 +59,7 @@ func (l *Log) record(
 		}
 	}
 	for range maxTries {
-		h, err := l.readHistory(ctx, scope, student)
+		h, err := l.readHistory(ctx, scope, student, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -80,7 +80,7 @@ func (l *Log) record(
 			if index, err = l.append(ctx, chosen, after); err != nil {
 				return nil, err
 			}
-			if h, err = l.readHistory(ctx, scope, student); err != nil {
+			if h, err = l.readHistory(ctx, scope, student, h); err != nil {
 				return nil, err
 			}
 		}
@@ -94,13 +94,17 @@ func (l *Log) record(
 	return nil, apiError(wire.CodeConflict, "other requests are changing the same attempts: send this request again")
 }
 
-// readHistory returns a student's history as of now.
-func (l *Log) readHistory(ctx context.Context, scope *Scope, student string) (*history, error) {
+// readHistory returns a student's history as of now. earlier is nil, or the same history as of an earlier time.
+func (l *Log) readHistory(ctx context.Context, scope *Scope, student string, earlier *history) (*history, error) {
 	v := l.State.Read()
 	if v.IsForgotten(student) { // reject early, because proposing a command would write the erased student's ID to the Raft log
 		return nil, forgottenError()
 	}
-	return l.historyOf(ctx, v, scope, student)
+	if earlier == nil || !indexFits(earlier.through, v) || earlier.Lost != l.lost.Load() {
+		return l.historyOf(ctx, v, scope, student)
+	}
+	h := *earlier // no segment has been sealed since, so only the tail has changed
+	return h.withTail(v, scope)
 }
 
 // selectNew returns the attempts that are not in the log yet.
