@@ -21,7 +21,7 @@ func (g *Gateway) requestStep(
 	ctx context.Context, r *replica, seen *timeline, begin uint64, ask questions,
 ) (*replicaResponse, error) {
 	from := begin
-	if ask.recall {
+	if ask.recall && (begin > 0 || seen.end() > answersPage) { // sending a short history costs less than a cache miss
 		from = seen.end()
 	}
 	for range maxStepTries {

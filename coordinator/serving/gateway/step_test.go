@@ -189,3 +189,14 @@ func TestAForgottenStudentIsNotRecalled(t *testing.T) {
 		})
 	}
 }
+
+func TestView_SendsAShortHistoryInOneStep(t *testing.T) {
+	l, cold := newLearner(t), newRealReplica(t, realShapes()["rekt"], current)
+	l.use(newRealReplica(t, realShapes()["rekt"], current))
+	l.give(answersPage)
+	l.use(cold)
+	l.view("")
+	if got, want := cold.takeCounts(), [2]int{1, answersPage}; got != want {
+		t.Errorf("got %v steps and answers, want %v", got, want)
+	}
+}
