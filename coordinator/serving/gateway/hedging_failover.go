@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cohort/coordinator/service/admission"
+	"cohort/dataplane/support/panics"
 )
 
 // replicaSearch sends one request to one replica after another until a replica responds. It moves on when a replica
@@ -24,8 +25,8 @@ type replicaSearch struct {
 	// candidates returns the currently eligible replicas, best first.
 	candidates func() []*replica
 	// prepare returns the function that sends the request to a replica. The time spent in prepare does not count
-	// towards the replica's latency. The returned function runs in its own goroutine, possibly concurrently with the
-	// functions for other replicas.
+	// towards the replica's latency. The returned function may run concurrently with the functions for other
+	// replicas, and must return promptly when its context ends.
 	prepare func(ctx context.Context, r *replica) (sendRequest, error)
 
 	begun          time.Time
@@ -58,14 +59,47 @@ var errBusy = errors.New("the replicas are busy")
 //
 // If all replicas fail, run pauses and starts another round. It also waits if the model has just lost its last replica,
 // because a replacement starts soon. When the time is up, it returns the error of the last replica.
-func (s *replicaSearch) run(ctx context.Context) (*replicaResponse, *replica, error) {
+//
+// The first request runs on the caller's goroutine, because it almost always succeeds, and a goroutine switch is
+// expensive. If that request is slow, a timer continues the search on another goroutine.
+func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *replica, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s.begun, s.failedVersions, s.waiting = time.Now(), map[int]bool{}, map[*replica]bool{}
-	s.ended, s.over = make(chan sendResult), make(chan struct{})
-	defer close(s.over)
-	for {
-		s.tried = map[*replica]bool{}
+	s.begun, s.failedVersions, s.tried, s.waiting = time.Now(), map[int]bool{}, map[*replica]bool{}, map[*replica]bool{}
+	s.ended, s.over = make(chan sendResult, 1), make(chan struct{})
+	r := s.nextReplica()
+	if r == nil {
+		defer close(s.over)
+		return s.search(ctx)
+	}
+	send, start := s.begin(ctx, r)
+	if send == nil {
+		return nil, nil, s.final
+	}
+	finish := func(hang time.Duration) {
+		defer cancel() // ends the first request if another replica has responded
+		defer close(s.over)
+		err = panics.Catch(ctx, func() (err error) {
+			if o := s.awaitReplica(ctx, r, start, hang); o != nil {
+				reply, from, err = s.answer(o)
+			} else if err = s.failure(ctx); err == nil {
+				reply, from, err = s.search(ctx)
+			}
+			return err
+		})
+	}
+	slow := time.AfterFunc(s.hang, func() { finish(0) })
+	defer slow.Stop()
+	if send(); slow.Stop() {
+		finish(s.hang)
+	}
+	<-s.over
+	return reply, from, err
+}
+
+// search continues the current round, and starts further rounds until the search ends.
+func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica, error) {
+	for ; ; clear(s.tried) {
 		for r := s.nextReplica(); r != nil; r = s.nextReplica() {
 			if o := s.tryReplica(ctx, r); o != nil {
 				return s.answer(o)
@@ -153,24 +187,40 @@ func (e *finalError) Unwrap() error { return e.error }
 // tryReplica sends the request to a replica and returns the first response, which may come from a replica that was
 // tried earlier. It returns nil if the replica fails or stays silent for the hedging delay.
 func (s *replicaSearch) tryReplica(ctx context.Context, r *replica) *sendResult {
-	s.tried[r] = true
-	send, err := s.prepare(ctx, r)
-	if err != nil {
-		s.giveUp(ctx, &finalError{err})
+	send, start := s.begin(ctx, r)
+	if send == nil {
 		return nil
 	}
+	go send()
+	return s.awaitReplica(ctx, r, start, s.hang)
+}
+
+// begin prepares the request to a replica. It returns a function that sends the request and passes the result to
+// s.ended. The function is nil after a final error.
+func (s *replicaSearch) begin(ctx context.Context, r *replica) (send func(), start time.Time) {
+	s.tried[r] = true
+	request, err := s.prepare(ctx, r)
+	if err != nil {
+		s.giveUp(ctx, &finalError{err})
+		return nil, start
+	}
 	s.waiting[r] = true
-	start := time.Now()
-	go func() {
+	start = time.Now()
+	return func() {
 		o := sendResult{from: r, start: start}
-		o.reply, o.err = send(ctx)
+		o.reply, o.err = request(ctx)
 		select {
 		case s.ended <- o:
 		case <-s.over:
 		}
-	}()
-	for {
-		o := s.await(ctx, r, s.hang)
+	}, start
+}
+
+// awaitReplica waits for the request that was sent to r at the given time. Its result is that of tryReplica. hang is
+// the remainder of the hedging delay.
+func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time.Time, hang time.Duration) *sendResult {
+	for ; ; hang = s.hang {
+		o := s.await(ctx, r, hang)
 		if o != nil || s.final != nil || !s.waiting[r] {
 			return o
 		}
