@@ -35,6 +35,8 @@ type StepRequest struct {
 	// Uncorrected requests predictions without the online updates of item difficulty. Such requests have a lower
 	// priority than others.
 	Uncorrected bool `json:"uncorrected,omitempty"`
+	// AlsoUncorrected requests StepReply.BeforeUncorrected and StepReply.MasteredBefore in addition to the usual fields.
+	AlsoUncorrected bool `json:"also_uncorrected,omitempty"`
 }
 
 // Question is a question that a student may be asked.
@@ -76,6 +78,8 @@ type StepReply struct {
 	// prediction: for the first attempt of a window, as in training, and for an unknown skill. Live metrics exclude
 	// these attempts.
 	Before []float64 `json:"before,omitempty"`
+	// BeforeUncorrected is what Before would be if the request had Uncorrected set. See StepRequest.AlsoUncorrected.
+	BeforeUncorrected []float64 `json:"before_uncorrected,omitempty"`
 	// After has the mastery of each attempt's skill just after the attempt. It is nil if the model does not report
 	// mastery.
 	After []float64 `json:"after,omitempty"`
@@ -105,7 +109,7 @@ type StepReply struct {
 	// promise.
 	MasteredRight float64 `json:"mastered_right,omitempty"`
 	// MasteredBefore reports, for each attempt, whether its skill counted as mastered after the previous answer on that
-	// skill. It is set only if the request had Uncorrected set and the model has a MasteryPromise.
+	// skill. It is set only if the request had Uncorrected or AlsoUncorrected set, and the model has a MasteryPromise.
 	MasteredBefore []bool `json:"mastered_before,omitempty"`
 	// Need is set with status 409. It is the position at which the request must start, which is the start of a window.
 	Need uint64 `json:"need,omitempty"`

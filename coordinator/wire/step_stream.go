@@ -51,7 +51,7 @@ func ReadFrame(r io.Reader, limit int64) (status int, payload []byte, err error)
 // AppendStep appends the binary form of a request. Numbers are varints, and texts and lists have a length prefix. A new
 // field goes at the end, where older replicas ignore it.
 func AppendStep(b []byte, q *StepRequest) []byte {
-	b = appendFlags(b, q.Planned, q.Brief, q.OmitP, q.OmitNext, q.Uncorrected, q.Masteries != nil)
+	b = appendFlags(b, q.Planned, q.Brief, q.OmitP, q.OmitNext, q.Uncorrected, q.AlsoUncorrected, q.Masteries != nil)
 	b = appendNumbers(b, q.From, q.Recall, uint64(q.At))
 	b = appendTexts(b, q.Student, q.Overused, q.Seed, q.Learned)
 	b = appendNumbers(b, uint64(len(q.Attempts)))
@@ -70,7 +70,7 @@ func AppendStep(b []byte, q *StepRequest) []byte {
 // ParseStep is the inverse of AppendStep. The result shares no memory with b.
 func ParseStep(b []byte) (q StepRequest, err error) {
 	r, hasMasteries := stepReader{rest: b}, false
-	r.flags(&q.Planned, &q.Brief, &q.OmitP, &q.OmitNext, &q.Uncorrected, &hasMasteries)
+	r.flags(&q.Planned, &q.Brief, &q.OmitP, &q.OmitNext, &q.Uncorrected, &q.AlsoUncorrected, &hasMasteries)
 	q.From, q.Recall, q.At = r.number(), r.number(), int64(r.number())
 	q.Student, q.Overused, q.Seed, q.Learned = r.text(), r.text(), r.text(), r.text()
 	q.Attempts = make([]StepAttempt, r.length(5))

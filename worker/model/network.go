@@ -49,8 +49,9 @@ type Questions struct {
 	// Masteries filters the student's skills down to those whose mastery is wanted. If it is nil, all are wanted.
 	Masteries func([]mastery.Skill) []mastery.Skill
 
-	Corrections Corrections // corrections including live updates; nil selects the corrections from training
-	Uncorrected bool        // see wire.StepRequest
+	Corrections     Corrections // corrections including live updates; nil selects the corrections from training
+	Uncorrected     bool        // see wire.StepRequest
+	AlsoUncorrected bool        // see wire.StepRequest
 }
 
 // Outcome is the result of a step.
@@ -74,6 +75,8 @@ type Outcome struct {
 	Learned     []int64             // all skills that the student has learned, if Questions.AllSkills is set
 	Promised    float64             // see wire.StepReply.MasteredRight
 	WasMastered []bool              // see wire.StepReply.MasteredBefore
+
+	BeforeUncorrected []float64 // see wire.StepReply
 }
 
 // OfSkill is P(correct) of a skill.

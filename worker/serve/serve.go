@@ -1,6 +1,7 @@
 // Package serve runs a model replica, the inference server of a deployment. It implements MLflow's scoring protocol for
-// whole sequences, and /v1/step for a student's new answers, for which it caches the student's state. It uses
-// continuous batching: a sequence can join a batch that is already running, so no request waits for a batch to fill.
+// whole sequences, and /v1/step for a student's new answers, for which it caches the student's state. Steps
+// arrive over HTTP or on a stream. It uses continuous batching: a sequence can join a batch that is already running, so
+// no request waits for a batch to fill.
 package serve
 
 import (

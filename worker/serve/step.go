@@ -79,7 +79,7 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 	had, asked := cached.stateFor(q.From, answers), r.model.readQuestions(q.Ask)
 	ask := model.Questions{
 		All: asked, At: q.At, Planned: q.Planned, Recall: q.Recall, Masteries: r.model.selectMasteries(q.Masteries),
-		Uncorrected: q.Uncorrected, AllSkills: !q.Brief && (!q.OmitP || !q.OmitNext),
+		Uncorrected: q.Uncorrected, AlsoUncorrected: q.AlsoUncorrected, AllSkills: !q.Brief && (!q.OmitP || !q.OmitNext),
 	}
 	learned := uint64(0)
 	if !q.Uncorrected {

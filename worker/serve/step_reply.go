@@ -54,6 +54,7 @@ func (m *served) appendShortFields(b []byte, o reply, questions []model.Answer) 
 		b = appendP(append(b, `,"next_p":`...), o.P[next])
 	}
 	b = appendUnknown(appendList(b, `,"asked":[`, o.Asked), questions)
+	b = appendList(b, `,"before_uncorrected":[`, o.BeforeUncorrected)
 	if o.Beyond {
 		b = append(b, `,"beyond":true`...)
 	}

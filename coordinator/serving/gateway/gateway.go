@@ -91,6 +91,7 @@ type Gateway struct {
 	metrics      *metrics
 	suspects     *suspects
 	shadows      shadows
+	served       *servedPredictions
 }
 
 // New returns a Gateway with a routing table for the current deployments. The caller must start Run, and call Close
@@ -99,6 +100,7 @@ func New(c Config) *Gateway {
 	g := &Gateway{
 		Config: c, meters: meters{all: map[version]*meter{}}, reports: reports{all: map[string]report{}}, metrics: newMetrics(), maxAnswer: maxAnswer,
 		suspects: newSuspects(), shadows: shadows{queue: make(chan shadowRequest, shadowQueue), byModel: map[string]*comparison{}},
+		served: newServedPredictions(),
 		transport: &http.Transport{
 			DialContext: c.Dial, MaxConnsPerHost: replicaConns, MaxIdleConnsPerHost: replicaConns, IdleConnTimeout: idleTime,
 			WriteBufferSize: connBuffer, ReadBufferSize: connBuffer, DisableCompression: true,

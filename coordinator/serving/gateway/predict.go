@@ -31,7 +31,7 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 		return t.placeOf(t.From)
 	}
 	ask := only.questions()
-	ask.checksSkills = true
+	ask.checksSkills, ask.alsoUncorrected = true, true
 	a, err := g.askModel(ctx, name, recorded, from, ask)
 	if err != nil {
 		return nil, err
@@ -48,6 +48,7 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 	reply.Model, reply.Next, reply.BeyondSkills = &a.model, a.advice(), a.BeyondSkills
 	g.countOutcomes(a)
 	g.queueShadow(a)
+	g.served.keep(a)
 	return &a.stepReply, nil
 }
 
@@ -74,12 +75,13 @@ type questions struct {
 	at      time.Time // when the questions will be asked; zero means immediately after the last answer
 	planned bool      // see wire.StepRequest
 
-	brief       bool     // see wire.StepRequest
-	omitP       bool     // see wire.StepRequest
-	omitNext    bool     // see wire.StepRequest
-	masteries   []string // see wire.StepRequest
-	learned     string   // see wire.StepRequest
-	uncorrected bool     // see wire.StepRequest
+	brief           bool     // see wire.StepRequest
+	omitP           bool     // see wire.StepRequest
+	omitNext        bool     // see wire.StepRequest
+	masteries       []string // see wire.StepRequest
+	learned         string   // see wire.StepRequest
+	uncorrected     bool     // see wire.StepRequest
+	alsoUncorrected bool     // see wire.StepRequest
 
 	recall bool // the replica has probably seen the answers, so they are sent only on a cache miss
 	newest bool // if the replica has newer answers, return errOvertaken instead of replaying the history
@@ -91,7 +93,7 @@ type questions struct {
 // request converts q to a wire.StepRequest. It leaves the student and the answers unset.
 func (q questions) request() (r wire.StepRequest) {
 	r.Brief, r.Masteries, r.Learned, r.Uncorrected = q.brief, q.masteries, q.learned, q.uncorrected
-	r.OmitP, r.OmitNext = q.omitP, q.omitNext
+	r.OmitP, r.OmitNext, r.AlsoUncorrected = q.omitP, q.omitNext, q.alsoUncorrected
 	r.Ask, r.Planned = q.list, q.planned
 	if !q.at.IsZero() {
 		r.At = q.at.UnixMilli()

@@ -82,6 +82,11 @@ func (s *stepReply) isBeyond(q *wire.AskedQuestion) bool {
 	return found
 }
 
+// wasMastered returns the element of MasteredBefore at index k, or false if there is none.
+func (s *stepReply) wasMastered(k uint64) bool {
+	return k < uint64(len(s.MasteredBefore)) && s.MasteredBefore[k]
+}
+
 // numbers is a list of probabilities as raw JSON. A negative number means that there is no prediction.
 type numbers []json.RawMessage
 

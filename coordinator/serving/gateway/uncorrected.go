@@ -20,34 +20,27 @@ func (g *Gateway) learnedBy(model string, version int) string {
 }
 
 // PredictedBefore returns the prediction that a version makes just before each of the given attempts, without its
-// per-item corrections. seqs identifies the attempts, which must be part of history. The request does not count in the
-// live statistics, and replicas give it a low priority.
+// per-item corrections. seqs identifies the attempts, which must be part of history; there must be at least one.
+// If a replica must be asked, the request does not count in the live statistics, and has a low priority.
 func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Prediction, error) {
-	seen, err := g.timelineUpTo(ctx, name, version, history)
+	seen, err := g.timelineOf(ctx, name, version, history)
 	if err != nil {
 		return nil, err
 	}
 	if seen.Scope().Key() != history.Scope().Key() {
 		return nil, fmt.Errorf("the student's history was loaded for a different course or model than %s@%d; the model's manifest may be unreadable", name, version)
 	}
-	a, places, err := g.askVersion(ctx, name, version, seen, seqs, questions{uncorrected: true})
+	places, err := seen.placesOf(seqs)
 	if err != nil {
 		return nil, err
 	}
-	if !a.Uncorrected {
-		return nil, errors.New("a replica runs an older release that cannot return uncorrected predictions: finish the upgrade")
-	}
-	before, last := make([]attempts.Prediction, len(places)), uint64(0)
-	for k, place := range places {
-		at := place - a.from
-		if at >= uint64(len(a.Before)) {
-			return nil, fmt.Errorf("a replica returned no prediction for answer %d", place)
+	before := g.served.find(name, version, seen, seqs)
+	if before == nil {
+		if before, err = g.askUncorrected(ctx, name, version, seen, seqs); err != nil {
+			return nil, err
 		}
-		before[k].P = float32(a.Before.value(at))
-		before[k].Mastered = at < uint64(len(a.MasteredBefore)) && a.MasteredBefore[at]
-		last = max(last, place)
 	}
-	answers, err := seen.answers(0, last+1)
+	answers, err := seen.answers(0, slices.Max(places)+1)
 	if err != nil {
 		return nil, err
 	}
@@ -55,14 +48,34 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 	return before, nil
 }
 
-// timelineUpTo is like timelineOf, but also includes the student's later attempts if they merely append to the
-// timeline. The replica can then use its cached state instead of recomputing an earlier state.
-func (g *Gateway) timelineUpTo(ctx context.Context, name string, version int, history *attempts.Recorded) (*timeline, error) {
-	seen, err := g.timelineOf(ctx, name, version, history)
+// askUncorrected asks a replica for the fields P and Mastered of PredictedBefore's result.
+func (g *Gateway) askUncorrected(ctx context.Context, name string, version int, seen *timeline, seqs []uint64) ([]attempts.Prediction, error) {
+	seen, err := g.extendTimeline(ctx, name, version, seen)
 	if err != nil {
 		return nil, err
 	}
-	whole, err := history.Whole()
+	a, places, err := g.askVersion(ctx, name, version, seen, seqs, questions{uncorrected: true, brief: true, masteries: []string{}})
+	if err != nil {
+		return nil, err
+	}
+	if !a.Uncorrected {
+		return nil, errors.New("a replica runs an older release that cannot return uncorrected predictions: finish the upgrade")
+	}
+	before := make([]attempts.Prediction, len(places))
+	for k, place := range places {
+		at := place - a.from
+		if at >= uint64(len(a.Before)) {
+			return nil, fmt.Errorf("a replica returned no prediction for answer %d", place)
+		}
+		before[k].P, before[k].Mastered = float32(a.Before.value(at)), a.wasMastered(at)
+	}
+	return before, nil
+}
+
+// extendTimeline adds the student's later attempts to a timeline if they merely append to it. The replica can then use
+// its cached state instead of recomputing an earlier state.
+func (g *Gateway) extendTimeline(ctx context.Context, name string, version int, seen *timeline) (*timeline, error) {
+	whole, err := seen.Whole()
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/serving/itemreport"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -60,60 +61,52 @@ type ratedAnswer struct {
 }
 
 // countItems adds the answers of a segment to the version's item report. It ignores corrections, which reach the report
-// with the next training run. If it fails, the counts are unchanged.
-func (s *Service) countItems(ctx context.Context, l *learner, segment wire.AttemptSegment, groups map[group][]entry) error {
+// with the next training run.
+func (l *learner) countItems(segment wire.AttemptSegment, groups map[group][]entry) {
 	if l.items == nil || segment.Last <= l.had.Counted {
-		return nil
+		return
 	}
-	var all []ratedAnswer
-	for g, entries := range groups {
-		rated, err := s.rateAnswers(ctx, l, g, entries)
-		if err != nil {
-			return err
+	var all []*ratedAnswer
+	for _, entries := range groups {
+		for _, e := range entries {
+			if e.rated != nil {
+				all = append(all, e.rated)
+			}
 		}
-		all = append(all, rated...)
 	}
-	slices.SortFunc(all, func(a, b ratedAnswer) int { return cmp.Compare(a.seq, b.seq) })
+	slices.SortFunc(all, func(a, b *ratedAnswer) int { return cmp.Compare(a.seq, b.seq) })
 	if l.live.Items == nil {
 		l.live.Items = &itemreport.Counts{Items: map[string]*itemreport.Item{}}
 	}
 	for _, a := range all {
 		l.live.Items.AddLive(l.items, a.Answer, a.at, a.first, a.ability)
 	}
-	return nil
 }
 
-// rateAnswers estimates a student's ability at each new answer that names an item.
-func (s *Service) rateAnswers(ctx context.Context, l *learner, g group, entries []entry) (rated []ratedAnswer, err error) {
+// rateAnswers estimates a student's ability at each new answer that names an item, and sets the field rated of its entry.
+func (s *Service) rateAnswers(ctx context.Context, of *wire.QuestionSums, items *itemreport.Counts, recorded *attempts.Recorded, entries []entry) error {
 	var seqs []uint64
-	for _, e := range entries {
-		if !e.corrects && e.item != "" {
-			seqs = append(seqs, e.first)
+	var counted []*entry
+	for k := range entries {
+		if e := &entries[k]; !e.corrects && e.item != "" {
+			seqs, counted = append(seqs, e.first), append(counted, e)
 		}
 	}
 	if len(seqs) == 0 {
-		return nil, nil
+		return nil
 	}
-	scope, err := s.ScopeOf(ctx, l.had.Model, l.had.Version)
+	answers, places, err := s.AnswersOf(ctx, of.Model, of.Version, recorded, seqs)
 	if err != nil {
-		return nil, err
-	}
-	recorded, err := s.HistoryThrough(ctx, scope, g.student, g.through)
-	if err != nil {
-		return nil, err
-	}
-	answers, places, err := s.AnswersOf(ctx, l.had.Model, l.had.Version, recorded, seqs)
-	if err != nil {
-		return nil, err
+		return err
 	}
 	history := make([]itemreport.Answer, len(answers))
 	for k := range answers {
 		history[k] = itemreport.Answer{Item: answers[k].Item, Skill: answers[k].Skill, Correct: answers[k].Correct}
 	}
-	abilities := l.items.Abilities(history)
+	abilities := items.Abilities(history)
 	for k, place := range places {
 		ability, first := abilities[int(place)]
-		rated = append(rated, ratedAnswer{history[place], seqs[k], answers[place].Time / 1000, first, ability})
+		counted[k].rated = &ratedAnswer{history[place], seqs[k], answers[place].Time / 1000, first, ability}
 	}
-	return rated, nil
+	return nil
 }

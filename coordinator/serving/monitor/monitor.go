@@ -209,13 +209,11 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) error {
 	began := time.Now()
 	for _, segment := range v.AttemptSegments(l.had.Position) {
-		answers, err := s.predictSegment(ctx, v, l.had, segment)
+		answers, err := s.predictSegment(ctx, v, l, segment)
 		if err != nil {
 			return err
 		}
-		if err := s.countItems(ctx, l, segment, answers); err != nil {
-			return err
-		}
+		l.countItems(segment, answers)
 		if l.add(segment, answers); time.Since(began) > commitEvery {
 			return nil
 		}

@@ -1,12 +1,16 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
 	"cohort/dkt/checkpoint"
@@ -24,7 +28,8 @@ type entry struct {
 	wasRight bool // correctness of the entry that this entry corrects
 	time     int64
 
-	attempts.Prediction // the prediction just before the answer
+	attempts.Prediction              // the prediction just before the answer
+	rated               *ratedAnswer // nil if the answer is not counted in the item report
 }
 
 // group identifies a student's answers in one segment. They are all predicted from the same history.
@@ -42,7 +47,11 @@ func groupOf(v *state.View, student string, seq uint64) group {
 // predictSegment returns a segment's answers that are in the version's scope, with the model's prediction for each
 // answer. Predictions use the student's history up to the end of the answer's segment, so they include late answers
 // that arrived by then. A correction gets the prediction of the answer that it corrects.
-func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.QuestionSums, segment wire.AttemptSegment) (map[group][]entry, error) {
+func (s *Service) predictSegment(ctx context.Context, v *state.View, l *learner, segment wire.AttemptSegment) (map[group][]entry, error) {
+	of, items := l.had, l.items
+	if segment.Last <= of.Counted {
+		items = nil // the item report has these answers already
+	}
 	scope, err := s.ScopeOf(ctx, of.Model, of.Version)
 	if err != nil {
 		return nil, err
@@ -55,12 +64,14 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, of *wire.Qu
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the error already names the segment
 	}
-	return s.predictAttempts(ctx, v, of, scope, all)
+	return s.predictAttempts(ctx, v, of, scope, all, items)
 }
 
 // predictAttempts is like predictSegment, but takes any list of sealed attempts. A student's entries do not depend on
-// the attempts of other students.
-func (s *Service) predictAttempts(ctx context.Context, v *state.View, of *wire.QuestionSums, scope *attempts.Scope, all []wire.Attempt) (map[group][]entry, error) {
+// the attempts of other students. If items is not nil, it also rates the answers for the item report.
+func (s *Service) predictAttempts(
+	ctx context.Context, v *state.View, of *wire.QuestionSums, scope *attempts.Scope, all []wire.Attempt, items *itemreport.Counts,
+) (map[group][]entry, error) {
 	groups := map[group][]entry{}
 	var corrections []wire.Attempt
 	for _, a := range all {
@@ -96,7 +107,16 @@ func (s *Service) predictAttempts(ctx context.Context, v *state.View, of *wire.Q
 			groups[g] = append(groups[g], entry{first: first, item: a.Item, right: a.Correct, time: a.Time, corrects: true, wasRight: wasRight})
 		}
 	}
-	return groups, s.predictAll(ctx, of, scope, groups)
+	return groups, forEachGroup(ctx, groups, func(ctx context.Context, g group, entries []entry) error {
+		history, err := s.HistoryThrough(ctx, scope, g.student, g.through)
+		if err != nil {
+			return err
+		}
+		if err := s.predictGroup(ctx, of, history, entries); err != nil || items == nil {
+			return err
+		}
+		return s.rateAnswers(ctx, of, items, history, entries)
+	})
 }
 
 // addTo adds the answers to sums. For a correction, it first removes the corrected answer.
@@ -114,24 +134,26 @@ func addTo(sums checkpoint.LearnedSums, groups map[group][]entry) {
 	}
 }
 
-// predictAll sets the predictions of all entries.
-func (s *Service) predictAll(ctx context.Context, of *wire.QuestionSums, scope *attempts.Scope, groups map[group][]entry) error {
-	requests, ctx := errgroup.WithContext(ctx)
-	requests.SetLimit(studentRequests)
-	for g, entries := range groups {
-		requests.Go(func() error {
-			return panics.Catch(ctx, func() error { return s.predictGroup(ctx, of, scope, g, entries) })
+// forEachGroup calls do for each group, from up to studentRequests goroutines. It stops at the first error.
+func forEachGroup(ctx context.Context, groups map[group][]entry, do func(context.Context, group, []entry) error) error {
+	workers, ctx := errgroup.WithContext(ctx)
+	for part := range slices.Chunk(slices.Collect(maps.Keys(groups)), 1+len(groups)/studentRequests) {
+		workers.Go(func() error {
+			return panics.Catch(ctx, func() error {
+				for _, g := range part {
+					if err := cmp.Or(context.Cause(ctx), do(ctx, g, groups[g])); err != nil {
+						return err
+					}
+				}
+				return nil
+			})
 		})
 	}
-	return requests.Wait() //nolint:wrapcheck // the errors already have their context
+	return workers.Wait() //nolint:wrapcheck // the errors already have their context
 }
 
 // predictGroup sets the predictions of the entries of a group.
-func (s *Service) predictGroup(ctx context.Context, of *wire.QuestionSums, scope *attempts.Scope, g group, entries []entry) error {
-	history, err := s.HistoryThrough(ctx, scope, g.student, g.through)
-	if err != nil {
-		return err
-	}
+func (s *Service) predictGroup(ctx context.Context, of *wire.QuestionSums, history *attempts.Recorded, entries []entry) error {
 	seqs := make([]uint64, len(entries))
 	for k, e := range entries {
 		seqs[k] = e.first

@@ -62,7 +62,7 @@ func (s *Service) subtractFrom(ctx context.Context, v *state.View, had *wire.Que
 		return "", err
 	}
 	misses := s.historyMisses()
-	answers, err := s.predictAttempts(ctx, v, had, scope, counted)
+	answers, err := s.predictAttempts(ctx, v, had, scope, counted, nil)
 	if err != nil {
 		return "", err
 	}

@@ -125,5 +125,9 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 			return model.Outcome{From: "need", Need: (from - q.Recall) / window * window}, nil
 		}
 	}
-	return model.Outcome{From: s.From(), State: state{after}, P: p, Asked: s.Ask(asked), Before: before, Unknown: unknown}, nil
+	o = model.Outcome{From: s.From(), State: state{after}, P: p, Asked: s.Ask(asked), Before: before, Unknown: unknown}
+	if q.AlsoUncorrected {
+		o.BeforeUncorrected = before // this model has no corrections
+	}
+	return o, nil
 }

@@ -369,7 +369,10 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 	o.Before, o.After = make([]float64, len(r.trace)), make([]float32, len(r.trace))
 	for k, t := range r.trace {
 		o.Before[k], o.After[k] = t.before(correct), t.mastery
-		if q.Uncorrected && n.promised > 0 {
+		if q.AlsoUncorrected {
+			o.BeforeUncorrected = append(o.BeforeUncorrected, t.before(nil))
+		}
+		if (q.Uncorrected || q.AlsoUncorrected) && n.promised > 0 {
 			o.WasMastered = append(o.WasMastered, t.mastered)
 		}
 	}
