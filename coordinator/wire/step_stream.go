@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"slices"
 	"unicode/utf8"
 )
 
@@ -43,13 +44,16 @@ func ReadFrame(r io.Reader, limit int64) (status int, payload []byte, err error)
 	if size > limit {
 		return 0, nil, ErrFrameTooLong
 	}
-	payload = make([]byte, size)
-	_, err = io.ReadFull(r, payload)
+	for err == nil && int64(len(payload)) < size { // the memory grows with the data, whatever the header claims
+		have, n := len(payload), int(min(size-int64(len(payload)), MaxStreamedStep))
+		payload = slices.Grow(payload, n)[:have+n]
+		_, err = io.ReadFull(r, payload[have:])
+	}
 	return int(binary.BigEndian.Uint16(header[4:])), payload, err
 }
 
 // AppendStep appends the binary form of a request. Numbers are varints, and texts and lists have a length prefix. A new
-// field goes at the end, where older replicas ignore it.
+// field goes at the end, where older replicas ignore it. ParseStep must accept its absence, for older gateways.
 func AppendStep(b []byte, q *StepRequest) []byte {
 	b = appendFlags(b, q.Planned, q.Brief, q.OmitP, q.OmitNext, q.Uncorrected, q.AlsoUncorrected, q.Masteries != nil)
 	b = appendNumbers(b, q.From, q.Recall, uint64(q.At))

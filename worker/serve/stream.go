@@ -106,5 +106,7 @@ func (r *Replica) runBinaryStep(ctx context.Context, payload, room []byte) (out 
 	if len(q.Ask) > scoring.MaxSequences || len(q.Attempts) > scoring.MaxAnswers {
 		return nil, 0, badRequest("a step may have at most %d attempts and %d questions", scoring.MaxAnswers, scoring.MaxSequences)
 	}
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
 	return r.runStep(ctx, q, room)
 }

@@ -65,13 +65,13 @@ const (
 	tableDelay      = 5 * time.Millisecond   // minimum time between two background updates of the routing table
 	contactInterval = 250 * time.Millisecond // interval between checks for a leader
 	degradedAfter   = 10 * time.Second       // time without a leader after which responses are marked as degraded
-	idleTime        = 30 * time.Second       // time after which an idle connection is closed
+	idleTime        = 30 * time.Second       // time after which an idle connection is closed; an idle stream lasts up to twice as long
 	reportInterval  = time.Second            // interval between reports to the leader
 )
 
 // Limits of the connections to replicas.
 const (
-	replicaConns = 1024     // maximum per worker; further requests wait for a free connection
+	replicaConns = 1024     // maximum per worker, not counting streams; further requests wait for a free connection
 	connBuffer   = 16 << 10 // bytes; most requests and responses fit, so each needs only one system call
 )
 

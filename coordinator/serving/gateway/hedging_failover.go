@@ -7,11 +7,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"runtime/debug"
 	"strconv"
+	"sync"
 	"time"
 
 	"cohort/coordinator/service/admission"
-	"cohort/dataplane/support/panics"
 )
 
 // replicaSearch sends one request to one replica after another until a replica responds. It moves on when a replica
@@ -76,24 +77,33 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 	if send == nil {
 		return nil, nil, s.final
 	}
+	var panicked any
 	finish := func(hang time.Duration) {
 		defer cancel() // ends the first request if another replica has responded
 		defer close(s.over)
-		err = panics.Catch(ctx, func() (err error) {
-			if o := s.awaitReplica(ctx, r, start, hang); o != nil {
-				reply, from, err = s.answer(o)
-			} else if err = s.failure(ctx); err == nil {
-				reply, from, err = s.search(ctx)
-			}
-			return err
-		})
+		if o := s.awaitReplica(ctx, r, start, hang); o != nil {
+			reply, from, err = s.answer(o)
+		} else if err = s.failure(ctx); err == nil {
+			reply, from, err = s.search(ctx)
+		}
 	}
-	slow := time.AfterFunc(s.hang, func() { finish(0) })
+	var hedging sync.WaitGroup
+	hedging.Add(1)
+	slow := time.AfterFunc(s.hang, func() {
+		defer hedging.Done()
+		defer func() { // only the caller's goroutine is protected from panics
+			if value := recover(); value != nil {
+				panicked = fmt.Sprintf("%v\n%s", value, debug.Stack())
+			}
+		}()
+		finish(0)
+	})
 	defer slow.Stop()
 	if send(); slow.Stop() {
 		finish(s.hang)
+	} else if hedging.Wait(); panicked != nil {
+		panic(panicked)
 	}
-	<-s.over
 	return reply, from, err
 }
 
@@ -195,6 +205,8 @@ func (s *replicaSearch) tryReplica(ctx context.Context, r *replica) *sendResult 
 	return s.awaitReplica(ctx, r, start, s.hang)
 }
 
+var errPanicked = errors.New("the request to a replica panicked")
+
 // begin prepares the request to a replica. It returns a function that sends the request and passes the result to
 // s.ended. The function is nil after a final error.
 func (s *replicaSearch) begin(ctx context.Context, r *replica) (send func(), start time.Time) {
@@ -207,12 +219,14 @@ func (s *replicaSearch) begin(ctx context.Context, r *replica) (send func(), sta
 	s.waiting[r] = true
 	start = time.Now()
 	return func() {
-		o := sendResult{from: r, start: start}
+		o := sendResult{from: r, start: start, err: &finalError{errPanicked}}
+		defer func() { // also after a panic, so that a search on another goroutine ends
+			select {
+			case s.ended <- o:
+			case <-s.over:
+			}
+		}()
 		o.reply, o.err = request(ctx)
-		select {
-		case s.ended <- o:
-		case <-s.over:
-		}
 	}, start
 }
 

@@ -45,7 +45,7 @@ type replica struct {
 	downUntil      atomic.Int64 // the replica is skipped until this time after a failed dial, in Unix nanoseconds
 	answered       atomic.Int64 // time of the last response, in Unix nanoseconds
 	offersStreams  atomic.Bool  // the replica accepts step streams; see wire.StepProtocol
-	refusedStream  atomic.Bool  // an upgrade to a stream has failed, for example at a proxy
+	noStreamsUntil atomic.Int64 // steps use HTTP until this time after a failed upgrade, in Unix nanoseconds
 }
 
 // noteAnswer records that the replica has responded, and clears its penalties.

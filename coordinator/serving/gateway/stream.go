@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -14,9 +15,12 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// maxStreams is the maximum number of step streams to one replica. Further steps use HTTP, which limits its connections
+// maxStreams is roughly the maximum number of step streams to one replica. Further steps use HTTP, which limits its connections
 // itself.
 const maxStreams = 256
+
+// upgradePause is how long steps use HTTP after an upgrade to a stream has failed, for example at a proxy.
+const upgradePause = time.Minute
 
 // errNoStream means that a step must be sent over HTTP instead.
 var errNoStream = errors.New("no step stream is available")
@@ -24,7 +28,7 @@ var errNoStream = errors.New("no step stream is available")
 // deliverStep sends a step to a replica. It uses a step stream (see wire.StepProtocol) once the replica has offered
 // streams, and HTTP otherwise.
 func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepRequest) (*replicaResponse, error) {
-	if r.offersStreams.Load() && !r.refusedStream.Load() && r.outstanding.Load() < maxStreams {
+	if r.offersStreams.Load() && time.Now().UnixNano() >= r.noStreamsUntil.Load() && r.outstanding.Load() < maxStreams {
 		if a, err := g.streamStep(ctx, r, q); !errors.Is(err, errNoStream) {
 			return a, err
 		}
@@ -56,6 +60,7 @@ func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepReques
 	s := g.streams.take(r)
 	if s == nil {
 		if s, err = g.openStream(ctx, r); err != nil {
+			r.noStreamsUntil.Store(time.Now().Add(upgradePause).UnixNano())
 			return nil, err
 		}
 	}
@@ -72,7 +77,7 @@ func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepReques
 	return nil, errNoStream // the stream may have broken while it was idle; HTTP finds out whether the replica has failed
 }
 
-// openStream upgrades an HTTP connection to a step stream.
+// openStream upgrades an HTTP connection to a step stream. It returns errNoStream if HTTP may still work.
 func (g *Gateway) openStream(ctx context.Context, r *replica) (*stream, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.addr+"/v1/step", nil)
 	if err != nil {
@@ -80,13 +85,15 @@ func (g *Gateway) openStream(ctx context.Context, r *replica) (*stream, error) {
 	}
 	req.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {wire.StepProtocol}}
 	reply, err := g.transport.RoundTrip(req)
-	if err != nil {
+	if op, ok := errors.AsType[*net.OpError](err); err != nil && (ctx.Err() != nil || ok && op.Op == "dial") {
 		return nil, err
+	}
+	if err != nil {
+		return nil, errNoStream
 	}
 	conn, ok := reply.Body.(io.ReadWriteCloser)
 	if !ok || reply.StatusCode != http.StatusSwitchingProtocols {
 		_ = reply.Body.Close() // read only
-		r.refusedStream.Store(true)
 		return nil, errNoStream
 	}
 	return &stream{conn: conn, in: bufio.NewReaderSize(conn, connBuffer)}, nil

@@ -6,7 +6,9 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -53,24 +55,38 @@ func TestDeliverStep_FallsBackToHTTP(t *testing.T) {
 	if a, err := l.deliverStep(t.Context(), r, &wire.StepRequest{Student: "a"}); err != nil || a.status != http.StatusOK {
 		t.Errorf("got %+v and error %v after a stream broke, want status 200", a, err)
 	}
+}
 
-	upgrades := make(chan struct{}, 3)
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		w.Header().Set(wire.HeaderStepStream, wire.StepProtocol)
-		if req.Method == http.MethodGet {
-			upgrades <- struct{}{}
-			w.WriteHeader(http.StatusMethodNotAllowed)
-		}
-	}))
-	defer proxy.Close()
-	r = &replica{addr: proxy.Listener.Addr().String()}
-	for range 3 {
-		if a, err := l.deliverStep(t.Context(), r, &wire.StepRequest{}); err != nil || a.status != http.StatusOK {
-			t.Errorf("got %+v and error %v behind a proxy, want status 200", a, err)
-		}
-	}
-	if len(upgrades) != 1 {
-		t.Errorf("got %d upgrade requests, want 1", len(upgrades))
+func TestDeliverStep_UsesHTTPBehindAProxyThatRefusesUpgrades(t *testing.T) {
+	for name, refuse := range map[string]func(http.ResponseWriter){
+		"status": func(w http.ResponseWriter) { w.WriteHeader(http.StatusMethodNotAllowed) },
+		"reset": func(w http.ResponseWriter) {
+			conn, _, _ := http.NewResponseController(w).Hijack()
+			_, _ = io.WriteString(conn, "HTTP") // so that the transport does not retry
+			_ = conn.Close()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newFakeCluster(t, "")
+			upgrades := make(chan struct{}, 3)
+			proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+				w.Header().Set(wire.HeaderStepStream, wire.StepProtocol)
+				if req.Method == http.MethodGet {
+					upgrades <- struct{}{}
+					refuse(w)
+				}
+			}))
+			defer proxy.Close()
+			r := &replica{addr: proxy.Listener.Addr().String()}
+			for range 3 {
+				if a, err := l.deliverStep(t.Context(), r, &wire.StepRequest{}); err != nil || a.status != http.StatusOK {
+					t.Errorf("got %+v and error %v behind a proxy, want status 200", a, err)
+				}
+			}
+			if len(upgrades) != 1 {
+				t.Errorf("got %d upgrade requests, want 1", len(upgrades))
+			}
+		})
 	}
 }
 
@@ -119,4 +135,24 @@ func TestIdleStreams_CloseExpiredAndLateStreams(t *testing.T) {
 	if p.put(r, &stream{conn: conn}); conn.closed != 3 || len(p.byReplica) != 0 {
 		t.Errorf("got %d closed streams and %d replicas, want 3 and 0", conn.closed, len(p.byReplica))
 	}
+}
+
+// The hedge runs on a timer's goroutine, where a panic would end the process.
+func TestReplicaSearch_PanicsOnTheCallersGoroutine(t *testing.T) {
+	o, replicas := newFakeCluster(t, ""), []*replica{{addr: "a"}, {addr: "b"}}
+	s := replicaSearch{
+		g: o.Gateway, hang: time.Nanosecond, candidates: func() []*replica { return replicas },
+		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
+			if r.addr == "b" {
+				panic("in the hedge")
+			}
+			return func(ctx context.Context) (*replicaResponse, error) { <-ctx.Done(); return nil, ctx.Err() }, nil
+		},
+	}
+	defer func() {
+		if text, _ := recover().(string); !strings.HasPrefix(text, "in the hedge") {
+			t.Errorf("got the panic %q, want that of the hedge", text)
+		}
+	}()
+	_, _, _ = s.run(t.Context())
 }
