@@ -32,10 +32,13 @@ type JobBenchmark struct {
 	Binary  string // the cohort binary to measure
 	Compare string // optional second cohort binary to compare with
 	Python  string // optional Python interpreter that has DuckDB
-	Events  string // CSV file with the columns of the ASSISTments dataset
+	Events  string // CSV file with the columns of the ASSISTments dataset, unless Interleaved is set
 	Dir     string // working directory, home directory and temporary directory of all processes
 	Threads int
 	Workers int // number of workers, which share Threads among them
+
+	Interleaved bool // Events has the columns of simulate.InterleavedHeader
+	ImportOnly  bool // end each job after its shard stage, and measure only JobImport and JobImportMemory
 }
 
 // JobResult holds the measurements of one program.
@@ -49,6 +52,7 @@ type JobResult struct {
 type JobOutcome struct {
 	Answers int64   `json:"answers,omitempty"`
 	Dataset string  `json:"dataset,omitempty"`
+	Shards  string  `json:"shards,omitempty"`
 	Weights string  `json:"weights_sha256,omitempty"`
 	TestAUC float64 `json:"test_auc,omitempty"`
 }
@@ -63,7 +67,7 @@ type JobReport struct {
 	DuckDB   *JobResult `json:"duckdb,omitempty"`
 	// Ratios holds, for each metric, the median of Compared divided by the median of Cohort.
 	Ratios map[string]float64 `json:"ratios,omitempty"`
-	// TimesDuckDB is cohort's median import time (JobImport) divided by DuckDB's.
+	// TimesDuckDB is the median, over the rounds, of cohort's import time (JobImport) divided by DuckDB's.
 	TimesDuckDB float64 `json:"times_duckdb,omitempty"`
 }
 
@@ -179,7 +183,11 @@ func (b JobBenchmark) measure(ctx context.Context, p jobProgram) (metrics []Metr
 
 // runDuckDB converts the events to sorted Parquet.
 func (b JobBenchmark) runDuckDB(ctx context.Context, s sandbox) ([]Metric, JobOutcome, error) {
-	out, _, err := s.output(ctx, b.Python, "-c", importDuckDB, b.Events, filepath.Join(s.dir, "events.parquet"), strconv.Itoa(b.Threads))
+	timeColumn := "order_id"
+	if b.Interleaved {
+		timeColumn = "answered_at"
+	}
+	out, _, err := s.output(ctx, b.Python, "-c", importDuckDB, b.Events, filepath.Join(s.dir, "events.parquet"), strconv.Itoa(b.Threads), timeColumn)
 	if err != nil {
 		return nil, JobOutcome{}, err
 	}
@@ -190,10 +198,14 @@ func (b JobBenchmark) runDuckDB(ctx context.Context, s sandbox) ([]Metric, JobOu
 	return []Metric{{"ns/op", 1e9 * seconds}, {JobImport, seconds}}, JobOutcome{}, nil
 }
 
-// setRatios compares the medians. A ratio is left out unless both of its medians are positive.
+// setRatios sets TimesDuckDB and Ratios. A ratio is left out unless its measurements are positive.
 func (r *JobReport) setRatios() {
-	if r.DuckDB != nil && r.DuckDB.Metrics[JobImport].Median > 0 {
-		r.TimesDuckDB = r.Cohort.Metrics[JobImport].Median / r.DuckDB.Metrics[JobImport].Median
+	if r.DuckDB != nil && r.DuckDB.Metrics[JobImport].Min > 0 {
+		var ratios []float64
+		for round, seconds := range r.DuckDB.Metrics[JobImport].Samples {
+			ratios = append(ratios, r.Cohort.Metrics[JobImport].Samples[round]/seconds)
+		}
+		r.TimesDuckDB = median(ratios)
 	}
 	if r.Compared == nil {
 		return

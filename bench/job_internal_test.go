@@ -49,7 +49,7 @@ func TestJobReport_ComparesMedians(t *testing.T) {
 	r := JobReport{
 		Cohort:   result(samples{JobImport: {2, 90, 1}, JobWaiting: {0}, JobSteps: {1}}),
 		Compared: result(samples{JobImport: {6, 5, 7}, JobWaiting: {1}}),
-		DuckDB:   result(samples{JobImport: {4}}),
+		DuckDB:   result(samples{JobImport: {4, 10, 8}}),
 	}
 	r.setRatios()
 	if d := cmp.Diff(map[string]float64{JobImport: 3}, r.Ratios); d != "" || r.TimesDuckDB != 0.5 {

@@ -12,21 +12,27 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"cohort/coordinator/client"
+	"cohort/coordinator/wire"
 )
 
-// jobFile is the benchmark's job file. Its format verb takes the path of the event file as a JSON string.
+// jobFile is the benchmark's job file. Its format verbs take the path of the event file as a JSON string, and further
+// keys of the data section.
 const jobFile = `name: bench
-data: {events: %s}
+data: {events: %s%s}
 model: {kind: rekt}
 train: {epochs: 1}
 `
+
+// interleavedColumns maps the columns of simulate.InterleavedHeader.
+const interleavedColumns = ", columns: {id: answer_id, time: answered_at}"
 
 // finishedJob holds the fields that the benchmark needs from the output of "cohort job run". Every release prints them.
 type finishedJob struct {
 	Stages []finishedStage
 	Result struct {
 		Data         struct{ Answers int64 }
-		Dataset      struct{ ID string }
 		Test         struct{ AUC float64 }
 		Weights      string  `json:"weights_sha256"`
 		TrainAnswers int64   `json:"train_answers"`
@@ -38,6 +44,15 @@ type finishedStage struct {
 	Name    string
 	Started int64 `json:"started_ms"`
 	Ended   int64 `json:"ended_ms"`
+	Outputs map[string]string
+}
+
+// stage returns the stage with the given name, or the zero value if there is none.
+func (j finishedJob) stage(name string) finishedStage {
+	if k := slices.IndexFunc(j.Stages, func(s finishedStage) bool { return s.Name == name }); k >= 0 {
+		return j.Stages[k]
+	}
+	return finishedStage{}
 }
 
 // jobRunner returns a function that runs the job with the given binary. The cluster's startup and shutdown are not
@@ -45,7 +60,11 @@ type finishedStage struct {
 func (b JobBenchmark) jobRunner(binary string) func(context.Context, sandbox) ([]Metric, JobOutcome, error) {
 	return func(ctx context.Context, s sandbox) (_ []Metric, o JobOutcome, err error) {
 		events, _ := json.Marshal(b.Events) // a string always encodes
-		if err := os.WriteFile(filepath.Join(s.dir, "job.yaml"), fmt.Appendf(nil, jobFile, events), 0o600); err != nil {
+		columns := ""
+		if b.Interleaved {
+			columns = interleavedColumns
+		}
+		if err := os.WriteFile(filepath.Join(s.dir, "job.yaml"), fmt.Appendf(nil, jobFile, events, columns), 0o600); err != nil {
 			return nil, o, err
 		}
 		cluster, err := startDevCluster(ctx, s, binary, b.Workers)
@@ -53,7 +72,7 @@ func (b JobBenchmark) jobRunner(binary string) func(context.Context, sandbox) ([
 			return nil, o, fmt.Errorf("start a cluster: %w", err)
 		}
 		stopSampling, start := samplePeakMemory(cluster.pid), time.Now()
-		out, clientCPU, err := s.output(ctx, binary, "job", "run", "job.yaml", "--addr", cluster.addr, "-o", "json", "--quiet")
+		out, clientCPU, err := b.runJob(ctx, s, binary, cluster.addr)
 		total, peaks := time.Since(start), stopSampling()
 		clusterCPU, clusterErr := cluster.stop()
 		if err != nil {
@@ -64,24 +83,78 @@ func (b JobBenchmark) jobRunner(binary string) func(context.Context, sandbox) ([
 			return nil, o, fmt.Errorf("decode the job: %w", err)
 		}
 		metrics, err := job.metrics(total, clusterCPU+clientCPU, peaks)
+		if b.ImportOnly {
+			metrics, err = job.importMetrics(peaks), nil
+		}
 		r := job.Result
-		return metrics, JobOutcome{Answers: r.Data.Answers, Dataset: r.Dataset.ID, Weights: r.Weights, TestAUC: r.Test.AUC}, err
+		return metrics, JobOutcome{
+			Answers: r.Data.Answers, Dataset: job.stage("import").Outputs["dataset"], Shards: job.stage("shard").Outputs["shards"],
+			Weights: r.Weights, TestAUC: r.Test.AUC,
+		}, err
 	}
+}
+
+// runJob runs the job, and returns the job as JSON and the client's CPU time.
+func (b JobBenchmark) runJob(ctx context.Context, s sandbox, binary, addr string) ([]byte, time.Duration, error) {
+	args := []string{"job", "run", "job.yaml", "--addr", addr, "-o", "json", "--quiet"}
+	if !b.ImportOnly {
+		return s.output(ctx, binary, args...)
+	}
+	out, cpu, err := s.output(ctx, binary, append(args, "--detach")...)
+	if err != nil {
+		return nil, 0, err
+	}
+	var submitted struct{ ID string }
+	if err := json.Unmarshal(out, &submitted); err != nil {
+		return nil, 0, fmt.Errorf("decode the submitted job: %w", err)
+	}
+	out, err = waitForShards(ctx, client.New([]string{addr}, client.Options{}), submitted.ID)
+	return out, cpu, err
+}
+
+// waitForShards returns a job as JSON once its shard stage is done.
+func waitForShards(ctx context.Context, c *client.Client, id string) ([]byte, error) {
+	for index := uint64(0); ; {
+		job, next, err := c.Job(ctx, id, index, time.Minute)
+		switch {
+		case err != nil:
+			return nil, err
+		case slices.ContainsFunc(job.Stages, func(s wire.StageView) bool { return s.Name == "shard" && s.Status == wire.Done }):
+			return json.Marshal(job)
+		case job.Status.Final():
+			return nil, fmt.Errorf("the job ended without shards: %s", job.Reason)
+		}
+		index = next
+	}
+}
+
+// seconds returns the time from the start of one stage to the end of another.
+func (j finishedJob) seconds(first, last string) float64 {
+	return float64(j.stage(last).Ended-j.stage(first).Started) / 1000
+}
+
+// importMetrics returns the metrics of a job that was ended after its shard stage.
+func (j finishedJob) importMetrics(peaks []memorySample) []Metric {
+	imported := j.seconds("import", "shard")
+	return append([]Metric{{"ns/op", 1e9 * imported}, {JobImport, imported}}, j.importMemory(peaks)...)
+}
+
+// importMemory returns the metric JobImportMemory, or nothing if there are no samples.
+func (j finishedJob) importMemory(peaks []memorySample) []Metric {
+	if k := slices.IndexFunc(peaks, func(s memorySample) bool { return s.at >= j.stage("shard").Ended }); k >= 0 {
+		return []Metric{{JobImportMemory, peaks[k].megabytes}}
+	}
+	return nil
 }
 
 // metrics divides the total time of a job into its parts.
 func (j finishedJob) metrics(total, cpu time.Duration, peaks []memorySample) ([]Metric, error) {
-	stages := map[string]finishedStage{}
-	for _, s := range j.Stages {
-		stages[s.Name] = s
-	}
 	for _, name := range []string{"import", "shard", "train", "test"} {
-		if stages[name].Started == 0 || stages[name].Ended == 0 {
+		if s := j.stage(name); s.Started == 0 || s.Ended == 0 {
 			return nil, fmt.Errorf("the job does not report the times of its %s stage", name)
 		}
 	}
-	seconds := func(first, last string) float64 { return float64(stages[last].Ended-stages[first].Started) / 1000 }
-	imported, trained, tested := seconds("import", "shard"), seconds("train", "train"), seconds("test", "test")
+	imported, trained, tested := j.seconds("import", "shard"), j.seconds("train", "train"), j.seconds("test", "test")
 	metrics := []Metric{
 		{"ns/op", float64(total.Nanoseconds())},
 		{JobWaiting, max(total.Seconds()-imported-trained-tested, 0)},
@@ -94,8 +167,8 @@ func (j finishedJob) metrics(total, cpu time.Duration, peaks []memorySample) ([]
 	if j.Result.Rate > 0 {
 		metrics = append(metrics, Metric{JobSteps, float64(j.Result.TrainAnswers) / j.Result.Rate})
 	}
-	if k := slices.IndexFunc(peaks, func(s memorySample) bool { return s.at >= stages["shard"].Ended }); k >= 0 {
-		metrics = append(metrics, Metric{JobImportMemory, peaks[k].megabytes}, Metric{JobMemory, peaks[len(peaks)-1].megabytes})
+	if metrics = append(metrics, j.importMemory(peaks)...); len(peaks) > 0 {
+		metrics = append(metrics, Metric{JobMemory, peaks[len(peaks)-1].megabytes})
 	}
 	return metrics, nil
 }

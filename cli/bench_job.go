@@ -21,6 +21,8 @@ func (p *program) benchJobCommand() *cli.Command {
 	flags := []cli.Flag{
 		&cli.IntFlag{Name: "students", Value: 170_000, Usage: "simulate `N` students, with about 60 answers each"},
 		&cli.StringFlag{Name: "events", Usage: "use the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset (default: simulated students)"},
+		&cli.BoolFlag{Name: "interleaved", Usage: "simulate a log in order of time, with dates, answer IDs and interleaved students"},
+		&cli.BoolFlag{Name: "import-only", Usage: "time only the import and the shards, and skip training and testing"},
 		&cli.StringFlag{Name: "compare", Usage: "also run the job with this cohort `BINARY`, and print the ratio of each part"},
 		&cli.StringFlag{Name: "duckdb-python", Usage: "also time the import with DuckDB, using this Python `PROGRAM`"},
 		&cli.IntFlag{Name: "count", Value: 1, Usage: "run each program `N` times in alternation, and print medians"},
@@ -30,7 +32,8 @@ func (p *program) benchJobCommand() *cli.Command {
 	c := p.commandWithFormats("job", "", "benchmark a whole job, from the upload of an event log to the test results", flags, p.benchJob, "table", "lines", "json")
 	c.Description = `Starts a temporary "cohort dev" cluster and times "cohort job run" for a rekt model with one epoch.
 Each run has a new cluster, which does not use your configuration or environment variables. The
-default log has 10 million answers, and needs about 1 GB in the temporary directory.
+default log has 10 million answers, and needs about 1 GB in the temporary directory, or 3 GB with
+--interleaved.
 
 The time of the steps is estimated from the job's training rate. CPU time and peak memory include
 the coordinator. DuckDB reads the same file, sorts it by student and time, and writes it as Parquet
@@ -60,7 +63,7 @@ func (p *program) benchJob(c *cli.Context) (err error) {
 	case p.format == "json":
 		return p.printJSON(report)
 	case p.format == "table":
-		return p.printJobBenchmark(report, c.Int("count"))
+		return p.printJobBenchmark(report, c.Int("count"), b.ImportOnly)
 	}
 	return nil
 }
@@ -69,6 +72,7 @@ func (p *program) benchJob(c *cli.Context) (err error) {
 // empty if the events must be simulated.
 func jobBenchmarkOf(c *cli.Context) (b bench.JobBenchmark, err error) {
 	b.Threads, b.Workers = c.Int("threads"), c.Int("workers")
+	b.Interleaved, b.ImportOnly = c.Bool("interleaved"), c.Bool("import-only")
 	for _, name := range []string{"count", "threads", "workers"} {
 		if n := c.Int(name); n < 1 || n > 256 {
 			return b, usagef("--%s is %d; it must be from 1 to 256", name, n)
@@ -78,8 +82,10 @@ func jobBenchmarkOf(c *cli.Context) (b bench.JobBenchmark, err error) {
 		return b, usagef("--students is %d; it must be from 50 to 10,000,000", n)
 	}
 	if path := c.String("events"); path != "" {
-		if c.IsSet("students") {
-			return b, usagef("--events and --students cannot be combined")
+		for _, name := range []string{"students", "interleaved"} {
+			if c.IsSet(name) {
+				return b, usagef("--events and --%s cannot be combined", name)
+			}
 		}
 		if info, err := os.Stat(path); err != nil {
 			return b, usagef("--events: %v", err)
@@ -123,7 +129,11 @@ func (p *program) runJobBenchmark(ctx context.Context, b bench.JobBenchmark, stu
 		p.talk("simulating %s", plural(students, "student"))
 		config := simulate.DefaultConfig()
 		config.Students, b.Events = students, filepath.Join(b.Dir, "events.csv")
-		if _, err := simulateFile(ctx, b.Events, config); err != nil {
+		write := simulate.WriteCSV
+		if b.Interleaved {
+			write = simulate.WriteInterleaved
+		}
+		if _, err := simulateFileWith(ctx, b.Events, config, write); err != nil {
 			return nil, err
 		}
 	}
@@ -131,20 +141,27 @@ func (p *program) runJobBenchmark(ctx context.Context, b bench.JobBenchmark, stu
 }
 
 // printJobBenchmark prints the measurements for each part of the job, and any comparisons in the report.
-func (p *program) printJobBenchmark(r *bench.JobReport, count int) error {
-	p.printf("rekt, 1 epoch, %s answers; %s, %s; median of %s\n%s\n\n", groupDigits(r.Cohort.Answers),
+func (p *program) printJobBenchmark(r *bench.JobReport, count int, importOnly bool) error {
+	title := "rekt, 1 epoch"
+	if importOnly {
+		title = "import only"
+	}
+	p.printf("%s, %s answers; %s, %s; median of %s\n%s\n\n", title, groupDigits(r.Cohort.Answers),
 		plural(r.Threads, "thread"), plural(r.Workers, "worker"), plural(count, "run"), describeMachine(r.Machine))
 	header := []string{"PART", "COHORT"}
 	if r.Compared != nil {
 		header = append(header, "COMPARED", "RATIO")
 	}
-	if err := p.printAligned(append([][]string{header}, jobBenchmarkRows(r)...)); err != nil {
+	if err := p.printAligned(append([][]string{header}, jobBenchmarkRows(r, importOnly)...)); err != nil {
 		return err
 	}
 	if other := r.Compared; other != nil {
 		same := map[bool]string{true: "the same", false: "different"}
-		p.printf("\nRATIO is COMPARED divided by COHORT.\nThe dataset IDs are %s. The weights are %s.\n",
-			same[other.Dataset == r.Cohort.Dataset], same[other.Weights == r.Cohort.Weights])
+		p.printf("\nRATIO is COMPARED divided by COHORT.\nThe dataset IDs are %s. The shards are %s.\n",
+			same[other.Dataset == r.Cohort.Dataset], same[other.Shards == r.Cohort.Shards])
+		if !importOnly {
+			p.printf("The weights are %s.\n", same[other.Weights == r.Cohort.Weights])
+		}
 	}
 	if r.DuckDB != nil {
 		p.printf("\nDuckDB %s takes %s. Import and shards take %.2f times as long.\n",
@@ -153,7 +170,7 @@ func (p *program) printJobBenchmark(r *bench.JobReport, count int) error {
 	return nil
 }
 
-func jobBenchmarkRows(r *bench.JobReport) (rows [][]string) {
+func jobBenchmarkRows(r *bench.JobReport, importOnly bool) (rows [][]string) {
 	for _, part := range []struct{ name, unit string }{
 		{"upload and waiting", bench.JobWaiting},
 		{"import and shards", bench.JobImport},
@@ -165,6 +182,9 @@ func jobBenchmarkRows(r *bench.JobReport) (rows [][]string) {
 		{"peak memory of import and shards", bench.JobImportMemory},
 		{"peak memory of the job", bench.JobMemory},
 	} {
+		if importOnly && part.unit != bench.JobImport && part.unit != bench.JobImportMemory {
+			continue
+		}
 		row := []string{part.name, formatJobMetric(r.Cohort, part.unit)}
 		if ratio, ok := r.Ratios[part.unit]; ok {
 			row = append(row, formatJobMetric(r.Compared, part.unit), fmt.Sprintf("%.2f", ratio))
@@ -172,6 +192,9 @@ func jobBenchmarkRows(r *bench.JobReport) (rows [][]string) {
 			row = append(row, formatJobMetric(r.Compared, part.unit), "-")
 		}
 		rows = append(rows, row)
+	}
+	if importOnly {
+		return rows
 	}
 	auc := []string{"test AUC", fmt.Sprintf("%.4f", r.Cohort.TestAUC)}
 	if r.Compared != nil {

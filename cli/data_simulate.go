@@ -51,7 +51,12 @@ func (p *program) dataSimulate(c *cli.Context) error {
 }
 
 // simulateFile writes a simulated event log to path. On error, it removes the incomplete file.
-func simulateFile(ctx context.Context, path string, config simulate.Config) (stats simulate.Stats, err error) {
+func simulateFile(ctx context.Context, path string, config simulate.Config) (simulate.Stats, error) {
+	return simulateFileWith(ctx, path, config, simulate.WriteCSV)
+}
+
+// simulateFileWith is like simulateFile, but write chooses the log's format.
+func simulateFileWith(ctx context.Context, path string, config simulate.Config, write logWriter) (stats simulate.Stats, err error) {
 	f, err := os.Create(path)
 	if err != nil {
 		return stats, err
@@ -68,12 +73,15 @@ func simulateFile(ctx context.Context, path string, config simulate.Config) (sta
 	if strings.HasSuffix(path, ".gz") {
 		w = gzip.NewWriter(f)
 	}
-	stats, err = simulate.WriteCSV(stoppableWriter{ctx, w}, config)
+	stats, err = write(stoppableWriter{ctx, w}, config)
 	if err == nil {
 		err = w.Close()
 	}
 	return stats, err
 }
+
+// logWriter writes a simulated log in one format.
+type logWriter func(io.Writer, simulate.Config) (simulate.Stats, error)
 
 type bufferedFile struct{ *bufio.Writer }
 

@@ -68,6 +68,19 @@ func TestBenchJob_ComparesPrograms(t *testing.T) {
 	}
 }
 
+func TestBenchJob_TimesOnlyTheImportOfAnInterleavedLog(t *testing.T) {
+	t.Parallel()
+	python := writeScript(t, `if [ $# = 2 ]; then echo '{"version": "9.9"}'; else head -n 1 "$3" | grep -q ",$6," && echo 2.0; fi`)
+	out, err := benchJob(t, "--students", "60", "--interleaved", "--import-only", "--duckdb-python", python, "-o", "json", "--quiet").CombinedOutput()
+	var r bench.JobReport
+	if err != nil || json.Unmarshal(out, &r) != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if _, trained := r.Cohort.Metrics[bench.JobTrain]; trained || r.TimesDuckDB <= 0 || r.Cohort.Answers == 0 || r.Cohort.Dataset == "" || r.Cohort.Shards == "" {
+		t.Errorf("got %s, want a ratio, the number of answers and the IDs of the dataset and the shards, but no training time", out)
+	}
+}
+
 func TestBenchJob_RepeatsOnAGivenFile(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -129,6 +142,7 @@ func TestBenchJob_ExplainsErrors(t *testing.T) {
 		{[]string{"--events", "nowhere.csv"}, 2, "nowhere.csv"},
 		{[]string{"--events", t.TempDir()}, 2, "not a regular file"},
 		{[]string{"--events", log, "--students", "60"}, 2, "cannot be combined"},
+		{[]string{"--events", log, "--interleaved"}, 2, "cannot be combined"},
 		{[]string{"--compare", "./nowhere"}, 2, "--compare ./nowhere"},
 		{[]string{"--compare", writeScript(t, "echo hello")}, 1, "not a working cohort binary"},
 		{[]string{"--duckdb-python", writeScript(t, "echo no module duckdb >&2; exit 1")}, 1, "no module duckdb"},

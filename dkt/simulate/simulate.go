@@ -54,7 +54,7 @@ type Answer struct {
 	Skill   int
 	Correct bool
 	P       float64 // the true P(correct) with which Correct was drawn
-	At      int64   // milliseconds since the start of the week; set only by Week and ReturningWeek
+	At      int64   // milliseconds since the start of the week; 0 in the answers of Learners
 }
 
 // Stats counts what was generated.
@@ -63,6 +63,15 @@ type Stats struct {
 	Skills   int   `json:"skills"`
 	Answers  int64 `json:"answers"`
 	Right    int64 `json:"right"`
+}
+
+// count counts the next answer, and sets its Order.
+func (s *Stats) count(a *Answer) {
+	s.Answers++
+	a.Order = s.Answers
+	if a.Correct {
+		s.Right++
+	}
 }
 
 // Parameters of the learners. They are chosen so that answers on one skill are informative about the other skills of
@@ -99,11 +108,7 @@ func (w *world) learners(first int, yield func(Answer) error) (Stats, error) {
 		l := newLearner(w, first+s)
 		for range l.length(c.Answers) {
 			a := l.answer()
-			a.Order = stats.Answers + 1
-			stats.Answers++
-			if a.Correct {
-				stats.Right++
-			}
+			stats.count(&a)
 			if err := yield(a); err != nil {
 				return stats, err
 			}

@@ -4,11 +4,12 @@ import "cohort/kernels"
 
 // Purposes of random streams, distinct from those of package kernels.
 const (
-	streamWorld   uint32 = 0x53_00_00_01
-	streamLearner uint32 = 0x53_00_00_02
-	streamDrift   uint32 = 0x53_00_00_03
-	streamClock   uint32 = 0x53_00_00_04
-	streamReturn  uint32 = 0x53_00_00_05
+	streamWorld    uint32 = 0x53_00_00_01
+	streamLearner  uint32 = 0x53_00_00_02
+	streamDrift    uint32 = 0x53_00_00_03
+	streamClock    uint32 = 0x53_00_00_04
+	streamReturn   uint32 = 0x53_00_00_05
+	streamAnswerID uint32 = 0x53_00_00_06
 )
 
 // stream draws random numbers from Philox with the counters (block, id, 0, 0).
