@@ -43,6 +43,7 @@ type Reader struct {
 	store  []byte // backing array of buf
 	buf    []byte // input that has been read but not returned yet
 	failed error  // the error that ended the input, including io.EOF
+	lines  lineIndex
 	spans  []span
 	fields [][]byte
 	row    int64
@@ -70,9 +71,12 @@ func (r *Reader) Row() int64 { return r.row }
 // after the last row.
 func (r *Reader) Next() ([][]byte, error) {
 	for {
-		if r.cutPlain() {
+		if rows := r.PeekPlain(1); rows.Len() > 0 {
+			r.SkipPlain(1)
+			r.fields = rows.AppendFields(r.fields[:0], 0)
 			return r.fields, nil
 		}
+		r.lines.done++ // if the line is indexed, it has no quotes, so scan consumes exactly this line
 		last := errors.Is(r.failed, io.EOF)
 		size, whole, fault := r.scan(r.buf, last)
 		row := r.buf[:size]
@@ -109,7 +113,8 @@ const readBytes = 64 << 10
 // fill reads more bytes.
 func (r *Reader) fill() {
 	if len(r.buf) > len(r.store)/2 || r.store == nil {
-		r.store = make([]byte, max(readBytes, 2*len(r.store)))
+		size := max(readBytes, 2*len(r.store))
+		r.store = make([]byte, size, size+blockBytes)
 	}
 	have := copy(r.store, r.buf)
 	n, err := r.in.Read(r.store[have:])

@@ -106,8 +106,7 @@ func (t *tableDecoder) isHeader(row [][]byte) bool {
 // isAnswer reports whether a row has 1 or 0 in the answer column, which quickly rules out a header.
 func (t *tableDecoder) isAnswer(row [][]byte) bool {
 	if at := t.places[schema.FieldCorrect]; len(at) == 1 && at[0] < len(row) {
-		cell := row[at[0]]
-		return len(cell) == 1 && (cell[0] == '0' || cell[0] == '1')
+		return isBit(row[at[0]])
 	}
 	return false
 }

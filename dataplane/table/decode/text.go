@@ -113,7 +113,7 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	if f.lentHeader != nil {
 		header = f.lentHeader
 	}
-	_, isText := rows.(textRows)
+	text, isText := rows.(textRows)
 	if err := f.checkHeader(header, isText); err != nil {
 		return err
 	}
@@ -124,9 +124,7 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 		return err
 	}
 	t := &tableDecoder{file: f, rows: rows, w: newBatchBuilder(s, f)}
-	if text, ok := rows.(textRows); ok {
-		t.w.semicolons = text.Separator == ';'
-	}
+	t.w.semicolons = isText && text.Separator == ';'
 	if err := t.useHeader(header); err != nil {
 		return err
 	}
@@ -140,7 +138,19 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 			return err
 		}
 	}
+	return t.takeRemainingRows(describe)
+}
+
+// takeRemainingRows sends the rows after the first.
+func (t *tableDecoder) takeRemainingRows(describe func() string) error {
+	f, rows := t.file, t.rows
+	text, isText := rows.(textRows)
 	for {
+		if isText {
+			if err := t.takePlainRows(text.Reader); err != nil {
+				return err
+			}
+		}
 		row, err := rows.next()
 		switch {
 		case err == nil:
@@ -171,6 +181,7 @@ type tableDecoder struct {
 	width    int   // number of columns
 	wideRows int64 // number of student rows read so far in a wide table
 	w        *batchBuilder
+	fields   [][]byte // buffer of takePlainRows
 }
 
 func (t *tableDecoder) addRow(row [][]byte) error {

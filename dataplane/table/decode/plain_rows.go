@@ -1,0 +1,65 @@
+package decode
+
+import (
+	"slices"
+
+	"cohort/dataplane/format/csv"
+	"cohort/dataplane/table/schema"
+)
+
+// takePlainRows takes the rows of a text file as long as they are plain and buffered; see csv.PlainRows.
+func (t *tableDecoder) takePlainRows(from *csv.Reader) (err error) {
+	for rows := from.PeekPlain(batchRows); rows.Len() > 0; rows = from.PeekPlain(batchRows) {
+		for k, n := 0, 0; k < rows.Len(); k += n {
+			if n = t.countOrdinary(&rows, k, t.w.room()); n > 0 {
+				t.w.addPlain(&rows, k, n, from.Row()+1)
+				from.SkipPlain(n)
+				err = t.w.end()
+			} else {
+				n, t.fields = 1, rows.AppendFields(t.fields[:0], k)
+				from.SkipPlain(n)
+				err = t.takeRow(t.fields)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// countOrdinary counts the consecutive rows, up to a limit, that takeRow would only pass to addAnswer. An outcome of 0 or
+// 1 rules out a header and a blank row, and a student with a digit rules out a summary.
+func (t *tableDecoder) countOrdinary(rows *csv.PlainRows, from, limit int) int {
+	students, outcomes := t.places[schema.FieldStudent], t.places[schema.FieldCorrect]
+	if rows.Width != t.width || len(students) != 1 || len(outcomes) != 1 || isBit(t.header[outcomes[0]]) || t.questions != nil || !t.students.seen {
+		return 0
+	}
+	k, end, student, outcome := from, min(rows.Len(), from+limit), students[0], outcomes[0]
+	for k < end && isBit(rows.Field(k, outcome)) && hasDigit(rows.Field(k, student)) {
+		k++
+	}
+	return k - from
+}
+
+// isBit reports whether a cell is 0 or 1.
+func isBit[Text string | []byte](cell Text) bool { return len(cell) == 1 && cell[0]|1 == '1' }
+
+// room returns how many more rows fit into the current batch.
+func (w *batchBuilder) room() int {
+	if w.b == nil {
+		return batchRows
+	}
+	return batchRows - w.b.N
+}
+
+// addPlain adds n rows, like begin and addCells. number is the number of the first of them.
+func (w *batchBuilder) addPlain(rows *csv.PlainRows, from, n int, number int64) {
+	b := w.begin(number)
+	numbers := slices.Grow(b.numbers, n)
+	for k := 1; k < n; k++ {
+		numbers = append(numbers, number+int64(k))
+	}
+	b.numbers, b.N, w.next = numbers, b.N+n-1, w.next+int64(n-1)
+	w.arena, b.bounds = rows.AppendCells(w.arena, b.bounds, from, n, w.mapping.columns)
+}
