@@ -84,8 +84,12 @@ type historyBuilder struct {
 	partNames
 	merger
 	multiSkill string
-	columns    dataplane.Answered // buffers that are reused for each history
-	history    dataplane.Answered // the result of build: a copy of columns in which the unused slices are nil
+	cut        *Cut
+	visit      func(*dataplane.Answered) error
+
+	events  []dataplane.Event  // the current student's events before the cut, unless buildSeparate took them
+	columns dataplane.Answered // buffers that are reused for each history
+	history dataplane.Answered // the result of build: a copy of columns in which the unused slices are nil
 }
 
 // readHistories calls visit with the history of each student in part k. The history is valid until visit returns. Its
@@ -93,53 +97,69 @@ type historyBuilder struct {
 func (m *Manifest) readHistories(
 	ctx context.Context, b Blobs, k int, dataset, multiSkill string, cut *Cut, visit func(*dataplane.Answered) error,
 ) (partNames, error) {
-	a := historyBuilder{multiSkill: multiSkill}
-	err := m.readByStudent(ctx, b, k, func(events []dataplane.Event) error {
-		for len(events) > 0 && cut.Excludes(events[len(events)-1].Time) {
-			events = events[:len(events)-1]
-		}
-		if len(events) == 0 {
-			return nil
-		}
-		return visit(a.build(events))
-	})
+	a := historyBuilder{multiSkill: multiSkill, cut: cut, visit: visit}
+	err := m.readPart(ctx, b, k, a.addBatch)
+	if err == nil {
+		err = a.endStudent()
+	}
 	if err != nil {
 		return partNames{}, fmt.Errorf("dataset %s, %w", dataset, err)
 	}
 	return a.partNames, nil
 }
 
-// readByStudent calls visit with the events of each student of part k, in canonical order. The slice is valid until visit returns.
-func (m *Manifest) readByStudent(ctx context.Context, b Blobs, k int, visit func([]dataplane.Event) error) error {
-	var begun []dataplane.Event // events of the previous batch's last student, who may have more in the next batch
-	err := m.readPart(ctx, b, k, func(batch []dataplane.Event) error {
-		for len(batch) > 0 {
-			student, n := batch[0].Student, 0
-			if len(begun) > 0 {
-				student = begun[0].Student
-			}
-			for n < len(batch) && batch[n].Student == student {
-				n++
-			}
-			events := batch[:n]
-			if batch = batch[n:]; len(begun) > 0 || len(batch) == 0 {
-				begun = append(begun, events...)
-				events = begun
-			}
-			if len(batch) == 0 {
-				break
-			}
-			if err := visit(events); err != nil {
+// addBatch builds the histories of a batch. Its last student may have more events in the next batch.
+func (a *historyBuilder) addBatch(b *eventBatch) (err error) {
+	for from, to := 0, 0; from < b.rows && err == nil; from = to {
+		to = b.studentEnd(from)
+		if len(a.events) > 0 && a.events[0].Student != b.student.text(from) {
+			if err := a.endStudent(); err != nil {
 				return err
 			}
-			begun = begun[:0]
 		}
-		return nil
-	})
-	if err == nil && len(begun) > 0 {
-		err = visit(begun)
+		end := to
+		for end > from && a.cut.Excludes(b.time.int(end-1)) {
+			end--
+		}
+		if len(a.events) == 0 && from < end && to < b.rows && b.areSeparate(from, end) {
+			err = a.visit(a.buildSeparate(b, from, end))
+			continue
+		}
+		for row := from; row < end; row++ {
+			a.events = append(a.events, dataplane.Event{})
+			b.read(row, &a.events[len(a.events)-1])
+		}
 	}
 	return err
+}
+
+// endStudent builds the history of a.events, if there are any.
+func (a *historyBuilder) endStudent() error {
+	if len(a.events) == 0 {
+		return nil
+	}
+	h := a.build(a.events)
+	a.events = a.events[:0]
+	return a.visit(h)
+}
+
+// buildSeparate is the fast path of build for the rows [from, to) of a batch, each of which must be one step.
+func (a *historyBuilder) buildSeparate(b *eventBatch, from, to int) *dataplane.Answered {
+	c := &a.columns
+	resizeHistory(c, to-from)
+	b.skill.numberIn(&a.skills, c.Skill, from)
+	b.item.numberIn(&a.items, c.Item, from)
+	clear(c.Again)
+	var last, elapsed int64
+	for k := range to - from {
+		at := b.time.int(from + k)
+		if b.elapsed != nil {
+			elapsed = b.elapsed.int(from + k)
+		}
+		c.Correct[k], c.Together[k], last = b.correct.bit(from+k), boolToBit(k > 0 && at == last), at
+		setTimes(c, k, at, elapsed)
+	}
+	return a.finish(b.student.text(from))
 }
 
 // build converts the events of a student to a history, which is valid until the next call.
@@ -157,8 +177,13 @@ func (a *historyBuilder) build(events []dataplane.Event) *dataplane.Answered {
 		}
 	}
 	resizeHistory(c, steps)
+	return a.finish(events[0].Student)
+}
+
+// finish returns the history in a.columns.
+func (a *historyBuilder) finish(student string) *dataplane.Answered {
 	h := &a.history
-	*h, h.Student = *c, events[0].Student
+	*h, h.Student = a.columns, student
 	if !slices.ContainsFunc(h.Answered, isTime) {
 		h.Answered, h.Asked = nil, nil
 	}
@@ -186,13 +211,18 @@ func (a *historyBuilder) setStep(k int, e *dataplane.Event, skill string) {
 	skillNumber, _ := a.skills.Add(skill)
 	itemNumber, _ := a.items.Add(e.Item)
 	c := &a.columns
-	c.Skill[k], c.Item[k], c.Correct[k], c.Elapsed[k] = int32(skillNumber), int32(itemNumber), boolToBit(e.Correct), int32(e.Elapsed)
+	c.Skill[k], c.Item[k], c.Correct[k] = int32(skillNumber), int32(itemNumber), boolToBit(e.Correct)
+	setTimes(c, k, e.Time, e.Elapsed)
+}
+
+// setTimes sets the times of step k from an event's time and response time.
+func setTimes(h *dataplane.Answered, k int, at, elapsed int64) {
 	answered, asked := int64(0), int64(0)
-	if value.Clock(e.Time) {
-		answered = e.Time / 1000
-		asked = answered - e.Elapsed
+	if value.Clock(at) {
+		answered = at / 1000
+		asked = answered - elapsed
 	}
-	c.Answered[k], c.Asked[k] = answered, asked
+	h.Answered[k], h.Asked[k], h.Elapsed[k] = answered, asked, int32(elapsed)
 }
 
 // boolToBit returns 1 for true and 0 for false. It compiles without a branch, which matters because the CPU cannot

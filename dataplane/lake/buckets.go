@@ -96,9 +96,9 @@ type bucketSorter struct {
 	rows     []arrivedEvent
 }
 
-// eachStudent calls visit once for each student of part k, in order of masked ID, with the student's events in
-// canonical order. The slice is valid until visit returns.
-func (s *bucketSorter) eachStudent(k int, visit func([]arrivedEvent)) (err error) {
+// eachStudent calls visit once for each student of part k, in order of masked ID, with the keys of the student's
+// events in order of time. The keys are valid until visit returns.
+func (s *bucketSorter) eachStudent(k int, visit func(student string, keys []eventKey)) (err error) {
 	for n := range partBuckets {
 		b := &s.events.buckets[k*partBuckets+n]
 		if s.records, err = b.readAll(s.records[:0], s.events.spill); err != nil {
@@ -112,7 +112,8 @@ func (s *bucketSorter) eachStudent(k int, visit func([]arrivedEvent)) (err error
 		}
 		slices.SortFunc(s.students, func(a, b studentKeys) int { return strings.Compare(a.student, b.student) })
 		for _, of := range s.students {
-			visit(s.sorted(of.student, of.keys))
+			sortByTime(of.keys)
+			visit(of.student, of.keys)
 		}
 	}
 	return nil
@@ -139,9 +140,37 @@ func (s *bucketSorter) groupByStudent(b *bucket) (starts []int) {
 	return starts
 }
 
-// sorted returns a student's events in canonical order.
+// simpleEvents holds a student's events by column. The events have different times, and no optional field except the
+// response time. They therefore need no further sorting or merging, and each is one answer.
+type simpleEvents struct {
+	time, elapsed []int64
+	item, skill   []uint32
+	correct       []bool
+	right         int64 // number of correct answers
+}
+
+// readSimple is the fast path of sorted. It fills c, or returns false if the events are not simple.
+func (s *bucketSorter) readSimple(c *simpleEvents, keys []eventKey) bool {
+	n := len(keys)
+	*c = simpleEvents{time: resized(c.time, n), elapsed: resized(c.elapsed, n), item: resized(c.item, n), skill: resized(c.skill, n), correct: resized(c.correct, n)}
+	clear(c.elapsed)
+	for k, key := range keys {
+		r := recordReader{s.records, key.at}
+		flags := r.byte()
+		if flags&^(isCorrect|hasElapsed) != 0 || k > 0 && key.time == keys[k-1].time {
+			return false
+		}
+		c.time[k], c.correct[k], c.item[k], c.skill[k] = key.time, flags&isCorrect != 0, uint32(r.uvarint()), uint32(r.uvarint())
+		if c.right += int64(flags & isCorrect); flags&hasElapsed != 0 {
+			r.uvarint() // the file
+			c.elapsed[k] = int64(r.uvarint())
+		}
+	}
+	return true
+}
+
+// sorted returns a student's events in canonical order. They are valid until the next call.
 func (s *bucketSorter) sorted(student string, keys []eventKey) []arrivedEvent {
-	sortByTime(keys)
 	s.rows = slices.Grow(s.rows[:0], len(keys))[:len(keys)]
 	clear(s.rows)
 	for k, key := range keys {

@@ -1,8 +1,6 @@
 package lake
 
 import (
-	"slices"
-
 	"cohort/dataplane"
 )
 
@@ -46,26 +44,66 @@ func (c eventColumns) columns() []TableColumn {
 	return all
 }
 
-// decodeParquet calls visit with consecutive batches of a file's events. rows is the number of events that the manifest
+// eventBatch is consecutive rows of an event file. They are still indices into the columns' dictionaries or pages.
+type eventBatch struct {
+	rows int
+
+	student, time, id, item, skill, correct *columnReader
+	elapsed, order, rank, together, groups  *columnReader // nil if the file does not have the column
+}
+
+func newEventBatch(readers []columnReader) *eventBatch {
+	c := map[string]*columnReader{}
+	for k := range readers {
+		c[readers[k].name] = &readers[k]
+	}
+	return &eventBatch{
+		student: c["student"], time: c["time"], id: c["id"], item: c["item"], skill: c["skill"], correct: c["correct"],
+		elapsed: c["elapsed"], order: c["order"], rank: c["rank"], together: c["together"], groups: c["groups"],
+	}
+}
+
+// eachBatch calls visit with consecutive batches of a file's events. rows is the number of events that the manifest
 // lists, and the file must match it. A batch is valid until visit returns.
-func decodeParquet(data []byte, rows int64, visit func([]dataplane.Event) error) error {
-	const eventRows = 1 << 10 // batch size, small enough for the CPU cache
+func eachBatch(data []byte, rows int64, visit func(*eventBatch) error) error {
+	const batchRows = 8 << 10 // small enough for the CPU cache, and much larger than most histories
 	columns := func(has func(string) bool) []TableColumn {
 		return eventColumns{has("elapsed"), has("order"), has("rank"), has("together"), has("groups")}.columns()
 	}
-	var batch []dataplane.Event
-	return readParquet(data, rows, eventRows, columns, func(t *dataplane.Table) error {
-		batch = slices.Grow(batch[:0], t.Rows())[:t.Rows()]
-		fillEvents(batch, t.Columns)
-		return visit(batch)
+	return eachRowGroup(data, rows, columns, func(readers []columnReader, left int64) (err error) {
+		for b := newEventBatch(readers); left > 0 && err == nil; left -= int64(b.rows) {
+			if b.rows, err = decodeRows(readers, int(min(left, batchRows))); err == nil {
+				err = visit(b)
+			}
+		}
+		return err
 	})
 }
 
-// eachEvent adapts a per-event visitor to a batch visitor.
-func eachEvent(visit func(*dataplane.Event) error) func([]dataplane.Event) error {
-	return func(batch []dataplane.Event) error {
-		for k := range batch {
-			if err := visit(&batch[k]); err != nil {
+// decodeRows decodes up to n rows of each column, and returns their number. It stops at the first end of a page.
+func decodeRows(readers []columnReader, n int) (int, error) {
+	for c := range readers {
+		available, err := readers[c].available()
+		if err != nil {
+			return 0, err
+		}
+		n = min(n, available)
+	}
+	for c := range readers {
+		if err := readers[c].decode(n); err != nil {
+			return 0, err
+		}
+	}
+	return n, nil
+}
+
+// eachEvent adapts a per-event visitor to a batch visitor. An event is valid until visit returns.
+func eachEvent(visit func(*dataplane.Event) error) func(*eventBatch) error {
+	var e dataplane.Event
+	return func(b *eventBatch) error {
+		for row := range b.rows {
+			b.read(row, &e)
+			if err := visit(&e); err != nil {
 				return err
 			}
 		}
@@ -73,27 +111,49 @@ func eachEvent(visit func(*dataplane.Event) error) func([]dataplane.Event) error
 	}
 }
 
-// fillEvents copies the values in a file's columns c into events.
-func fillEvents(events []dataplane.Event, c []dataplane.Column) {
-	students, times, ids, items, skills, correct := c[0].Texts, c[1].Ints, c[2].Texts, c[3].Texts, c[4].Texts, c[5].Ints
-	for k := range events {
-		e := &events[k]
-		e.Student, e.Time, e.ID, e.Item, e.Skill, e.Correct = students[k], times[k], ids[k], items[k], skills[k], correct[k] != 0
+// read sets e to the event in a row.
+func (b *eventBatch) read(row int, e *dataplane.Event) {
+	*e = dataplane.Event{}
+	e.Student, e.Time, e.ID = b.student.text(row), b.time.int(row), b.id.text(row)
+	e.Item, e.Skill, e.Correct = b.item.text(row), b.skill.text(row), b.correct.bit(row) != 0
+	if b.elapsed != nil {
+		e.Elapsed = b.elapsed.int(row)
 	}
-	for _, optional := range c[6:] {
-		for k := range events {
-			switch e := &events[k]; optional.Name {
-			case "elapsed":
-				e.Elapsed = optional.Ints[k]
-			case "order":
-				e.Order = optional.Ints[k]
-			case "rank":
-				e.Rank = optional.Ints[k]
-			case "together":
-				e.Together = optional.Texts[k]
-			case "groups":
-				e.Groups = optional.Texts[k]
-			}
+	if b.order != nil {
+		e.Order = b.order.int(row)
+	}
+	if b.rank != nil {
+		e.Rank = b.rank.int(row)
+	}
+	if b.together != nil {
+		e.Together = b.together.text(row)
+	}
+	if b.groups != nil {
+		e.Groups = b.groups.text(row)
+	}
+}
+
+// studentEnd returns the row after the last row of the student in the given row.
+func (b *eventBatch) studentEnd(row int) int {
+	indices, end := b.student.indices, row+1
+	for end < len(indices) && (indices[end] == indices[row] || b.student.text(end) == b.student.text(row)) {
+		end++
+	}
+	return end
+}
+
+// areSeparate reports whether the rows [from, to) of one student are certain to be different answers, and have no
+// submissions. That is so if they have different IDs, or if they have different times and no IDs. A dictionary lists
+// distinct values in order of first occurrence, so new IDs have ascending indices.
+func (b *eventBatch) areSeparate(from, to int) bool {
+	if b.together != nil || b.id.runs == nil || b.item.runs == nil || b.skill.runs == nil {
+		return false
+	}
+	ids, hasIDs := b.id.indices, b.id.text(from) != ""
+	for row := from + 1; row < to; row++ {
+		if hasIDs && ids[row] <= ids[row-1] || !hasIDs && (ids[row] != ids[from] || b.time.int(row) <= b.time.int(row-1)) {
+			return false
 		}
 	}
+	return true
 }

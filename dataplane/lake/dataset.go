@@ -70,6 +70,7 @@ func writePart(ctx context.Context, b Blobs, ev *Events, k int) (p Part, err err
 // partWriter encodes parts one at a time, and reuses its buffers.
 type partWriter struct {
 	bucketSorter
+	simple   simpleEvents
 	file     *eventFile
 	lastSize int // size of the previous file, as an estimate for the next file
 }
@@ -83,8 +84,15 @@ func newPartWriter(ev *Events, items, skills []string) *partWriter {
 // records the answer and duplicate counts in found. After an error, w must not be used again.
 func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 	ev := w.events
+	w.file.last.time.repeats = &ev.times[k]
 	merger, counted := recordMerger{Found: found, once: ev.Once, unchanged: ev.Uncorrected}, Timeline{}
-	err := w.eachStudent(k, func(rows []arrivedEvent) {
+	err := w.eachStudent(k, func(student string, keys []eventKey) {
+		if w.readSimple(&w.simple, keys) {
+			counted.Answers, counted.Right = counted.Answers+int64(len(keys)), counted.Right+w.simple.right
+			w.file.addSimple(student, &w.simple, w.items, w.skills)
+			return
+		}
+		rows := w.sorted(student, keys)
 		if len(ev.Groups) > 0 {
 			unifyGroups(rows, len(ev.Groups))
 		}
@@ -136,8 +144,8 @@ func (m *Manifest) ReadPart(ctx context.Context, b Blobs, k int, visit func(data
 	return m.readPart(ctx, b, k, eachEvent(func(e *dataplane.Event) error { return visit(*e) }))
 }
 
-// readPart is like ReadPart, but visits batches of events. See decodeParquet.
-func (m *Manifest) readPart(ctx context.Context, b Blobs, k int, visit func([]dataplane.Event) error) error {
+// readPart is like ReadPart, but visits batches of events. See eachBatch.
+func (m *Manifest) readPart(ctx context.Context, b Blobs, k int, visit func(*eventBatch) error) error {
 	if k >= len(m.Parts) || m.Parts[k].Hash == "" {
 		return nil
 	}
@@ -146,7 +154,7 @@ func (m *Manifest) readPart(ctx context.Context, b Blobs, k int, visit func([]da
 	if err != nil {
 		return fmt.Errorf("part %d: %w", k, err)
 	}
-	if err := decodeParquet(data, p.Events, visit); err != nil {
+	if err := eachBatch(data, p.Events, visit); err != nil {
 		return fmt.Errorf("part %d: %w", k, err)
 	}
 	return nil

@@ -27,8 +27,12 @@ type dictionaryColumn struct {
 	ints   intern.Ints
 	known  []uint32 // known[n]-1 is the dictionary index of the string that addNumbered got with number n; 0 if none yet
 
-	lastText  string
+	repeats *repeatFilter // if not nil, it has seen all integers of the column
+
 	waiting   []int64  // integers that have not been looked up in the dictionary yet
+	lastText  string   // the string that addRepeated got last
+	lastIndex uint32   // dictionary index of lastText
+	pending   []string // strings that have not been looked up yet
 	indices   []uint32 // dictionary indices of the rows since the last check
 	runs      parquet.RunWriter
 	rows      int   // number of rows in the current page
@@ -40,8 +44,8 @@ type dictionaryColumn struct {
 // indexPage is a finished page of a dictionaryColumn.
 type indexPage struct {
 	compressed []byte
-	size, rows int    // size is the page's uncompressed size in bytes
-	low, high  uint32 // dictionary indices of the page's smallest and largest value
+	size, rows int   // size is the page's uncompressed size in bytes
+	low, high  int64 // the page's smallest and largest value; in a string column, their dictionary indices
 }
 
 func (c *dictionaryColumn) addInt(v int64) { c.waiting = append(c.waiting, v) }
@@ -72,7 +76,7 @@ func (c *dictionaryColumn) padAndAddText(row int, text string) {
 
 // pad adds zeros or empty strings until the block has the given number of rows.
 func (c *dictionaryColumn) pad(rows int) {
-	for c.isText && len(c.indices) < rows {
+	for c.isText && len(c.indices)+len(c.pending) < rows {
 		c.addText("")
 	}
 	for !c.isText && len(c.waiting) < rows {
@@ -80,17 +84,24 @@ func (c *dictionaryColumn) pad(rows int) {
 	}
 }
 
-func (c *dictionaryColumn) addText(text string) {
-	if n := len(c.indices); n > 0 && text == c.lastText {
-		c.indices = append(c.indices, c.indices[n-1])
-		return
+// addText adds a string, which must stay valid until the block ends.
+func (c *dictionaryColumn) addText(text string) { c.pending = append(c.pending, text) }
+
+// addRepeated adds n rows with the same string, which often equals the previous row's.
+func (c *dictionaryColumn) addRepeated(text string, n int) {
+	if len(c.indices) == 0 || text != c.lastText {
+		c.lastText = text
+		c.lastIndex, _ = c.texts.Add(text)
 	}
-	index, _ := c.texts.Add(text)
-	c.indices, c.lastText = append(c.indices, index), text
+	indices := c.indices
+	for range n {
+		indices = append(indices, c.lastIndex)
+	}
+	c.indices = indices
 }
 
 // addNumbered is like addText, for a caller that has already assigned each distinct string a small number. The number
-// saves a hash lookup. Calls to addNumbered and addText must not be mixed on one column.
+// saves a hash lookup. A column must get all its rows from only one of addText, addRepeated and addNumbered.
 func (c *dictionaryColumn) addNumbered(text string, number uint32) {
 	if missing := int(number) + 1 - len(c.known); missing > 0 {
 		c.known = append(c.known, make([]uint32, missing)...)
@@ -102,9 +113,20 @@ func (c *dictionaryColumn) addNumbered(text string, number uint32) {
 	c.indices = append(c.indices, c.known[number]-1)
 }
 
+// addAllNumbered calls addNumbered for each of the numbers, with its string in texts.
+func (c *dictionaryColumn) addAllNumbered(texts []string, numbers []uint32) {
+	for _, number := range numbers {
+		if int(number) < len(c.known) && c.known[number] != 0 {
+			c.indices = append(c.indices, c.known[number]-1)
+		} else {
+			c.addNumbered(texts[number], number)
+		}
+	}
+}
+
 // encodeBlock passes the current block to the run-length encoder. rows is the block's length, and must be at least 1.
 func (c *dictionaryColumn) encodeBlock(rows int) {
-	if len(c.indices)+len(c.waiting) > 0 {
+	if len(c.indices)+len(c.waiting)+len(c.pending) > 0 {
 		c.pad(rows)
 	} else {
 		c.pad(1) // no row was set, so add one zero value; AddRepeated below repeats it
@@ -114,12 +136,28 @@ func (c *dictionaryColumn) encodeBlock(rows int) {
 			c.low, c.high = math.MaxInt64, math.MinInt64
 		}
 		c.low, c.high = min(c.low, slices.Min(c.waiting)), max(c.high, slices.Max(c.waiting))
-		c.indices = c.ints.AddAll(c.indices, c.waiting)
+		c.lookUpInts()
 	}
+	c.indices = c.texts.AddAll(c.indices, c.pending)
 	c.runs.Add(c.indices)
 	c.runs.AddRepeated(c.indices[0], rows-len(c.indices))
 	c.rows += rows
-	c.waiting, c.indices = c.waiting[:0], c.indices[:0]
+	c.waiting, c.pending, c.indices = c.waiting[:0], c.pending[:0], c.indices[:0]
+}
+
+// lookUpInts appends the dictionary indices of c.waiting to c.indices.
+func (c *dictionaryColumn) lookUpInts() {
+	if !c.repeats.isUseful() {
+		c.indices = c.ints.AddAll(c.indices, c.waiting)
+		return
+	}
+	for _, v := range c.waiting {
+		if c.repeats.mayRepeat(v) {
+			c.indices = append(c.indices, c.ints.Add(v))
+		} else {
+			c.indices = append(c.indices, c.ints.AddUnique(v))
+		}
+	}
 }
 
 // check ends a block with the given number of rows. It must be called after every checkRows rows, and after the last
@@ -132,8 +170,11 @@ func (c *dictionaryColumn) check(rows int, last bool) {
 	if c.rows == 0 || !last && maxPageBytes(c.rows, width) < pageBytes {
 		return
 	}
-	p := indexPage{rows: c.rows}
-	p.low, p.high = c.extremes()
+	p := indexPage{rows: c.rows, low: c.low, high: c.high}
+	if c.isText {
+		low, high := c.extremes()
+		p.low, p.high = int64(low), int64(high)
+	}
 	c.buffer = c.runs.Flush(append(c.buffer[:0], byte(width)), width)
 	p.compressed, p.size = compressPage(c.buffer), len(c.buffer)
 	c.pages, c.rows = append(c.pages, p), 0
@@ -145,23 +186,22 @@ func maxPageBytes(rows, width int) int {
 	return 1 + (rows+7)/8*(1+width) + 1 + longestRun*width
 }
 
-// extremes returns the indices of the smallest and the largest value of the page that is being filled.
+// extremes returns the indices of the smallest and the largest string of the page that is being filled.
 func (c *dictionaryColumn) extremes() (low, high uint32) {
-	if !c.isText {
-		return c.ints.Add(c.low), c.ints.Add(c.high)
-	}
 	occurs := make([]uint64, (c.entries()+63)/64)
 	for index := range c.runs.Values {
 		occurs[index/64] |= 1 << (index % 64)
 		low, high = index, index
 	}
+	lowest, highest := c.texts.Text(low), c.texts.Text(high)
 	for k, word := range occurs {
 		for ; word != 0; word &= word - 1 {
-			switch index := uint32(64*k + bits.TrailingZeros64(word)); {
-			case c.texts.Text(index) < c.texts.Text(low):
-				low = index
-			case c.texts.Text(index) > c.texts.Text(high):
-				high = index
+			index := uint32(64*k + bits.TrailingZeros64(word))
+			switch text := c.texts.Text(index); {
+			case text < lowest:
+				low, lowest = index, text
+			case text > highest:
+				high, highest = index, text
 			}
 		}
 	}

@@ -38,5 +38,5 @@ func visitStudents(ctx context.Context, b Blobs, hash string, visit func(student
 	if err != nil {
 		return fmt.Errorf("%w: Parquet: %w", ErrCorrupt, err)
 	}
-	return decodeParquet(data, f.NumRows(), eachEvent(func(v *dataplane.Event) error { visit(v.Student); return nil }))
+	return eachBatch(data, f.NumRows(), eachEvent(func(v *dataplane.Event) error { visit(v.Student); return nil }))
 }

@@ -58,12 +58,9 @@ func (g *eventGroup) check(last bool) {
 
 // add adds an event. An item or skill number must stand for the same string in all events.
 func (f *eventFile) add(e *arrivedEvent) {
-	if len(f.last.correct) == f.groupRows {
-		f.last.check(true)
-		f.groups, f.last = append(f.groups, f.last), newEventGroup()
-	}
-	g, row := f.last, f.last.unchecked
-	g.student.addText(e.Student)
+	g := f.openGroup()
+	row := g.unchecked
+	g.student.addRepeated(e.Student, 1)
 	g.time.addInt(e.Time)
 	g.id.setText(row, e.ID)
 	g.item.addNumbered(e.Item, e.item)
@@ -77,6 +74,34 @@ func (f *eventFile) add(e *arrivedEvent) {
 	if g.unchecked++; g.unchecked == checkRows {
 		g.check(false)
 	}
+}
+
+// addSimple is like calling add for each of a student's events. items and skills are the names by number.
+func (f *eventFile) addSimple(student string, c *simpleEvents, items, skills []string) {
+	for from, to := 0, 0; from < len(c.time); from = to {
+		g := f.openGroup()
+		to = from + min(len(c.time)-from, checkRows-g.unchecked, f.groupRows-len(g.correct))
+		g.student.addRepeated(student, to-from)
+		g.time.waiting = append(g.time.waiting, c.time[from:to]...)
+		g.item.addAllNumbered(items, c.item[from:to])
+		g.skill.addAllNumbered(skills, c.skill[from:to])
+		for k, elapsed := range c.elapsed[from:to] {
+			g.elapsed.setInt(g.unchecked+k, elapsed)
+		}
+		g.correct = append(g.correct, c.correct[from:to]...)
+		if g.unchecked += to - from; g.unchecked == checkRows {
+			g.check(false)
+		}
+	}
+}
+
+// openGroup returns the row group that takes the next row.
+func (f *eventFile) openGroup() *eventGroup {
+	if len(f.last.correct) == f.groupRows {
+		f.last.check(true)
+		f.groups, f.last = append(f.groups, f.last), newEventGroup()
+	}
+	return f.last
 }
 
 // rows returns how many events were added.
@@ -174,9 +199,9 @@ func writeDictionaryColumn(to file.PageWriter, chunk *metadata.ColumnChunkMetaDa
 	for _, p := range c.pages {
 		switch s := ofPage.(type) {
 		case *metadata.Int64Statistics:
-			s.Update([]int64{c.ints.Int(p.low), c.ints.Int(p.high)}, 0)
+			s.Update([]int64{p.low, p.high}, 0)
 		case *metadata.ByteArrayStatistics:
-			s.Update(byteArrays([]string{c.texts.Text(p.low), c.texts.Text(p.high)}, hasValue), 0)
+			s.Update(byteArrays([]string{c.texts.Text(uint32(p.low)), c.texts.Text(uint32(p.high))}, hasValue), 0)
 		}
 		statistics, err := encodeStatistics(ofPage, props)
 		if err != nil {

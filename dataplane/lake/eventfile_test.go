@@ -103,7 +103,7 @@ func checkFile(f *eventFile, rows []dataplane.Event) error {
 
 func checkDecoded(data []byte, want []dataplane.Event) error {
 	var got []dataplane.Event
-	err := decodeParquet(data, int64(len(want)), func(batch []dataplane.Event) error { got = append(got, batch...); return nil })
+	err := eachBatch(data, int64(len(want)), eachEvent(func(e *dataplane.Event) error { got = append(got, *e); return nil }))
 	if err == nil && !slices.Equal(got, want) {
 		err = errors.New("other events are read than were written")
 	}

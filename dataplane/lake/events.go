@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 
 	"cohort/dataplane"
 	"cohort/dataplane/support/intern"
@@ -24,17 +25,20 @@ type Events struct {
 	// Groups has the names of the group columns, whose values are in Event.Groups.
 	Groups []string
 
-	found                   Found
-	spill                   *spill
-	buckets                 [dataplane.Parts * partBuckets]bucket
-	students, items, skills intern.Texts
-	places                  []studentPlace // by student number
-	last                    uint32         // number of the last event's student
-	lastStudent             string         // masked ID of the last event's student
-	files                   int            // number of BeginFile calls
-	hasElapsed              bool           // at least one event has a response time
-	join                    joinedColumns
-	n                       int // number of events
+	found                     Found
+	spill                     *spill
+	buckets                   [dataplane.Parts * partBuckets]bucket
+	times                     [dataplane.Parts]repeatFilter
+	students, items, skills   intern.Texts
+	places                    []studentPlace // by student number
+	known                     []uint32       // by EventColumns.Number: the student's number in students, plus one; 0 if unknown
+	itemNumbers, skillNumbers []uint32       // buffers of AddColumns
+	last                      uint32         // number of the student that setStudent got last
+	lastStudent               string         // masked ID of that student
+	files                     int            // number of BeginFile calls
+	hasElapsed                bool           // at least one event has a response time
+	join                      joinedColumns
+	n                         int // number of events
 }
 
 // studentPlace says where a student's events are.
@@ -87,19 +91,72 @@ func (e *Events) Add(v dataplane.Event) error { return e.AddFrom(&v) }
 
 // AddFrom is like Add, but takes a pointer to avoid copying the event.
 func (e *Events) AddFrom(v *dataplane.Event) error {
-	if v.Student == "" || len(v.Student) > dataplane.MaxStudent {
-		return fmt.Errorf("a masked student id of %d bytes is empty or too long", len(v.Student))
+	if v.Student != e.lastStudent || v.Student == "" {
+		if err := e.setStudent(v.Student); err != nil {
+			return err
+		}
 	}
+	item, _ := e.items.Add(v.Item)
+	skill, _ := e.skills.Add(v.Skill)
+	return e.add(v, &e.places[e.last], item, skill)
+}
+
+// EventColumns holds events by field; see dataplane.Event. The fields that it lacks are zero.
+type EventColumns struct {
+	Student []string
+	// Number has a small number for each student, which saves a hash lookup. A number must stand for the same student in
+	// all columns that are added to one Events.
+	Number  []uint32
+	Time    []int64
+	Skill   []string
+	Correct []bool
+
+	// Each of these columns is nil if the log does not have it.
+	Item, ID       []string
+	Elapsed, Order []int64
+}
+
+// AddColumns is like calling Add for each event, but faster.
+func (e *Events) AddColumns(c *EventColumns) error {
+	e.skillNumbers = e.skills.AddAll(e.skillNumbers[:0], c.Skill)
+	if e.itemNumbers = e.items.AddAll(e.itemNumbers[:0], c.Item); c.Item == nil {
+		none, _ := e.items.Add("")
+		e.itemNumbers = slices.Repeat([]uint32{none}, len(c.Time))
+	}
+	var v dataplane.Event
+	for k, number := range c.Number {
+		if missing := int(number) + 1 - len(e.known); missing > 0 {
+			e.known = append(e.known, make([]uint32, missing)...)
+		}
+		if e.known[number] == 0 {
+			if err := e.setStudent(c.Student[k]); err != nil {
+				return err
+			}
+			e.known[number] = e.last + 1
+		}
+		v.Time, v.Correct, v.ID, v.Elapsed, v.Order = c.Time[k], c.Correct[k], valueAt(c.ID, k), valueAt(c.Elapsed, k), valueAt(c.Order, k)
+		if err := e.add(&v, &e.places[e.known[number]-1], e.itemNumbers[k], e.skillNumbers[k]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// valueAt returns value k of a column, or the zero value if the column is nil.
+func valueAt[V any](column []V, k int) (v V) {
+	if k < len(column) {
+		v = column[k]
+	}
+	return v
+}
+
+// add appends an event to its student's bucket. It uses numbers instead of the event's student, item and skill.
+func (e *Events) add(v *dataplane.Event, place *studentPlace, item, skill uint32) error {
 	if v.Elapsed < 0 || v.Elapsed > dataplane.MaxElapsed {
 		return fmt.Errorf("a response time of %d ms is out of range", v.Elapsed)
 	}
-	if v.Student != e.lastStudent {
-		e.setStudent(v.Student)
-	}
-	place := &e.places[e.last]
 	place.events++
-	item, _ := e.items.Add(v.Item)
-	skill, _ := e.skills.Add(v.Skill)
+	e.times[place.bucket/partBuckets].add(v.Time)
 	b := &e.buckets[place.bucket]
 	tail := append(binary.AppendUvarint(b.tail, uint64(place.index)), 0)
 	b.tail = setSize(b.appendEvent(tail, v, item, skill, e.files), len(tail))
@@ -109,7 +166,10 @@ func (e *Events) AddFrom(v *dataplane.Event) error {
 }
 
 // setStudent sets last and lastStudent, and assigns a new student to a bucket.
-func (e *Events) setStudent(student string) {
+func (e *Events) setStudent(student string) error {
+	if student == "" || len(student) > dataplane.MaxStudent {
+		return fmt.Errorf("a masked student id of %d bytes is empty or too long", len(student))
+	}
 	var isNew bool
 	if e.last, isNew = e.students.Add(student); isNew {
 		k := dataplane.StudentShard(student, dataplane.Parts)*partBuckets + bucketOf(student)
@@ -118,6 +178,7 @@ func (e *Events) setStudent(student string) {
 		b.students = append(b.students, e.last)
 	}
 	e.lastStudent = e.students.Text(e.last)
+	return nil
 }
 
 // Len returns the number of events.

@@ -37,7 +37,8 @@ func TestEventsComeBack(t *testing.T) {
 		sorter.items, sorter.skills = e.names()
 		for k := range want {
 			var got []dataplane.Event
-			err := sorter.eachStudent(k, func(rows []arrivedEvent) {
+			err := sorter.eachStudent(k, func(student string, keys []eventKey) {
+				rows := sorter.sorted(student, keys)
 				for _, r := range rows {
 					got = append(got, r.Event)
 				}

@@ -24,7 +24,7 @@ func ReadEventsWithIDs(ctx context.Context, b Blobs, dataset string, visit func(
 		}
 		data, err := readSized(ctx, b, p.Hash, p.Bytes)
 		if err == nil && !lacksIDs(data, p.Events) {
-			err = decodeParquet(data, p.Events, eachEvent(visit))
+			err = eachBatch(data, p.Events, eachEvent(visit))
 		}
 		if err != nil {
 			return fmt.Errorf("dataset %s, part %d: %w", dataset, k, err)

@@ -3,6 +3,7 @@ package lake
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"unsafe"
@@ -11,19 +12,26 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/format/parquet"
+	"cohort/dataplane/support/intern"
 )
 
 // columnReader decodes the pages of a column without nulls. Strings point into their page and are not copied. It panics
 // if a page is shorter than declared, or if an index is outside the dictionary.
 type columnReader struct {
 	pages file.PageReader
+	name  string
 	kind  dataplane.Kind
 
 	dictionary plainValues
 	plain      plainValues   // the current page's values, if it is plain-encoded
 	runs       *parquet.Runs // the current page's indices; nil if it is plain-encoded
 	next, rows int           // next row and number of rows in the current page
-	indices    []uint32
+
+	// The rows that decode read last are the values at these indices in from.
+	from    *plainValues
+	indices []uint32
+
+	numbers []int32 // see numberIn
 }
 
 // plainValues are values in Parquet's plain encoding.
@@ -53,7 +61,7 @@ func (r *columnReader) nextPage() error {
 	for r.pages.Next() {
 		p := r.pages.Page()
 		if _, is := p.(*file.DictionaryPage); is {
-			r.dictionary = r.plainValuesOf(p)
+			r.dictionary, r.numbers = r.plainValuesOf(p), nil
 			continue
 		}
 		r.next, r.rows, r.runs = 0, int(p.NumValues()), nil
@@ -72,54 +80,102 @@ func (r *columnReader) nextPage() error {
 	return errors.Join(errors.New("it has too few values"), r.pages.Err())
 }
 
+// available returns how many rows decode can read at once. It must be called only if the column has more rows.
+func (r *columnReader) available() (int, error) {
+	if r.next == r.rows {
+		if err := r.nextPage(); err != nil {
+			return 0, fmt.Errorf("%w: Parquet: column %s: %w", ErrCorrupt, r.name, err)
+		}
+	}
+	return r.rows - r.next, nil
+}
+
+// decode reads the next n rows into r.from and r.indices.
+func (r *columnReader) decode(n int) error {
+	r.from, r.indices = &r.dictionary, resized(r.indices, n)
+	if r.runs == nil {
+		r.from = &r.plain
+		for k := range r.indices {
+			r.indices[k] = uint32(r.next + k)
+		}
+	} else if err := r.runs.Read(r.indices); err != nil {
+		return fmt.Errorf("%w: Parquet: column %s: %w", ErrCorrupt, r.name, err)
+	}
+	r.next += n
+	return nil
+}
+
+// text returns the string in one of the rows that decode read. No copy is needed, because every page has its own buffer.
+func (r *columnReader) text(row int) string {
+	k := int(r.indices[row])
+	text := r.from.data[r.from.starts[k]+lengthBytes : r.from.starts[k+1]]
+	return unsafe.String(unsafe.SliceData(text), len(text))
+}
+
+// int is like text for a column of integers.
+func (r *columnReader) int(row int) int64 {
+	return int64(binary.LittleEndian.Uint64(r.from.data[8*int(r.indices[row]):]))
+}
+
+// bit is like text for a Boolean column. It returns 0 or 1.
+func (r *columnReader) bit(row int) uint8 {
+	k := r.indices[row]
+	return r.from.data[k/8] >> (k % 8) & 1
+}
+
+// numberIn sets numbers[k] to the number that names assigns to the string in row from+k. It looks up each dictionary
+// entry only once, so the page must be dictionary-encoded, and names must be the same in all calls.
+func (r *columnReader) numberIn(names *intern.Texts, numbers []int32, from int) {
+	if r.numbers == nil {
+		r.numbers = make([]int32, len(r.dictionary.starts)) // each number plus one; 0 if it is not known yet
+	}
+	for k, index := range r.indices[from:][:len(numbers)] {
+		if r.numbers[index] == 0 {
+			number, _ := names.Add(r.text(from + k))
+			r.numbers[index] = int32(number) + 1
+		}
+		numbers[k] = r.numbers[index] - 1
+	}
+}
+
 // read replaces the values of c with the column's next n values.
 func (r *columnReader) read(n int, c *dataplane.Column) error {
 	c.Texts, c.Ints, c.Floats = c.Texts[:0], c.Ints[:0], c.Floats[:0]
 	for n > 0 {
-		if r.next == r.rows {
-			if err := r.nextPage(); err != nil {
-				return err
-			}
+		count, err := r.available()
+		if err == nil {
+			err = r.decode(min(n, count))
 		}
-		count, from := min(n, r.rows-r.next), &r.dictionary
-		r.indices = slices.Grow(r.indices[:0], count)[:count]
-		if r.runs == nil {
-			from = &r.plain
-			for k := range r.indices {
-				r.indices[k] = uint32(r.next + k)
-			}
-		} else if err := r.runs.Read(r.indices); err != nil {
+		if err != nil {
 			return err
 		}
-		from.appendTo(c, r.indices)
-		r.next, n = r.next+count, n-count
+		r.appendTo(c)
+		n -= len(r.indices)
 	}
 	return nil
 }
 
-// appendTo appends the values at the given indices to c.
-func (v *plainValues) appendTo(c *dataplane.Column, indices []uint32) {
+// appendTo appends the rows that decode read to c.
+func (r *columnReader) appendTo(c *dataplane.Column) {
 	switch c.Kind {
 	case dataplane.KindText:
-		texts, all := slices.Grow(c.Texts, len(indices)), unsafe.String(unsafe.SliceData(v.data), len(v.data)) // no copy is needed, because every page has its own buffer
-		for _, k := range indices {
-			texts = append(texts, all[v.starts[k]+lengthBytes:v.starts[int(k)+1]])
+		c.Texts = slices.Grow(c.Texts, len(r.indices))
+		for row := range r.indices {
+			c.Texts = append(c.Texts, r.text(row))
 		}
-		c.Texts = texts
 	case dataplane.KindInt:
-		ints := slices.Grow(c.Ints, len(indices))
-		for _, k := range indices {
-			ints = append(ints, int64(binary.LittleEndian.Uint64(v.data[8*int(k):])))
+		c.Ints = slices.Grow(c.Ints, len(r.indices))
+		for row := range r.indices {
+			c.Ints = append(c.Ints, r.int(row))
 		}
-		c.Ints = ints
 	case dataplane.KindFloat:
-		c.Floats = slices.Grow(c.Floats, len(indices))
-		for _, k := range indices {
-			c.Floats = append(c.Floats, math.Float64frombits(binary.LittleEndian.Uint64(v.data[8*int(k):])))
+		c.Floats = slices.Grow(c.Floats, len(r.indices))
+		for row := range r.indices {
+			c.Floats = append(c.Floats, math.Float64frombits(uint64(r.int(row))))
 		}
 	case kindBool:
-		for _, k := range indices {
-			c.Ints = append(c.Ints, int64(v.data[k/8]>>(k%8)&1))
+		for row := range r.indices {
+			c.Ints = append(c.Ints, int64(r.bit(row)))
 		}
 	}
 }

@@ -139,7 +139,28 @@ func byteArrays(texts []string, hasValue bool) []parquet.ByteArray {
 // readParquet calls visit with the rows of a Parquet file, in tables of at most batch rows. The table is reused between
 // calls. The columns callback must return the expected columns, and can call has to test for optional ones. readParquet
 // returns ErrCorrupt if the file has other columns, or if its row count is not rows.
-func readParquet(data []byte, rows, batch int64, columns func(has func(name string) bool) []TableColumn, visit func(*dataplane.Table) error) (err error) {
+func readParquet(data []byte, rows, batch int64, columns func(has func(name string) bool) []TableColumn, visit func(*dataplane.Table) error) error {
+	return eachRowGroup(data, rows, columns, func(readers []columnReader, rows int64) error {
+		t := &dataplane.Table{}
+		for c := range readers {
+			t.Columns = append(t.Columns, dataplane.Column{Name: readers[c].name, Kind: readers[c].kind})
+		}
+		for ; rows > 0; rows -= batch {
+			for c := range readers {
+				if err := readers[c].read(int(min(rows, batch)), &t.Columns[c]); err != nil {
+					return err
+				}
+			}
+			if err := visit(t); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// eachRowGroup is like readParquet, but calls visit with the columns and the number of rows of each row group.
+func eachRowGroup(data []byte, rows int64, columns func(has func(name string) bool) []TableColumn, visit func([]columnReader, int64) error) (err error) {
 	defer func() { // the library and columnReader panic on some malformed files
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%w: Parquet: %v", ErrCorrupt, p)
@@ -162,31 +183,15 @@ func readParquet(data []byte, rows, batch int64, columns func(has func(name stri
 		return fmt.Errorf("%w: columns %v", ErrCorrupt, f.MetaData().Schema)
 	}
 	for k := range f.NumRowGroups() {
-		if err := readRowGroup(f, k, batch, want, visit); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// readRowGroup calls visit with the rows of row group k.
-func readRowGroup(f *file.Reader, k int, batch int64, columns []TableColumn, visit func(*dataplane.Table) error) error {
-	readers := make([]columnReader, len(columns))
-	for c := range readers {
-		pages, err := f.RowGroup(k).GetColumnPageReader(c)
-		if err != nil {
-			return fmt.Errorf("%w: Parquet: %w", ErrCorrupt, err)
-		}
-		readers[c] = columnReader{pages: pages, kind: columns[c].Type}
-	}
-	t := emptyTable(columns)
-	for left := f.RowGroup(k).NumRows(); left > 0; left -= batch {
-		for c := range readers {
-			if err := readers[c].read(int(min(left, batch)), &t.Columns[c]); err != nil {
-				return fmt.Errorf("%w: Parquet: column %s: %w", ErrCorrupt, columns[c].Name, err)
+		readers := make([]columnReader, len(want))
+		for c, column := range want {
+			pages, err := f.RowGroup(k).GetColumnPageReader(c)
+			if err != nil {
+				return fmt.Errorf("%w: Parquet: %w", ErrCorrupt, err)
 			}
+			readers[c] = columnReader{pages: pages, name: column.Name, kind: column.Type}
 		}
-		if err := visit(t); err != nil {
+		if err := visit(readers, f.RowGroup(k).NumRows()); err != nil {
 			return err
 		}
 	}

@@ -42,6 +42,19 @@ func (s slots) grown(n int, hashOf func(number uint32) (uint64, bool)) slots {
 	return s
 }
 
+// prefetch loads the first slot of each hash into the CPU cache. No branch depends on the loads, so their cache misses
+// overlap. It appends one meaningless value per hash to numbers, for the caller to overwrite.
+func (s slots) prefetch(numbers []uint32, hashes []uint64) []uint32 {
+	from := len(numbers)
+	numbers = slices.Grow(numbers, len(hashes))[:from+len(hashes)]
+	if len(s) > 0 {
+		for k, hash := range hashes {
+			numbers[from+k] = s[uint32(hash>>32)&s.mask()]
+		}
+	}
+	return numbers
+}
+
 // seed is random, so that the author of a log cannot choose colliding values. The assigned numbers do not depend on it.
 var seed = maphash.MakeSeed() //nolint:gochecknoglobals // made once, then only read
 
@@ -71,13 +84,41 @@ func (t *Texts) Add(text string) (number uint32, isNew bool) {
 		}
 		return number, !known
 	}
+	return t.addLong(text, maphash.String(seed, text))
+}
+
+// AddAll calls Add for each of the texts, and appends their numbers to numbers. For a large table, it is faster than
+// separate calls.
+func (t *Texts) AddAll(numbers []uint32, texts []string) []uint32 {
+	var hashes [256]uint64
+	for chunk := range slices.Chunk(texts, len(hashes)) {
+		for k, text := range chunk {
+			if len(text) > shortBytes {
+				hashes[k] = maphash.String(seed, text)
+			}
+		}
+		from := len(numbers)
+		numbers = t.slots.prefetch(numbers, hashes[:len(chunk)])
+		for k, text := range chunk {
+			if len(text) > shortBytes {
+				numbers[from+k], _ = t.addLong(text, hashes[k])
+			} else {
+				numbers[from+k], _ = t.Add(text)
+			}
+		}
+	}
+	return numbers
+}
+
+// addLong is Add for a text of more than shortBytes bytes.
+func (t *Texts) addLong(text string, hash uint64) (number uint32, isNew bool) {
 	if t.slots.isFull(t.Len()) {
 		t.slots = t.slots.grown(t.Len(), func(number uint32) (uint64, bool) {
 			text := t.Text(number)
 			return maphash.String(seed, text), len(text) > shortBytes
 		})
 	}
-	hash, mask := maphash.String(seed, text), t.slots.mask()
+	mask := t.slots.mask()
 	at, tag := uint32(hash>>32)&mask, uint32(hash)&^mask
 	for ; t.slots[at] != 0; at = (at + 1) & mask {
 		if slot := t.slots[at]; slot&^mask == tag && t.Text(slot&mask-1) == text {
@@ -146,27 +187,30 @@ func (t *Ints) Add(v int64) uint32 {
 			return slot&mask - 1
 		}
 	}
+	number := t.AddUnique(v)
+	t.slots[at] = tag | (number + 1)
+	return number
+}
+
+// AddUnique is like Add for an integer that is added only once. It needs no lookup.
+func (t *Ints) AddUnique(v int64) uint32 {
 	t.data = binary.LittleEndian.AppendUint64(t.data, uint64(v))
-	t.slots[at] = tag | uint32(t.Len())
 	return uint32(t.Len() - 1)
 }
 
 // AddAll calls Add for each of the values, and appends the results to numbers. For a large table, it is faster than
 // separate calls.
 func (t *Ints) AddAll(numbers []uint32, values []int64) []uint32 {
-	from := len(numbers)
-	numbers = slices.Grow(numbers, len(values))[:from+len(values)]
-	added := numbers[from:]
-	if len(t.slots) > 0 {
-		// Prefetch the slots; the next loop overwrites these results. No branch depends on the loads, so their cache
-		// misses overlap.
-		mask := t.slots.mask()
-		for k, v := range values {
-			added[k] = t.slots[uint32(hashInt(v)>>32)&mask]
+	var hashes [256]uint64
+	for chunk := range slices.Chunk(values, len(hashes)) {
+		for k, v := range chunk {
+			hashes[k] = hashInt(v)
 		}
-	}
-	for k, v := range values {
-		added[k] = t.Add(v)
+		from := len(numbers)
+		numbers = t.slots.prefetch(numbers, hashes[:len(chunk)])
+		for k, v := range chunk {
+			numbers[from+k] = t.Add(v)
+		}
 	}
 	return numbers
 }

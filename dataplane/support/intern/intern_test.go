@@ -68,3 +68,20 @@ func TestInts_AddAllEqualsAdd(t *testing.T) {
 		}
 	})
 }
+
+func TestTexts_AddAllEqualsAdd(t *testing.T) {
+	var one, all intern.Texts
+	var want, got []uint32
+	for _, n := range []int{0, 1, 700, 3} {
+		var texts []string
+		for k := range n {
+			texts = append(texts, fmt.Sprint(strings.Repeat("x", k%9), k*k%101))
+			number, _ := one.Add(texts[k])
+			want = append(want, number)
+		}
+		got = all.AddAll(got, texts)
+	}
+	if !slices.Equal(got, want) || !slices.Equal(all.Bytes(), one.Bytes()) {
+		t.Errorf("got numbers %v, want %v", got, want)
+	}
+}
