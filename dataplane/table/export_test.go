@@ -11,3 +11,6 @@ func Extract(names [schema.NumFields]string, value string) (schema.Values, *sche
 	fault := jsonrow.NewFields(names).Values(value, &v)
 	return v, fault
 }
+
+// SkipSurvey ends the survey of the current file, so that its first rows can be read by column.
+func (r *Reader) SkipSurvey() { r.survey.file.remaining = 0 }

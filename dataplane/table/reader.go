@@ -22,6 +22,9 @@ type Reader struct {
 	// Placed, if set, is called instead of Emit with each event and its location in the source. It must not modify or
 	// retain the event.
 	Placed func(e *dataplane.Event, at func() string) error
+	// EmitColumns, if set, may be called instead of Emit or Placed with consecutive events of a file. It must not modify or
+	// retain the events.
+	EmitColumns func(*lake.EventColumns) error
 	// Answer, if set, is called once for each row that is kept, before the row's events are emitted. v holds the row's
 	// unmasked values.
 	Answer func(v *schema.Values, e dataplane.Event)
@@ -31,6 +34,7 @@ type Reader struct {
 
 	visit       func(*schema.Values) // if set, receives each row, which is then not converted to events; see earlyReader
 	survey      survey
+	plain       plainBatch
 	tableFormat string // the table format that the input seems to come from; see TableWarning
 	firstReject *dataplane.InputError
 }

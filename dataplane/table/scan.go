@@ -53,32 +53,41 @@ func (r *Reader) takeBatch(b *decode.Batch) error {
 	}
 	r.expectDigits(b.Digits)
 	defer r.expectDigits(false)
+	plain := b.N > r.survey.file.remaining && r.takesColumns()
+	if plain {
+		r.loadPlain(b)
+	}
 	var v schema.Values
 	k := 0
 	at := func() string { return b.Place(k) }
-	for k = range b.N {
-		if fault := b.Faults[k]; fault != nil {
-			if err := r.Bad(at(), fault); err != nil {
+	for ; k < b.N; k++ {
+		if plain {
+			n, err := r.takePlain(k)
+			if k += n; err != nil || k == b.N {
 				return err
 			}
-			continue
 		}
-		if reason := b.Left[k]; reason != "" {
-			r.Leave(reason, at)
-			continue
-		}
-		b.Values(k, &v)
-		var err error
-		if r.Sequences {
-			err = r.takeSequence(at, b.First+int64(k), &v)
-		} else {
-			err = r.Row(at, &v)
-		}
-		if err != nil {
+		if err := r.takeRow(b, k, at, &v); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// takeRow passes row k of a batch to the mapper. at returns the row's location, and v is a buffer.
+func (r *Reader) takeRow(b *decode.Batch, k int, at func() string, v *schema.Values) error {
+	if fault := b.Faults[k]; fault != nil {
+		return r.Bad(at(), fault)
+	}
+	if reason := b.Left[k]; reason != "" {
+		r.Leave(reason, at)
+		return nil
+	}
+	b.Values(k, v)
+	if r.Sequences {
+		return r.takeSequence(at, b.First+int64(k), v)
+	}
+	return r.Row(at, v)
 }
 
 // ScanFiles is like ScanFile for several files, which it reads in order. It also returns the name of the file that it

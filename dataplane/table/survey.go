@@ -53,15 +53,22 @@ const (
 
 // surveyRow records a row that has become an event.
 func (r *Reader) surveyRow(v *schema.Values) {
-	s, n := &r.survey, r.mask.Last()
-	if n >= len(s.answers) {
-		s.answers = append(s.answers, make([]int64, n+1-len(s.answers))...)
-	}
-	s.answers[n]++
+	s := &r.survey
+	s.countAnswers([]uint32{uint32(r.mask.Last())}, r.mask.Len())
 	if s.file.remaining > 0 {
 		s.file.remaining--
 		s.file.addStudent(v[schema.FieldStudent])
 		s.file.addQuestion(v[r.questionField()], r.skills, r.isWide())
+	}
+}
+
+// countAnswers counts one answer for each of the given student numbers, which are below students.
+func (s *survey) countAnswers(numbers []uint32, students int) {
+	if students > len(s.answers) {
+		s.answers = append(s.answers, make([]int64, students-len(s.answers))...)
+	}
+	for _, n := range numbers {
+		s.answers[n]++
 	}
 }
 

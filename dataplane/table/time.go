@@ -19,6 +19,9 @@ func (m *Mapper) timeOf(s string) (int64, *schema.Fault) {
 	if m.Rules.Before(schema.FormRules) && !timeparse.IsPlainTime(s, m.c.TimeUnit) {
 		return 0, m.fault(schema.FieldTime, "the value is no time: want a number, or 2006-01-02 15:04:05")
 	}
+	if colon := len("2006-01-02 15"); len(s) > colon && s[colon] == ':' { // the most common form of a date is not a number
+		return m.momentOf(s)
+	}
 	at, ok := m.wholeTime(s)
 	if !ok {
 		if !m.Rules.Before(schema.FormRules) && strings.IndexByte(s, ',') >= 0 && strings.Trim(s, "0123456789,.") == "" {

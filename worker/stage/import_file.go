@@ -22,12 +22,7 @@ import (
 // readEvents reads all events of the client's file. Implausible times can be identified only after all times have been
 // seen, so if there are any, it reads the file again without those events. The caller closes the events.
 func (i *importer) readEvents(ctx context.Context) (*lake.Events, *table.Reader, error) {
-	events, read, err := i.collectEvents(ctx, func(e *dataplane.Event, _ func() string) bool {
-		if !i.rules.Before(schema.TimeRules) {
-			i.times.Add(e.Time)
-		}
-		return true
-	})
+	events, read, err := i.collectEvents(ctx, nil)
 	if err != nil || !i.times.HasWrong() {
 		return events, read, err
 	}
@@ -53,8 +48,8 @@ func (i *importer) leaveOut(reason string, at func() string) {
 	i.wrong = append(i.wrong, wire.LeftOut{Count: 1, What: leftEvent, Reason: reason, At: at()})
 }
 
-// collectEvents reads the events of the client's file for which keep returns true. If there is a fold table, a student
-// without a fold is an error.
+// collectEvents reads the events of the client's file for which keep returns true. If keep is nil, it reads all events,
+// and adds their times to i.times. If there is a fold table, a student without a fold is an error.
 func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Event, at func() string) bool) (_ *lake.Events, _ *table.Reader, err error) {
 	events := lake.NewEvents()
 	events.SpillTo(i.env.TempDir)
@@ -67,21 +62,30 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Eve
 	events.Groups = i.s.Columns.Groups
 	i.from, i.to = math.MaxInt64, math.MinInt64
 	missing := map[string]bool{}
-	read := &table.Reader{BeginFile: events.BeginFile, Placed: func(e *dataplane.Event, at func() string) error {
-		if !keep(e, at) {
-			return nil
-		}
-		if n := events.Len(); n%reportRows == 0 {
+	note := func(students []string, times []int64) {
+		if n := events.Len(); (reportRows-n%reportRows)%reportRows < len(times) { // the index of one of the events is a multiple of reportRows
 			i.env.Progress(wire.Progress{Message: "reading " + i.s.File, Done: int64(n)})
 		}
-		if i.folds != nil {
-			if _, ok := i.folds.Fold(e.Student); !ok {
-				missing[e.Student] = true
+		i.noteTimes(times, keep == nil && !i.rules.Before(schema.TimeRules))
+		for k := 0; i.folds != nil && k < len(students); k++ {
+			if _, ok := i.folds.Fold(students[k]); !ok {
+				missing[students[k]] = true
 			}
 		}
-		i.from, i.to = min(i.from, e.Time), max(i.to, e.Time)
+	}
+	read := &table.Reader{BeginFile: events.BeginFile, Placed: func(e *dataplane.Event, at func() string) error {
+		if keep != nil && !keep(e, at) {
+			return nil
+		}
+		note([]string{e.Student}, []int64{e.Time})
 		return events.AddFrom(e)
 	}}
+	if keep == nil {
+		read.EmitColumns = func(c *lake.EventColumns) error {
+			note(c.Student, c.Time)
+			return events.AddColumns(c)
+		}
+	}
 	switch err := i.scanFile(ctx, read); {
 	case err != nil:
 		return nil, nil, err
@@ -94,6 +98,15 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Eve
 		return nil, nil, i.unknownStudents(ctx, missing)
 	}
 	return events, read, nil
+}
+
+// noteTimes extends the range of the events' times. If check is true, it also adds the times to i.times.
+func (i *importer) noteTimes(times []int64, check bool) {
+	for _, at := range times {
+		if i.from, i.to = min(i.from, at), max(i.to, at); check {
+			i.times.Add(at)
+		}
+	}
 }
 
 // clockText formats a time in Unix microseconds as RFC 3339. It returns "" if the time is not a real date.

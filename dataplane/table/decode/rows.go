@@ -126,7 +126,7 @@ func (s *sender) batch() *Batch {
 		b.Faults, b.Left = nil, nil
 		b.Again = nil
 		b.Form = ""
-		b.Semicolons, b.Digits = false, false
+		b.Semicolons, b.Digits, b.Printable = false, false, false
 		b.width = 0
 		return b
 	default:
@@ -142,14 +142,15 @@ type Batch struct {
 	N       int
 	mapping *mapping
 	// The cells are stored in one of two ways: in b.columns for Parquet, and in b.all for other formats.
-	columns  [][]string
-	width    int                        // cells per row in b.all; 0 if b.columns is used
-	all      string                     // the concatenated cells, row by row
-	bounds   []uint32                   // 0, followed by the end offset of each cell in b.all
-	computed [schema.NumFields][]string // values that mapping.apply computed, indexed by field and then by row
-	Digits   bool                       // all values in the batch consist only of digits
-	Faults   map[int]*schema.Fault      // by row index: why the row could not be split into values
-	Left     map[int]string             // by row index: why the row is skipped, regardless of its values
+	columns   [][]string
+	width     int                        // cells per row in b.all; 0 if b.columns is used
+	all       string                     // the concatenated cells, row by row
+	bounds    []uint32                   // 0, followed by the end offset of each cell in b.all
+	computed  [schema.NumFields][]string // values that mapping.apply computed, indexed by field and then by row
+	Digits    bool                       // all values in the batch consist only of digits
+	Printable bool                       // all values in the batch are known to satisfy literal.IsPrintable
+	Faults    map[int]*schema.Fault      // by row index: why the row could not be split into values
+	Left      map[int]string             // by row index: why the row is skipped, regardless of its values
 	// questions holds the question that each batch row comes from. It is set only for wide tables.
 	questions []wideCell
 	// Again rereads a column of the whole file. It is nil if the file cannot be reread.
@@ -201,6 +202,27 @@ func (b *Batch) Values(k int, v *schema.Values) {
 			v[e.field] = all[bounds[e.cell]:bounds[e.cell+1]]
 		}
 	}
+}
+
+// AppendColumn appends a field's value in each row to a slice. It appends nothing if the field is not mapped.
+func (b *Batch) AppendColumn(to []string, f schema.Field) []string {
+	n := slices.IndexFunc(b.mapping.fields, func(e expression) bool { return e.field == f })
+	if n < 0 {
+		return to
+	}
+	cell := b.mapping.fields[n].cell
+	switch {
+	case cell < 0:
+		return append(to, b.computed[f][:b.N]...)
+	case b.width == 0:
+		return append(to, b.columns[cell][:b.N]...)
+	}
+	all, bounds, width := b.all, b.bounds, b.width
+	to = slices.Grow(to, b.N)[:len(to)+b.N]
+	for k, at := len(to)-b.N, cell; k < len(to); k, at = k+1, at+width {
+		to[k] = all[bounds[at]:bounds[at+1]]
+	}
+	return to
 }
 
 // batchBuilder collects the rows of a text file, and sends a batch when it is full.
@@ -311,10 +333,14 @@ func (w *batchBuilder) flush() error {
 	}
 	b := w.b
 	b.all, w.b = string(w.arena), nil
-	if err := w.file.checkEncoding(w.arena); err != nil {
+	cells, digits := w.arena, literal.HasOnlyDigits(w.arena)
+	if digits || literal.IsPrintable(b.all) {
+		b.Printable = !slices.ContainsFunc(b.mapping.fields, isComputed)
+		b.Digits, cells = b.Printable && digits, nil // checkEncoding need not search ASCII cells
+	}
+	if err := w.file.checkEncoding(cells); err != nil {
 		return err
 	}
-	b.Digits = !slices.ContainsFunc(b.mapping.fields, isComputed) && literal.HasOnlyDigits(w.arena)
 	return w.s.sendRows(b)
 }
 

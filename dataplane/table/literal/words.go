@@ -1,7 +1,10 @@
 // Package literal classifies the bytes of a cell and parses numbers. Its fast paths do not allocate.
 package literal
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"strings"
+)
 
 // Most values are plain numbers or words such as p1234, and need no normalisation. A single pass over their bytes lets
 // callers skip the more expensive rules.
@@ -70,6 +73,38 @@ func HasOnlyDigits(text []byte) bool {
 		}
 	}
 	return KindsOf(string(text)).Within(DigitByte)
+}
+
+// IsPrintable reports whether text contains only printable ASCII characters, and no two consecutive spaces.
+func IsPrintable(text string) bool {
+	const ones = 0x0101010101010101
+	rest := text
+	for ; len(rest) >= 8; rest = rest[8:] {
+		word := binary.LittleEndian.Uint64([]byte(rest[:8]))
+		if (word|(word-ones*' ')|(word+ones))&(ones*0x80) != 0 { // a byte is not ASCII, or below a space, or DEL
+			return false
+		}
+	}
+	for k := range len(rest) {
+		if rest[k] < ' ' || rest[k] > '~' {
+			return false
+		}
+	}
+	return !strings.Contains(text, "  ")
+}
+
+// IsName reports whether a printable text (see IsPrintable) is a whole number, or a name such as p12, "Adding fractions",
+// a UUID or an email address. Such a name begins and ends with a letter or a digit, and has a letter that no number has.
+// Like a word, it needs no normalisation and is valid in every field.
+func IsName(text string) bool {
+	var kinds ByteKinds
+	for k := range len(text) {
+		if kinds |= kindOfByte[text[k]]; kinds&letterByte != 0 {
+			first, last := text[0], text[len(text)-1]
+			return first != '-' && (kindOfByte[first] | kindOfByte[last]).Within(WordBytes)
+		}
+	}
+	return kinds == DigitByte
 }
 
 // WholeNumber parses a string of at most 18 digits, which always fits in an int64.

@@ -268,7 +268,9 @@ func (p *momentParser) parseFraction() {
 	for range 9 - digits {
 		value *= 10
 	}
-	p.nano, p.rest = value, strings.TrimLeft(p.rest, "0123456789")
+	if p.nano = value; digits == 9 {
+		p.rest = strings.TrimLeft(p.rest, "0123456789")
+	}
 }
 
 // parseHalf parses AM and PM.
@@ -298,6 +300,10 @@ func (p *momentParser) parseHalf() {
 
 // parseZone parses Z, UTC, GMT, or an offset such as +02, +0200 or +02:00.
 func (p *momentParser) parseZone() {
+	if p.rest == "Z" { // the most common zone
+		p.zoned = true
+		return
+	}
 	p.rest = strings.TrimSpace(p.rest)
 	if p.rest == "" {
 		return

@@ -1,0 +1,170 @@
+package table
+
+import (
+	"bytes"
+	"slices"
+
+	"cohort/dataplane/lake"
+	"cohort/dataplane/table/decode"
+	"cohort/dataplane/table/literal"
+	"cohort/dataplane/table/schema"
+	"cohort/dataplane/table/value"
+)
+
+// Most jobs map only the basic columns, and most rows are plain: they are valid and need no normalisation. Consecutive
+// plain rows are converted one column at a time, which is several times faster than Reader.Row. Every other row is left
+// to Reader.Row, so the fast path never drops or rejects a row.
+
+// plainBatch holds the rows of a batch by column.
+type plainBatch struct {
+	cells   [schema.NumFields][]string // empty for unmapped fields
+	general []byte                     // 1 for each row that is not plain
+	correct []bool
+	elapsed []int64
+	order   []int64
+
+	events lake.EventColumns // buffers for takePlain
+}
+
+// takesColumns reports whether the Reader uses only the callbacks, settings and columns that takePlain supports.
+func (r *Reader) takesColumns() bool {
+	c, names := &r.c, &r.names
+	return r.EmitColumns != nil && r.Reject == nil && r.Rows == nil && r.Answer == nil && r.visit == nil &&
+		!r.Rules.Before(schema.TimeRules) && !r.Sequences && r.Lookup == nil && r.bounds == Bounds{} &&
+		r.filters == nil && r.voided == nil && r.attempts == nil && r.revisions == nil &&
+		c.Missing == nil && c.SkillSeparator == "" && len(c.MergeSpellings)+len(c.Groups) == 0 &&
+		names[schema.FieldStudent] != "" && names[schema.FieldSkill] != "" && names[schema.FieldCorrect] != "" && names[schema.FieldTime] != "" &&
+		names[schema.FieldKey]+names[schema.FieldUpdated]+names[schema.FieldTogether] == ""
+}
+
+// loadPlain fills r.plain with a batch. It does not change the Mapper's state.
+func (r *Reader) loadPlain(b *decode.Batch) {
+	p := &r.plain
+	p.general = resized(p.general, b.N)
+	clear(p.general)
+	for k := range b.Faults {
+		p.general[k] = 1
+	}
+	for k := range b.Left {
+		p.general[k] = 1
+	}
+	for f := range schema.NumFields {
+		p.cells[f] = b.AppendColumn(p.cells[f][:0], f)
+		p.checkCells(b, f)
+	}
+	p.correct = resized(p.correct, b.N)
+	isDefault := r.c.Correct.Right == "" && r.c.Correct.Threshold <= 1 && len(r.c.Correct.Drop) == 0
+	for k, text := range p.cells[schema.FieldCorrect] {
+		if isDefault && len(text) == 1 && text[0]|1 == '1' {
+			p.correct[k] = text[0] == '1'
+			continue
+		}
+		right, left, fault := r.parseGrade(text, "")
+		if p.correct[k] = right; left != "" || fault != nil || slices.Contains(r.c.Correct.Drop, text) {
+			p.general[k] = 1
+		}
+	}
+	p.order = p.parseNumbers(p.order, schema.FieldOrder, parseOrder)
+	p.elapsed = p.parseNumbers(p.elapsed, schema.FieldElapsed, func(text string) (int64, bool) {
+		elapsed, ok := parseElapsed(text, r.c.ElapsedUnit)
+		return elapsed, ok && (literal.AreDigits(text) || !r.semicolons && literal.KindsOf(text).Within(literal.NumberBytes))
+	})
+}
+
+// checkCells marks the rows whose value of a field checkValues or splitSkills may change or reject.
+func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
+	required, isName := f == schema.FieldStudent || f == schema.FieldSkill, isID(f) || f == schema.FieldSkill
+	if f >= schema.FieldGroup || b.Digits && !required {
+		return
+	}
+	for k, text := range p.cells[f] {
+		plain := text != "" || !required
+		if text != "" && !b.Digits {
+			plain = (b.Printable || literal.IsPrintable(text)) && text[0] != ' ' && text[len(text)-1] != ' ' &&
+				(!isName || literal.IsName(text)) && (text[0] <= '9' && text[0] >= '0' || !value.Missing(text))
+		}
+		if !plain {
+			p.general[k] = 1
+		}
+	}
+}
+
+// parseNumbers parses the values of a field into a buffer, and marks the rows for which parse fails.
+func (p *plainBatch) parseNumbers(to []int64, f schema.Field, parse func(string) (int64, bool)) []int64 {
+	to = resized(to, len(p.cells[f]))
+	for k, text := range p.cells[f] {
+		ok := false
+		if to[k], ok = parse(text); !ok {
+			p.general[k] = 1
+		}
+	}
+	return to
+}
+
+// takePlain passes the consecutive plain rows that begin with row from of r.plain to r.EmitColumns, and returns their number.
+func (r *Reader) takePlain(from int) (int, error) {
+	p := &r.plain
+	n := bytes.IndexByte(p.general[from:], 1)
+	if n < 0 {
+		n = len(p.general) - from
+	}
+	if n == 0 || r.survey.file.remaining > 0 { // surveyRow must see the first rows of a file
+		return 0, nil
+	}
+	e := &p.events
+	n = r.maskStudents(e, p.cells[schema.FieldStudent][from:][:n])
+	e.Time = r.appendTimes(e.Time[:0], p.cells[schema.FieldTime][from:][:n])
+	if n = len(e.Time); n == 0 {
+		return 0, nil
+	}
+	e.Student, e.Number, e.Correct = e.Student[:n], e.Number[:n], p.correct[from:][:n]
+	e.Item, e.Skill, e.ID = rowsOf(p.cells[schema.FieldItem], from, n), rowsOf(p.cells[schema.FieldSkill], from, n), rowsOf(p.cells[schema.FieldID], from, n)
+	e.Elapsed, e.Order = rowsOf(p.elapsed, from, n), rowsOf(p.order, from, n)
+	for k, name := range rowsOf(p.cells[schema.FieldSkillName], from, n) {
+		r.skills = append(r.skills[:0], e.Skill[k])
+		r.noteSkillNames(name)
+	}
+	r.Stats.Rows, r.Stats.Kept = r.Stats.Rows+int64(n), r.Stats.Kept+int64(n)
+	r.survey.countAnswers(e.Number, r.mask.Len())
+	return n, r.EmitColumns(e)
+}
+
+// maskStudents sets e.Student and e.Number. It stops at the first erased student, and returns the number of rows before it.
+func (m *Mapper) maskStudents(e *lake.EventColumns, ids []string) int {
+	students, numbers := resized(e.Student, len(ids)), resized(e.Number, len(ids))
+	e.Student, e.Number = students, numbers
+	last, masked, number := "", "", uint32(0)
+	for k, id := range ids {
+		if id != last {
+			if masked = m.mask.Mask(id); masked == "" {
+				return k
+			}
+			last, number = id, uint32(m.mask.Last())
+		}
+		students[k], numbers[k] = masked, number
+	}
+	return len(ids)
+}
+
+// appendTimes parses times and appends them to a slice. It stops at the first invalid time.
+func (m *Mapper) appendTimes(to []int64, texts []string) []int64 {
+	for _, text := range texts {
+		at, fault := m.timeOf(text)
+		if fault != nil {
+			break
+		}
+		to = append(to, at)
+	}
+	return to
+}
+
+// rowsOf returns n rows of a column, or nil if the column is not mapped.
+func rowsOf[V any](column []V, from, n int) []V {
+	if len(column) == 0 {
+		return nil
+	}
+	return column[from : from+n]
+}
+
+// resized returns a slice of length n. It reuses the backing array of s without clearing it.
+func resized[V any](s []V, n int) []V { return slices.Grow(s[:0], n)[:n] }
