@@ -21,7 +21,7 @@ import (
 )
 
 var (
-	studentsFlag = flag.Int("students", 17_000, "simulate so many students, with about 59 answers each")
+	studentsFlag = flag.Int("students", 16_000, "simulate so many students, with about 59 answers each")
 	skillsFlag   = flag.String("skills", "30,400", "the numbers of skills; each skill has 40 items")
 	workersFlag  = flag.String("workers", "2,4,8", "the numbers of workers to compare with one worker")
 	roundsFlag   = flag.Int("rounds", 5, "repeat all measurements so many times")

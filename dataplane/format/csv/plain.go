@@ -29,7 +29,7 @@ func (p *PlainRows) Len() int { return p.n }
 func (p *PlainRows) Field(row, column int) []byte {
 	k := row*p.Width + column
 	from, to := p.bounds[k]+1, p.bounds[k+1]
-	if column == p.Width-1 && p.text[to-1] == '\r' { // an empty field follows a separator, so to−1 is in the row
+	if column == p.Width-1 && to > from && p.text[to-1] == '\r' {
 		to--
 	}
 	return p.text[from:to]
@@ -52,7 +52,7 @@ func (p *PlainRows) AppendCells(text []byte, ends []uint32, from, n int, columns
 	for text = text[:cap(text)]; len(bounds) > 1; bounds = bounds[p.Width:] {
 		for _, column := range columns {
 			start, end := int(bounds[column])+1, int(bounds[column+1])
-			if column == last && source[end-1] == '\r' {
+			if column == last && end > start && source[end-1] == '\r' {
 				end--
 			}
 			if end-start <= short && at+short <= len(text) {

@@ -17,13 +17,14 @@ func FuzzPeekPlain_AgreesWithScan(f *testing.F) {
 	f.Add([]byte(strings.Repeat(",", 200)+"\n"+strings.Repeat("\n", 200)+strings.Repeat(",", 99)+"\n"+strings.Repeat(",", 100)+"\na,b\n"), byte(','), false)
 	f.Add([]byte(rows), byte(','), true)
 	f.Add([]byte("a\tb\n\"c\td\ne\tf\"\ng\t\r\nh\ti\n"), byte('\t'), false)
+	f.Add([]byte("a\r\nb\rc\n"), byte('\r'), false) // a first line can name any separator
 	f.Fuzz(func(t *testing.T, data []byte, separator byte, oldSpreadsheet bool) {
 		const maxRowBytes = 100
 		d := Dialect{Separator: separator, LineEnd: '\n'}
 		if oldSpreadsheet {
 			d.LineEnd = '\r'
 		}
-		if bytes.IndexByte(data, 0) >= 0 || len(data) >= readBytes || strings.IndexByte(",;|\t", separator) < 0 {
+		if bytes.IndexByte(data, 0) >= 0 || len(data) >= readBytes || strings.IndexByte(",;|\t\r", separator) < 0 || separator == d.LineEnd {
 			return
 		}
 		var got, want []string
