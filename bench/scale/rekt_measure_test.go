@@ -47,17 +47,19 @@ func writeEvents(dir string, students, skills int) (string, error) {
 // Run is one job on a new cluster of real processes.
 type Run struct {
 	Release
-	Events   string // path of the log; the cluster's files are created beside it
-	Workers  int
-	Cores    int       // cores per worker
-	Throttle *Throttle // if not nil, limits each worker to a fraction of a core
-	Network  Network
+	Events    string // path of the log; the cluster's files are created beside it
+	Workers   int
+	Cores     int       // cores per worker
+	FirstCore int       // all workers share the cores from this index on; see onCores
+	Throttle  *Throttle // if not nil, limits each worker to a fraction of a core
+	Network   Network
 }
 
 // Cost is what a train stage took, from its start until the model was stored.
 type Cost struct {
 	Wall    time.Duration
 	CPU     time.Duration // mean over the workers
+	Alone   time.Duration // CPU time of the same job on a single worker, at the same time on another core; see measureSeries
 	Bytes   int64         // the most that one worker sent to, or received from, the other workers
 	Shards  int64         // bytes of training data that each worker loaded from the coordinator
 	Steps   int
@@ -106,11 +108,7 @@ func (t *training) start(ctx context.Context) (err error) {
 		}
 	}
 	for k := range t.run.Workers {
-		firstCore := k * t.run.Cores
-		if t.run.Throttle != nil {
-			firstCore = 0
-		}
-		if err := onCores(firstCore, t.run.Cores, func() error { return t.Start(chaos.WorkerID(k)) }); err != nil {
+		if err := onCores(t.run.FirstCore, t.run.Cores, func() error { return t.Start(chaos.WorkerID(k)) }); err != nil {
 			return err
 		}
 	}

@@ -19,16 +19,23 @@ func (n Network) transfer(bytes int64) time.Duration {
 	return time.Duration(float64(bytes) / float64(n.Rate) * float64(time.Second))
 }
 
+// relativeCPU returns the CPU time of each worker as a fraction of a single worker's.
+func (c Cost) relativeCPU() float64 { return c.CPU.Seconds() / c.Alone.Seconds() }
+
 // Series holds the costs of one job for one release.
 type Series struct {
 	TwoCores Cost         // with a single two-core worker
 	OneCore  map[int]Cost // by the number of one-core workers, which share this machine
 }
 
+// cpuOf returns the CPU time of each of several workers, at the speed that the machine had for s.OneCore[1].
+func (s Series) cpuOf(workers int) time.Duration {
+	return time.Duration(s.OneCore[workers].relativeCPU() * float64(s.OneCore[1].CPU))
+}
+
 // Throttled returns the modelled time of the train stage on workers that a Throttle limits.
 func (s Series) Throttled(workers int, n Network) time.Duration {
-	c := s.OneCore[workers]
-	return throttleSlots*c.CPU + c.waits(n)
+	return throttleSlots*s.cpuOf(workers) + s.OneCore[workers].waits(n)
 }
 
 // TwoCoreWorkers returns the modelled time of the train stage on two-core workers. They divide the measured time of a
@@ -41,7 +48,7 @@ func (s Series) Throttled(workers int, n Network) time.Duration {
 func (s Series) TwoCoreWorkers(workers int, n Network) (slow, fast time.Duration) {
 	w, c := time.Duration(workers), s.OneCore[workers]
 	rest := s.TwoCores.Wall/w + c.waits(n) + w*n.transfer(c.Shards)
-	overhead := max(c.CPU-s.OneCore[1].CPU/w, 0)
+	overhead := max(s.cpuOf(workers)-s.OneCore[1].CPU/w, 0)
 	gain := min(max(s.OneCore[1].CPU.Seconds()/s.TwoCores.Wall.Seconds(), 1), 2)
 	return rest + overhead, rest + time.Duration(float64(overhead)/gain)
 }
@@ -49,8 +56,8 @@ func (s Series) TwoCoreWorkers(workers int, n Network) (slow, fast time.Duration
 func TestSeries_AddsSharedWorkOverheadAndNetwork(t *testing.T) {
 	const ms = time.Millisecond
 	s := Series{TwoCores: Cost{Wall: 40_000 * ms}, OneCore: map[int]Cost{
-		1: {CPU: 80_000 * ms, Steps: 1000, Shards: 1e7},
-		8: {CPU: 12_000 * ms, Steps: 1000, Shards: 1e7, Bytes: 5e8},
+		1: {CPU: 80_000 * ms, Alone: 80_000 * ms, Steps: 1000, Shards: 1e7},
+		8: {CPU: 24_000 * ms, Alone: 160_000 * ms, Steps: 1000, Shards: 1e7, Bytes: 5e8},
 	}}
 	n := Network{Latency: 100 * time.Microsecond, Rate: 1e9}
 	slowOne, _ := s.TwoCoreWorkers(1, n)

@@ -23,7 +23,7 @@ import (
 var (
 	studentsFlag = flag.Int("students", 16_000, "simulate so many students, with about 59 answers each")
 	skillsFlag   = flag.String("skills", "30,400", "the numbers of skills; each skill has 40 items")
-	workersFlag  = flag.String("workers", "2,4,8", "the numbers of workers to compare with one worker")
+	workersFlag  = flag.String("workers", "2,4,8", "the numbers of workers to compare with one worker, in ascending order")
 	roundsFlag   = flag.Int("rounds", 5, "repeat all measurements so many times")
 	batchFlag    = flag.Int("batch", 0, "train.batch; 0 selects each release's default for 10 million answers")
 )
@@ -53,7 +53,7 @@ func BenchmarkScaleReKT(b *testing.B) {
 			f.add(s.TwoCores.Wall.Seconds(), "%s, 1 worker: seconds on two cores", name)
 			f.add(s.OneCore[1].CPU.Seconds(), "%s, 1 worker: CPU seconds", name)
 			for _, w := range numbers(b, *workersFlag) {
-				f.add(s.OneCore[w].CPU.Seconds(), "%s, %d workers: CPU seconds of each", name, w)
+				f.add(float64(w)*s.OneCore[w].relativeCPU(), "%s, %d workers: total CPU time / that of 1 worker", name, w)
 				f.add(float64(s.OneCore[w].Bytes)/1e6, "%s, %d workers: MB of the busiest", name, w)
 				for _, gigabits := range []int{10, 1} {
 					slow, fast := s.TwoCoreWorkers(w, Network{tenGigabits.Latency, gigabits * 125e6})
@@ -113,16 +113,23 @@ func forEachLog(b *testing.B, round func(events string, f figures)) {
 	}
 }
 
-// measureSeries runs a job on each number of one-core workers. All of them must train the same weights.
+// measureSeries runs a job on each number of one-core workers, which share a core. The speed of a virtual machine varies
+// by more than the overhead that is to be measured, so a single worker runs the same job on another core meanwhile.
 func measureSeries(b *testing.B, run Run) Series {
 	b.Helper()
 	s := Series{OneCore: map[int]Cost{}}
-	for _, w := range append([]int{1}, numbers(b, *workersFlag)...) {
-		run.Workers, run.Cores = w, 1
-		s.OneCore[w] = mustMeasure(b, run)
-		if got, want := s.OneCore[w].Weights, s.OneCore[1].Weights; got != want {
-			b.Fatalf("%d workers: got the weights %s, want %s", w, got, want)
+	for _, w := range numbers(b, *workersFlag) {
+		single := run
+		run.Workers, run.Cores, single.Workers, single.Cores, single.FirstCore = w, 1, 1, 1, 1
+		var alone, shared Cost
+		var runs errgroup.Group
+		runs.Go(func() (err error) { alone, err = single.Measure(b.Context()); return err })
+		runs.Go(func() (err error) { shared, err = run.Measure(b.Context()); return err })
+		if err := runs.Wait(); err != nil || shared.Weights != alone.Weights {
+			b.Fatalf("%d workers: got the weights %s and the error %v, want %s", w, shared.Weights, err, alone.Weights)
 		}
+		alone.Alone, shared.Alone = alone.CPU, alone.CPU
+		s.OneCore[1], s.OneCore[w] = alone, shared
 	}
 	return s
 }

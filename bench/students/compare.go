@@ -80,13 +80,13 @@ func (c *cluster) measureRound(ctx context.Context, round, rounds int) ([]float6
 // reportPairs prints each cost's medians, and the median and range of its paired ratios. The costs are indexed by round
 // and then by row.
 func reportPairs(out io.Writer, before, after [][]float64) error {
-	text := "CPU ms per request\tbefore\tafter\tafter/before\trange\n"
+	text := []byte("CPU ms per request\tbefore\tafter\tafter/before\trange\n")
 	for row, name := range comparedRows() {
 		var olds, news, ratios []float64
 		for k := range before {
 			olds, news, ratios = append(olds, before[k][row]), append(news, after[k][row]), append(ratios, after[k][row]/before[k][row])
 		}
-		text += fmt.Sprintf("%s\t%.3f\t%.3f\t%.2f\t%.2f to %.2f\n", name, 1e3*median(olds), 1e3*median(news), median(ratios), slices.Min(ratios), slices.Max(ratios))
+		text = fmt.Appendf(text, "%s\t%.3f\t%.3f\t%.2f\t%.2f to %.2f\n", name, 1e3*median(olds), 1e3*median(news), median(ratios), slices.Min(ratios), slices.Max(ratios))
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	_, err := fmt.Fprintf(table, "%s\nMedians of %d pairs. CPU is the sum over all nodes, minus their idle load.\n", text, len(before))
