@@ -25,8 +25,8 @@ sbom: $(BUILD) # write a CycloneDX SBOM of the binary's modules and licences to 
 
 ## Benchmarks
 
-scale: # measure steps with 1 to 8 real workers, and extrapolate to 64; MODEL=ReKT or MODEL=DKT selects one model
-	$(GO) test -run '^$$' -bench 'Scale$(MODEL)' -benchtime 1x -timeout 60m ./bench/scale
+scale: # measure training with 1 to 8 real workers, and model larger machines; MODEL=ReKT, Throttled or DKT selects one benchmark
+	$(GO) test -run '^$$' -bench 'Scale$(MODEL)' -benchtime 1x -timeout 3h ./bench/scale $(FLAGS)
 
 page-speed: build # measure first paint, paging and search in Debian's Chromium with JOBS=100000 jobs
 	@.ci/interop/chromium/install

@@ -99,6 +99,9 @@ func (c *Cluster) Signal(id string, sig syscall.Signal) error {
 	return nil
 }
 
+// PID returns the process ID of a node that has been started.
+func (c *Cluster) PID(id string) int { return c.node(id).cmd.Process.Pid }
+
 // Terminate stops a node gracefully and waits for it to exit.
 func (c *Cluster) Terminate(id string) error {
 	if err := c.Signal(id, syscall.SIGTERM); err != nil {

@@ -1,4 +1,3 @@
-// Package scale measures how the time of a training step depends on the number of workers and the
-// network speed. It fits a performance model to the measurements and predicts the speedup from
-// adding workers.
+// Package scale measures how the time of training depends on the number of workers and the network speed. It predicts
+// the speedup from adding workers, and checks the prediction against workers that are slowed down.
 package scale

@@ -127,7 +127,7 @@ func (t *training) measure(ctx context.Context) (c Cost, err error) {
 	}
 	applyNetwork(t.net, t.run.Workers, t.run.Network)
 	for k := 0; k < t.run.Workers && t.run.Throttle != nil; k++ {
-		defer t.run.Throttle.Add(t.Cluster, chaos.WorkerID(k))()
+		defer t.run.Throttle.Add(t.PID(chaos.WorkerID(k)))()
 	}
 	before := cpuTimeOf(t.Cluster, t.run.Workers)
 	stage, err := t.awaitStage(ctx, "train")

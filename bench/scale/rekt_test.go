@@ -3,13 +3,13 @@ package scale
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -74,9 +74,14 @@ func BenchmarkScaleThrottled(b *testing.B) {
 		run := Run{Release: release, Events: events}
 		s := measureSeries(b, run)
 		run.Cores, run.Network = 1, links
-		took := measureThrottled(b, run, append([]int{1}, numbers(b, *workersFlag)...))
-		for _, w := range numbers(b, *workersFlag) {
-			measured, modelled := took[1].Seconds()/took[w].Seconds(), s.Throttled(1, links).Seconds()/s.Throttled(w, links).Seconds()
+		var alone Cost
+		for _, w := range append([]int{1}, numbers(b, *workersFlag)...) {
+			run.Workers = w
+			c := measureThrottled(b, run)
+			alone = cmp.Or(alone, c)
+			f.add(c.Wall.Seconds(), "%d workers: seconds", w)
+			f.add(100*c.CPU.Seconds()/c.Wall.Seconds(), "%d workers: %% of a core that each used", w)
+			measured, modelled := alone.Wall.Seconds()/c.Wall.Seconds(), s.Throttled(1, links).Seconds()/s.Throttled(w, links).Seconds()
 			f.add(measured, "%d workers: measured speedup", w)
 			f.add(modelled, "%d workers: modelled speedup", w)
 			f.add(modelled/measured, "%d workers: modelled / measured", w)
@@ -143,39 +148,28 @@ func mustMeasure(b *testing.B, run Run) Cost {
 	return c
 }
 
-// measureThrottled returns the time of the train stage for each number of throttled workers. Runs share the throttle
-// while it has slots for them.
-func measureThrottled(b *testing.B, run Run, workers []int) map[int]time.Duration {
+// measureThrottled returns the median cost of a run with throttled workers. Copies of the run fill all slots of the
+// throttle, because a virtual core that has just been idle computes up to half as fast.
+func measureThrottled(b *testing.B, run Run) Cost {
 	b.Helper()
-	ctx, cancel := context.WithCancel(b.Context())
-	var throttling sync.WaitGroup
-	defer throttling.Wait()
-	defer cancel()
-	run.Throttle = &Throttle{}
-	throttling.Go(func() { run.Throttle.Run(ctx) })
-	var mu sync.Mutex
-	took := map[int]time.Duration{}
-	for len(workers) > 0 {
-		if workers[0] > throttleSlots {
-			b.Fatalf("-workers: at most %d workers can be throttled", throttleSlots)
-		}
-		var runs errgroup.Group
-		for free := throttleSlots; len(workers) > 0 && workers[0] <= free; free, workers = free-workers[0], workers[1:] {
-			one := run
-			one.Workers = workers[0]
-			runs.Go(func() error {
-				c, err := one.Measure(ctx)
-				mu.Lock()
-				defer mu.Unlock()
-				took[one.Workers] = c.Wall
-				return err
-			})
-		}
-		if err := runs.Wait(); err != nil {
-			b.Fatal(err)
-		}
+	if throttleSlots%run.Workers != 0 {
+		b.Fatalf("-workers: %d does not divide %d, the number of workers that can be throttled", run.Workers, throttleSlots)
 	}
-	return took
+	run.Throttle = &Throttle{}
+	ctx, cancel := context.WithCancel(b.Context())
+	var throttling, runs errgroup.Group
+	throttling.Go(func() error { return run.Throttle.Run(ctx) })
+	costs := make([]Cost, throttleSlots/run.Workers)
+	for k := range costs {
+		runs.Go(func() (err error) { costs[k], err = run.Measure(ctx); return err })
+	}
+	err := runs.Wait()
+	cancel()
+	if err := errors.Join(err, throttling.Wait()); err != nil {
+		b.Fatal(err)
+	}
+	slices.SortFunc(costs, func(x, y Cost) int { return cmp.Compare(x.Wall, y.Wall) })
+	return costs[len(costs)/2]
 }
 
 // numbers parses a flag's comma-separated numbers.

@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"slices"
+	"strconv"
 	"sync"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"cohort/bench/chaos"
 )
 
 // A throttled process runs during one of throttleSlots time slots, and is stopped during the others.
@@ -26,43 +25,56 @@ const (
 // the network would cost nothing.
 type Throttle struct {
 	mu    sync.Mutex
-	slots [throttleSlots]func(syscall.Signal) // signals the slot's process; nil if the slot is free
+	slots [throttleSlots]int // process IDs; 0 if the slot is free
 }
 
-// Add throttles a node until remove is called. A slot must be free.
-func (t *Throttle) Add(c *chaos.Cluster, node string) (remove func()) {
+// Add throttles a child process until remove is called, which leaves it stopped or running. A slot must be free.
+func (t *Throttle) Add(pid int) (remove func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	slot := slices.IndexFunc(t.slots[:], func(signal func(syscall.Signal)) bool { return signal == nil })
-	t.slots[slot] = func(s syscall.Signal) { _ = c.Signal(node, s) } // if the node has ended, its job fails
-	t.slots[slot](syscall.SIGSTOP)
+	slot := slices.Index(t.slots[:], 0)
+	t.slots[slot] = pid
+	_ = unix.Kill(pid, unix.SIGSTOP) // if the process has ended, its job fails
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.slots[slot] = nil
+		t.slots[slot] = 0
 	}
 }
 
-// Run passes the core from slot to slot until ctx is done.
-func (t *Throttle) Run(ctx context.Context) {
-	length := unix.NsecToTimespec(slotLength.Nanoseconds())
-	for slot := 0; ctx.Err() == nil; slot = (slot + 1) % throttleSlots {
-		t.signal(slot, syscall.SIGCONT)
-		for rest := length; errors.Is(unix.Nanosleep(&rest, &rest), unix.EINTR); { //nolint:revive // Go's timers are too coarse
+// Run passes the first core from slot to slot until ctx is done. It runs on the second core, because it would
+// otherwise wait for the process that it must stop.
+func (t *Throttle) Run(ctx context.Context) error {
+	return onCores(1, 1, func() error {
+		for slot := 0; ctx.Err() == nil; slot = (slot + 1) % throttleSlots {
+			t.runSlot(slot)
 		}
-		t.signal(slot, syscall.SIGSTOP)
-	}
+		return nil
+	})
 }
 
-func (t *Throttle) signal(slot int, s syscall.Signal) {
+// runSlot lets a slot's process run for slotLength. It ignores errors, because they mean that a thread has ended.
+func (t *Throttle) runSlot(slot int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if signal := t.slots[slot]; signal != nil {
-		signal(s)
+	pid, end := t.slots[slot], time.Now().Add(slotLength)
+	var threads []os.DirEntry
+	if pid != 0 {
+		_ = unix.Kill(pid, unix.SIGCONT)
+		threads, _ = os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	}
+	for time.Now().Before(end) {
+		rest := unix.NsecToTimespec(time.Until(end).Nanoseconds())
+		_ = unix.Nanosleep(&rest, nil) // Go's timers are too coarse
+	}
+	// A signal to the process would go to a sleeping thread, which must wait for the running thread's time slice.
+	for _, thread := range threads {
+		tid, _ := strconv.Atoi(thread.Name())
+		_ = unix.Tgkill(pid, tid, unix.SIGSTOP)
 	}
 }
 
-// onCores calls start, and confines the processes that it starts to n cores. first is an index into the cores that
+// onCores calls start, and confines it and the processes that it starts to n cores. first is an index into the cores that
 // this process may use, and wraps around.
 func onCores(first, n int, start func() error) error {
 	runtime.LockOSThread() // a child inherits the affinity of the thread that starts it
