@@ -71,7 +71,7 @@ func TestBenchJob_ComparesPrograms(t *testing.T) {
 func TestBenchJob_TimesOnlyTheImportOfAnInterleavedLog(t *testing.T) {
 	t.Parallel()
 	python := writeScript(t, `if [ $# = 2 ]; then echo '{"version": "9.9"}'; else head -n 1 "$3" | grep -q ",$6," && echo 2.0; fi`)
-	out, err := benchJob(t, "--students", "60", "--interleaved", "--import-only", "--duckdb-python", python, "-o", "json", "--quiet").CombinedOutput()
+	out, err := benchJob(t, "--students", "60", "--interleaved", "--import-only", "--duckdb-python", python, "-o", "json", "--quiet").Output()
 	var r bench.JobReport
 	if err != nil || json.Unmarshal(out, &r) != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -37,7 +37,7 @@ func Compute(z []float32, right []uint8) (Binary, error) {
 	if err != nil {
 		return Binary{}, err
 	}
-	t := tallyOf(z, right)
+	t := sumAnswers(z, right)
 	return t.metrics(auc), nil
 }
 
@@ -98,14 +98,14 @@ func countTiesOf(sorted []sortEntry) iter.Seq2[int64, int64] {
 	}
 }
 
-// tally holds the sums from which all metrics except the AUC follow. The counts are exact.
-type tally struct {
+// answerSums holds the sums from which all metrics except the AUC follow. The counts are exact.
+type answerSums struct {
 	hits, found, called float64 // answers that were predicted correctly; true positives; answers predicted to be correct
 	loss                float64
 	bins                calibrationBins
 }
 
-func tallyOf(z []float32, right []uint8) (t tally) {
+func sumAnswers(z []float32, right []uint8) (t answerSums) {
 	for k, v := range z {
 		x, y := float64(v), float64(right[k])
 		p, e := logistic(x)
@@ -124,7 +124,7 @@ func tallyOf(z []float32, right []uint8) (t tally) {
 }
 
 // metrics returns the metrics of at least one answer.
-func (t *tally) metrics(auc float64) Binary {
+func (t *answerSums) metrics(auc float64) Binary {
 	var answers, rights float64
 	for k := range bins {
 		answers, rights = answers+t.bins.count[k], rights+t.bins.observed[k]

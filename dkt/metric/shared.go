@@ -18,12 +18,12 @@ func ComputeShared(z []float32, right []uint8, rank, size int, sum func([]int64)
 	if err := checkLogits(z, right); err != nil {
 		return Binary{}, err
 	}
-	var total tally
+	var total answerSums
 	sums := total.sums()
-	v := make([]int64, sharedBlocks*len(sums)+1) // the bits of each block's tally, and then countPairs
+	v := make([]int64, sharedBlocks*len(sums)+1) // the bits of each block's sums, and then countPairs
 	for block := sharedBlocks * rank / size; block < sharedBlocks*(rank+1)/size; block++ {
 		from, end := len(z)*block/sharedBlocks, len(z)*(block+1)/sharedBlocks
-		t := tallyOf(z[from:end], right[from:end])
+		t := sumAnswers(z[from:end], right[from:end])
 		for k, x := range t.sums() {
 			v[block*len(sums)+k] = int64(math.Float64bits(*x))
 		}
@@ -47,7 +47,7 @@ func ComputeShared(z []float32, right []uint8, rank, size int, sum func([]int64)
 }
 
 // sums returns the addresses of all sums.
-func (t *tally) sums() []*float64 {
+func (t *answerSums) sums() []*float64 {
 	all := []*float64{&t.hits, &t.found, &t.called, &t.loss}
 	for k := range bins {
 		all = append(all, &t.bins.predicted[k], &t.bins.observed[k], &t.bins.count[k])
