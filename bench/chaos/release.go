@@ -13,7 +13,7 @@ import (
 
 // ReleaseBefore is the commit that tests build as the previous release: the last commit before wire.FeatureLevel was
 // raised. A cluster can be downgraded to that release until the upgrade is finished.
-const ReleaseBefore = "6dccd759df4111940edd25f2f086a2e2dfba3551"
+const ReleaseBefore = "8fe5ac4ea52c3030810e6baaa71389ab83b07224"
 
 // ErrNoHistory indicates that a commit is missing from this clone of the repository.
 var ErrNoHistory = errors.New("the repository's history is not here (a shallow clone?)")

@@ -10,7 +10,7 @@ import (
 // FeatureLevel is the highest feature level that this binary supports. A leader proposes no command above the cluster's
 // current level. Data that an earlier release cannot read is written only once View.Level() has reached the level that
 // introduced it. See "A new feature level" in coordinator/cluster/state/DESIGN.md.
-const FeatureLevel = 22
+const FeatureLevel = 23
 
 // LevelClockRecovery is the first feature level at which the timestamps of new attempts and the next runs of schedules
 // move back when a fast clock is corrected.
