@@ -22,6 +22,12 @@ type Attempt struct {
 	Model string `json:"model,omitempty"`
 	// Course is the course that Model belongs to. If it is empty, the attempt belongs to the shared log.
 	Course string `json:"course,omitempty"`
+	// Untimed is true if the client sent no plausible time, so that Time is the arrival time. It is never set below
+	// feature level 23.
+	Untimed bool `json:"untimed,omitempty"`
+	// Amends is true if the attempt was sent as a correction, but the log had no attempt with its ID. It may correct an
+	// exported answer. It is never set below feature level 23.
+	Amends bool `json:"amends,omitempty"`
 }
 
 // CourseFilter selects the attempts of one course. The zero value selects the shared log.

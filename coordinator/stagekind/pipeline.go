@@ -119,6 +119,10 @@ const MasteryEvidence = 22
 // the versions of the stages that read sources.
 const CheckedExports = 22
 
+// JoinedAnswers is the first feature level at which an extraction joins an exported file with the attempt log by the
+// identity of their answers. It raised the version of the extract stage.
+const JoinedAnswers = 23
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports, StudentGroups, CheckedExports},
@@ -126,7 +130,7 @@ var (
 		Outputs: contents{"dataset": ContentDataset, "folds": ContentFolds},
 	})
 	_ = define(Extract, Definition{
-		Levels: []int{1, 5, DataForms, LocalTimes, Courses, PlatformExports, StudentGroups, CheckedExports}, Reusable: true,
+		Levels: []int{1, 5, DataForms, LocalTimes, Courses, PlatformExports, StudentGroups, CheckedExports, JoinedAnswers}, Reusable: true,
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral, "base": ContentExtraction, "recorded": ContentExtraction,
 		},

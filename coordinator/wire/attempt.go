@@ -32,7 +32,14 @@ type AttemptLog struct {
 	Ahead int64 `json:"ahead_us,omitempty"`
 	// Lost is the number of attempts in lost segments that an admin has written off.
 	Lost uint64 `json:"lost,omitempty"`
+	// JoinedFrom is the sequence number of the first attempt that was recorded at feature level LevelJoinedAnswers or
+	// above; 0 if there is none.
+	JoinedFrom uint64 `json:"joined_from,omitempty"`
 }
+
+// LevelJoinedAnswers is the first feature level at which attempts are joined with exported answers by identity, and have
+// the fields Untimed and Amends.
+const LevelJoinedAnswers = 23
 
 // AttemptPosition is the position of an attempt in the log.
 type AttemptPosition struct {

@@ -184,6 +184,12 @@ type Attempt struct {
 	Model string `json:"model,omitempty"`
 	// Course is the course of the model that the attempt was sent to. Empty means the shared log.
 	Course string `json:"course,omitempty"`
+	// Untimed is true if the client sent no plausible time, so that Time is the arrival time. It is never set below
+	// feature level 23.
+	Untimed bool `json:"untimed,omitempty"`
+	// Amends is true if the attempt was sent as a correction, but the log had no attempt with its ID. It may correct an
+	// exported answer. It is never set below feature level 23.
+	Amends bool `json:"amends,omitempty"`
 }
 
 // AppendAttempts appends attempts to the log. It skips attempts whose ID is already in the log.

@@ -22,8 +22,18 @@ type QuestionSums struct {
 	// LevelScale, and if the settings are unknown or have changed. Without it, an erasure cannot subtract a student's
 	// contribution, and must reset the sums.
 	Inputs string `json:"inputs,omitempty"`
+	// Until is the last position in the attempt log when the version lost its traffic. It is 0 while the version has
+	// traffic, and below feature level LevelRetiredCounts.
+	Until uint64 `json:"until,omitempty"`
 	Meta
 }
+
+// LevelRetiredCounts is the first feature level at which the answers that a version has served are counted even after
+// it has lost its traffic.
+const LevelRetiredCounts = 23
+
+// HasUncounted reports whether a version that has lost its traffic has served attempts that are not counted yet.
+func (q *QuestionSums) HasUncounted() bool { return max(q.Position, q.Counted) < q.Until }
 
 // Blobs returns the hashes of all blobs that hold the sums.
 func (q *QuestionSums) Blobs() []string { return strings.Fields(q.Bases + " " + q.Blob) }

@@ -98,24 +98,32 @@ type bucketSorter struct {
 
 // eachStudent calls visit once for each student of part k, in order of masked ID, with the keys of the student's
 // events in order of time. The keys are valid until visit returns.
-func (s *bucketSorter) eachStudent(k int, visit func(student string, keys []eventKey)) (err error) {
+func (s *bucketSorter) eachStudent(k int, visit func(student string, keys []eventKey)) error {
 	for n := range partBuckets {
-		b := &s.events.buckets[k*partBuckets+n]
-		if s.records, err = b.readAll(s.records[:0], s.events.spill); err != nil {
+		if err := s.loadBucket(k*partBuckets + n); err != nil {
 			return err
 		}
-		s.text = ""
-		starts := s.groupByStudent(b)
-		s.students = resized(s.students, len(b.students))
-		for index, number := range b.students {
-			s.students[index] = studentKeys{s.events.students.Text(number), s.keys[starts[index]:starts[index+1]]}
-		}
-		slices.SortFunc(s.students, func(a, b studentKeys) int { return strings.Compare(a.student, b.student) })
 		for _, of := range s.students {
 			sortByTime(of.keys)
 			visit(of.student, of.keys)
 		}
 	}
+	return nil
+}
+
+// loadBucket reads a bucket, and fills s.students in order of masked ID.
+func (s *bucketSorter) loadBucket(n int) (err error) {
+	b := &s.events.buckets[n]
+	if s.records, err = b.readAll(s.records[:0], s.events.spill); err != nil {
+		return err
+	}
+	s.text = ""
+	starts := s.groupByStudent(b)
+	s.students = resized(s.students, len(b.students))
+	for index, number := range b.students {
+		s.students[index] = studentKeys{s.events.students.Text(number), s.keys[starts[index]:starts[index+1]]}
+	}
+	slices.SortFunc(s.students, func(a, b studentKeys) int { return strings.Compare(a.student, b.student) })
 	return nil
 }
 

@@ -46,6 +46,11 @@ type Extraction struct {
 	Written string `json:"written,omitempty"`
 	// SkillNames maps value.ID(skill) to the skill's display name.
 	SkillNames map[string]string `json:"skill_names,omitempty"`
+	// JoinsByIdentity is true if an exported file and the attempt log were joined by the identity of their answers. Below
+	// feature level 23, a student's first attempt ended the student's exported answers.
+	JoinsByIdentity bool `json:"joins_by_identity,omitempty"`
+	// TimeZone is the zone in which dates without a time of day were read. It is empty for UTC, and below feature level 23.
+	TimeZone string `json:"time_zone,omitempty"`
 }
 
 // SkillName returns the display name of a skill or of a combination of skills, or "" if it has none.

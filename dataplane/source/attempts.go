@@ -25,11 +25,7 @@ type attemptLog struct {
 	blobs  lake.Blobs
 	seal   Sealer
 	course dataplane.CourseFilter
-}
-
-// OpenAttempts returns one course of the attempt log as a Source.
-func OpenAttempts(blobs lake.Blobs, seal Sealer, course dataplane.CourseFilter) Source {
-	return &attemptLog{blobs, seal, course}
+	before func(*dataplane.Attempt) // see Cluster.BeforeAttempt
 }
 
 const attemptPlanVersion = 1
@@ -116,6 +112,9 @@ func (a *attemptLog) Read(ctx context.Context, plan json.RawMessage, r *table.Re
 		err := a.readSegment(ctx, dataplane.Segment{First: s.First, Last: s.Last, Hash: s.Hash}, func(t dataplane.Attempt) error {
 			if t.Student == "" || !a.course.Includes(&t) { // an erased student's attempts are empty
 				return nil
+			}
+			if a.before != nil {
+				a.before(&t)
 			}
 			if t.Course != a.course.Course {
 				t.ID += dataplane.ForeignIDSuffix(t.Course)

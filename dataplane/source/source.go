@@ -54,6 +54,8 @@ type Cluster struct {
 	// Mapper is the mapper that will read the rows. A lake source uses it to tell event logs from other files. It may
 	// be nil unless WatchValues is set.
 	Mapper *table.Mapper
+	// BeforeAttempt is called with each entry of the attempt log just before the entry's row is read. It may be nil.
+	BeforeAttempt func(*dataplane.Attempt)
 }
 
 // Open opens the source that s describes. The caller must close it. To add a kind of source, add a subdirectory and a
@@ -79,7 +81,7 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 		if c.Attempts == nil {
 			return nil, attemptFault("this worker cannot reach it")
 		}
-		return OpenAttempts(c.Blobs, c.Attempts, c.Course), nil
+		return &attemptLog{blobs: c.Blobs, seal: c.Attempts, course: c.Course, before: c.BeforeAttempt}, nil
 	}
 	return nil, &dataplane.InputError{File: "job file", Text: fmt.Sprintf("source.kind %q is unknown to this worker", s.Kind)}
 }

@@ -24,6 +24,10 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 	case !x.unplaced:
 		x.made.Rules = min(version, timeRules) // all code versions from timeRules until just before exportRules convert rows identically
 	}
+	if x.a.Stage.CodeVersion() >= joinRules {
+		x.made.JoinsByIdentity = x.hasHistory()
+		x.made.TimeZone = x.s.Columns.TimeZone
+	}
 	for _, earlier := range []string{x.in["base"], x.in["recorded"]} {
 		if earlier == "" {
 			continue
@@ -33,6 +37,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 			return err
 		}
 		x.made.Rules = e.Rules
+		x.made.JoinsByIdentity = e.JoinsByIdentity
 	}
 	x.mask.AsWritten, x.rules = x.made.MasksAsWritten(), readingRules(stagekind.Extract, x.made.Rules)
 	return nil

@@ -38,6 +38,7 @@ type extractor struct {
 	rejects []lake.Reject
 	read    *table.Reader
 	history *table.Reader // reads the history file, which holds answers from before the attempt log; nil if there is none
+	joiner  historyJoiner
 	made    lake.Extraction
 	earlier struct { // the last student that addEarlierEvent saw, and whether that student is erased
 		student   string
@@ -97,7 +98,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	if err := x.setForms(ctx, x.read); err != nil {
 		return r, err
 	}
-	if s.Source.Kind == settings.Attempts && !x.fixedColumns {
+	if x.hasHistory() {
 		x.separateHistory(bounds)
 	}
 	if err := x.readAll(ctx); err != nil {
@@ -154,7 +155,7 @@ func (x *extractor) readAll(ctx context.Context) error {
 	}
 	src, err := source.Open(ctx, x.source, source.Cluster{
 		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.unplaced, Redactor: x.redactor, Mapper: x.read.Mapper,
-		WatchValues: x.a.Stage.CodeVersion() >= checkedRules,
+		WatchValues: x.a.Stage.CodeVersion() >= checkedRules, BeforeAttempt: x.joiner.noteAttempt,
 	})
 	if err != nil {
 		return err
@@ -187,10 +188,13 @@ func (x *extractor) readPlans(ctx context.Context, src source.Source, plans ...*
 		}
 		return nil
 	}
-	if x.history != nil {
-		return x.readWithHistory(ctx, read)
+	switch {
+	case x.history == nil:
+		return read(x.read)
+	case x.made.JoinsByIdentity:
+		return x.readAndJoin(ctx, read)
 	}
-	return read(x.read)
+	return x.readUntilFirstAttempts(ctx, read)
 }
 
 // readFile reads the client's file. If there is a fold table, a student without a fold is an error, because the student
@@ -327,7 +331,7 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 		imported: imported{
 			ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows, Dropped: read.Dropped, ReadAs: surveyed.Forms(),
 			LeftOut:  append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
-			Warnings: slices.Concat(x.checkPlausibility(surveyed, x.events, m), x.warnOfRowSelection(), warnOfTombstones(e.Dropped)),
+			Warnings: slices.Concat(x.checkPlausibility(surveyed, x.events, m), x.warnOfRowSelection(), warnOfTombstones(e.Dropped), x.warnOfOverlap()),
 		},
 		Read: read.Rows, Rejected: e.Rejected,
 	})

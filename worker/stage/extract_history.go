@@ -1,9 +1,10 @@
 package stage
 
 import (
+	"cmp"
 	"context"
-	"hash/maphash"
-	"strings"
+	"fmt"
+	"time"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -12,8 +13,11 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// coveredReason is the reason given for dropping a row of the history file; see loggedAnswers.covers.
-const coveredReason = "the attempt log has this answer, or an earlier answer of the student"
+// joinedReason is the reason given for dropping an answer of the history file.
+const joinedReason = "the attempt log has this answer"
+
+// hasHistory reports whether the job combines the attempt log with a history file.
+func (x *extractor) hasHistory() bool { return x.source.Kind == settings.Attempts && !x.fixedColumns }
 
 // separateHistory sets up two readers for a job that combines the attempt log with a history file of older answers.
 // x.history reads the file, with the job's column mapping. x.read is replaced by a new reader for the attempt log.
@@ -26,80 +30,60 @@ func (x *extractor) separateHistory(bounds table.Bounds) {
 	x.read.SetFilters(settings.AttemptFilters(x.s.Filter, x.s.Columns))
 }
 
-// loggedAnswers indexes the attempt log, to find the answers of a history file that the log also has.
-type loggedAnswers struct {
-	seed     maphash.Seed
-	first    map[string]int64         // the time of the attempt that was logged first, by student
-	attempts map[uint64]loggedAttempt // by the hash of the student and the ID
-}
-
-type loggedAttempt struct {
-	skill              uint64 // the hash of the skill
-	correct, corrected bool
-}
-
-func newLoggedAnswers() *loggedAnswers {
-	return &loggedAnswers{seed: maphash.MakeSeed(), first: map[string]int64{}, attempts: map[uint64]loggedAttempt{}}
-}
-
-func (l *loggedAnswers) hash(a, b string) uint64 { return maphash.Comparable(l.seed, [2]string{a, b}) }
-
-// add indexes the next entry of the log. A second entry with the same ID is a correction.
-func (l *loggedAnswers) add(e dataplane.Event) error {
-	if _, ok := l.first[e.Student]; !ok && value.Clock(e.Time) {
-		l.first[strings.Clone(e.Student)] = e.Time
+// readAndJoin reads the history file and the attempt log into temporary collections, and adds each student's joined
+// history to x.events.
+func (x *extractor) readAndJoin(ctx context.Context, readLog func(*table.Reader) error) error {
+	zone, err := time.LoadLocation(x.s.Columns.TimeZone)
+	if err != nil {
+		return inputf("data.columns.time_zone: %v", err)
 	}
-	key := l.hash(e.Student, e.ID)
-	_, corrected := l.attempts[key]
-	l.attempts[key] = loggedAttempt{skill: l.hash(e.Skill, ""), correct: e.Correct, corrected: corrected}
-	return nil
-}
+	j := &x.joiner
+	*j = historyJoiner{zone: zone, course: x.course.Course, add: x.events.Add}
 
-// covers reports whether the attempt log supersedes an answer in the history file. As in serving, the log is assumed to
-// have all of a student's answers since the first attempt that it received. An attempt that arrives later with an
-// earlier time does not move that limit. An answer before the limit is superseded if the log has an attempt with the
-// same ID, skill and outcome. If only the ID matches, the answers are different, and covers clears e.ID.
-func (l *loggedAnswers) covers(e *dataplane.Event) bool {
-	if first, ok := l.first[e.Student]; ok && e.Time >= first {
-		return true
-	}
-	a, ok := l.attempts[l.hash(e.Student, e.ID)]
-	if ok && (a.skill != l.hash(e.Skill, "") || a.correct != e.Correct && !a.corrected) {
-		e.ID, ok = "", false
-	}
-	return ok
-}
-
-// readWithHistory reads the answers of the file that the attempt log lacks, and then the attempt log.
-func (x *extractor) readWithHistory(ctx context.Context, readLog func(*table.Reader) error) error {
-	logged := newLoggedAnswers()
-	if err := readLog(&table.Reader{Mapper: x.read.Mapper, Emit: logged.add, Reject: func(lake.Reject) error { return nil }}); err != nil {
-		return err
-	}
-	deliver := x.read.Placed
-	if deliver == nil {
-		deliver = func(e *dataplane.Event, _ func() string) error { return x.events.Add(*e) }
-	}
-	newest := int64(0)
-	x.history.Placed = func(read *dataplane.Event, at func() string) error {
-		e := *read
-		if newest = max(newest, e.Time); logged.covers(&e) {
-			x.history.Stats.Discard(coveredReason, at)
-			return nil
-		}
-		return deliver(&e, at)
+	exported := lake.NewEvents()
+	exported.SpillTo(x.env.TempDir)
+	defer exported.Close()
+	exported.Uncorrected = x.events.Uncorrected
+	x.history.BeginFile = exported.BeginFile
+	x.history.Emit = func(e dataplane.Event) error {
+		j.noteExported(&e)
+		return exported.Add(e)
 	}
 	if err := x.readEventsFile(ctx, x.history); err != nil {
 		return err
 	}
-	x.read.Placed = func(read *dataplane.Event, at func() string) error {
-		e := *read
-		if x.history.Stats.Rows > 0 && !value.Clock(newest) {
-			e.Time = newest + e.Time/1000 // the file has sequence numbers instead of dates, so number the attempts after the file's last answer
-		}
-		return deliver(&e, at)
+	j.isNumbered = x.history.Stats.Rows > 0 && !value.Clock(j.lastTime)
+
+	logged := lake.NewEvents()
+	logged.SpillTo(x.env.TempDir)
+	defer logged.Close()
+	logged.Uncorrected = true
+	x.read.Emit = func(e dataplane.Event) error {
+		e.Updated = int64(j.marks)
+		return logged.Add(e)
 	}
-	return readLog(x.read)
+	if err := readLog(x.read); err != nil {
+		return err
+	}
+	return lake.EachStudentOf(ctx, exported, logged, j.joinStudent)
+}
+
+// warnOfOverlap returns a warning if the history file has answers that may also be attempts.
+func (x *extractor) warnOfOverlap() []string {
+	j := &x.joiner
+	if j.undecided == 0 {
+		return nil
+	}
+	cause := "overlap the attempt log in time, but match no attempt"
+	if j.isNumbered {
+		cause = "have no date and no ID, so their overlap with the attempt log is unknown"
+	}
+	advice := "Set data.columns.id to the column that has the IDs of the attempts"
+	if x.s.Columns.ID != "" {
+		advice = "Check that data.columns.id names the column that has the IDs of the attempts"
+	}
+	return []string{fmt.Sprintf("some answers in %s %s (answers: %d, students: %d). They are kept, and count twice if they were also sent as attempts. %s",
+		cmp.Or(x.s.File, "data.events"), cause, j.undecided, j.undecidedStudents, advice)}
 }
 
 // countHistory starts the extraction's row counts with the counts of the history file.
@@ -109,4 +93,8 @@ func (x *extractor) countHistory() {
 	}
 	s := x.history.Stats
 	x.made.Rows, x.made.Kept, x.made.Rejected, x.made.Dropped = s.Rows, s.Kept, s.Rejected, addCounts(nil, s.Dropped)
+	if joined := x.joiner.dropped; joined > 0 {
+		x.made.Kept -= joined
+		x.made.Dropped = addCounts(x.made.Dropped, []table.Drop{{Reason: joinedReason, Rows: joined}})
+	}
 }

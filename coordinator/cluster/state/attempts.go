@@ -80,6 +80,9 @@ func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.At
 		if l.Oldest == 0 {
 			l.Oldest = t.now
 		}
+		if l.JoinedFrom == 0 && t.level() >= wire.LevelJoinedAnswers {
+			l.JoinedFrom = a.Seq
+		}
 		t.put(tableAttempts, &attempt{a, t.index, t.now})
 	}
 }

@@ -19,6 +19,7 @@ func (t *tx) deployment(model string) *wire.Deployment {
 // setDeployment stores a copy of a deployment after calling change on it. The copy has its own Routes and Jobs, so
 // change may modify them.
 func (t *tx) setDeployment(d wire.Deployment, change func(*wire.Deployment)) {
+	before := d.Routes
 	d.Routes = slices.Clone(d.Routes)
 	if d.Jobs = maps.Clone(d.Jobs); d.Jobs == nil {
 		d.Jobs = map[int]string{}
@@ -29,6 +30,7 @@ func (t *tx) setDeployment(d wire.Deployment, change func(*wire.Deployment)) {
 	}
 	d.ModifyIndex = t.index
 	t.put(tableDeployments, &d)
+	t.recordTrafficEnds(&d, before)
 }
 
 // checkDeployment returns a model's deployment. It returns an error if there is none, or if checkIndex is neither 0 nor

@@ -1,6 +1,10 @@
 package state
 
-import "cohort/coordinator/wire"
+import (
+	"slices"
+
+	"cohort/coordinator/wire"
+)
 
 // putQuestions creates or advances a version's online item sums. It rejects an update if the stored sums have changed
 // since the leader read them, because a log segment that they were computed from may have been replaced.
@@ -33,6 +37,26 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 	}
 	t.put(tableQuestions, &next)
 	return "", nil
+}
+
+// recordTrafficEnds sets QuestionSums.Until for the versions that have just lost their traffic, and clears it for those
+// that have traffic. It keeps ModifyIndex, because an update that the leader is computing remains valid.
+func (t *tx) recordTrafficEnds(d *wire.Deployment, before []wire.Route) {
+	if t.level() < wire.LevelRetiredCounts || slices.Equal(before, d.Routes) {
+		return
+	}
+	for _, r := range slices.Concat(before, d.Routes) {
+		q := firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", d.Model, uint64(r.Version))
+		if q == nil {
+			continue
+		}
+		next := *q
+		next.Until = 0
+		if d.Share(r.Version) == 0 {
+			next.Until = attemptLog(t.Txn).Last
+		}
+		t.put(tableQuestions, &next)
+	}
 }
 
 // restartQuestions resets all item sums that may include attempts from a replaced segment, given the segment's last log

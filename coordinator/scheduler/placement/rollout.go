@@ -194,6 +194,9 @@ func (r *rollout) endUnused() {
 			continue
 		}
 		keep, reason := int64(keepOthers), "no longer receives traffic"
+		if q, ok := r.v.Questions(r.d.Model, version); ok && q.HasUncounted() {
+			keep = keepPrevious // the replicas must still predict the answers that the version has served
+		}
 		if version == r.d.Previous {
 			keep, reason = keepPrevious, "the next version has been serving for an hour"
 		}

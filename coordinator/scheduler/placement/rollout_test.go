@@ -207,6 +207,26 @@ func TestABlueGreenRollout(t *testing.T) {
 1h1m1s | live | 100% v2 | 1 jobs | blue-green: version 2 has all of the traffic`)
 }
 
+func TestRollout_KeepsReplicasUntilTheirAnswersAreCounted(t *testing.T) {
+	h := newTraffic(t, 1)
+	h.start(1, specOf("blue-green"))
+	h.pass(time.Minute)
+	h.version(2)
+	h.start(2, specOf("blue-green"))
+	h.pass(time.Minute)
+	h.must(wire.CmdPutQuestions, wire.PutQuestions{Model: rasch, Version: 2})
+	h.must(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{{ID: "1", Student: "ann", Skill: "s"}}})
+	h.must(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Rollback: true})
+	h.pass(10 * time.Minute)
+	if h.deployment().Jobs[2] == "" {
+		t.Error("the replicas were stopped before they had predicted the answer")
+	}
+	h.pass(time.Hour)
+	if h.deployment().Jobs[2] != "" {
+		t.Error("the replicas still run after an hour")
+	}
+}
+
 func TestACanaryGoesStepByStep(t *testing.T) {
 	h := newTraffic(t, 1)
 	h.start(1, specOf("canary"))

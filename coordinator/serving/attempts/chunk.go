@@ -38,6 +38,10 @@ const (
 	flagElapsed
 )
 
+// marksFollow takes the place of the Seq delta, which is never 0, if an entry's marks differ from the previous entry's.
+// The marks and the delta follow it.
+const marksFollow = 0
+
 // The prefix length and the suffix length of a text share one byte if both are below these limits. Otherwise they are
 // stored as two varints after the marker byte longLengths.
 const (
@@ -98,7 +102,12 @@ func (c *chunkCursor) next() bool {
 	}
 	flags, e := c.rest[0], &c.current
 	c.rest = c.rest[1:]
-	e.Seq += c.number()
+	delta := c.number()
+	if delta == marksFollow {
+		e.marks = marks(c.number())
+		delta = c.number()
+	}
+	e.Seq += delta
 	zigzag := c.number()
 	e.Time += int64(zigzag>>1) ^ -int64(zigzag&1)
 	e.Correct, e.Corrects, e.Elapsed = flags&flagCorrect != 0, 0, 0
@@ -153,7 +162,7 @@ func (c *chunkCursor) err() error {
 // entry returns the current entry with its texts.
 func (c *chunkCursor) entry() entry {
 	e := &c.current
-	for k, text := range [...]*string{&e.Skill, &e.Item, &e.Together, &e.model, &e.course} {
+	for k, text := range [...]*string{&e.Skill, &e.Item, &e.Together, &e.model, &e.course, &e.id} {
 		*text = unpackText(c.texts[k], *text)
 	}
 	return *e
@@ -162,7 +171,11 @@ func (c *chunkCursor) entry() entry {
 // appendAttempt appends an attempt to a chunk. The cursor must be at the end of the chunk, and moves to the new entry.
 func (c *chunkCursor) appendAttempt(chunk []byte, a *wire.Attempt) []byte {
 	start, e, flags := len(chunk), entryOf(a, progress{}), byte(0)
-	chunk = binary.AppendUvarint(append(chunk, 0), e.Seq-c.current.Seq)
+	chunk = append(chunk, 0)
+	if e.marks != c.current.marks {
+		chunk = binary.AppendUvarint(append(chunk, marksFollow), uint64(e.marks))
+	}
+	chunk = binary.AppendUvarint(chunk, e.Seq-c.current.Seq)
 	chunk = binary.AppendVarint(chunk, e.Time-c.current.Time)
 	if e.Correct {
 		flags |= flagCorrect

@@ -23,6 +23,26 @@ type entry struct {
 	Corrects uint64 // Seq of the entry that this entry corrects; 0 if it is not a correction
 	destination
 	progress
+	id    string // empty in an index with rowLayout, which does not store it
+	marks marks
+}
+
+// marks holds the flags of a wire.Attempt that say how it was sent.
+type marks uint64
+
+const (
+	markUntimed marks = 1 << iota
+	markAmends
+)
+
+func marksOf(a *wire.Attempt) (m marks) {
+	if a.Untimed {
+		m |= markUntimed
+	}
+	if a.Amends {
+		m |= markAmends
+	}
+	return m
 }
 
 // destination is the model that an attempt was sent to, and that model's course.
@@ -39,7 +59,7 @@ type progress struct {
 
 // entryOf converts an attempt to an entry. before is the progress of the student's earlier entries.
 func entryOf(a *wire.Attempt, before progress) entry {
-	e := entry{Answer: answerOf(a), Seq: a.Seq, Corrects: a.Corrects, destination: destination{a.Model, a.Course}}
+	e := entry{Answer: answerOf(a), Seq: a.Seq, Corrects: a.Corrects, destination: destination{a.Model, a.Course}, id: a.ID, marks: marksOf(a)}
 	e.progress = before.after(&e)
 	return e
 }

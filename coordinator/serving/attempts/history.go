@@ -26,6 +26,10 @@ type history struct {
 	ids     map[string]int // index in tail of the last entry with each wire.AttemptKey
 	sum     progress       // summary of all the entries
 
+	// JoinsByIdentity selects the rule that joins the history with exported answers. If it is false, the rule of the
+	// feature levels below wire.LevelJoinedAnswers applies.
+	JoinsByIdentity bool
+
 	scope      *Scope
 	selected   selection // the entries in the scope
 	selections *selectionCache
@@ -54,6 +58,7 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 // withTail sets the entries of h that are not in the index, selects the entries in a scope, and returns h.
 func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 	h.sum, h.ids = h.indexed, map[string]int{}
+	h.JoinsByIdentity = v.Level() >= wire.LevelJoinedAnswers
 	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))
 	for k := range tail {

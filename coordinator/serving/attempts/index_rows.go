@@ -108,13 +108,13 @@ func decodeEntry(v []byte) (e entry, ok bool) {
 	together, rest, _ := strings.Cut(rest, "\x00")
 	model, course, _ := strings.Cut(rest, "\x00")
 	return entry{
-		Answer{
+		Answer: Answer{
 			wire.StepAttempt{Skill: skill, Item: item, Correct: v[skillOffset-1] == 1, Elapsed: int64(number(5))},
 			dataplane.Moment{Time: int64(number(6)), Together: together},
 		},
-		number(0), number(1),
-		destination{model, course},
-		progress{Disorder: number(2), Newest: int64(number(3)), Corrections: number(4)},
+		Seq: number(0), Corrects: number(1),
+		destination: destination{model, course},
+		progress:    progress{Disorder: number(2), Newest: int64(number(3)), Corrections: number(4)},
 	}, true
 }
 

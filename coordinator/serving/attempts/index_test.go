@@ -22,13 +22,32 @@ import (
 func indexed(seq uint64, student string) wire.Attempt {
 	a := wire.Attempt{
 		Seq: seq, Student: student, ID: fmt.Sprint("id", seq), Skill: fmt.Sprint("s", seq%3), Correct: seq%2 == 0,
-		Time: may2026 + int64(seq*7%5)<<30, Corrects: seq / 9,
+		Time: may2026 + int64(seq*7%5)<<30, Corrects: seq / 9, Untimed: seq%5 < 2, Amends: seq%7 == 0,
 	}
 	if seq%4 > 0 {
 		a.Item, a.Elapsed = fmt.Sprint("item", seq), int64(seq*seq)
 		a.Together = fmt.Sprint("page", seq/5)
 	}
 	return a
+}
+
+// hasRows reports whether an index has the rowLayout.
+func hasRows(x index) bool {
+	file, ok := x.(*fileIndex)
+	if !ok {
+		return false
+	}
+	_, ok = file.layout.(*rowLayout)
+	return ok
+}
+
+// storedIn returns the fields of an entry that an index stores.
+func storedIn(x index, e entry) entry {
+	if hasRows(x) {
+		e.id = ""
+		e.marks = 0
+	}
+	return e
 }
 
 // may2026 is a time at which students answer, in Unix microseconds.
@@ -69,7 +88,7 @@ func TestIndexesAgree(t *testing.T) {
 				var steps []entry
 				p := progress{}
 				for k, a := range want[s] {
-					steps = append(steps, entryOf(&a, p))
+					steps = append(steps, storedIn(x, entryOf(&a, p)))
 					p = steps[k].progress
 					seq, ok, err := x.seqOf(s, a.ID)
 					place, err2 := x.position(s, a.Seq)

@@ -8,6 +8,7 @@ import (
 // ordered holds a student's answers in time order. It is needed if the log has late answers or corrections.
 type ordered struct {
 	answers []Answer
+	entries []entry           // the newest entry of each answer
 	places  map[uint64]uint64 // index in answers of each entry's answer, keyed by the entry's Seq
 }
 
@@ -34,10 +35,11 @@ func orderEntries(entries []entry) *ordered {
 	slices.SortFunc(order, func(a, b int) int {
 		return cmp.Or(cmp.Compare(slots[a].sortTime(), slots[b].sortTime()), cmp.Compare(slots[a].Seq, slots[b].Seq))
 	})
-	o := &ordered{answers: make([]Answer, len(slots)), places: make(map[uint64]uint64, len(entries))}
+	o := &ordered{answers: make([]Answer, len(slots)), entries: make([]entry, len(slots)), places: make(map[uint64]uint64, len(entries))}
 	place := make([]uint64, len(slots))
 	for at, k := range order {
 		o.answers[at], place[k] = slots[k].Answer, uint64(at)
+		o.entries[at] = slots[k]
 	}
 	for seq, k := range slotOf {
 		o.places[seq] = place[k]

@@ -39,6 +39,7 @@ func (l *Log) Correct(ctx context.Context, scope *Scope, student string, a wire.
 	if l.State.Read().Level() < wire.LevelCorrections {
 		return nil, apiError(wire.CodeConflict, "attempts cannot be corrected until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
+	a.Amends = l.State.Read().Level() >= wire.LevelJoinedAnswers
 	return l.record(ctx, scope, student, []wire.Attempt{a}, func(h *history, all []wire.Attempt) ([]wire.Attempt, error) {
 		return h.selectCorrections(all, l.Now())
 	})
@@ -53,6 +54,11 @@ func (l *Log) record(
 	choose func(*history, []wire.Attempt) ([]wire.Attempt, error),
 ) (*Recorded, error) {
 	all = l.withoutWrongClocks(all)
+	if l.State.Read().Level() >= wire.LevelJoinedAnswers {
+		for k := range all {
+			all[k].Untimed = all[k].Time == 0
+		}
+	}
 	if scope != nil && l.State.Read().Level() >= wire.LevelCourses {
 		for k := range all {
 			all[k].Model, all[k].Course = scope.model, scope.Course
@@ -145,8 +151,10 @@ func (h *history) selectCorrections(all []wire.Attempt, now time.Time) (chosen [
 			continue
 		case ok:
 			a.Corrects, a.Model, a.Course = e.Seq, e.model, e.course // every scope that includes the answer must include its correction
+			a.Amends = false
 			if a.Time == 0 {
 				a.Time = e.Time
+				a.Untimed = e.marks&markUntimed != 0
 			}
 			a.Together = cmp.Or(a.Together, e.Together)
 		}

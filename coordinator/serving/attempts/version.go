@@ -2,18 +2,23 @@ package attempts
 
 import "context"
 
-// HistoryThrough returns a student's history in a scope, up to and including the log entry with the given Seq.
+// HistoryThrough returns a student's history in a scope, up to and including the log entry with the given Seq. The
+// history is joined with exported answers by the rule that applied when that entry was recorded, so that an erasure can
+// reproduce the predictions that were made then.
 func (l *Log) HistoryThrough(ctx context.Context, scope *Scope, student string, seq uint64) (*Recorded, error) {
 	if l.isStale() {
 		return nil, errStaleIndex
 	}
-	h, err := l.historyOf(ctx, l.State.Read(), scope, student)
+	v := l.State.Read()
+	h, err := l.historyOf(ctx, v, scope, student)
 	if err != nil {
 		return nil, err
 	}
 	if h.unreadable != nil {
 		return nil, h.unreadable
 	}
+	joinedFrom := v.AttemptLog().JoinedFrom
+	h.JoinsByIdentity = joinedFrom != 0 && seq >= joinedFrom
 	return h.upTo(seq)
 }
 

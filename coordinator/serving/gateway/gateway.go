@@ -36,8 +36,8 @@ type Config struct {
 	State       *state.Store
 	Deployments func() []Deployed // returns the current deployments in State; the first is the default model
 	Attempts    *attempts.Log
-	// TrainingData looks up the answers that students gave before their first attempt. If it is nil, each history
-	// starts at the first attempt.
+	// TrainingData looks up students' answers in the training data of a version. If it is nil, a history has only
+	// attempts.
 	TrainingData *history.Store
 	// Serving reports whether this node is the leader. The context is cancelled when the node loses the leadership.
 	Serving func() (context.Context, bool)

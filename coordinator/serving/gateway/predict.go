@@ -28,7 +28,7 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 		if t.End-t.From > maxFirstAttempts {
 			return t.end() - 1
 		}
-		return t.placeOf(t.From)
+		return t.joined.FirstPositionFrom(t.From)
 	}
 	ask := only.questions()
 	ask.checksSkills, ask.alsoUncorrected = true, true
@@ -208,7 +208,7 @@ func (a *modelAnswer) unknownSkills(skills []string) (unknown []string, err erro
 // countOutcomes adds the prediction and the outcome of each new attempt to the live statistics.
 func (g *Gateway) countOutcomes(a *modelAnswer) {
 	for k := range uint64(len(a.Before)) {
-		attempt, ok := a.seen.attemptAt(a.from + k)
+		attempt, ok := a.seen.joined.AttemptAt(a.from + k)
 		p := a.Before.value(k)
 		if right, fresh := a.seen.Fresh[attempt]; ok && fresh && p >= 0 {
 			g.meters.get(a.model.Name, a.model.Version).addAnswer(p, right)

@@ -47,7 +47,7 @@ func (s *servedPredictions) hashInputs(model string, version int, seen *timeline
 	if err != nil {
 		return 0, 0, err
 	}
-	place = seen.placeOf(attempt)
+	place = seen.joined.PositionOf(attempt)
 	return maphash.Comparable(s.seed, predictionInputs{model, seen.Scope().Key(), seen.stateKey(), version, seq, place, answer[0].Time}), place, nil
 }
 

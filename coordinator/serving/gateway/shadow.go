@@ -82,7 +82,7 @@ func (g *Gateway) queueShadow(a *modelAnswer) {
 	q := shadowRequest{trial: t, history: a.seen.Recorded}
 	for _, seq := range a.seen.FreshSeqs() {
 		attempt, err := a.seen.PlaceOf(seq)
-		place := a.seen.placeOf(attempt)
+		place := a.seen.joined.PositionOf(attempt)
 		if p := a.Before.value(place - a.from); err == nil && place >= a.from && p >= 0 {
 			q.seqs = append(q.seqs, seq)
 			q.correct = append(q.correct, a.seen.Fresh[attempt])

@@ -21,6 +21,9 @@ const maskKey = "the key of these tests"
 // morning is the time at which students begin to answer, in Unix microseconds.
 const morning = 1_777_600_000_000_000
 
+// pause is a time between two answers, in microseconds, after which they cannot be taken for the same answer.
+const pause = 600_000_000
+
 // learnFrom adds version n to versions, with the events as its training data. It masks the student IDs.
 func (o *fakeCluster) learnFrom(versions map[int]*wire.ModelVersion, n int, events []dataplane.Event) {
 	o.t.Helper()
@@ -58,7 +61,7 @@ func (o *fakeCluster) know(versions map[int]*wire.ModelVersion, key string) {
 func past(draw *rand.Rand, student string, n int) (events []dataplane.Event) {
 	for k := range n {
 		events = append(events, dataplane.Event{
-			Student: student, Time: morning + int64(k), ID: fmt.Sprint("old ", k), Skill: fmt.Sprint("s", 1+draw.IntN(2)), Correct: draw.IntN(2) == 0,
+			Student: student, Time: morning + int64(k)*pause, ID: fmt.Sprint("old ", k), Skill: fmt.Sprint("s", 1+draw.IntN(2)), Correct: draw.IntN(2) == 0,
 		})
 	}
 	return events
@@ -116,7 +119,7 @@ func TestAKnownStudentBeginsWithHerHistory(t *testing.T) {
 	}
 	compare("before the first attempt")
 	for k := range fakeWindow + 1 {
-		attempt := timed(fmt.Sprint(k), "s1", k%3 == 0, morning+int64(5000+k))
+		attempt := timed(fmt.Sprint(k), "s1", k%3 == 0, morning+int64(5000+k)*pause)
 		want, got := o.answer("new", attempt), o.answer("ann", attempt)
 		if got.Student = want.Student; !cmp.Equal(want, got) {
 			t.Errorf("attempt %d: %s", k, cmp.Diff(want, got))
@@ -154,7 +157,7 @@ func TestAnAnswerInTheDataAndTheLogCountsOnce(t *testing.T) {
 			}
 		}
 		e := dataplane.Event{
-			Student: "ann", ID: fmt.Sprint(k), Order: int64(k), Time: morning + int64(2000+draw.IntN(100)), Skill: fmt.Sprint("s", 1+draw.IntN(2)), Correct: draw.IntN(2) == 0,
+			Student: "ann", ID: fmt.Sprint(k), Order: int64(k), Time: morning + int64(2000+draw.IntN(100))*pause, Skill: fmt.Sprint("s", 1+draw.IntN(2)), Correct: draw.IntN(2) == 0,
 		}
 		events, last = append(events, e), timed(e.ID, e.Skill, e.Correct, e.Time)
 		said = o.answer("ann", last)
@@ -182,23 +185,24 @@ func TestAnAnswerInTheDataAndTheLogCountsOnce(t *testing.T) {
 func TestALateAnswerChangesWhatFollows(t *testing.T) {
 	o, versions := newFakeCluster(t, ""), map[int]*wire.ModelVersion{}
 	events := past(rand.New(rand.NewPCG(1, 1)), "late", 7)
+	events[3].Correct = true // with the outcome of the late answer, it would be the same answer
 	o.learnFrom(versions, 1, events)
 	o.know(versions, maskKey)
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	for _, at := range []int64{50, 3, 70, 60} {
-		o.answer("late", timed(fmt.Sprint(at), "s1", at > 50, morning+at))
+		o.answer("late", timed(fmt.Sprint(at), "s1", at > 50, morning+at*pause))
 	}
 	if status, text, _ := o.sendAs(http.MethodPut, "/v1/students/late/attempts/50", `{"skill":"s1","correct":true}`); status != http.StatusOK {
 		t.Fatalf("%d %s", status, text)
 	}
 	for _, e := range events {
 		o.answer("prompt", timed(e.ID, e.Skill, e.Correct, e.Time))
-		if e.Time == morning+3 {
+		if e.Time == morning+3*pause {
 			o.answer("prompt", timed("3", "s1", false, e.Time))
 		}
 	}
 	for _, at := range []int64{50, 60, 70} {
-		o.answer("prompt", timed(fmt.Sprint(at), "s1", true, morning+at))
+		o.answer("prompt", timed(fmt.Sprint(at), "s1", true, morning+at*pause))
 	}
 	late, prompt := readAs[wire.StudentView](t, o, "/v1/students/late?at="+future), readAs[wire.StudentView](t, o, "/v1/students/prompt?at="+future)
 	if late.FromData != 7 || late.History[6].Source != "" {

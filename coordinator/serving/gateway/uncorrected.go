@@ -124,7 +124,7 @@ func (t *timeline) placesOf(seqs []uint64) (places []uint64, err error) {
 		if err != nil {
 			return nil, err
 		}
-		places = append(places, t.placeOf(attempt))
+		places = append(places, t.joined.PositionOf(attempt))
 	}
 	return places, nil
 }

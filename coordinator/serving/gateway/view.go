@@ -89,7 +89,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	reply.Answers, reply.FromData, reply.Older = a.seen.end(), uint64(len(a.seen.past)), begin
+	reply.Answers, reply.FromData, reply.Older = a.seen.end(), a.seen.joined.FromData(), begin
 	g.markDegraded(w)
 	text, err := a.addTo(struct {
 		*wire.StudentView
@@ -112,7 +112,7 @@ func (a *modelAnswer) history(begin uint64, page []attempts.Answer) []wire.Stude
 		if at >= a.from {
 			to.P, to.Mastery = a.Before.load(at-a.from, &said[2*k]), a.After.load(at-a.from, &said[2*k+1])
 		}
-		if _, logged := a.seen.attemptAt(at); !logged {
+		if _, logged := a.seen.joined.AttemptAt(at); !logged {
 			to.Source = wire.SourceData
 		}
 	}

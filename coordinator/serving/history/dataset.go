@@ -18,6 +18,7 @@ type dataset struct {
 	multiSkill string         // how answers with several skills are read
 	asWritten  bool           // value for mask.Masker.AsWritten
 	unseen     bool           // value for mask.Masker.Unseen
+	zone       *time.Location // the zone in which dates without a time of day were read
 	parts      *lake.Manifest // nil if students cannot be looked up in the dataset
 
 	lookAgain time.Time // when to check again for missing data; zero if the data is not missing
@@ -66,7 +67,7 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 	} else if s.Extraction != nil {
 		m.Extraction = s.Extraction(v, m.Extraction)
 	}
-	d := &dataset{id: m.Dataset, multiSkill: m.MultiSkill}
+	d := &dataset{id: m.Dataset, multiSkill: m.MultiSkill, zone: time.UTC}
 	if d.id == "" {
 		return d, nil
 	}
@@ -85,6 +86,9 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 			return nil, err
 		}
 		d.asWritten, d.unseen = e.MasksAsWritten(), e.MasksUnseen()
+		if d.zone, err = time.LoadLocation(e.TimeZone); err != nil {
+			return nil, fmt.Errorf("%w: extraction: %w", lake.ErrCorrupt, err)
+		}
 	}
 	parts.Skills = nil // the list can be long and is not needed
 	d.parts = parts

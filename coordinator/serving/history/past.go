@@ -1,134 +1,207 @@
 package history
 
 import (
-	"sort"
+	"encoding/binary"
+	"errors"
+	"hash/fnv"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/table/value"
+	"cohort/dataplane/join"
 )
 
 // Past holds a student's answers in a dataset. Some of them may also be in the attempt log, because datasets are
 // extracted from that log or from a database that the same application writes.
 type Past struct {
-	answers []attempts.Answer // in time order; immutable
-	ids     []string          // ID of each answer; an ID is empty if the dataset has none
+	export  join.Export       // immutable
+	answers []attempts.Answer // one for each row of export; immutable
 	bytes   int64             // approximate memory usage
 
-	mu          sync.Mutex // guards comparisons
-	comparisons map[comparisonKey]*comparison
+	mu          sync.Mutex // guards the maps
+	joins       map[cacheKey]cachedJoin
+	comparisons map[cacheKey]*comparison
 }
 
-type comparisonKey struct {
+type cacheKey struct {
 	scope string // identifies the visible attempts, which may differ between models that share a dataset
 	lost  uint64 // the history's Lost count, because writing off a lost segment removes attempts
 }
 
-// comparison records which answers of a Past are also attempts in a scope.
-type comparison struct {
-	compared uint64         // the student's attempts up to this Seq have been compared with the answers
-	first    uint64         // Seq of the first attempt with a valid time; 0 if there is none
-	older    int            // number of answers that are older than the attempt with Seq first; valid if compared > 0
-	logged   map[int]uint64 // for each index in answers, the Seq of the earliest log entry that matches that answer
+func cacheKeyOf(log *attempts.Recorded) cacheKey { return cacheKey{log.Scope().Key(), log.Lost} }
+
+// cachedJoin is the result of a join with the first end attempts of the histories that have the same Disorder.
+type cachedJoin struct {
+	*Joined
+	disorder, end uint64
 }
 
-// newPast returns a Past that holds one student's answers, as lake.Steps returns them.
-func newPast(steps []dataplane.Event) *Past {
-	p := &Past{bytes: 512, answers: make([]attempts.Answer, len(steps)), ids: make([]string, len(steps)), comparisons: map[comparisonKey]*comparison{}}
+// newPast returns a Past that holds one student's answers, as lake.Steps returns them. It takes ownership of steps.
+func newPast(steps []dataplane.Event, zone *time.Location) *Past {
+	p := &Past{
+		export: join.Export{Rows: steps, Zone: zone}, answers: make([]attempts.Answer, len(steps)), bytes: 512,
+		joins: map[cacheKey]cachedJoin{}, comparisons: map[cacheKey]*comparison{},
+	}
 	for k, e := range steps {
 		// Clone the strings, because they would otherwise keep a whole batch of events in memory.
-		p.answers[k] = attempts.Answer{
-			StepAttempt: wire.StepAttempt{Skill: strings.Clone(e.Skill), Item: strings.Clone(e.Item), Correct: e.Correct, Elapsed: e.Elapsed},
-			Moment:      dataplane.Moment{Time: e.Time, Together: strings.Clone(e.Together)},
+		steps[k] = dataplane.Event{
+			Time: e.Time, Order: e.Order, Correct: e.Correct, Elapsed: e.Elapsed,
+			ID: strings.Clone(e.ID), Item: strings.Clone(e.Item), Skill: strings.Clone(e.Skill), Together: strings.Clone(e.Together),
 		}
-		p.ids[k] = strings.Clone(e.ID)
-		p.bytes += 96 + int64(len(e.Skill)+len(e.Item)+len(e.ID))
+		p.answers[k] = answerOf(&steps[k])
+		p.bytes += bytesPerAnswer + int64(len(e.Skill)+len(e.Item)+len(e.ID))
 	}
 	return p
 }
 
-// Before returns the dataset's answers that precede the student's attempts in log. It omits an answer if it is not
-// older than the first logged attempt, or if it matches an attempt up to log.Seq. Later attempts can only shrink the
-// result.
-//
-// The result does not depend on entries after log.Seq, because an erasure must reproduce earlier predictions exactly.
-func (p *Past) Before(log *attempts.Recorded) ([]attempts.Answer, error) {
-	newest, err := log.Newest()
-	if newest == 0 || len(p.answers) == 0 || err != nil {
-		return p.answers, err
+// bytesPerAnswer is the size of a row and its answer, without their strings.
+const bytesPerAnswer = 240
+
+func answerOf(e *dataplane.Event) attempts.Answer {
+	return attempts.Answer{
+		StepAttempt: wire.StepAttempt{Skill: e.Skill, Item: e.Item, Correct: e.Correct, Elapsed: e.Elapsed},
+		Moment:      e.Moment(),
 	}
+}
+
+func eventOf(a *attempts.Answer) dataplane.Event {
+	return dataplane.Event{Skill: a.Skill, Item: a.Item, Correct: a.Correct, Elapsed: a.Elapsed, Time: a.Time, Together: a.Together}
+}
+
+// Join returns the student's history with the dataset's answers. The result does not depend on entries after log.Seq,
+// because an erasure must reproduce earlier predictions exactly.
+func (p *Past) Join(log *attempts.Recorded) (*Joined, error) {
+	if len(p.answers) == 0 {
+		return &Joined{}, nil
+	}
+	if !log.JoinsByIdentity {
+		return p.joinByTime(log)
+	}
+	joined, err := p.joinByIdentity(log)
+	if errors.Is(err, attempts.ErrNoIDs) {
+		return p.joinByTime(log)
+	}
+	return joined, err
+}
+
+// joinByIdentity implements Join. Most requests only examine the attempts since the previous request.
+func (p *Past) joinByIdentity(log *attempts.Recorded) (*Joined, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c, err := p.comparisonFor(log, newest)
+	key := cacheKeyOf(log)
+	cached := p.joins[key]
+	isValid, err := p.stillHolds(cached, log)
 	if err != nil {
 		return nil, err
 	}
-	if len(c.logged) == 0 {
-		return p.answers[:c.older:c.older], nil
-	}
-	before := make([]attempts.Answer, 0, c.older)
-	for k, a := range p.answers[:c.older] {
-		if seq, ok := c.logged[k]; !ok || seq > log.Seq {
-			before = append(before, a)
-		}
-	}
-	return before, nil
-}
-
-// comparisonFor returns a comparison that is valid at log.Seq. newest is the Seq of the student's last entry. The caller holds p.mu.
-func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison, error) {
-	key := comparisonKey{log.Scope().Key(), log.Lost}
-	c := p.comparisons[key]
-	if c == nil {
-		c = &comparison{}
-		p.comparisons[key] = c
-	}
-	if newest > c.compared {
-		begin, first, err := log.Begin()
-		if err != nil {
+	joined := cached.Joined
+	if !isValid {
+		if joined, err = p.joinAll(log); err != nil {
 			return nil, err
 		}
-		if c.first, c.older = first, len(p.answers); first != 0 {
-			c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= begin })
-		}
-		if err := p.compare(c, log); err != nil {
-			return nil, err
-		}
-		c.compared = newest
 	}
-	if c.first > log.Seq { // no timed attempt exists as of log.Seq, so no answer is excluded by its time
-		c = &comparison{older: len(p.answers)}
-		return c, p.compare(c, log)
+	isNewer := log.Disorder > cached.disorder || (log.Disorder == cached.disorder && log.End >= cached.end)
+	if isNewer {
+		p.joins[key] = cachedJoin{joined, log.Disorder, log.End}
 	}
-	return c, nil
+	return joined, nil
 }
 
-// compare adds to c.logged the answers that match log entries after c.compared.
-func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
-	found, err := log.Find(p.ids[:c.older], c.compared)
+// stillHolds reports whether the attempts since a cached join merely follow it.
+func (p *Past) stillHolds(cached cachedJoin, log *attempts.Recorded) (bool, error) {
+	if cached.Joined == nil || cached.disorder != log.Disorder || cached.end > log.End {
+		return false, nil
+	}
+	added, err := log.Joinable(cached.end)
 	if err != nil {
-		return err
+		return false, err
 	}
-	for k, id := range p.ids[:c.older] {
-		for _, a := range found[id] {
-			if seq, ok := c.logged[k]; ok && seq <= a.Seq || !isSame(&p.answers[k], &a) {
-				continue
-			}
-			if c.logged == nil {
-				c.logged = map[int]uint64{}
-			}
-			c.logged[k] = a.Seq
+	for k := range added {
+		if !p.export.IsFollowedBy(&added[k]) {
+			return false, nil
 		}
 	}
-	return nil
+	return true, nil
 }
 
-// isSame reports whether an answer and an attempt with the same ID are the same event. Equal IDs are not enough,
-// because an application may restart its numbering.
-func isSame(a *attempts.Answer, b *attempts.Logged) bool {
-	name := func(skill string) string { return value.WithoutDecimals(value.Name(skill)) }
-	return (a.Correct == b.Correct || b.Corrected) && name(a.Skill) == name(b.Skill)
+// joinAll joins the dataset's answers with all attempts.
+func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
+	all, err := log.Joinable(0)
+	if err != nil {
+		return nil, err
+	}
+	logged, err := log.Answers(0, log.End)
+	if err != nil {
+		return nil, err
+	}
+	result := p.export.Join(all)
+	// The attempts at the end need no copy if they are in their own order and unchanged.
+	head := result.Steps
+	for last := len(logged) - 1; last >= 0; last-- {
+		step := head[len(head)-1]
+		if step.Attempt != last || p.answerAt(step, &result, logged) != logged[last] {
+			break
+		}
+		head = head[:len(head)-1]
+	}
+	joined := &Joined{Key: digestOf(head, result.Replaced)}
+	if isPrefixOfExport(head) {
+		joined.Head = p.answers[:len(head):len(head)]
+		return joined, nil
+	}
+	for _, step := range head {
+		answer := p.answerAt(step, &result, logged)
+		if step.Attempt == join.None {
+			joined.Head = append(joined.Head, answer)
+		} else {
+			joined.placeAttempt(step.Attempt, answer)
+		}
+	}
+	return joined, nil
+}
+
+// isPrefixOfExport reports whether the steps are the first rows of the export, as they are for most students.
+func isPrefixOfExport(steps []join.Step) bool {
+	for k, step := range steps {
+		if step.Row != k || step.Attempt != join.None {
+			return false
+		}
+	}
+	return true
+}
+
+// answerAt returns the answer of a step of a join.
+func (p *Past) answerAt(step join.Step, result *join.Result, logged []attempts.Answer) attempts.Answer {
+	if step.Attempt == join.None {
+		return p.answers[step.Row]
+	}
+	row := result.Replaced[step.Attempt]
+	if row == join.None {
+		return logged[step.Attempt]
+	}
+	e := join.Replace(&p.export.Rows[row], eventOf(&logged[step.Attempt]), step.Row != join.None)
+	return answerOf(&e)
+}
+
+// digestOf returns the value of Joined.Key for the steps of the head. Every coordinator computes the same value, so the
+// replicas' caches outlive a leader.
+func digestOf(steps []join.Step, replaced []int) string {
+	if len(steps) == 0 {
+		return ""
+	}
+	var numbers []byte
+	for _, step := range steps {
+		numbers = binary.AppendVarint(numbers, int64(step.Row))
+		numbers = binary.AppendVarint(numbers, int64(step.Attempt))
+		if step.Attempt != join.None {
+			numbers = binary.AppendVarint(numbers, int64(replaced[step.Attempt]))
+		}
+	}
+	digest := fnv.New64a()
+	digest.Write(numbers)
+	return "#" + strconv.FormatUint(digest.Sum64(), 36)
 }

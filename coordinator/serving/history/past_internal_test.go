@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"slices"
 	"testing"
+	"time"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
@@ -12,61 +13,66 @@ import (
 	"cohort/dataplane/lake"
 )
 
-func TestBefore_IgnoresLaterEntries(t *testing.T) {
-	t.Parallel()
-	const now = 1_780_000_000_000_000
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	store, index := state.New(), uint64(0)
-	apply := func(n wire.Number, body any) {
-		env, err := state.Envelope(n, body, "test", "")
-		check(err)
-		index++
-		check(store.Apply(index, env).Err())
-	}
-	log, err := attempts.Open(attempts.Config{State: store, Blobs: lake.NewMemory(), Logger: slog.New(slog.DiscardHandler)})
-	check(err)
-	t.Cleanup(func() { check(log.Close()) })
-	apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+// testLog is an attempt log whose commands are applied directly.
+type testLog struct {
+	*attempts.Log
+	t     *testing.T
+	index uint64
+}
 
-	data := []dataplane.Event{
-		{ID: "a", Skill: "a", Correct: true, Time: now - 2},
-		{ID: "b", Skill: "b", Correct: true, Time: now - 1},
-		{ID: "c", Skill: "c", Correct: true, Time: now + 1},
+func openTestLog(t *testing.T, level int) *testLog {
+	t.Helper()
+	log, err := attempts.Open(attempts.Config{State: state.New(), Blobs: lake.NewMemory(), Logger: slog.New(slog.DiscardHandler)})
+	l := &testLog{Log: log, t: t}
+	l.check(err)
+	t.Cleanup(func() { l.check(log.Close()) })
+	l.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
+	return l
+}
+
+func (l *testLog) check(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
 	}
-	entries := []struct {
-		wire.Attempt
-		want []string // skills that Before must return for the log up to this entry
-	}{
-		{wire.Attempt{Student: "bob", ID: "a"}, []string{"a", "b", "c"}},
-		{wire.Attempt{Student: "ann", ID: "a", Correct: true}, []string{"b"}},
-		{wire.Attempt{Student: "ann", ID: "b"}, []string{"b"}}, // disagrees with the dataset about correctness, so it is not the same answer
-		{wire.Attempt{Student: "ann", ID: "a", Corrects: 2}, []string{"b"}},
-		{wire.Attempt{Student: "ann", ID: "b", Correct: true, Corrects: 3}, nil},
-		{wire.Attempt{Student: "ann", ID: "b", Corrects: 5}, nil},
+}
+
+func (l *testLog) apply(n wire.Number, body any) {
+	l.t.Helper()
+	env, err := state.Envelope(n, body, "test", "")
+	l.check(err)
+	l.index++
+	l.check(l.State.Apply(l.index, env).Err())
+}
+
+func (l *testLog) add(a wire.Attempt) {
+	l.t.Helper()
+	l.apply(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{a}})
+}
+
+// An erasure recomputes the predictions that went into the item sums, so an upgrade must not change their histories.
+func TestJoin_KeepsTheRuleOfEarlierEntriesAfterAnUpgrade(t *testing.T) {
+	t.Parallel()
+	const start, hour = 1_780_000_000_000_000, 3_600_000_000
+	past := newPast([]dataplane.Event{{Skill: "s", Time: start}, {Skill: "s", Time: start + 2*hour}}, time.UTC)
+	log := openTestLog(t, wire.LevelJoinedAnswers-1)
+	fromData := func(r *attempts.Recorded, err error) uint64 {
+		t.Helper()
+		log.check(err)
+		joined, err := past.Join(r)
+		log.check(err)
+		return joined.FromData()
 	}
-	cached := newPast(data)
-	for last, e := range entries {
-		e.Skill, e.Time = e.ID, now
-		apply(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{e.Attempt}})
-		for k := range last + 1 {
-			r, err := log.HistoryThrough(t.Context(), nil, "ann", uint64(k+1))
-			check(err)
-			for name, p := range map[string]*Past{"cached": cached, "new": newPast(data)} {
-				before, err := p.Before(r)
-				check(err)
-				var got []string
-				for _, a := range before {
-					got = append(got, a.Skill)
-				}
-				if !slices.Equal(got, entries[k].want) {
-					t.Errorf("%s past through %d of %d entries: got %v, want %v", name, k+1, last+1, got, entries[k].want)
-				}
-			}
-		}
+	var got []uint64
+	log.add(wire.Attempt{Student: "ann", ID: "late", Skill: "s", Time: start + hour})
+	got = append(got, fromData(log.HistoryThrough(t.Context(), nil, "ann", 1)))
+
+	log.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelJoinedAnswers})
+	got = append(got, fromData(log.HistoryOf(t.Context(), nil, "ann")))
+	log.add(wire.Attempt{Student: "ann", ID: "next", Skill: "s", Time: start + 3*hour})
+	got = append(got, fromData(log.HistoryThrough(t.Context(), nil, "ann", 1)))
+	got = append(got, fromData(log.HistoryThrough(t.Context(), nil, "ann", 2)))
+	if want := []uint64{1, 2, 1, 2}; !slices.Equal(got, want) {
+		t.Errorf("exported answers before the upgrade, in a read after it, and through each entry: got %v, want %v", got, want)
 	}
 }

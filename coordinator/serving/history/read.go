@@ -54,7 +54,7 @@ func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past
 	masked := s.mask(d, student.student)
 	part := partKey{d.id, d.multiSkill, dataplane.StudentShard(masked, dataplane.Parts)}
 	if events, ok := s.findInIndex(d, part.part, masked); ok {
-		p := newPast(lake.Steps(events, d.multiSkill))
+		p := newPast(lake.Steps(events, d.multiSkill), d.zone)
 		s.students.Put(student, p)
 		return p, nil
 	}
@@ -96,7 +96,7 @@ func readStudents(ctx context.Context, b lake.Blobs, d *dataset, masked []string
 	}
 	found := map[string]*Past{}
 	for _, id := range masked {
-		found[id] = newPast(lake.Steps(events[id], d.multiSkill))
+		found[id] = newPast(lake.Steps(events[id], d.multiSkill), d.zone)
 	}
 	return found, nil
 }

@@ -45,7 +45,7 @@ func (l *learner) read(ctx context.Context, b lake.Blobs) (err error) {
 func (l *learner) add(segment wire.AttemptSegment, answers map[group][]entry) {
 	l.position = segment.Last
 	if l.counts && segment.Last > l.had.Counted {
-		l.live.addSegment(segment, answers, l.trained, l.sums.Sums())
+		l.live.addSegment(segment, l.servedOf(answers), l.trained, l.sums.Sums())
 		l.counted = true
 	}
 	if len(l.trained.all) > 0 {
@@ -54,6 +54,22 @@ func (l *learner) add(segment wire.AttemptSegment, answers map[group][]entry) {
 		addTo(added, answers)
 		l.sums.Add(segment.Last, added)
 	}
+}
+
+// hasServed reports whether the version still had traffic when the attempt with the given Seq arrived.
+func (l *learner) hasServed(seq uint64) bool { return l.had.Until == 0 || seq <= l.had.Until }
+
+// servedOf returns the answers that arrived while the version had traffic. The item sums must not be limited in this
+// way, because an erasure subtracts whole segments from them.
+func (l *learner) servedOf(answers map[group][]entry) map[group][]entry {
+	if l.had.Until == 0 {
+		return answers
+	}
+	served := make(map[group][]entry, len(answers))
+	for g, entries := range answers {
+		served[g] = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return !l.hasServed(e.first) })
+	}
+	return served
 }
 
 // store writes the updated sums and counts to blobs, and returns the command that records them in the state.

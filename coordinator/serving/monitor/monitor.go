@@ -14,6 +14,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"cohort/coordinator/cluster/state"
@@ -34,6 +36,8 @@ type Config struct {
 	// HistoryMisses returns how many predictions lacked a student's earlier history because the training data was gone.
 	// It may be nil.
 	HistoryMisses func() uint64
+	// Seal moves the attempt log's tail into segments.
+	Seal func(ctx context.Context) error
 	// ScopeOf returns the scope of a model version, which selects the attempts that the version sees.
 	ScopeOf func(ctx context.Context, model string, version int) (*attempts.Scope, error)
 	// HistoryThrough returns a student's history in a scope, up to and including the log entry with the given Seq.
@@ -144,26 +148,42 @@ func (s *Service) isTracked(ctx context.Context, v *state.View, model string, ve
 	return err == nil && len(known.all) > 0
 }
 
-// learn adds newly sealed attempts to the statistics of each version that has traffic. It runs on the leader.
+// learn adds newly sealed attempts to the statistics of each version that has traffic, or has served attempts that are
+// not counted yet. It runs on the leader.
 func (s *Service) learn(ctx context.Context) {
 	defer s.stacks.keepDeployed(nil)
 	for sleep.For(ctx, learnEvery) {
 		v := s.State.Read()
 		s.stacks.keepDeployed(v.Deployments(nil))
 		for _, d := range v.Deployments(nil) {
-			for _, r := range d.Routes {
-				if r.Percent == 0 {
-					continue
-				}
+			for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
 				began := time.Now()
-				if err := s.catchUp(ctx, v, d.Model, r.Version); err != nil && ctx.Err() == nil {
+				if err := s.learnVersion(ctx, v, d, version); err != nil && ctx.Err() == nil {
 					s.Log.Warn("live answers could not be added to a model's item statistics; retrying",
-						"model", d.Model, "version", r.Version, "error", err)
+						"model", d.Model, "version", version, "error", err)
 					sleep.For(ctx, min(max(pauseFactor*time.Since(began), learnEvery), time.Minute))
 				}
 			}
 		}
 	}
+}
+
+// learnVersion updates the statistics of a version that has replicas. If the version has lost its traffic, it seals the
+// log first, because the replicas may stop before the log is due.
+func (s *Service) learnVersion(ctx context.Context, v *state.View, d *wire.Deployment, version int) error {
+	if d.Share(version) > 0 {
+		return s.catchUp(ctx, v, d.Model, version)
+	}
+	had, begun := v.Questions(d.Model, version)
+	if !begun || !had.HasUncounted() {
+		return nil
+	}
+	if v.AttemptLog().Sealed < had.Until {
+		if err := s.Seal(ctx); err != nil {
+			return err
+		}
+	}
+	return s.catchUp(ctx, s.State.Read(), d.Model, version)
 }
 
 // catchUp updates a version's sums and counts with the sealed attempts of v that they do not include yet.
@@ -209,6 +229,9 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) error {
 	began := time.Now()
 	for _, segment := range v.AttemptSegments(l.had.Position) {
+		if !l.hasServed(segment.First) {
+			return nil
+		}
 		answers, err := s.predictSegment(ctx, v, l, segment)
 		if err != nil {
 			return err

@@ -1,0 +1,62 @@
+package history
+
+import (
+	"slices"
+
+	"cohort/coordinator/serving/attempts"
+)
+
+// Joined describes a student's whole history: Head, followed by the attempts that are not in Head, in their own order.
+// The position of an answer is its index in that sequence. A Joined is immutable, and its zero value describes a
+// student with only attempts.
+type Joined struct {
+	// Head has the dataset's answers that count, and the student's first attempts if they belong among them.
+	Head []attempts.Answer
+	// Key identifies Head among the histories of a student that have the same Disorder. It is empty if Head is.
+	Key string
+
+	positions []uint64          // of the attempts in Head, by their place in the attempt log's history
+	places    map[uint64]uint64 // the inverse of positions
+}
+
+// placeAttempt appends the attempt with the given place to Head.
+func (j *Joined) placeAttempt(place int, a attempts.Answer) {
+	if j.places == nil {
+		j.places = map[uint64]uint64{}
+	}
+	if missing := place + 1 - len(j.positions); missing > 0 {
+		j.positions = append(j.positions, make([]uint64, missing)...)
+	}
+	position := uint64(len(j.Head))
+	j.positions[place] = position
+	j.places[position] = uint64(place)
+	j.Head = append(j.Head, a)
+}
+
+// FromData returns the number of answers that come from the dataset.
+func (j *Joined) FromData() uint64 { return uint64(len(j.Head) - len(j.positions)) }
+
+// PositionOf returns the position of the attempt with the given place. It also accepts the place after the last attempt.
+func (j *Joined) PositionOf(place uint64) uint64 {
+	if place < uint64(len(j.positions)) {
+		return j.positions[place]
+	}
+	return j.FromData() + place
+}
+
+// FirstPositionFrom returns the lowest position of the attempts from the given place on.
+func (j *Joined) FirstPositionFrom(place uint64) uint64 {
+	if place < uint64(len(j.positions)) {
+		return slices.Min(j.positions[place:])
+	}
+	return j.PositionOf(place)
+}
+
+// AttemptAt returns the place of the attempt at a position. ok is false if the answer there comes from the dataset.
+func (j *Joined) AttemptAt(position uint64) (place uint64, ok bool) {
+	if position >= uint64(len(j.Head)) {
+		return position - j.FromData(), true
+	}
+	place, ok = j.places[position]
+	return place, ok
+}

@@ -1,0 +1,135 @@
+package history
+
+import (
+	"sort"
+	"strconv"
+
+	"cohort/coordinator/serving/attempts"
+	"cohort/dataplane/table/value"
+)
+
+// comparison records which answers of a Past are also attempts in a scope.
+type comparison struct {
+	compared uint64         // the student's attempts up to this Seq have been compared with the answers
+	first    uint64         // Seq of the first attempt with a valid time; 0 if there is none
+	older    int            // number of answers that are older than the attempt with Seq first; valid if compared > 0
+	logged   map[int]uint64 // for each index in answers, the Seq of the earliest log entry that matches that answer
+}
+
+// joinByTime joins the dataset's answers with the attempts by the rule of the feature levels below
+// wire.LevelJoinedAnswers: the student's first attempt ends the dataset's answers.
+func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
+	before, err := p.before(log)
+	if err != nil {
+		return nil, err
+	}
+	joined := &Joined{}
+	if len(before) == 0 {
+		return joined, nil
+	}
+	joined.Key = strconv.Itoa(len(before)) // new attempts can only reduce the number
+	if log.Disorder == 0 {
+		joined.Head = before
+		return joined, nil
+	}
+	logged, err := log.Answers(0, log.End)
+	if err != nil {
+		return nil, err
+	}
+	for k, a := range logged {
+		for len(before) > 0 && before[0].Time <= a.Time {
+			joined.Head = append(joined.Head, before[0])
+			before = before[1:]
+		}
+		joined.placeAttempt(k, a)
+	}
+	joined.Head = append(joined.Head, before...)
+	return joined, nil
+}
+
+// before returns the dataset's answers that precede the student's attempts in log. It omits an answer if it is not
+// older than the first logged attempt, or if it matches an attempt up to log.Seq. Later attempts can only shrink the
+// result.
+//
+// The result does not depend on entries after log.Seq, because an erasure must reproduce earlier predictions exactly.
+func (p *Past) before(log *attempts.Recorded) ([]attempts.Answer, error) {
+	newest, err := log.Newest()
+	if newest == 0 || len(p.answers) == 0 || err != nil {
+		return p.answers, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c, err := p.comparisonFor(log, newest)
+	if err != nil {
+		return nil, err
+	}
+	if len(c.logged) == 0 {
+		return p.answers[:c.older:c.older], nil
+	}
+	before := make([]attempts.Answer, 0, c.older)
+	for k, a := range p.answers[:c.older] {
+		if seq, ok := c.logged[k]; !ok || seq > log.Seq {
+			before = append(before, a)
+		}
+	}
+	return before, nil
+}
+
+// comparisonFor returns a comparison that is valid at log.Seq. newest is the Seq of the student's last entry. The caller holds p.mu.
+func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison, error) {
+	key := cacheKeyOf(log)
+	c := p.comparisons[key]
+	if c == nil {
+		c = &comparison{}
+		p.comparisons[key] = c
+	}
+	if newest > c.compared {
+		begin, first, err := log.Begin()
+		if err != nil {
+			return nil, err
+		}
+		if c.first, c.older = first, len(p.answers); first != 0 {
+			c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= begin })
+		}
+		if err := p.compare(c, log); err != nil {
+			return nil, err
+		}
+		c.compared = newest
+	}
+	if c.first > log.Seq { // no timed attempt exists as of log.Seq, so no answer is excluded by its time
+		c = &comparison{older: len(p.answers)}
+		return c, p.compare(c, log)
+	}
+	return c, nil
+}
+
+// compare adds to c.logged the answers that match log entries after c.compared.
+func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
+	ids := make([]string, c.older)
+	for k := range ids {
+		ids[k] = p.export.Rows[k].ID
+	}
+	found, err := log.Find(ids, c.compared)
+	if err != nil {
+		return err
+	}
+	for k, id := range ids {
+		for _, a := range found[id] {
+			if seq, ok := c.logged[k]; ok && seq <= a.Seq || !isSame(&p.answers[k], &a) {
+				continue
+			}
+			if c.logged == nil {
+				c.logged = map[int]uint64{}
+			}
+			c.logged[k] = a.Seq
+		}
+	}
+	return nil
+}
+
+// isSame reports whether an answer and an attempt with the same ID are the same event. Equal IDs are not enough,
+// because an application may restart its numbering.
+func isSame(a *attempts.Answer, b *attempts.Logged) bool {
+	name := func(skill string) string { return value.WithoutDecimals(value.Name(skill)) }
+	return (a.Correct == b.Correct || b.Corrected) && name(a.Skill) == name(b.Skill)
+}

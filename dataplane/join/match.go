@@ -1,0 +1,225 @@
+package join
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"cohort/dataplane"
+	"cohort/dataplane/table/value"
+)
+
+// Durations in microseconds.
+const (
+	// tolerance is how far the times of one answer may differ between an export and the attempt log.
+	tolerance = int64(5 * time.Minute / time.Microsecond)
+	// longestDay is the length of a day on which daylight saving time ends.
+	longestDay = int64(25 * time.Hour / time.Microsecond)
+)
+
+// matcher holds the state of one call of Join. It identifies an exported answer by its first row.
+type matcher struct {
+	Export
+	attempts []Attempt
+
+	answerOf []int  // by row
+	dropped  []bool // by answer: an attempt has replaced or cancelled it
+	replaced []int  // by attempt; see Result.Replaced
+	matched  []bool // by attempt: it has replaced or cancelled an answer
+	matches  int
+}
+
+func newMatcher(x Export, attempts []Attempt) *matcher {
+	return &matcher{
+		Export:   x,
+		attempts: attempts,
+		answerOf: groupRows(x.Rows),
+		dropped:  make([]bool, len(x.Rows)),
+		replaced: slices.Repeat([]int{None}, len(attempts)),
+		matched:  make([]bool, len(attempts)),
+	}
+}
+
+// groupRows returns, for each row, the first row of its answer.
+func groupRows(rows []dataplane.Event) []int {
+	answerOf := make([]int, len(rows))
+	firstRows := make(map[dataplane.AnswerKey]int, len(rows))
+	for k := range rows {
+		answerOf[k] = k
+		key, ok := rows[k].AnswerKey()
+		if !ok {
+			continue
+		}
+		if first, seen := firstRows[key]; seen {
+			answerOf[k] = first
+		} else {
+			firstRows[key] = k
+		}
+	}
+	return answerOf
+}
+
+// canMatch reports whether a row's answer is still unmatched, and agrees with an attempt in skill and outcome.
+func (m *matcher) canMatch(row int, a *Attempt) bool {
+	answer := m.answerOf[row]
+	if m.dropped[answer] {
+		return false
+	}
+	if !a.Correction && m.Rows[answer].Correct != a.Correct {
+		return false
+	}
+	return isSameSkill(m.Rows[row].Skill, a.Skill)
+}
+
+// isSameSkill reports whether two skills are equal, or one is a combination that includes the other.
+func isSameSkill(a, b string) bool {
+	if value.ID(a) == value.ID(b) {
+		return true
+	}
+	if !strings.Contains(a, dataplane.SkillsBetween) && !strings.Contains(b, dataplane.SkillsBetween) {
+		return false
+	}
+	return includesSkills(a, b) || includesSkills(b, a)
+}
+
+func includesSkills(whole, part string) bool {
+	skills := strings.Split(whole, dataplane.SkillsBetween)
+	for skill := range strings.SplitSeq(part, dataplane.SkillsBetween) {
+		if !slices.ContainsFunc(skills, func(other string) bool { return value.ID(other) == value.ID(skill) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// matchIDs lets each attempt replace the exported answer with its ID.
+func (m *matcher) matchIDs() {
+	rowsByID := map[string][]int{}
+	for row := range m.Rows {
+		if id := m.Rows[row].ID; id != "" {
+			rowsByID[id] = append(rowsByID[id], row)
+		}
+	}
+	for k := range m.attempts {
+		a := &m.attempts[k]
+		for _, id := range spellingsOf(a) {
+			if answer := m.findAnswer(rowsByID[id], a); answer != None {
+				m.replaced[k] = answer
+				m.drop(answer, k)
+				break
+			}
+		}
+	}
+}
+
+// findAnswer returns the answer among the rows that an attempt can replace, or None. If one ID covers several
+// questions, it prefers the answer to the attempt's item.
+func (m *matcher) findAnswer(rows []int, a *Attempt) int {
+	found := None
+	for _, row := range rows {
+		if !m.canMatch(row, a) {
+			continue
+		}
+		if value.ID(m.Rows[row].Item) == value.ID(a.Item) {
+			return m.answerOf[row]
+		}
+		if found == None {
+			found = m.answerOf[row]
+		}
+	}
+	return found
+}
+
+func (m *matcher) drop(answer, attempt int) {
+	m.dropped[answer] = true
+	m.matched[attempt] = true
+	m.matches++
+}
+
+// matchTimes lets each attempt without a match cancel the nearest exported answer. Corrections choose last, because
+// they accept either outcome and could take the only match of another attempt.
+func (m *matcher) matchTimes() {
+	for _, corrections := range []bool{false, true} {
+		for k := range m.attempts {
+			a := &m.attempts[k]
+			if m.matched[k] || a.Correction != corrections {
+				continue
+			}
+			if answer := m.findNearest(a); answer != None {
+				m.drop(answer, k)
+			}
+		}
+	}
+}
+
+// findNearest returns the exported answer that an attempt cancels, or None. Among equally near answers it prefers the
+// attempt's outcome, and then the latest answer, because attempts begin where an export ends.
+func (m *matcher) findNearest(a *Attempt) int {
+	if !value.Clock(a.Time) {
+		return None
+	}
+	from, _ := slices.BinarySearchFunc(m.Rows, a.Time-tolerance-longestDay, compareTime)
+	to, _ := slices.BinarySearchFunc(m.Rows, a.Time+tolerance+1, compareTime)
+	found := None
+	lowest := int64(math.MaxInt64)
+	for row := from; row < to; row++ {
+		e := &m.Rows[row]
+		distance := max(e.Time-a.Time, a.Time-m.endOf(e.Time), 0)
+		if distance > tolerance || !isSameItem(e.Item, a.Item) || !m.canMatch(row, a) {
+			continue
+		}
+		cost := 2 * distance
+		if e.Correct != a.Correct {
+			cost++
+		}
+		if cost <= lowest {
+			found = m.answerOf[row]
+			lowest = cost
+		}
+	}
+	return found
+}
+
+func compareTime(e dataplane.Event, at int64) int {
+	if e.Time < at {
+		return -1
+	}
+	return 1
+}
+
+// isSameItem reports whether two items can be the same. Without an item, the skill alone identifies the question.
+func isSameItem(a, b string) bool { return a == "" || b == "" || value.ID(a) == value.ID(b) }
+
+// endOf returns the latest time at which an answer with the given exported time was given. Midnight stands for the
+// whole day.
+func (x Export) endOf(at int64) int64 {
+	const quarterHour = int64(15 * time.Minute / time.Microsecond) // every zone's offset is a multiple of it
+	if at%quarterHour != 0 || !value.Clock(at) {
+		return at
+	}
+	year, month, day := time.UnixMicro(at).In(x.Zone).Date()
+	if time.Date(year, month, day, 0, 0, 0, 0, x.Zone).UnixMicro() != at {
+		return at
+	}
+	return time.Date(year, month, day+1, 0, 0, 0, 0, x.Zone).UnixMicro() - 1
+}
+
+// countUndecided returns the value of Result.Undecided.
+func (m *matcher) countUndecided() (count int) {
+	first := slices.Index(m.matched, false)
+	if first < 0 {
+		return 0
+	}
+	for row := range m.Rows {
+		e := &m.Rows[row]
+		if m.answerOf[row] != row || m.dropped[row] {
+			continue
+		}
+		isUnidentified := !value.Clock(e.Time) && e.ID == ""
+		if isUnidentified || m.endOf(e.Time) >= m.attempts[first].Time {
+			count++
+		}
+	}
+	return count
+}
