@@ -90,12 +90,12 @@ type Reader interface {
 	List(ctx context.Context, prefix string, visit func(name string, size int64)) error
 }
 
-// Writer writes files to a backup location. Put may be called concurrently. List must never return a file that a failed
-// Put left incomplete, because a later save would not store that file again. Package archive implements Writer.
+// Writer writes files to a backup location, and reads the files that the location already has. Package archive
+// implements Writer.
 type Writer interface {
+	Reader
+	// Put creates or replaces a file. A failed Put must leave the location unchanged. It may be called concurrently.
 	Put(ctx context.Context, name string, r io.Reader) error
-	// List calls visit for each file whose name begins with prefix.
-	List(ctx context.Context, prefix string, visit func(name string, size int64)) error
 }
 
 const (

@@ -41,16 +41,16 @@ func (w *encryptingWriter) Put(ctx context.Context, name string, r io.Reader) er
 	return w.Writer.Put(ctx, folderOf(w.keys.IDs()[0])+name, encrypted)
 }
 
+func (w *encryptingWriter) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	return openEncrypted(ctx, w.Writer, w.keys, folderOf(w.keys.IDs()[0])+name)
+}
+
 func (w *encryptingWriter) List(ctx context.Context, prefix string, visit func(name string, size int64)) error {
 	return listEncrypted(ctx, w.Writer, folderOf(w.keys.IDs()[0]), prefix, visit)
 }
 
 // listEncrypted visits the files in a key's directory. It reports their relative names and plaintext sizes.
-func listEncrypted(
-	ctx context.Context, from interface {
-		List(ctx context.Context, prefix string, visit func(name string, size int64)) error
-	}, folder, prefix string, visit func(name string, size int64),
-) error {
+func listEncrypted(ctx context.Context, from Reader, folder, prefix string, visit func(name string, size int64)) error {
 	return from.List(ctx, folder+prefix, func(name string, size int64) {
 		if plain, err := atrest.PlainSize(size); err == nil { // a file with an invalid size is corrupt and is skipped
 			visit(name[len(folder):], plain)
@@ -66,7 +66,7 @@ type decryptingPlace struct {
 
 func (p *decryptingPlace) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	for _, id := range p.keys.IDs() {
-		file, err := p.openEncrypted(ctx, folderOf(id)+name)
+		file, err := openEncrypted(ctx, p.Place, p.keys, folderOf(id)+name)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return file, err
 		}
@@ -74,12 +74,12 @@ func (p *decryptingPlace) Open(ctx context.Context, name string) (io.ReadCloser,
 	return p.Place.Open(ctx, name)
 }
 
-func (p *decryptingPlace) openEncrypted(ctx context.Context, name string) (io.ReadCloser, error) {
-	file, err := p.Place.Open(ctx, name)
+func openEncrypted(ctx context.Context, from Reader, keys atrest.Keys, name string) (io.ReadCloser, error) {
+	file, err := from.Open(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	plain, err := p.keys.NewReader(file)
+	plain, err := keys.NewReader(file)
 	if err != nil {
 		return nil, errors.Join(alteredError(name, err), file.Close())
 	}

@@ -33,9 +33,10 @@ func SaveForgotten(ctx context.Context, location string, keys atrest.Keys, stude
 		return err
 	}
 	defer store.Close() //nolint:errcheck // Put has already made the files durable
-	to, name, there := encryptFiles(store, keys), forgottenFolder+hashOf(text)+manifestSuffix, false
-	if err := to.List(ctx, name, func(string, int64) { there = true }); err != nil || there {
-		return err
+	to := encryptFiles(store, keys)
+	name := forgottenFolder + hashOf(text) + manifestSuffix
+	if _, err := readForgotten(ctx, to, name); err == nil {
+		return nil
 	}
 	return to.Put(ctx, name, bytes.NewReader(text))
 }

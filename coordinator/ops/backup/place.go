@@ -34,7 +34,7 @@ func Open(ctx context.Context, location string, keys atrest.Keys) (Place, error)
 	return &decryptingPlace{place, keys}, nil
 }
 
-// SaveTo saves a snapshot to a backup location. In a directory or bucket, it adds only the files that do not exist yet.
+// SaveTo saves a snapshot to a backup location. In a directory or bucket, it stores only the missing and corrupt files.
 // A zip file is replaced. The snapshot is encrypted with the first key, or unencrypted if keys is empty. The error
 // wraps ErrLocked if a prune is in progress. See Save for ErrIncomplete.
 func SaveTo(ctx context.Context, from Cluster, location string, keys atrest.Keys, report Report) (s Saved, err error) {
@@ -54,7 +54,7 @@ func SaveTo(ctx context.Context, from Cluster, location string, keys atrest.Keys
 func saveToZip(ctx context.Context, from Cluster, path string, keys atrest.Keys, report Report) (s Saved, err error) {
 	create := func(path string, acceptIncomplete bool) error {
 		return archive.Create(path, func(w *archive.Writer) (err error) {
-			s, err = Save(ctx, from, encryptFiles(w, keys), report)
+			s, err = Save(ctx, from, encryptFiles(newZip{w}, keys), report)
 			if acceptIncomplete && errors.Is(err, ErrIncomplete) {
 				return nil
 			}
@@ -72,6 +72,11 @@ func saveToZip(ctx context.Context, from Cluster, path string, keys atrest.Keys,
 	}
 	return s, s.Incomplete()
 }
+
+// newZip is a zip file that is being written. It has no earlier files to read.
+type newZip struct{ *archive.Writer }
+
+func (newZip) Open(context.Context, string) (io.ReadCloser, error) { return nil, os.ErrNotExist }
 
 func saveToStore(ctx context.Context, from Cluster, to archive.Store, keys atrest.Keys, report Report) (Saved, error) {
 	lock, err := lockPlace(ctx, to, saveLock)

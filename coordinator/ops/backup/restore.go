@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -105,13 +106,13 @@ func loadState(ctx context.Context, from Reader, m *Manifest) (*state.View, erro
 }
 
 // forEachBlob calls visit for each blob, with up to maxTransfers concurrent calls. The first error cancels the context
-// of the other calls and is returned.
+// of the other calls and is returned. It returns nil only if every blob was visited.
 func forEachBlob(ctx context.Context, all []blob, visit func(ctx context.Context, b blob) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxTransfers)
 	for _, b := range all {
-		if ctx.Err() != nil {
-			break
+		if err := ctx.Err(); err != nil {
+			return cmp.Or(group.Wait(), err)
 		}
 		group.Go(func() error { return panics.Catch(ctx, func() error { return visit(ctx, b) }) })
 	}

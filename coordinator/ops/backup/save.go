@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,12 +59,12 @@ func (s Saved) Backup(location string) wire.Backup {
 	return wire.Backup{Taken: s.Taken, Index: s.Index, To: PlaceName(location), Bytes: s.Bytes}
 }
 
-// Save takes a snapshot of the cluster and stores the files that do not exist yet. An error never affects earlier
+// Save takes a snapshot of the cluster and stores the files that are missing or corrupt. An error never affects earlier
 // snapshots. If the error wraps ErrIncomplete, the snapshot was still saved, and the result describes it.
 func Save(ctx context.Context, from Cluster, to Writer, report Report) (Saved, error) {
-	s := &saver{from: from, to: to, report: report, stored: map[string]int64{}}
+	s := &saver{from: from, to: to, report: report, unverified: map[string]bool{}, stored: map[string]int64{}}
 	for _, prefix := range []string{"blobs/", "parts/"} {
-		if err := to.List(ctx, prefix, func(name string, size int64) { s.stored[name] = size }); err != nil {
+		if err := to.List(ctx, prefix, func(name string, _ int64) { s.unverified[name] = true }); err != nil {
 			return Saved{}, err
 		}
 	}
@@ -95,11 +96,12 @@ type saver struct {
 	to     Writer
 	report Report
 
-	mu      sync.Mutex       // guards the fields below
-	stored  map[string]int64 // sizes of the files in the backup location, by name
-	files   int
-	added   int64
-	damaged map[string]bool // blobs that were corrupt when they were last read
+	mu         sync.Mutex       // guards the fields below
+	unverified map[string]bool  // names of the files from earlier saves that have not been read yet
+	stored     map[string]int64 // sizes of the files that this save has stored or verified, by name
+	files      int
+	added      int64
+	damaged    map[string]bool // blobs that were corrupt when they were last read
 }
 
 // storeFiles takes a snapshot and stores all of its files but the manifest.
@@ -189,7 +191,30 @@ func (c *countReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// storedSize returns the size of a file in the backup location, and whether the file exists.
+// reuse reports whether the backup location has an intact copy of a file, whose SHA-256 must be hash. It reads a file
+// from an earlier save to verify it. An unreadable file counts as corrupt, so the only error is that of ctx.
+func (s *saver) reuse(ctx context.Context, name, hash string) (bool, error) {
+	s.mu.Lock()
+	_, intact := s.stored[name]
+	unverified := s.unverified[name]
+	s.mu.Unlock()
+	if intact || !unverified {
+		return intact, nil
+	}
+	size, readErr := copyFile(ctx, s.to, name, hash, io.Discard)
+	if err := ctx.Err(); err != nil {
+		return false, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.unverified, name)
+	if readErr == nil {
+		s.stored[name] = size
+	}
+	return readErr == nil, nil
+}
+
+// storedSize returns the size of a file that this save has stored or verified, and whether there is such a file.
 func (s *saver) storedSize(name string) (int64, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -222,22 +247,27 @@ func (s *saver) saveState(ctx context.Context, r io.Reader) (Text, int64, error)
 	return text, w.packed, nil
 }
 
-// copyBlobs stores the blobs that are not in the backup yet. It skips blobs that have no intact copy in the cluster.
+// copyBlobs stores the blobs that have no intact copy in the backup. It skips blobs that the cluster has lost.
 func (s *saver) copyBlobs(ctx context.Context, hashes []string) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxTransfers)
 	for _, hash := range hashes {
-		if _, there := s.storedSize(blobFile(hash)); there {
-			continue
+		if err := ctx.Err(); err != nil {
+			return cmp.Or(group.Wait(), err)
 		}
-		group.Go(func() error {
-			if err := panics.Catch(ctx, func() error { return s.copyBlob(ctx, hash) }); !isLost(err) {
-				return err
-			}
-			return nil
-		})
+		group.Go(func() error { return panics.Catch(ctx, func() error { return s.reuseOrCopyBlob(ctx, hash) }) })
 	}
 	return group.Wait()
+}
+
+func (s *saver) reuseOrCopyBlob(ctx context.Context, hash string) error {
+	if ok, err := s.reuse(ctx, blobFile(hash), hash); ok || err != nil {
+		return err
+	}
+	if err := s.copyBlob(ctx, hash); !isLost(err) {
+		return err
+	}
+	return nil
 }
 
 // copyBlob stores a blob. If the blob is already stored, it only reads the cluster's copy, to verify it. It retries a
@@ -256,12 +286,16 @@ func (s *saver) copyBlob(ctx context.Context, hash string) error {
 }
 
 func (s *saver) copyBlobOnce(ctx context.Context, hash string) error {
+	there, err := s.reuse(ctx, blobFile(hash), hash)
+	if err != nil {
+		return err
+	}
 	r, err := s.from.GetBlob(ctx, hash)
 	if err != nil {
 		return err
 	}
 	defer r.Close() //nolint:errcheck // read only
-	if _, there := s.storedSize(blobFile(hash)); there {
+	if there {
 		_, err := io.Copy(io.Discard, r)
 		return err
 	}

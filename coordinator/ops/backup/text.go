@@ -28,7 +28,7 @@ const (
 	maxUnpackedBytes = 256 << 20
 )
 
-// textWriter stores a text as compressed parts. It skips parts that the backup location already has.
+// textWriter stores a text as compressed parts. It skips parts of which the backup location has an intact copy.
 type textWriter struct {
 	ctx  context.Context //nolint:containedctx // the context of the save
 	to   *saver
@@ -69,8 +69,8 @@ func (w *textWriter) endPart() error {
 	w.text.Parts = append(w.text.Parts, name)
 	w.part = w.part[:0]
 	w.packed += int64(len(packed))
-	if _, there := w.to.storedSize(partFile(name)); there {
-		return nil
+	if ok, err := w.to.reuse(w.ctx, partFile(name), name); ok || err != nil {
+		return err
 	}
 	return w.to.put(w.ctx, partFile(name), bytes.NewReader(packed))
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // nowhere is a Writer that discards all files.
-type nowhere struct{}
+type nowhere struct{ Reader }
 
 func (nowhere) Put(_ context.Context, _ string, r io.Reader) error {
 	_, err := io.Copy(io.Discard, r)
