@@ -5,6 +5,8 @@
 // checksum and the structure of the file. The checksum includes the ID of the transaction that wrote it. After a write
 // that bypassed Update, such as one by an older release, Verify checks only the structure, and the next Update computes
 // the checksum from scratch.
+//
+// A [Guard] detects corruption while the file is open.
 package boltsum
 
 import (
@@ -43,6 +45,9 @@ func crc(bucket, key, value []byte) uint64 {
 // through a bolt.Bucket.
 type Tx struct {
 	*bolt.Tx
+	// Committed reads the file as it was before this transaction. Only Guard.Update sets it.
+	Committed *Snapshot
+
 	pairs    uint64
 	outdated bool // the checksum must be recomputed: it is missing or stale, or a bucket was deleted
 }
@@ -92,6 +97,17 @@ func (tx *Tx) checksum() (c checksum, err error) {
 	return c, err
 }
 
+// Get returns the value of a key in an existing bucket, including the transaction's own writes.
+func (tx *Tx) Get(bucket string, key []byte) []byte { return tx.bucketFor(bucket, key).Get(key) }
+
+// bucketFor returns a bucket. Under a Guard, it first verifies the pages that bbolt reads to find the key.
+func (tx *Tx) bucketFor(bucket string, key []byte) *bolt.Bucket {
+	if tx.Committed != nil {
+		tx.Committed.Get(bucket, key)
+	}
+	return tx.Bucket([]byte(bucket))
+}
+
 // Put sets the value of a key in an existing bucket.
 func (tx *Tx) Put(bucket string, key, value []byte) error {
 	b := tx.subtract(bucket, key)
@@ -103,17 +119,25 @@ func (tx *Tx) Put(bucket string, key, value []byte) error {
 }
 
 // Delete deletes a key from an existing bucket, if the key is there.
-func (tx *Tx) Delete(bucket string, key []byte) error { return tx.subtract(bucket, key).Delete(key) }
+func (tx *Tx) Delete(bucket string, key []byte) error {
+	if tx.Committed != nil {
+		tx.Committed.verifyNeighbours(bucket, key)
+	}
+	return tx.subtract(bucket, key).Delete(key)
+}
 
 // DeleteBucket deletes a bucket with its keys.
 func (tx *Tx) DeleteBucket(name []byte) error {
+	if tx.Committed != nil { // the new checksum will be computed from all pages
+		tx.Committed.verifyAll()
+	}
 	tx.outdated = true
 	return tx.Tx.DeleteBucket(name)
 }
 
 // subtract removes a key's current value from the checksum, and returns the bucket.
 func (tx *Tx) subtract(bucket string, key []byte) *bolt.Bucket {
-	b := tx.Bucket([]byte(bucket))
+	b := tx.bucketFor(bucket, key)
 	if old := b.Get(key); old != nil {
 		tx.pairs -= crc([]byte(bucket), key, old)
 	}

@@ -199,16 +199,22 @@ func (f *file) walkBucket(bucket element, visit func(element) error) error {
 	return f.walkPage(inline, nil, nil, visitPair)
 }
 
+// freeIDs returns the number of page IDs in a free list, and the bytes that begin with the first ID.
+func freeIDs(page []byte) (count uint64, ids []byte) {
+	count, ids = uint16At(page, 10), page[headerSize:]
+	if count == longCount {
+		return uint64At(ids, 0), ids[8:]
+	}
+	return count, ids
+}
+
 // checkFreePages checks that the free list has exactly the pages that are not in use.
 func (f *file) checkFreePages() error {
 	page, err := f.readPage(f.meta.FreeList)
 	if err != nil {
 		return err
 	}
-	count, ids := uint16At(page, 10), page[headerSize:]
-	if count == longCount {
-		count, ids = uint64At(ids, 0), ids[8:]
-	}
+	count, ids := freeIDs(page)
 	if uint16At(page, 8) != freeListPage || count > uint64(len(ids)/8) {
 		return corruption("the list of free pages is invalid")
 	}

@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/hex"
-	"errors"
+	"fmt"
 
+	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
 )
 
@@ -46,7 +47,8 @@ const (
 	longLengths = 255
 )
 
-var errCorruptIndex = errors.New("the attempt index is corrupt: delete its file and restart the coordinator to rebuild it")
+// errCorruptIndex means that the index has an invalid value, although its pages match their checksums.
+var errCorruptIndex = fmt.Errorf("%w: a value cannot be decoded", boltsum.ErrCorrupt)
 
 // chunkCursor decodes a chunk entry by entry. A cursor at the end of a chunk can also append to the chunk.
 type chunkCursor struct {

@@ -59,7 +59,7 @@ func (l *Log) ForgetInIndex(ctx context.Context, masks [][]byte) error {
 		return nil
 	}
 	err := l.removeStudents(masks)
-	if errors.Is(err, errOtherMaskKey) || err == nil && l.isStale() {
+	if errors.Is(err, errOtherMaskKey) || isCorruption(err) || (err == nil && l.isStale()) {
 		return l.RebuildIndex(ctx)
 	}
 	return err

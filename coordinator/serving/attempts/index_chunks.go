@@ -9,9 +9,8 @@ import (
 	"sort"
 	"strings"
 
-	bolt "go.etcd.io/bbolt"
-
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/boltsum"
 )
 
 // chunkLayout is the index file's layout from feature level wire.LevelScale on. It stores each student's entries in
@@ -62,8 +61,8 @@ func (x *chunkLayout) openChunk(c *chunkCursor, key, sealed []byte) error {
 }
 
 // openHead places c at the beginning of a student's newest chunk. The chunk of an unknown student is empty.
-func (x *chunkLayout) openHead(tx *bolt.Tx, c *chunkCursor, mask []byte) error {
-	sealed := tx.Bucket([]byte(bucketHeads)).Get(mask)
+func (x *chunkLayout) openHead(tx *boltsum.Snapshot, c *chunkCursor, mask []byte) error {
+	sealed := tx.Get(bucketHeads, mask)
 	if sealed == nil {
 		c.open(appendChunkHeader(nil, 0, progress{}))
 		return nil
@@ -72,16 +71,16 @@ func (x *chunkLayout) openHead(tx *bolt.Tx, c *chunkCursor, mask []byte) error {
 }
 
 // openFull places c at the beginning of a student's full chunk with the given number.
-func (x *chunkLayout) openFull(chunks *bolt.Bucket, c *chunkCursor, mask []byte, number uint64) error {
+func (x *chunkLayout) openFull(tx *boltsum.Snapshot, c *chunkCursor, mask []byte, number uint64) error {
 	key := chunkKey(mask, number)
-	value := chunks.Get(key)
+	value := tx.Get(bucketChunks, key)
 	if len(value) < fingerprintsSize {
 		return missingAttempts(number*chunkLength, (number+1)*chunkLength)
 	}
 	return x.openChunk(c, key, value[fingerprintsSize:])
 }
 
-func (x *chunkLayout) last(tx *bolt.Tx, student string) (end studentEnd, seq uint64, err error) {
+func (x *chunkLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error) {
 	var c chunkCursor
 	if err := x.openHead(tx, &c, access.MaskStudent(x.key, student)); err != nil {
 		return end, 0, err
@@ -95,7 +94,7 @@ func (x *chunkLayout) last(tx *bolt.Tx, student string) (end studentEnd, seq uin
 
 // seqOf returns the Seq of the student's newest entry with the given wire.AttemptKey, or 0 if there is none. It uses
 // the fingerprints only to skip chunks; a match is decided by the entry's full ID and course.
-func (x *chunkLayout) seqOf(tx *bolt.Tx, student, key string) (seq uint64, err error) {
+func (x *chunkLayout) seqOf(tx *boltsum.Snapshot, student, key string) (seq uint64, err error) {
 	var c chunkCursor
 	mask := access.MaskStudent(x.key, student)
 	plainID, plainCourse, _ := strings.Cut(key, "\xff") // see wire.AttemptKey
@@ -114,8 +113,12 @@ func (x *chunkLayout) seqOf(tx *bolt.Tx, student, key string) (seq uint64, err e
 	if err := search(); err != nil || seq != 0 || c.first == 0 {
 		return seq, err
 	}
-	unseen, fingerprint, chunks := c.first/chunkLength, x.fingerprint(mask, id), tx.Bucket([]byte(bucketChunks)).Cursor()
-	for at, value := chunks.Seek(mask); bytes.HasPrefix(at, mask) && len(value) >= fingerprintsSize; at, value = chunks.Next() {
+	unseen := c.first / chunkLength
+	fingerprint := x.fingerprint(mask, id)
+	for at, value := range tx.From(bucketChunks, mask) {
+		if !bytes.HasPrefix(at, mask) || len(value) < fingerprintsSize {
+			break
+		}
 		unseen--
 		if !bytes.Contains(value[:fingerprintsSize], fingerprint) {
 			continue
@@ -130,7 +133,7 @@ func (x *chunkLayout) seqOf(tx *bolt.Tx, student, key string) (seq uint64, err e
 	return seq, nil
 }
 
-func (x *chunkLayout) position(tx *bolt.Tx, student string, seq uint64) (uint64, error) {
+func (x *chunkLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (uint64, error) {
 	var c chunkCursor
 	mask := access.MaskStudent(x.key, student)
 	if err := x.openHead(tx, &c, mask); err != nil || !c.next() {
@@ -138,9 +141,8 @@ func (x *chunkLayout) position(tx *bolt.Tx, student string, seq uint64) (uint64,
 	}
 	if c.current.Seq > seq && c.first > 0 {
 		var fault error
-		chunks := tx.Bucket([]byte(bucketChunks))
 		beginsLater := func(number int) bool {
-			fault = errors.Join(fault, x.openFull(chunks, &c, mask, uint64(number)))
+			fault = errors.Join(fault, x.openFull(tx, &c, mask, uint64(number)))
 			return !c.next() || c.current.Seq > seq
 		}
 		beginsLater(max(0, sort.Search(int(c.first/chunkLength), beginsLater)-1))
@@ -156,12 +158,12 @@ func (x *chunkLayout) position(tx *bolt.Tx, student string, seq uint64) (uint64,
 	return c.end - 1, c.err()
 }
 
-func (x *chunkLayout) window(tx *bolt.Tx, student string, from, to uint64, visit func(entry)) error {
+func (x *chunkLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error {
 	return x.scan(tx, access.MaskStudent(x.key, student), from, to, func(c *chunkCursor) { visit(c.entry()) })
 }
 
 // scan calls visit with a cursor at each of a student's entries at the positions [from, to).
-func (x *chunkLayout) scan(tx *bolt.Tx, mask []byte, from, to uint64, visit func(*chunkCursor)) error {
+func (x *chunkLayout) scan(tx *boltsum.Snapshot, mask []byte, from, to uint64, visit func(*chunkCursor)) error {
 	var head, full chunkCursor
 	if err := x.openHead(tx, &head, mask); err != nil {
 		return err
@@ -170,7 +172,7 @@ func (x *chunkLayout) scan(tx *bolt.Tx, mask []byte, from, to uint64, visit func
 		c, before := &head, at
 		if at < head.first {
 			c = &full
-			if err := x.openFull(tx.Bucket([]byte(bucketChunks)), c, mask, at/chunkLength); err != nil {
+			if err := x.openFull(tx, c, mask, at/chunkLength); err != nil {
 				return err
 			}
 		}
@@ -187,7 +189,7 @@ func (x *chunkLayout) scan(tx *bolt.Tx, mask []byte, from, to uint64, visit func
 	return nil
 }
 
-func (x *chunkLayout) seqsOf(tx *bolt.Tx, mask []byte) (seqs []uint64, err error) {
+func (x *chunkLayout) seqsOf(tx *boltsum.Snapshot, mask []byte) (seqs []uint64, err error) {
 	var c chunkCursor
 	if err := errors.Join(x.openHead(tx, &c, mask), c.skipToEnd()); err != nil {
 		return nil, err
@@ -196,7 +198,7 @@ func (x *chunkLayout) seqsOf(tx *bolt.Tx, mask []byte) (seqs []uint64, err error
 	return seqs, err
 }
 
-func (x *chunkLayout) maskWith(_ *bolt.DB, key []byte) error {
+func (x *chunkLayout) maskWith(_ *boltsum.Guard, key []byte) error {
 	if !bytes.Equal(key, x.key) {
 		return errOtherMaskKey
 	}

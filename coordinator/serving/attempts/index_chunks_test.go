@@ -45,7 +45,7 @@ func resetIndex(x index, format []byte) error {
 func deleteAttempts(x index) error {
 	file, _ := x.(*fileIndex)
 	file.db.NoSync = true
-	return boltsum.Update(file.db, func(tx *boltsum.Tx) (err error) {
+	return file.guard.Update(func(tx *boltsum.Tx) (err error) {
 		for _, name := range []string{bucketIDs, bucketAttempts, bucketStudents, bucketHeads, bucketChunks, bucketSummaries} {
 			if tx.Bucket([]byte(name)) != nil {
 				err = errors.Join(err, tx.DeleteBucket([]byte(name)), createBuckets(tx.Tx, name))
@@ -176,7 +176,7 @@ func TestChunkLayout_ResumesInterruptedAdd(t *testing.T) {
 	want := c.pages(10)
 	check(t, c.index.add(c.State.Read().AttemptTail(3)))
 	file, _ := c.index.(*fileIndex)
-	check(t, boltsum.Update(file.db, func(tx *boltsum.Tx) error { return writeThrough(tx, 1) }))
+	check(t, file.guard.Update(func(tx *boltsum.Tx) error { return writeThrough(tx, 1) }))
 	for range 2 {
 		if got := c.record("ann", "4", true); len(got) != 5 {
 			t.Errorf("got %d answers, want 5", len(got))
@@ -259,7 +259,7 @@ func TestChunkLayout_ForgetLeavesNoBytes(t *testing.T) {
 		}
 		check(t, x.add(randomAttempts(rand.New(rand.NewPCG(3, 4)), 4001, 1000, 100)))
 		file, _ := x.(*fileIndex)
-		check(t, file.view(func(tx *bolt.Tx) error { return <-tx.Check() }))
+		check(t, file.db.View(func(tx *bolt.Tx) error { return <-tx.Check() }))
 	}
 }
 

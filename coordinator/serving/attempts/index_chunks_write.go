@@ -5,8 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	bolt "go.etcd.io/bbolt"
-
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
@@ -54,14 +52,15 @@ const pageFill = 0.75
 
 // add stores attempts, possibly in several transactions. A student's attempts are never split between transactions, and
 // only the last transaction advances keyThrough.
-func (x *chunkLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
-	batches, pageSize := x.groupByStudent(attempts), int64(db.Info().PageSize)
+func (x *chunkLayout) add(db *boltsum.Guard, attempts []wire.Attempt) error {
+	batches := x.groupByStudent(attempts)
 	var c chunkCursor
 	for done := false; !done; {
 		err := updateWithSummaries(db, func(tx *boltsum.Tx) error {
 			for _, name := range []string{bucketHeads, bucketChunks, bucketSummaries} {
 				tx.Bucket([]byte(name)).FillPercent = pageFill
 			}
+			pageSize := int64(tx.DB().Info().PageSize)
 			pages := min(max(tx.Size()/pageSize/transactionFraction, minTransactionPages), maxTransactionPages)
 			for range maxTransactionStudents {
 				if stats := tx.Stats(); len(batches) == 0 || stats.GetNodeCount() >= pages {
@@ -87,9 +86,9 @@ func (x *chunkLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
 // addStudent appends attempts to a student's newest chunk. It skips the attempts that an interrupted add has already
 // stored.
 func (x *chunkLayout) addStudent(tx *boltsum.Tx, c *chunkCursor, b *studentBatch) (err error) {
-	heads, mask := tx.Bucket([]byte(bucketHeads)), b.mask[:]
+	mask := b.mask[:]
 	name := b.attempts[0].Student + "\x00"
-	head := heads.Get(mask)
+	head := tx.Committed.Get(bucketHeads, mask)
 	if head == nil {
 		head = appendChunkHeader([]byte(name), 0, progress{})
 	} else if head, err = x.cipher.open(mask, head); err != nil {
@@ -132,14 +131,15 @@ func (x *chunkLayout) putFull(tx *boltsum.Tx, mask, chunk []byte) error {
 
 // remove deletes students from the index. Their data remains in the file's free pages until wipeFreePages runs.
 func (x *chunkLayout) remove(tx *boltsum.Tx, masks [][]byte) error {
-	chunks := tx.Bucket([]byte(bucketChunks))
 	var keys [][]byte
 	for _, mask := range masks {
 		if len(mask) != access.MaskBytes {
 			return errors.New("a masked student id has the wrong length")
 		}
-		cursor := chunks.Cursor()
-		for key, _ := cursor.Seek(mask); bytes.HasPrefix(key, mask); key, _ = cursor.Next() {
+		for key := range tx.Committed.From(bucketChunks, mask) {
+			if !bytes.HasPrefix(key, mask) {
+				break
+			}
 			keys = append(keys, bytes.Clone(key))
 		}
 		if err := errors.Join(tx.Delete(bucketHeads, mask), tx.Delete(bucketSummaries, mask)); err != nil {

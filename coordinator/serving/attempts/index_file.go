@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,11 +22,12 @@ import (
 type fileIndex struct {
 	keys *atrest.Keyring
 
-	// Holding either lock is enough to read path, db and layout, because swap holds both locks to change them.
+	// Holding either lock is enough to read path, db, guard and layout, because swap holds both locks to change them.
 	writing   sync.Mutex
 	replacing sync.RWMutex
 	path      string
 	db        *bolt.DB
+	guard     *boltsum.Guard // runs all transactions, so that every page is verified when it is read
 	layout    layout
 }
 
@@ -34,21 +36,21 @@ type layout interface {
 	layoutReader
 	// add stores a non-empty list of attempts, and advances the Seq stored under keyThrough. The first attempt must
 	// directly follow that Seq.
-	add(db *bolt.DB, attempts []wire.Attempt) error
-	maskWith(db *bolt.DB, key []byte) error
-	students(tx *bolt.Tx, after []byte, limit int) ([]maskedStudent, error)
-	seqsOf(tx *bolt.Tx, mask []byte) ([]uint64, error)
+	add(db *boltsum.Guard, attempts []wire.Attempt) error
+	maskWith(db *boltsum.Guard, key []byte) error
+	students(tx *boltsum.Snapshot, after []byte, limit int) ([]maskedStudent, error)
+	seqsOf(tx *boltsum.Snapshot, mask []byte) ([]uint64, error)
 }
 
 // layoutReader reads the entries of one student.
 type layoutReader interface {
 	// seqOf returns 0 if no attempt has the key.
-	seqOf(tx *bolt.Tx, student, key string) (uint64, error)
+	seqOf(tx *boltsum.Snapshot, student, key string) (uint64, error)
 	// last returns the count and summary of the student's entries, and the Seq of the last entry. It may return 0 for
 	// seq if the layout never stores entries beyond the Seq under keyThrough.
-	last(tx *bolt.Tx, student string) (end studentEnd, seq uint64, err error)
-	position(tx *bolt.Tx, student string, seq uint64) (uint64, error)
-	window(tx *bolt.Tx, student string, from, to uint64, visit func(entry)) error
+	last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error)
+	position(tx *boltsum.Snapshot, student string, seq uint64) (uint64, error)
+	window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error
 }
 
 // studentEnd is the number of a student's entries and the progress after the last entry.
@@ -98,13 +100,16 @@ func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex
 	}
 	db.AllocSize = growthStep
 	f := &fileIndex{path: path, keys: keys, db: db}
-	err = updateWithSummaries(db, func(tx *boltsum.Tx) (err error) {
+	err = boltsum.Update(db, func(tx *boltsum.Tx) (err error) {
 		f.layout, err = openLayout(tx, keys, format)
 		if chunks, ok := f.layout.(*chunkLayout); ok && err == nil {
-			return chunks.restoreSummaries(tx)
+			return errors.Join(chunks.restoreSummaries(tx), markSummarized(tx))
 		}
 		return err
 	})
+	if err == nil {
+		f.guard, err = boltsum.NewGuard(db)
+	}
 	if err != nil {
 		err = errors.Join(fmt.Errorf("initialize %s: %w", path, err), db.Close())
 		if errors.Is(err, atrest.ErrUnknownKey) || errors.Is(err, atrest.ErrDamaged) || errors.Is(err, errCorruptIndex) {
@@ -138,10 +143,27 @@ func openLayout(tx *boltsum.Tx, keys *atrest.Keyring, format []byte) (layout, er
 	return &rowLayout{cipher}, createBuckets(tx.Tx, bucketIDs, bucketAttempts, bucketStudents)
 }
 
-func (f *fileIndex) view(read func(*bolt.Tx) error) error {
+func (f *fileIndex) view(read func(*boltsum.Snapshot) error) error {
 	f.replacing.RLock()
 	defer f.replacing.RUnlock()
-	return f.db.View(read)
+	return explainCorruption(f.guard.View(read))
+}
+
+// update runs a write transaction. The caller holds f.writing.
+func (f *fileIndex) update(write func(*boltsum.Tx) error) error {
+	return explainCorruption(updateWithSummaries(f.guard, write))
+}
+
+// isCorruption reports whether an error from an index means that the index must be rebuilt. Such an index fails every
+// call until it is replaced.
+func isCorruption(err error) bool { return errors.Is(err, boltsum.ErrCorrupt) }
+
+// explainCorruption adds an API error that asks the client to retry, if err is a corruption.
+func explainCorruption(err error) error {
+	if !isCorruption(err) {
+		return err
+	}
+	return fmt.Errorf("%w (%w)", apiError(wire.CodeNoLeader, "the coordinator is rebuilding its corrupt attempt index; retry later"), err)
 }
 
 // createBuckets creates the named buckets unless they exist.
@@ -154,13 +176,8 @@ func createBuckets(tx *bolt.Tx, names ...string) error {
 	return nil
 }
 
-// seekAfter moves a cursor to the first key that is greater than after.
-func seekAfter(c *bolt.Cursor, after []byte) (key, value []byte) {
-	if key, value = c.Seek(after); bytes.Equal(key, after) {
-		return c.Next()
-	}
-	return key, value
-}
+// keyAfter returns the smallest key that is greater than key.
+func keyAfter(key []byte) []byte { return append(slices.Clip(key), 0) }
 
 func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
@@ -171,8 +188,8 @@ func decodeNumber(b []byte) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
-func readThrough(tx *bolt.Tx) uint64 {
-	return decodeNumber(tx.Bucket([]byte(bucketMeta)).Get([]byte(keyThrough)))
+func readThrough(tx *boltsum.Snapshot) uint64 {
+	return decodeNumber(tx.Get(bucketMeta, []byte(keyThrough)))
 }
 
 func writeThrough(tx *boltsum.Tx, seq uint64) error {
@@ -180,7 +197,7 @@ func writeThrough(tx *boltsum.Tx, seq uint64) error {
 }
 
 func (f *fileIndex) through() (n uint64, err error) {
-	err = f.view(func(tx *bolt.Tx) error {
+	err = f.view(func(tx *boltsum.Snapshot) error {
 		n = readThrough(tx)
 		return nil
 	})
@@ -205,11 +222,11 @@ func (f *fileIndex) add(attempts []wire.Attempt) error {
 			return gapError(before, attempts[k].Seq)
 		}
 	}
-	return f.layout.add(f.db, attempts)
+	return explainCorruption(f.layout.add(f.guard, attempts))
 }
 
 func (f *fileIndex) seqOf(student, key string) (seq uint64, ok bool, err error) {
-	err = f.view(func(tx *bolt.Tx) (err error) {
+	err = f.view(func(tx *boltsum.Snapshot) (err error) {
 		seq, err = f.layout.seqOf(tx, student, key)
 		return err
 	})
@@ -217,7 +234,7 @@ func (f *fileIndex) seqOf(student, key string) (seq uint64, ok bool, err error) 
 }
 
 func (f *fileIndex) last(student string) (end studentEnd, through uint64, err error) {
-	err = f.view(func(tx *bolt.Tx) (err error) {
+	err = f.view(func(tx *boltsum.Snapshot) (err error) {
 		end, through, err = f.layout.last(tx, student)
 		through = max(through, readThrough(tx))
 		return err
@@ -226,7 +243,7 @@ func (f *fileIndex) last(student string) (end studentEnd, through uint64, err er
 }
 
 func (f *fileIndex) position(student string, seq uint64) (position uint64, err error) {
-	err = f.view(func(tx *bolt.Tx) (err error) {
+	err = f.view(func(tx *boltsum.Snapshot) (err error) {
 		position, err = f.layout.position(tx, student, seq)
 		return err
 	})
@@ -234,17 +251,17 @@ func (f *fileIndex) position(student string, seq uint64) (position uint64, err e
 }
 
 func (f *fileIndex) window(student string, from, to uint64, visit func(entry)) error {
-	return f.view(func(tx *bolt.Tx) error { return f.layout.window(tx, student, from, to, visit) })
+	return f.view(func(tx *boltsum.Snapshot) error { return f.layout.window(tx, student, from, to, visit) })
 }
 
 func (f *fileIndex) maskWith(key []byte) error {
 	f.replacing.RLock()
 	defer f.replacing.RUnlock()
-	return f.layout.maskWith(f.db, key)
+	return explainCorruption(f.layout.maskWith(f.guard, key))
 }
 
 func (f *fileIndex) students(after []byte, limit int) (found []maskedStudent, through uint64, err error) {
-	err = f.view(func(tx *bolt.Tx) (err error) {
+	err = f.view(func(tx *boltsum.Snapshot) (err error) {
 		through = readThrough(tx)
 		found, err = f.layout.students(tx, after, limit)
 		return err
@@ -253,7 +270,7 @@ func (f *fileIndex) students(after []byte, limit int) (found []maskedStudent, th
 }
 
 func (f *fileIndex) seqsOf(mask []byte) (seqs []uint64, err error) {
-	err = f.view(func(tx *bolt.Tx) (err error) {
+	err = f.view(func(tx *boltsum.Snapshot) (err error) {
 		seqs, err = f.layout.seqsOf(tx, mask)
 		return err
 	})

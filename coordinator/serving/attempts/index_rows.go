@@ -9,8 +9,6 @@ import (
 	"sort"
 	"strings"
 
-	bolt "go.etcd.io/bbolt"
-
 	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -33,9 +31,9 @@ func placeKey(prefix []byte, place uint64) []byte {
 	return binary.BigEndian.AppendUint64(slices.Clip(prefix), place)
 }
 
-func (x *rowLayout) add(db *bolt.DB, attempts []wire.Attempt) error {
+func (x *rowLayout) add(db *boltsum.Guard, attempts []wire.Attempt) error {
 	for part := range slices.Chunk(attempts, segmentLength) { // use several transactions, because unsorted puts within one transaction take quadratic time
-		if err := boltsum.Update(db, func(tx *boltsum.Tx) error { return x.put(tx, part) }); err != nil {
+		if err := db.Update(func(tx *boltsum.Tx) error { return x.put(tx, part) }); err != nil {
 			return err
 		}
 	}
@@ -52,7 +50,7 @@ func (x *rowLayout) put(tx *boltsum.Tx, attempts []wire.Attempt) error {
 		end, ok := students[a.Student]
 		if !ok {
 			var err error
-			if end, err = x.endInFile(tx.Tx, student); err != nil {
+			if end, err = x.endInFile(tx.Committed, student); err != nil {
 				return err
 			}
 		}
@@ -132,13 +130,8 @@ func (x *rowLayout) readEntry(key, sealed []byte) (entry, error) {
 }
 
 // endInFile returns the count and the progress of a student's entries. prefix is the result of indexCipher.student.
-func (x *rowLayout) endInFile(tx *bolt.Tx, prefix []byte) (studentEnd, error) {
-	c := tx.Bucket([]byte(bucketAttempts)).Cursor()
-	last := c.Prev
-	if after, _ := c.Seek(placeKey(prefix, math.MaxUint64)); after == nil { // nothing follows this student's entries
-		last = c.Last
-	}
-	k, v := last()
+func (x *rowLayout) endInFile(tx *boltsum.Snapshot, prefix []byte) (studentEnd, error) {
+	k, v := tx.Before(bucketAttempts, placeKey(prefix, math.MaxUint64))
 	if !bytes.HasPrefix(k, prefix) {
 		return studentEnd{}, nil
 	}
@@ -146,41 +139,45 @@ func (x *rowLayout) endInFile(tx *bolt.Tx, prefix []byte) (studentEnd, error) {
 	return studentEnd{count: decodeNumber(k[len(prefix):]) + 1, progress: e.progress}, err
 }
 
-func (x *rowLayout) seqOf(tx *bolt.Tx, student, key string) (uint64, error) {
-	return decodeNumber(tx.Bucket([]byte(bucketIDs)).Get(x.cipher.id(x.cipher.student(student), key))), nil
+func (x *rowLayout) seqOf(tx *boltsum.Snapshot, student, key string) (uint64, error) {
+	return decodeNumber(tx.Get(bucketIDs, x.cipher.id(x.cipher.student(student), key))), nil
 }
 
-func (x *rowLayout) last(tx *bolt.Tx, student string) (end studentEnd, seq uint64, err error) {
+func (x *rowLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error) {
 	end, err = x.endInFile(tx, x.cipher.student(student))
 	return end, 0, err
 }
 
-func (x *rowLayout) position(tx *bolt.Tx, student string, seq uint64) (uint64, error) {
-	b, prefix := tx.Bucket([]byte(bucketAttempts)), x.cipher.student(student)
+func (x *rowLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (uint64, error) {
+	prefix := x.cipher.student(student)
 	end, fault := x.endInFile(tx, prefix)
 	position := uint64(sort.Search(int(end.count), func(k int) bool {
 		at := placeKey(prefix, uint64(k))
-		e, err := x.readEntry(at, b.Get(at))
+		e, err := x.readEntry(at, tx.Get(bucketAttempts, at))
 		fault = errors.Join(fault, err)
 		return e.Seq >= seq
 	}))
 	return position, fault
 }
 
-func (x *rowLayout) window(tx *bolt.Tx, student string, from, to uint64, visit func(entry)) error {
-	prefix, cursor := x.cipher.student(student), tx.Bucket([]byte(bucketAttempts)).Cursor()
+func (x *rowLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error {
+	prefix := x.cipher.student(student)
 	want := placeKey(prefix, from)
-	k, v := cursor.Seek(want)
-	for at := from; at < to; at++ {
-		if binary.BigEndian.PutUint64(want[len(prefix):], at); !bytes.Equal(k, want) {
-			return missingAttempts(from, to)
+	at := from
+	for k, v := range tx.From(bucketAttempts, placeKey(prefix, from)) {
+		binary.BigEndian.PutUint64(want[len(prefix):], at)
+		if at >= to || !bytes.Equal(k, want) {
+			break
 		}
 		e, err := x.readEntry(k, v)
 		if err != nil {
 			return err
 		}
 		visit(e)
-		k, v = cursor.Next()
+		at++
+	}
+	if at < to {
+		return missingAttempts(from, to)
 	}
 	return nil
 }

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	bolt "go.etcd.io/bbolt"
-
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/boltsum"
 )
@@ -26,8 +24,8 @@ const studentOffset = 16
 // readMaskKey returns the file's key for masking student IDs. A new file gets a random key, so that masked IDs do not
 // reveal students even before the cluster has an audit key.
 func (x *rowLayout) readMaskKey(tx *boltsum.Tx) ([]byte, error) {
-	meta, at := tx.Bucket([]byte(bucketMeta)), []byte(keyMask)
-	if sealed := meta.Get(at); sealed != nil {
+	at := []byte(keyMask)
+	if sealed := tx.Get(bucketMeta, at); sealed != nil {
 		return x.cipher.open(at, sealed)
 	}
 	key := make([]byte, 32)
@@ -55,10 +53,10 @@ func (x *rowLayout) decodeStudent(mask, sealed []byte) (s indexedStudent, err er
 }
 
 // maskWith rewrites bucketStudents if the mask key has changed, for example when the cluster gets its first audit key.
-func (x *rowLayout) maskWith(db *bolt.DB, key []byte) error {
+func (x *rowLayout) maskWith(db *boltsum.Guard, key []byte) error {
 	at, same := []byte(keyMask), false
-	err := db.View(func(tx *bolt.Tx) error {
-		sealed := tx.Bucket([]byte(bucketMeta)).Get(at)
+	err := db.View(func(tx *boltsum.Snapshot) error {
+		sealed := tx.Get(bucketMeta, at)
 		if sealed == nil {
 			return nil
 		}
@@ -69,17 +67,16 @@ func (x *rowLayout) maskWith(db *bolt.DB, key []byte) error {
 	if err != nil || same {
 		return err
 	}
-	return boltsum.Update(db, func(tx *boltsum.Tx) error {
+	return db.Update(func(tx *boltsum.Tx) error {
 		all := map[string]indexedStudent{} // by the new mask
-		err := tx.Bucket([]byte(bucketStudents)).ForEach(func(mask, sealed []byte) error {
+		for mask, sealed := range tx.Committed.From(bucketStudents, nil) {
 			s, err := x.decodeStudent(mask, sealed)
+			if err != nil {
+				return err
+			}
 			all[string(access.MaskStudent(key, s.student))] = s
-			return err
-		})
-		if err != nil {
-			return err
 		}
-		err = errors.Join(tx.DeleteBucket([]byte(bucketStudents)), createBuckets(tx.Tx, bucketStudents), tx.Put(bucketMeta, at, x.cipher.seal(at, key)))
+		err := errors.Join(tx.DeleteBucket([]byte(bucketStudents)), createBuckets(tx.Tx, bucketStudents), tx.Put(bucketMeta, at, x.cipher.seal(at, key)))
 		for _, mask := range slices.Sorted(maps.Keys(all)) { // unsorted puts take quadratic time
 			err = errors.Join(err, x.putStudent(tx, all[mask]))
 		}
@@ -87,9 +84,11 @@ func (x *rowLayout) maskWith(db *bolt.DB, key []byte) error {
 	})
 }
 
-func (x *rowLayout) students(tx *bolt.Tx, after []byte, limit int) (found []maskedStudent, err error) {
-	cursor := tx.Bucket([]byte(bucketStudents)).Cursor()
-	for mask, sealed := seekAfter(cursor, after); mask != nil && len(found) < limit; mask, sealed = cursor.Next() {
+func (x *rowLayout) students(tx *boltsum.Snapshot, after []byte, limit int) (found []maskedStudent, err error) {
+	for mask, sealed := range tx.From(bucketStudents, keyAfter(after)) {
+		if len(found) >= limit {
+			break
+		}
 		s, err := x.decodeStudent(mask, sealed)
 		if err != nil {
 			return nil, err
@@ -99,8 +98,8 @@ func (x *rowLayout) students(tx *bolt.Tx, after []byte, limit int) (found []mask
 	return found, nil
 }
 
-func (x *rowLayout) seqsOf(tx *bolt.Tx, mask []byte) (seqs []uint64, err error) {
-	sealed := tx.Bucket([]byte(bucketStudents)).Get(mask)
+func (x *rowLayout) seqsOf(tx *boltsum.Snapshot, mask []byte) (seqs []uint64, err error) {
+	sealed := tx.Get(bucketStudents, mask)
 	if sealed == nil {
 		return nil, nil
 	}

@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 
-	bolt "go.etcd.io/bbolt"
-
 	"cohort/coordinator/cluster/boltsum"
 )
 
@@ -18,15 +16,22 @@ const bucketSummaries = "summaries"
 // keySummarized, in bucketMeta, is the ID of the last transaction that maintained bucketSummaries.
 const keySummarized = "summarized"
 
-// updateWithSummaries is like boltsum.Update, but also records under keySummarized that bucketSummaries is up to date,
-// if the file has that bucket.
-func updateWithSummaries(db *bolt.DB, write func(*boltsum.Tx) error) error {
-	return boltsum.Update(db, func(tx *boltsum.Tx) error {
-		if err := write(tx); err != nil || tx.Bucket([]byte(bucketSummaries)) == nil {
+// updateWithSummaries is like db.Update, but also calls markSummarized.
+func updateWithSummaries(db *boltsum.Guard, write func(*boltsum.Tx) error) error {
+	return db.Update(func(tx *boltsum.Tx) error {
+		if err := write(tx); err != nil {
 			return err
 		}
-		return tx.Put(bucketMeta, []byte(keySummarized), encodeNumber(uint64(tx.ID())))
+		return markSummarized(tx)
 	})
+}
+
+// markSummarized records under keySummarized that bucketSummaries is up to date, if the file has that bucket.
+func markSummarized(tx *boltsum.Tx) error {
+	if tx.Bucket([]byte(bucketSummaries)) == nil {
+		return nil
+	}
+	return tx.Put(bucketMeta, []byte(keySummarized), encodeNumber(uint64(tx.ID())))
 }
 
 // restoreSummaries rebuilds bucketSummaries from bucketHeads if the bucket is missing, or if the file was last written
@@ -62,9 +67,11 @@ func (x *chunkLayout) putSummary(tx *boltsum.Tx, mask []byte, c *chunkCursor) er
 	return tx.Put(bucketSummaries, mask, x.cipher.seal(mask, value))
 }
 
-func (x *chunkLayout) students(tx *bolt.Tx, after []byte, limit int) (found []maskedStudent, err error) {
-	summaries := tx.Bucket([]byte(bucketSummaries)).Cursor()
-	for mask, sealed := seekAfter(summaries, after); mask != nil && len(found) < limit; mask, sealed = summaries.Next() {
+func (x *chunkLayout) students(tx *boltsum.Snapshot, after []byte, limit int) (found []maskedStudent, err error) {
+	for mask, sealed := range tx.From(bucketSummaries, keyAfter(after)) {
+		if len(found) >= limit {
+			break
+		}
 		value, err := x.cipher.open(mask, sealed)
 		if err != nil {
 			return nil, err

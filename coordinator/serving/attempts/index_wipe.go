@@ -21,7 +21,7 @@ func (f *fileIndex) forget(key []byte, masks [][]byte) error {
 	if !ok || !bytes.Equal(key, chunks.key) {
 		return errOtherMaskKey
 	}
-	if err := updateWithSummaries(f.db, func(tx *boltsum.Tx) error { return chunks.remove(tx, masks) }); err != nil {
+	if err := f.update(func(tx *boltsum.Tx) error { return chunks.remove(tx, masks) }); err != nil {
 		return err
 	}
 	f.replacing.Lock()   // waits for the readers that may still see the freed pages

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	bolt "go.etcd.io/bbolt"
-
 	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -55,8 +53,8 @@ func (l *Log) isStale() bool { return l.lost.Load() != l.State.Read().AttemptLog
 const keyLost = "lost"
 
 func (f *fileIndex) lostCount() (n uint64, err error) {
-	err = f.view(func(tx *bolt.Tx) error {
-		n = decodeNumber(tx.Bucket([]byte(bucketMeta)).Get([]byte(keyLost)))
+	err = f.view(func(tx *boltsum.Snapshot) error {
+		n = decodeNumber(tx.Get(bucketMeta, []byte(keyLost)))
 		return nil
 	})
 	return n, err
@@ -65,7 +63,7 @@ func (f *fileIndex) lostCount() (n uint64, err error) {
 func (f *fileIndex) setLostCount(n uint64) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	return updateWithSummaries(f.db, func(tx *boltsum.Tx) error { return tx.Put(bucketMeta, []byte(keyLost), encodeNumber(n)) })
+	return f.update(func(tx *boltsum.Tx) error { return tx.Put(bucketMeta, []byte(keyLost), encodeNumber(n)) })
 }
 
 // An in-memory index need not store the count, because its Log keeps the count and has the same lifetime.

@@ -16,13 +16,16 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-// rebuildWhenOutdated rebuilds the index whenever a segment has been written off or the feature level requires another
-// format, until ctx ends. The old index keeps serving until a rebuild succeeds, which can take a long time if another
-// segment is also lost.
+// rebuildWhenOutdated rebuilds the index whenever it is corrupt, a segment has been written off or the feature level
+// requires another format, until ctx ends. Unless it is corrupt, the old index keeps serving until a rebuild succeeds,
+// which can take a long time if another segment is also lost.
 func (l *Log) rebuildWhenOutdated(ctx context.Context) {
 	for sleep.For(ctx, sealInterval) {
 		if !l.isOutdated() {
 			continue
+		}
+		if _, err := l.index.through(); isCorruption(err) {
+			l.Logger.Warn("the index of attempts is corrupt; rebuilding it from the segments", "error", err)
 		}
 		began := time.Now()
 		if err := l.RebuildIndex(ctx); err != nil && ctx.Err() == nil {
@@ -46,7 +49,8 @@ func (l *Log) isOutdated() bool {
 		return false
 	}
 	through, err := l.index.through()
-	return l.isStale() || err == nil && through > 0 && !bytes.Equal(l.index.format(), l.formatFor(l.State.Read()))
+	wrongFormat := through > 0 && !bytes.Equal(l.index.format(), l.formatFor(l.State.Read()))
+	return isCorruption(err) || l.isStale() || wrongFormat
 }
 
 // formatFor returns the format that the index should have (see index.format). The previous release can neither read a
@@ -104,7 +108,9 @@ func (l *Log) replaceIndex(ctx context.Context, next index) error {
 	// The old index may have attempts from a segment whose seal was never committed. A running request may be about to
 	// read them, so the new index needs them too.
 	through, err := l.index.through()
-	if err != nil {
+	if isCorruption(err) { // the old index may have had any attempt of the tail
+		through = v.AttemptLog().Last
+	} else if err != nil {
 		return err
 	}
 	var rest []wire.Attempt
@@ -176,6 +182,7 @@ func (f *fileIndex) swap(next index) error {
 	}
 	f.path = path
 	f.db, with.db = with.db, f.db
+	f.guard, with.guard = with.guard, f.guard
 	f.layout, with.layout = with.layout, f.layout
 	return durable.SyncFolder(filepath.Dir(path))
 }
