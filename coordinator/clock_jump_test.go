@@ -132,3 +132,31 @@ func TestClockJump_DeletesNothing(t *testing.T) {
 		})
 	}
 }
+
+func TestClockJump_KeepsJobThatRanWhileClockWasBehind(t *testing.T) {
+	t.Parallel()
+	const period = 10 * time.Minute
+	for _, size := range []int{1, 3} {
+		t.Run(fmt.Sprint(size, " coordinators"), func(t *testing.T) {
+			t.Parallel()
+			withWrongClock(t, size, func(t *testing.T, w *simCluster, setClock func(time.Duration)) {
+				api := w.client("person")
+				wantDeleted := func(when string, want int) {
+					t.Helper()
+					if r, err := api.Clean(t.Context(), wire.CleanRequest{}); err != nil || len(r.Jobs) != want {
+						t.Fatalf("%s, Clean deletes the jobs %v, error %v; want %d jobs", when, r.Jobs, err, want)
+					}
+				}
+				setClock(-clockJump)
+				stoppedJob(t, api, "job")
+				setClock(0)
+				wantDeleted("right after the correction", 0)
+				sleep(period / 2)
+				wantDeleted("within the retention period", 0)
+				sleep(period/2 + time.Second)
+				wantDeleted("after the retention period", 1)
+				w.awaitEqualStates()
+			}, func(c *coordinator.Config) { c.Retention = wire.Retention{Jobs: period, Grace: time.Minute} })
+		})
+	}
+}

@@ -20,7 +20,8 @@ type meta struct {
 	Index uint64 `json:"index"` // Raft index of the last applied command
 	Level int    `json:"level"` // feature level
 	// Requests is the number of records in the request table.
-	Requests int `json:"requests"`
+	Requests int      `json:"requests"`
+	Clock    logClock `json:"clock,omitzero"` // empty below wire.LevelClockSetbacks
 }
 
 // request stores the outcome of a command under its request ID, to deduplicate retries.

@@ -143,6 +143,9 @@ func (t *tx) recordOutcome(id string, out wire.Outcome) {
 		must(0, t.Delete(tableRequests, oldest))
 	}
 	m.Index = t.index
+	if m.Level >= wire.LevelClockSetbacks {
+		m.Clock = m.Clock.after(t.index, t.now)
+	}
 	t.put(tableMeta, &m)
 	t.packTouchedJobs()
 	t.Commit()

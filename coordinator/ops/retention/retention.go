@@ -21,7 +21,7 @@ func Expired(v *state.View, rules wire.Retention, now time.Time) []wire.DeletedJ
 			continue
 		}
 		ended[j.Name]++
-		age := now.Sub(time.UnixMilli(max(j.Ended, j.Submitted))) // the clock may have been set back while the job ran
+		age := now.Sub(time.UnixMilli(v.LatestEnd(j, now.UnixMilli())))
 		why := ""
 		switch {
 		case age < rules.Grace || needed[j.ID] != "" || j.Marks.Starred:

@@ -133,7 +133,7 @@ func (s *Service) applyRules(ctx context.Context) {
 		}
 		now, err := s.TrueTime(ctx)
 		if err == nil {
-			err = s.deleteJobs(ctx, "leader", Expired(s.State.Read(), s.Rules, now.Earliest))
+			err = s.deleteJobs(ctx, "leader", Expired(s.State.Read(), s.Rules, now.Earliest), now.Earliest)
 		}
 		if err != nil && ctx.Err() == nil {
 			s.Log.Warn("old jobs could not be deleted; retrying", "error", err)
@@ -143,7 +143,14 @@ func (s *Service) applyRules(ctx context.Context) {
 }
 
 // deleteJobs commits the deletion of jobs. The command skips any job that has become needed in the meantime.
-func (s *Service) deleteJobs(ctx context.Context, actor string, jobs []wire.DeletedJob) error {
+//
+// If a clock that was behind has been corrected since the last command, deleteJobs commits even an empty list. Jobs that
+// ended while the clock was behind begin to age only with the next command, which an idle cluster would never commit.
+func (s *Service) deleteJobs(ctx context.Context, actor string, jobs []wire.DeletedJob, now time.Time) error {
+	if len(jobs) == 0 && s.State.Read().ClockHasRecovered(now.UnixMilli()) {
+		_, err := s.CommitAs(ctx, actor, wire.CmdDeleteJobs, commandOf(nil))
+		return err
+	}
 	for page := range slices.Chunk(jobs, wire.MostDeleted) {
 		if _, err := s.CommitAs(ctx, actor, wire.CmdDeleteJobs, commandOf(page)); err != nil {
 			return err
@@ -308,7 +315,7 @@ func (s *Service) clean(ctx context.Context, dryRun bool) (reply wire.CleanReply
 		if s.isHeld() {
 			return reply, service.Conflict("files cannot be removed while a backup is being saved: try again when it has finished")
 		}
-		if err := s.deleteJobs(ctx, access.Of(ctx).Name, expired); err != nil {
+		if err := s.deleteJobs(ctx, access.Of(ctx).Name, expired, now.Earliest); err != nil {
 			return reply, err
 		}
 		after = s.State.Read()
