@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,7 +39,7 @@ func (p *program) doctor(c *cli.Context) error {
 	}
 	list = append(list, checkFolder(c.String("data-dir")), checkLoopback(c.Context))
 	cluster, err := p.checkCluster(c)
-	if err != nil {
+	if err := cmp.Or(c.Err(), err); err != nil {
 		return err
 	}
 	list = append(list, cluster...)
