@@ -24,14 +24,6 @@ func (t *transport) forwardRequests() {
 	}
 }
 
-// enqueue blocks until the request is queued for Raft's main goroutine, or the transport is closed.
-func (t *transport) enqueue(rpc raft.RPC) {
-	select {
-	case t.requests <- rpc:
-	case <-t.closed:
-	}
-}
-
 // acknowledgeHeartbeats makes the transport respond to the current leader's heartbeats without waiting for Raft's main
 // goroutine. Otherwise the leader would step down whenever its followers wait for their disks.
 //
@@ -46,11 +38,10 @@ func (t *transport) acknowledgeHeartbeats(r *raft.Raft, conf *raft.Config) {
 			t.enqueue(rpc)
 			return
 		}
-		// Pass a copy of the heartbeat to Raft, so that it resets its election timer. If the queue is full, a later
-		// heartbeat resets the timer.
-		select {
-		case t.requests <- raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)}:
-		default:
+		// Pass a copy of the heartbeat to Raft, so that it resets its election timer. If other requests are waiting,
+		// a later heartbeat resets the timer.
+		if len(t.requests) == 0 {
+			t.enqueue(raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)})
 		}
 		rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: heartbeat.Term, LastLog: r.LastIndex(), Success: true}, nil)
 	})

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -52,15 +53,18 @@ type follower struct {
 	disk   *stallingDisk
 	addr   raft.ServerAddress
 	others *transport
+
+	connections *atomic.Int64 // number of open connections that the follower has accepted
 }
 
 // startFollower must be called in a synctest bubble. The follower starts in term 1, with one log entry.
 func startFollower(t *testing.T) *follower {
 	t.Helper()
 	network, log := simnet.New(1), slog.New(slog.DiscardHandler)
+	connections := new(atomic.Int64)
 	connect := func(id string) *transport {
 		host := network.Host(id)
-		l := host.Listen(7000)
+		l := countingListener{host.Listen(7000), connections}
 		tr, err := NewTransportOver(l, l.Addr().String(), host.Dial, log)
 		if err != nil {
 			t.Fatal(err)
@@ -68,7 +72,7 @@ func startFollower(t *testing.T) *follower {
 		return tr.(*transport)
 	}
 	own := connect("c2")
-	f := &follower{disk: &stallingDisk{stalls: make(chan chan struct{}, 1)}, addr: own.LocalAddr(), others: connect("c1")}
+	f := &follower{disk: &stallingDisk{stalls: make(chan chan struct{}, 1)}, addr: own.LocalAddr(), others: connect("c1"), connections: connections}
 	var err error
 	f.Node, err = Open(Config{
 		ID: "c2", Dir: t.TempDir(), Transport: own, Timings: DefaultTimings(), State: state.New(), Logger: log,

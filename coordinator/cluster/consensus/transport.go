@@ -42,7 +42,7 @@ func NewTransportOver(l net.Listener, addr string, dial Dial, log *slog.Logger) 
 		return nil, fmt.Errorf("raft address: %w", err)
 	}
 	s, a := &streamLayer{Listener: l, dial: dial, advertised: hostPort(addr), log: log}, &addresses{}
-	t := &transport{stream: s, addresses: a, quiet: newQuiet(), requests: make(chan raft.RPC, 1), closed: make(chan struct{})}
+	t := &transport{stream: s, addresses: a, quiet: newQuiet(), requests: make(chan raft.RPC, maxQueuedRequests), closed: make(chan struct{})}
 	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: s, MaxPool: poolSize, Timeout: rpcTimeout, Logger: adaptLogger(log, nil), ServerAddressProvider: a,
 		MaxRPCsInFlight: rpcsInFlight,
