@@ -105,7 +105,7 @@ type Node struct {
 	compacting  sync.Mutex     // held by Compact
 	down        chan struct{}  // closed when Raft has shut down
 	stopped     chan struct{}  // closed when Close begins
-	saver       sync.WaitGroup // the boundReplay goroutine, which must exit before Raft shuts down
+	saver       sync.WaitGroup // the goroutines that take snapshots, which must exit before Raft shuts down
 	loops       sync.WaitGroup
 	once        sync.Once // guards the closing of the down channel
 	onceStop    sync.Once // guards the closing of the stopped channel
@@ -128,7 +128,8 @@ type Node struct {
 
 	elections *elections
 	cluster   *cluster
-	addresses *addresses // the transport's address provider; nil for an in-memory transport
+	snapshots *watchedSnapshots // nil for in-memory snapshots
+	addresses *addresses        // the transport's address provider; nil for an in-memory transport
 }
 
 // Open starts a member. A member that has a log resumes from it. A member without a log bootstraps a new cluster with
@@ -162,6 +163,9 @@ func Open(c Config) (*Node, error) {
 	n.loops.Go(func() { n.fsm.hashes.run(n.stopped) })
 	if limit := cmp.Or(c.Snapshots, DefaultSnapshots()).Replay; c.Dir != "" && limit > 0 {
 		n.saver.Go(func() { n.boundReplay(limit) })
+	}
+	if n.snapshots != nil {
+		n.saver.Go(func() { n.replaceCorruptSnapshots(c.Logger) })
 	}
 	return n, nil
 }
@@ -213,6 +217,14 @@ func (n *Node) start(c Config, s stores) error {
 
 // wrapStores returns the stores that Raft uses.
 func (n *Node) wrapStores(s stores) (stores, error) {
+	if n.dir != "" {
+		watched, err := watchSnapshots(s.snapshots)
+		if err != nil {
+			return s, err
+		}
+		n.snapshots = watched
+		s.snapshots = watched
+	}
 	snapshots := &installingSnapshots{s.snapshots, s.logs, n.replication.inbox, func() uint64 { return n.elections.raft.Load().AppliedIndex() }}
 	s.snapshots = snapshots
 	if disk := n.disk; disk != nil {

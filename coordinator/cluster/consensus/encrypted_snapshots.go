@@ -70,6 +70,9 @@ type snapshotReader struct {
 
 // Open implements raft.SnapshotStore.
 func (s *encryptedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	if err := s.verifyMeta(id); err != nil {
+		return nil, nil, fmt.Errorf("open snapshot %s: %w", id, err)
+	}
 	meta, file, err := s.SnapshotStore.Open(id)
 	if err != nil {
 		return nil, nil, err

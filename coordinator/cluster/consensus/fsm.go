@@ -21,7 +21,7 @@ type fsm struct {
 	hashes  stateHashes
 }
 
-var _ raft.FSM = (*fsm)(nil)
+var _ raft.ConfigurationStore = (*fsm)(nil)
 
 // Apply applies a command and returns its wire.Outcome. It panics if an entry cannot be decoded. The log is corrupt in
 // that case, and skipping the entry would make this replica diverge.
@@ -37,6 +37,10 @@ func (f *fsm) Apply(l *raft.Log) any {
 	f.hashes.noteApplied(l.AppendedAt, f.state)
 	return out
 }
+
+// StoreConfiguration makes Raft count a membership change as applied. Otherwise Raft would refuse to take a snapshot
+// between that change and the next command, which is when a new member needs a snapshot.
+func (*fsm) StoreConfiguration(uint64, raft.Configuration) {}
 
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	return snapshot{f.state.Read(), &f.replay, f.replay.applying.Load()}, nil

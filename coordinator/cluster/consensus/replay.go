@@ -67,16 +67,23 @@ func (n *Node) SaveIfDue() error {
 func (n *Node) save() error {
 	n.compacting.Lock()
 	defer n.compacting.Unlock()
+	err := n.takeSnapshot()
+	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
+		return nil
+	}
+	return translateRaftError(err)
+}
+
+// takeSnapshot asks Raft for a snapshot and returns Raft's error. It returns nil early if the node closes. The caller
+// holds n.compacting.
+func (n *Node) takeSnapshot() error {
 	done, ok := n.operations.begin(func() raft.Future { return n.raft.Snapshot() })
 	if !ok {
 		return nil
 	}
 	select {
 	case err := <-done:
-		if errors.Is(err, raft.ErrNothingNewToSnapshot) {
-			return nil
-		}
-		return translateRaftError(err)
+		return err
 	case <-n.stopped:
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -40,15 +41,26 @@ func (s *encryptedSnapshots) writeMetaChecksum(id string) error {
 	return durable.WriteFile(durable.OS{}, filepath.Join(s.dir, id, metaChecksumFile), sum)
 }
 
+// verifyMeta returns an error if a snapshot's metaFile cannot be read or does not match its checksum.
+func (s *encryptedSnapshots) verifyMeta(id string) error {
+	sum, err := s.metaChecksum(id)
+	if err != nil {
+		return err
+	}
+	stored, err := os.ReadFile(filepath.Join(s.dir, id, metaChecksumFile))
+	if err == nil && !bytes.Equal(stored, sum) {
+		return errors.New(metaFile + " does not match its checksum")
+	}
+	return nil
+}
+
 // verify returns an error that wraps ErrCorrupt if a snapshot does not match its checksums, or lacks a file.
 func (s *encryptedSnapshots) verify(id string) error {
-	sum, err := s.metaChecksum(id)
-	if stored, missing := os.ReadFile(filepath.Join(s.dir, id, metaChecksumFile)); err == nil && missing == nil && !bytes.Equal(stored, sum) {
-		err = errors.New(metaFile + " does not match its checksum")
-	}
+	err := s.verifyMeta(id)
 	if err == nil {
-		_, content, failed := s.SnapshotStore.Open(id) // reads the whole content
-		if err = failed; err == nil {
+		var content io.ReadCloser
+		_, content, err = s.SnapshotStore.Open(id) // reads the whole content
+		if err == nil {
 			return content.Close()
 		}
 	}
