@@ -27,6 +27,12 @@ func (n *Node) checkUp() wire.Checkup {
 	if err := n.disk.Fault(); err != nil {
 		c.DiskFault = err.Error()
 	}
+	if at := n.consensus.LastCorruptSnapshot(); !at.IsZero() {
+		c.LastCorruptSnapshot = c.Time - time.Since(at).Milliseconds() // on the same clock as c.Time
+	}
+	if n.audit != nil {
+		c.UnreadableAuditFiles = n.audit.UnreadableFiles()
+	}
 	c.Disk, c.DiskFree = machine.DiskOf(n.cfg.DataDir)
 	if n.cfg.CertificateEnds != nil {
 		if ends := n.cfg.CertificateEnds(); !ends.IsZero() {

@@ -178,6 +178,13 @@ var conditions = map[string]func(s *troubled) (end func()){
 		s.machines[s.leader()].disk.Freeze()
 		return s.machines.healDisks
 	},
+	jobfile.WhenFileCorrupt: func(s *troubled) func() {
+		s.stopCoordinator("c3", false)
+		files := appendAuditFiles(s.simCluster, "c3", 0, 0)
+		s.must(os.Truncate(files[0], 0))
+		s.startCoordinator("c3")
+		return func() { s.must(os.Remove(files[0])) }
+	},
 	jobfile.WhenClockSkew: func(s *troubled) func() {
 		clock := &s.machines[s.leader()].clock
 		clock.Store(int64(time.Hour))

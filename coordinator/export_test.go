@@ -27,6 +27,11 @@ func (n *Node) Knows(voter string) bool {
 	return err == nil && slices.Contains(voters, voter)
 }
 
+// Compact takes a Raft snapshot and removes the log entries before it.
+func (n *Node) Compact(ctx context.Context) error {
+	return n.consensus.Compact(ctx, n.View().Index())
+}
+
 // View returns the node's state.
 func (n *Node) View() *state.View { return n.core.State.Read() }
 

@@ -113,6 +113,13 @@ const (
 	//
 	// Check the machine's kernel log, and repair or replace the disk.
 	WhenDiskFault = "disk-fault"
+	// WhenFileCorrupt fires when a full file of a coordinator's audit trail is unreadable, or when a leader has found its
+	// Raft snapshot corrupt within the last 15 minutes. The leader takes a new snapshot. The audit file is neither archived
+	// nor deleted, but the other files are.
+	//
+	// Check the coordinator's log and disk. For an audit file, run `cohort audit verify`, and then restore the file or move
+	// it out of `audit/`.
+	WhenFileCorrupt = "file-corrupt"
 	// WhenClockSkew fires when a coordinator's clock differs from the others by more than ten seconds.
 	//
 	// Correct the clock. See `cohort docs high-availability`.
@@ -128,7 +135,7 @@ func AlertConditions() []string {
 	return []string{
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
-		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey,
+		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt,
 	}
 }
 
@@ -159,6 +166,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenServicePanic, When: WhenServicePanic, Again: "24h"},
 		{Name: WhenOverloaded, When: WhenOverloaded, Again: "4h"},
 		{Name: WhenDiskFault, When: WhenDiskFault, For: "1m", Again: "4h"},
+		{Name: WhenFileCorrupt, When: WhenFileCorrupt, Again: "24h"},
 		{Name: WhenClockSkew, When: WhenClockSkew, For: "1m", Again: "24h"},
 		{Name: WhenStateMismatch, When: WhenStateMismatch, For: "2m", Again: "4h"},
 	}

@@ -6,6 +6,13 @@ import "time"
 // certificates two months before expiry.
 const CertificateNotice = 14 * 24 * time.Hour
 
+// CorruptSnapshotNotice is how long a corrupt Raft snapshot is reported after it has been replaced.
+const CorruptSnapshotNotice = 15 * time.Minute
+
+// LevelFileAlerts is the first feature level at which stored alert settings may have a rule for the condition
+// "file-corrupt".
+const LevelFileAlerts = 23
+
 // Checkup is a coordinator's report on its machine and on its connectivity to the other coordinators.
 type Checkup struct {
 	Node     string `json:"node"`
@@ -27,7 +34,18 @@ type Checkup struct {
 	LastShed int64 `json:"last_shed_ms,omitempty"`
 	// DiskFault describes a write that has stalled or failed recently.
 	DiskFault string `json:"disk_fault,omitempty"`
+	// LastCorruptSnapshot is the last time at which the coordinator's Raft snapshot was known to be corrupt, in Unix
+	// milliseconds; 0 if never. The coordinator replaces a corrupt snapshot.
+	LastCorruptSnapshot int64 `json:"last_corrupt_snapshot_ms,omitempty"`
+	// UnreadableAuditFiles lists the full files of the audit trail that cannot be read. They are neither archived nor removed.
+	UnreadableAuditFiles []string `json:"unreadable_audit_files,omitempty"`
 	// StateHash is the hash of the replicated state after the log entry StateIndex. All coordinators hash the same entry, once an hour.
 	StateHash  string `json:"state_hash,omitempty"`
 	StateIndex uint64 `json:"state_index,omitempty"`
+}
+
+// HadCorruptSnapshot reports whether the coordinator's Raft snapshot was corrupt within CorruptSnapshotNotice before the
+// checkup.
+func (c Checkup) HadCorruptSnapshot() bool {
+	return c.LastCorruptSnapshot != 0 && c.Time-c.LastCorruptSnapshot <= CorruptSnapshotNotice.Milliseconds()
 }

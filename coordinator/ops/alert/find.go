@@ -41,6 +41,7 @@ func findProblems(in Input) map[string][]problem {
 	findPanics(in, add)
 	findOverload(in, add)
 	findDiskFaults(in, add)
+	findCorruptFiles(in, add)
 	findClockSkew(in, add)
 	findStateMismatch(in, add)
 	if in.Facts.LeaderChanges >= maxLeaderChanges {

@@ -50,6 +50,8 @@ type Log struct {
 	marked   uint64        // value of position when the last line was written
 	changed  chan struct{} // closed and replaced on every append
 	warned   time.Time     // when a failure was last logged
+
+	unreadable []string // see UnreadableFiles
 }
 
 // Open opens the trail for appending. If a crash or power failure left a partial line at the end, Open removes it and

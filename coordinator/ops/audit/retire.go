@@ -3,7 +3,6 @@ package audit
 import (
 	"compress/gzip"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -21,71 +20,64 @@ type Rules struct {
 	Keep time.Duration // files whose last line is older than this are removed; 0 keeps all files
 }
 
-// fullFile is a file that has been rotated and no longer changes.
-type fullFile struct {
-	file
-	last *lastLine
-}
-
-// fullFiles lists the rotated files, oldest first. known is the result of the previous call; the files in it are not
-// read again.
-func (l *Log) fullFiles(known []fullFile) (all []fullFile, err error) {
-	files, err := l.files()
-	if err != nil {
-		return nil, err
-	}
-	for _, f := range files[:max(0, len(files)-1)] {
-		if k := slices.IndexFunc(known, func(o fullFile) bool { return o.file == f }); k >= 0 {
-			all, known = append(all, known[k]), known[k+1:]
-			continue
-		}
-		last, _, err := findLastLine(f.path)
-		if err != nil || last == nil { // a corrupt file is kept, so that Verify reports it
-			return all, err
-		}
-		all = append(all, fullFile{f, last})
-	}
-	return all, nil
-}
-
 // copyName returns the name of a file's archived copy. The name includes a hash because a coordinator that loses its
 // disk starts a new trail with the same line numbers.
 func (f *fullFile) copyName(node string) string {
 	return fmt.Sprintf("%s/%020d-%s.jsonl.gz", node, f.first, f.last.hash[:16])
 }
 
-// copyTo stores a compressed copy of a file.
+// copyTo stores a compressed copy of a file. If the file cannot be read, it sets f.err and stores nothing. It returns
+// only the errors of the store.
 func (f *fullFile) copyTo(ctx context.Context, store archive.Store, name string) error {
+	packed, w := io.Pipe()
+	compressed := make(chan error, 1)
+	go func() {
+		err := f.compress(w)
+		w.CloseWithError(err)
+		compressed <- err
+	}()
+	putErr := store.Put(ctx, name, packed)
+	_ = packed.Close() // unblocks the goroutine if Put did not read everything
+	if err := <-compressed; isIOError(err) {
+		f.err = err
+		return nil
+	}
+	return putErr
+}
+
+// compress writes the file to w in gzip format.
+func (f *fullFile) compress(w io.Writer) error {
 	from, err := os.Open(f.path)
 	if err != nil {
 		return err
 	}
 	defer from.Close() //nolint:errcheck // read only
-	packed, w := io.Pipe()
-	go func() {
-		zip := gzip.NewWriter(w)
-		_, err := io.Copy(zip, from)
-		w.CloseWithError(errors.Join(err, zip.Close()))
-	}()
-	err = store.Put(ctx, name, packed)
-	_ = packed.Close() // unblocks the goroutine if Put did not read everything
-	return err
+	zip := gzip.NewWriter(w)
+	if _, err := io.Copy(zip, from); err != nil {
+		return err
+	}
+	return zip.Close()
 }
 
-// retire archives rotated files and removes expired files according to the rules. Before it removes files, it commits
-// the number and hash of the last removed line to the cluster, so that Verify knows where the trail now begins.
+// retire archives rotated files and removes expired files according to the rules. It reports and skips unreadable files.
 func (s *Service) retire(ctx context.Context) error {
-	if s.c.Rules == (Rules{}) {
-		return nil
-	}
 	files, err := s.c.Trail.fullFiles(s.full)
-	if s.full = files; err != nil || len(files) == 0 {
+	if err != nil {
 		return err
 	}
-	if err := s.copyFiles(ctx, files); err != nil {
+	s.full = files
+	err = s.copyFiles(ctx, files)
+	s.c.Trail.reportUnreadable(files)
+	if err != nil {
 		return err
 	}
-	if s.c.Rules.Keep == 0 || s.c.State.Read().Level() < wire.LevelSenders {
+	readable := slices.DeleteFunc(slices.Clone(files), func(f fullFile) bool { return f.err != nil })
+	return s.removeExpired(ctx, readable)
+}
+
+// removeExpired removes the oldest files if they have expired.
+func (s *Service) removeExpired(ctx context.Context, files []fullFile) error {
+	if len(files) == 0 || s.c.Rules.Keep == 0 || s.c.State.Read().Level() < wire.LevelSenders {
 		return nil
 	}
 	now, err := s.c.TrueTime(ctx)
@@ -100,8 +92,7 @@ func (s *Service) retire(ctx context.Context) error {
 		return nil
 	}
 	last := files[old-1].last
-	removed := &wire.AuditHead{Seq: last.Seq, Hash: last.hash, Time: time.Now().UnixMilli()}
-	if err := s.c.PutHead(ctx, wire.PutAudit{Coordinator: s.c.ID, Cluster: s.c.Consensus.Cluster(), Removed: removed}); err != nil {
+	if err := s.commitRemoval(ctx, last); err != nil {
 		return err
 	}
 	for _, f := range files[:old] {
@@ -113,10 +104,24 @@ func (s *Service) retire(ctx context.Context) error {
 	return durable.SyncFolder(s.c.Trail.Dir)
 }
 
-// copyFiles archives the files that have not been archived yet.
+// commitRemoval commits the number and hash of the last line that is about to be removed, so that Verify knows where the
+// trail now begins. It commits nothing if the trail already resumes after a later removal, which happens when a file
+// that was skipped has become readable.
+func (s *Service) commitRemoval(ctx context.Context, last *lastLine) error {
+	if known := s.knownTrail(); known != nil && known.Removed != nil && known.Removed.Seq > last.Seq {
+		if s.c.Trail.hasFile(func(f file) bool { return f.first == known.Removed.Seq+1 }) {
+			return nil
+		}
+	}
+	removed := &wire.AuditHead{Seq: last.Seq, Hash: last.hash, Time: time.Now().UnixMilli()}
+	return s.c.PutHead(ctx, wire.PutAudit{Coordinator: s.c.ID, Cluster: s.c.Consensus.Cluster(), Removed: removed})
+}
+
+// copyFiles archives the readable files that have not been archived yet. It sets the err field of each file that turns
+// out to be unreadable.
 func (s *Service) copyFiles(ctx context.Context, files []fullFile) error {
-	newest := files[len(files)-1].copyName(s.c.ID)
-	if s.c.Rules.To == "" || s.copied[newest] {
+	needsCopy := func(f fullFile) bool { return f.err == nil && !s.copied[f.copyName(s.c.ID)] }
+	if s.c.Rules.To == "" || !slices.ContainsFunc(files, needsCopy) {
 		return nil
 	}
 	store, err := archive.OpenStore(ctx, s.c.Rules.To)
@@ -124,18 +129,20 @@ func (s *Service) copyFiles(ctx context.Context, files []fullFile) error {
 		return err
 	}
 	defer store.Close() //nolint:errcheck // Put has already made the files durable
-	copied := map[string]bool{}
-	if err := store.List(ctx, s.c.ID+"/", func(name string, _ int64) { copied[name] = true }); err != nil {
+	s.copied = map[string]bool{}
+	if err := store.List(ctx, s.c.ID+"/", func(name string, _ int64) { s.copied[name] = true }); err != nil {
 		return err
 	}
-	for _, f := range files {
-		if name := f.copyName(s.c.ID); !copied[name] {
-			if err := f.copyTo(ctx, store, name); err != nil {
-				return fmt.Errorf("copy %s: %w", f.path, err)
-			}
-			copied[name] = true
+	for k := range files {
+		f := &files[k]
+		if !needsCopy(*f) {
+			continue
 		}
+		name := f.copyName(s.c.ID)
+		if err := f.copyTo(ctx, store, name); err != nil {
+			return fmt.Errorf("copy %s: %w", f.path, err)
+		}
+		s.copied[name] = f.err == nil
 	}
-	s.copied = copied
 	return nil
 }

@@ -110,10 +110,13 @@ func (s *Service) commitHead(ctx context.Context) error {
 			return nil
 		}
 		has, err := s.c.Trail.Has(known.Head)
-		if err != nil {
+		// A head in an unreadable rotated file counts as lost. Otherwise no later head would ever be committed.
+		if err != nil && !s.c.Trail.isRotated(known.Head.Seq) {
 			return err
 		}
-		if c.After, c.Lost = known.Head.Seq, !has; c.Lost {
+		c.After = known.Head.Seq
+		c.Lost = !has
+		if c.Lost {
 			s.c.Log.Error("the audit trail was truncated or rewritten, or its disk was lost: run \"cohort audit verify\" to find out where", "line", known.Head.Seq)
 		}
 	}

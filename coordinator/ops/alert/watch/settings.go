@@ -3,6 +3,7 @@ package watch
 import (
 	"errors"
 	"net/http"
+	"slices"
 
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/jobfile"
@@ -20,6 +21,20 @@ func parseSettings(text string) (rules []jobfile.AlertRule, receivers []notify.N
 	}
 	receivers, err = notify.Open(a.Receivers)
 	return a.Filled().Rules, receivers, err //nolint:wrapcheck // the error already names the receiver
+}
+
+// checkSettings returns an error if alert settings are invalid, or cannot be stored at the given feature level. A release
+// that does not know a rule's condition would reject the settings, and evaluate no rules at all.
+func checkSettings(text string, level int) error {
+	if _, _, err := parseSettings(text); err != nil {
+		return service.Invalid("%v", err)
+	}
+	written, _ := jobfile.ParseAlerts("alerts", []byte(text)) // valid, and without the default rules
+	isNew := func(r jobfile.AlertRule) bool { return r.When == jobfile.WhenFileCorrupt }
+	if level < wire.LevelFileAlerts && slices.ContainsFunc(written.Rules, isNew) {
+		return service.Conflict("a rule cannot watch %q until the cluster upgrade is finished: see \"cohort operator upgrade status\"", jobfile.WhenFileCorrupt)
+	}
+	return nil
 }
 
 // effective returns the settings in force. Stored settings override the rules and receivers of this coordinator's
@@ -45,8 +60,8 @@ func (c *Config) putSettings(r *http.Request, q wire.PutAlertSettings) (wire.Out
 		return wire.Outcome{}, service.Conflict("alert settings cannot be changed until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
 	if q.Text != "" {
-		if _, _, err := parseSettings(q.Text); err != nil {
-			return wire.Outcome{}, service.Invalid("%v", err)
+		if err := checkSettings(q.Text, c.State.Read().Level()); err != nil {
+			return wire.Outcome{}, err
 		}
 	}
 	out, err := c.CommitAs(r.Context(), access.Of(r.Context()).Name, wire.CmdPutAlertSettings, q)

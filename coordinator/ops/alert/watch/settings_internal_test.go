@@ -1,0 +1,28 @@
+package watch
+
+import (
+	"testing"
+
+	"cohort/coordinator/wire"
+)
+
+func TestCheckSettings_GatesANewCondition(t *testing.T) {
+	t.Parallel()
+	const (
+		newRule      = "alerts: {rules: [{name: a, when: file-corrupt}]}"
+		defaultRules = "alerts: {receivers: [{name: a, kind: webhook, url: 'http://example.test'}]}"
+	)
+	for _, c := range []struct {
+		text     string
+		level    int
+		accepted bool
+	}{
+		{newRule, wire.LevelFileAlerts - 1, false},
+		{newRule, wire.LevelFileAlerts, true},
+		{defaultRules, wire.LevelFileAlerts - 1, true},
+	} {
+		if err := checkSettings(c.text, c.level); (err == nil) != c.accepted {
+			t.Errorf("%s at level %d: got %v, want accepted = %t", c.text, c.level, err, c.accepted)
+		}
+	}
+}
