@@ -47,7 +47,7 @@ func (p *program) checkCluster(c *cli.Context) ([]finding, error) {
 	list := []finding{{"cluster", "ok", fmt.Sprintf("%s: leader %s, %d workers, version %s", addr, valueOrDash(s.Leader), len(nodes), s.Version)}}
 	checkups, err := p.checkUpCoordinators(c)
 	if err != nil {
-		return nil, err
+		list = append(list, finding{"coordinators", "warn", fmt.Sprintf("not checked, because they cannot be listed: %v", err)})
 	}
 	token, err := p.token(c)
 	if err != nil {
@@ -69,7 +69,7 @@ type checkup struct {
 func (p *program) checkUpCoordinators(c *cli.Context) ([]checkup, error) {
 	all, err := p.auditTrails(c) // one client for each coordinator
 	if err != nil {
-		return nil, nil //nolint:nilerr // reachability was already checked, so just skip these checks
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(c.Context, clusterWait)
 	defer cancel()
@@ -136,10 +136,28 @@ func checkCoordinators(all []checkup) []finding {
 		checkDisks(all),
 		summarizeFaults("jetstream", "ready", streams),
 	}
+	if corrupt := listCorruptFiles(all); len(corrupt) > 0 {
+		list = append(list, summarizeFaults("files", "", corrupt))
+	}
 	if len(all) > 1 {
 		list = append(list, summarizeFaults("join", "every coordinator will rejoin this cluster if it loses its disk", founders))
 	}
 	return list
+}
+
+// listCorruptFiles describes the coordinators' unreadable audit files, and their recently corrupt Raft snapshots.
+func listCorruptFiles(all []checkup) []string {
+	var faults []string
+	for _, u := range all {
+		if len(u.UnreadableAuditFiles) > 0 {
+			names := strings.Join(u.UnreadableAuditFiles, ", ")
+			faults = append(faults, fmt.Sprintf("%s cannot read %s in its audit trail: run \"cohort audit verify\"", u.id, names))
+		}
+		if u.HadCorruptSnapshot() {
+			faults = append(faults, u.id+" found that its Raft snapshot was corrupt: check its log and its disk")
+		}
+	}
+	return faults
 }
 
 // checkDisks warns of low disk space, and fails if the coordinators with free space do not form a quorum. In that case
