@@ -38,7 +38,10 @@ type version struct {
 	sums []uint32
 }
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+// sumPage returns the CRC-32C of a page.
+func sumPage(page []byte) uint32 {
+	return crc32.Checksum(page, crc32.MakeTable(crc32.Castagnoli)) // the standard library caches the table
+}
 
 // NewGuard reads a whole file, and trusts its current content: call Verify before opening the file. From then on, every
 // write must use Guard.Update.
@@ -69,7 +72,7 @@ func sumPages(path string, pageSize, count uint64) ([]uint32, error) {
 		if _, err := io.ReadFull(r, page); err != nil {
 			return nil, err
 		}
-		sums[id] = crc32.Checksum(page, castagnoli)
+		sums[id] = sumPage(page)
 	}
 	return sums, nil
 }

@@ -2,7 +2,6 @@ package boltsum
 
 import (
 	"bytes"
-	"hash/crc32"
 	"iter"
 	"slices"
 	"sort"
@@ -45,7 +44,7 @@ func (s *Snapshot) pageCount() uint64 { return uint64(len(s.data)) / s.pageSize 
 
 // sum computes the checksum of a page.
 func (s *Snapshot) sum(id uint64) uint32 {
-	return crc32.Checksum(s.data[id*s.pageSize:][:s.pageSize], castagnoli)
+	return sumPage(s.data[id*s.pageSize:][:s.pageSize])
 }
 
 // readVersion returns the snapshot's version, without the checksums.
