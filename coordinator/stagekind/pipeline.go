@@ -123,6 +123,10 @@ const CheckedExports = 22
 // identity of their answers. It raised the version of the extract stage.
 const JoinedAnswers = 23
 
+// Curricula is the first feature level at which a model's manifest has a curriculum. It raised the version of the register
+// stage.
+const Curricula = 23
+
 var (
 	_ = define(Import, Definition{
 		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports, StudentGroups, CheckedExports},
@@ -195,7 +199,7 @@ var (
 		Memory:  Memory{First: 150, Event: 120, Model: 16, Unit: 1500},
 	})
 	_ = define(Register, Definition{
-		Levels: []int{1, ModelKinds, ReliablePredictions, TimeSplits, LargeBatches, CheckedSplits},
+		Levels: []int{1, ModelKinds, ReliablePredictions, TimeSplits, LargeBatches, CheckedSplits, Curricula},
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned,
 			"extraction": ContentExtraction, "dataset": ContentDataset, "features": ContentFeatures, "batch": ContentGeneral,

@@ -64,6 +64,8 @@ type AttemptsReply struct {
 	// WrongClock lists the ids of attempts with an implausible time_us (before 1990, or in the future). Their arrival time
 	// is used instead.
 	WrongClock []string `json:"wrong_clock,omitempty"`
+	// Stuck lists the skills on which the student has many answers and shows no progress.
+	Stuck []string `json:"stuck,omitempty"`
 }
 
 // ServedModel identifies the model version that served a request.

@@ -91,6 +91,7 @@ type ModelManifest struct {
 	JobSpec       string            `json:"job_spec"` // content hash of the job file, with its defaults filled in
 	Binary        string            `json:"binary"`   // version of the binary that registered it
 	Mastered      *MasteryPromise   `json:"mastered,omitempty"`
+	Curriculum    *Curriculum       `json:"curriculum,omitempty"` // absent below feature level 23
 	CourseSettings
 }
 

@@ -42,6 +42,8 @@ type StudentView struct {
 	// MasteredRight is the promised minimum fraction of correct answers on a mastered skill; absent if the model makes no
 	// promise.
 	MasteredRight float64 `json:"mastered_right,omitempty"`
+	// Stuck lists the skills on which the student has many answers and shows no progress.
+	Stuck []string `json:"stuck,omitempty"`
 }
 
 // StudentAnswer is an answer that a student has given.
@@ -86,9 +88,11 @@ type StudentStanding struct {
 	Beyond  bool               `json:"beyond_data,omitempty"` // true if the prediction is unreliable, because the student's pause is longer than the training data covers
 
 	BeyondSkills []string `json:"beyond_data_skills,omitempty"` // see StudentView
+	Stuck        []string `json:"stuck,omitempty"`              // see StudentView
 }
 
-// NextRequest asks for a student's next question. Exactly one of Skills and Items is required.
+// NextRequest asks for a student's next question. Exactly one of Skills and Items is required. If Target, At or
+// Mastered is set, the question nearest to the target is chosen instead of the skill that needs practice.
 type NextRequest struct {
 	Skills   []string            `json:"skills,omitempty"`   // candidate skills
 	Items    []Question          `json:"items,omitempty"`    // candidate items, each with its skill
@@ -117,6 +121,11 @@ type NextReply struct {
 	Reason     string         `json:"reason"`                // human-readable explanation
 	At         string         `json:"at,omitempty"`          // the time of the prediction, if the request has a date
 	Beyond     bool           `json:"beyond_data,omitempty"` // true if the prediction is unreliable, because the student has not practised at all, or not this skill, for longer than the training data covers
+
+	// Known is the probability that the student knows the chosen question's skill. It is absent if the request has the
+	// field target, at or mastered.
+	Known *float64 `json:"known,omitempty"`
+	Stuck []string `json:"stuck,omitempty"` // the candidate skills on which the student has many answers and shows no progress
 }
 
 // AskedQuestion is a question with the model's prediction for it.
@@ -141,6 +150,9 @@ type NeededSkill struct {
 	// Unproven is true if the student has too few answers, or too many incorrect answers, on the skill for it to count
 	// as mastered.
 	Unproven bool `json:"unproven,omitempty"`
+	// Known is the probability that the student knows the skill, which must reach 0.95. It is absent if the request has
+	// the field target, at or mastered.
+	Known *float64 `json:"known,omitempty"`
 }
 
 // SkillsReply has the display names of a deployed model's skills.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -18,7 +19,8 @@ import (
 type Scope struct {
 	wire.CourseSettings
 	model  string
-	skills *Skills // nil if the version's skills are not available; every skill then counts as known
+	skills *Skills        // nil if the version's skills are not available; every skill then counts as known
+	policy *advice.Course // nil if skills is
 	key    string
 }
 
@@ -28,10 +30,11 @@ func NewScope(model string, c wire.CourseSettings) *Scope {
 	return &Scope{CourseSettings: c, model: model, key: fmt.Sprintf("%s\x00%s\x00%t", model, c.Course, c.KeepHistory)}
 }
 
-// withSkills returns a copy of the scope that has a version's skills. manifest is the hash of the manifest that lists
-// them.
-func (s Scope) withSkills(names []string, manifest string) *Scope {
-	s.skills, s.key = NewSkills(names), s.key+"\x00"+manifest
+// withManifest returns a copy of the scope that has a version's skills and curriculum.
+func (s Scope) withManifest(m *wire.ModelManifest, hash string) *Scope {
+	s.skills = NewSkills(m.Skills)
+	s.policy = advice.NewCourse(m.Skills, m.Curriculum)
+	s.key += "\x00" + hash
 	return &s
 }
 
@@ -49,6 +52,15 @@ func (s *Scope) Skills() *Skills {
 		return nil
 	}
 	return s.skills
+}
+
+// Policy returns what the policy for the next question knows about the version. If the version's skills are not
+// available, it has only the default parameters.
+func (s *Scope) Policy() *advice.Course {
+	if s == nil || s.policy == nil {
+		return advice.NewCourse(nil, nil)
+	}
+	return s.policy
 }
 
 func (s *Scope) course() string {
@@ -98,21 +110,21 @@ func (s *Skills) Has(name string) bool {
 }
 
 const (
-	cachedSkills    = 1_000_000        // maximum total number of skills in the cached scopes
+	cachedSkills    = 1_000_000        // maximum total number of skills and items in the cached scopes
 	manifestTimeout = 2 * time.Second  // timeout for reading a manifest
 	manifestRetry   = 10 * time.Second // delay before a failed read is retried
 )
 
 // loadedScope is the result of reading a version's manifest.
 type loadedScope struct {
-	scope  *Scope
-	skills int
-	err    error
-	at     time.Time
+	scope *Scope
+	size  int // number of skills and items
+	err   error
+	at    time.Time
 }
 
 func newScopeCache() *lru.Cache[string, *loadedScope] {
-	return lru.New(cachedSkills, func(_ string, s *loadedScope) int64 { return int64(100 + s.skills) })
+	return lru.New(cachedSkills, func(_ string, s *loadedScope) int64 { return int64(100 + s.size) })
 }
 
 // ScopeOf returns the scope of a model version. If the version does not exist, the scope has no course. If the
@@ -148,5 +160,6 @@ func (l *Log) loadScope(ctx context.Context, v *wire.ModelVersion) *loadedScope 
 	if err != nil {
 		return &loadedScope{scope: scope, err: fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err), at: time.Now()}
 	}
-	return &loadedScope{scope: scope.withSkills(m.Skills, v.Manifest), skills: len(m.Skills)}
+	scope = scope.withManifest(&m, v.Manifest)
+	return &loadedScope{scope: scope, size: scope.policy.Size()}
 }

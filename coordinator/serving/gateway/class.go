@@ -61,6 +61,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 				step = &a.stepReply
 				s.Answers, s.Model, s.Next = a.seen.end(), &a.model, a.advice()
 				s.Beyond, s.BeyondSkills = a.Beyond, a.BeyondSkills
+				s.Stuck = a.stuck
 			}
 			reply.Students[k], err = step.addTo(s)
 			return err

@@ -92,6 +92,7 @@ type Gateway struct {
 	suspects     *suspects
 	shadows      shadows
 	served       *servedPredictions
+	traced       *tracedCache
 }
 
 // New returns a Gateway with a routing table for the current deployments. The caller must start Run, and call Close
@@ -100,7 +101,7 @@ func New(c Config) *Gateway {
 	g := &Gateway{
 		Config: c, meters: meters{all: map[version]*meter{}}, reports: reports{all: map[string]report{}}, metrics: newMetrics(), maxAnswer: maxAnswer,
 		suspects: newSuspects(), shadows: shadows{queue: make(chan shadowRequest, shadowQueue), byModel: map[string]*comparison{}},
-		served: newServedPredictions(),
+		served: newServedPredictions(), traced: newTracedCache(),
 		transport: &http.Transport{
 			DialContext: c.Dial, MaxConnsPerHost: replicaConns, MaxIdleConnsPerHost: replicaConns, IdleConnTimeout: idleTime,
 			WriteBufferSize: connBuffer, ReadBufferSize: connBuffer, DisableCompression: true,

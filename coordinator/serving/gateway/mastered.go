@@ -76,6 +76,9 @@ func (c *choice) masteries(p []float64, shown map[string]wire.Mastery) map[strin
 
 // missing returns the prerequisites of a skill that the student has not learned.
 func (c *choice) missing(skill string, needed map[string]wire.Mastery) (needs []wire.NeededSkill) {
+	if c.byPolicy {
+		return c.unmetByPolicy(skill, needed)
+	}
 	for _, before := range c.After[skill] {
 		switch m := needed[before]; {
 		case m.P < 0:

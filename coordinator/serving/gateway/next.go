@@ -10,7 +10,6 @@ import (
 	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/serving/mastery"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/table/value"
 )
 
 // chooseNext handles POST /v1/students/{student}/next on the leader.
@@ -37,23 +36,16 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	}
 	c := newChoice(q)
 	a, err := g.askAbout(r.Context(), g.resolveModel(r), history, (*timeline).end, questions{
-		list: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.wantedMasteries(),
+		list: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.wantedMasteries(), traces: true,
 	})
 	if err != nil {
 		return modelFault(err)
-	}
-	c.noteUnknown(a.AskedUnknown)
-	if err := c.leaveOutRecent(a.seen); err != nil {
-		return err
-	}
-	if err := c.findRun(a.seen); err != nil {
-		return err
 	}
 	shown, err := bySkill[wire.Mastery](a.Mastery)
 	if err != nil {
 		return err
 	}
-	if err := c.gatherEvidence(a.seen, shown); err != nil {
+	if err := c.readStudent(a, shown, at); err != nil {
 		return err
 	}
 	reply := c.choose(a.Asked, shown)
@@ -89,10 +81,15 @@ type choice struct {
 	// asked lists the questions that are sent to the model: first the candidates, then one question per prerequisite
 	// skill, then one per skill from waitingSkills.
 	asked    []wire.Question
-	unknown  map[string]bool              // skills that the model does not know, even if it predicts a P(correct) for them
-	recent   map[string]int               // for each recently asked candidate item, the index of its last answer among the recent answers
+	unknown  map[string]bool // skills that the model does not know, even if it predicts a P(correct) for them
+	recent   advice.Recent
 	variety  string                       // seed for breaking ties; differs by student and number of answers
 	evidence map[string]*mastery.Evidence // by skill; see gatherEvidence
+
+	byPolicy bool // see followsPolicy
+	student  *advice.Student
+	now      int64 // Unix milliseconds
+	decision advice.Decision
 
 	overused string // the skill that was answered MaxConsecutive times in a row, or ""
 	chosen   advice.Choice
@@ -100,7 +97,10 @@ type choice struct {
 
 func newChoice(q wire.NextRequest) *choice {
 	q.MaxConsecutive = cmp.Or(q.MaxConsecutive, advice.MaxConsecutive)
-	c := &choice{NextRequest: q, questions: q.Items, needed: []string{}}
+	c := &choice{NextRequest: q, questions: q.Items, needed: []string{}, byPolicy: followsPolicy(q)}
+	if q.At == "" {
+		c.Target = cmp.Or(q.Target, advice.Target)
+	}
 	for _, skill := range q.Skills {
 		c.questions = append(c.questions, wire.Question{Skill: skill})
 	}
@@ -116,36 +116,28 @@ func newChoice(q wire.NextRequest) *choice {
 	return c
 }
 
-// recentAnswers is how many of a student's last answers count as recent.
-const recentAnswers = 100
-
-// leaveOutRecent fills c.recent with the candidate items that the student was asked recently, so that choose can skip
-// them. It also sets the seed for breaking ties.
-func (c *choice) leaveOutRecent(seen *timeline) error {
-	end := seen.end()
-	c.variety, c.recent = advice.Seed(seen.Student, end), map[string]int{}
-	if len(c.Items) == 0 {
-		return nil
-	}
-	answers, err := seen.answers(end-min(end, recentAnswers), end)
-	if err != nil {
-		return err
-	}
-	listed := make(map[string]bool, len(c.Items))
-	for _, q := range c.Items {
-		listed[value.Name(q.Item)] = true
-	}
-	for k := range answers {
-		if item := value.Name(answers[k].Item); listed[item] {
-			c.recent[item] = k
+// readStudent collects what the choice needs to know about the student at a time.
+func (c *choice) readStudent(a *modelAnswer, shown map[string]wire.Mastery, at time.Time) (err error) {
+	c.noteUnknown(a.AskedUnknown)
+	c.student = a.student
+	c.now = at.UnixMilli()
+	c.variety = advice.Seed(a.seen.Student, a.seen.end())
+	if len(c.Items) > 0 {
+		if c.recent, err = a.seen.recentItems(); err != nil {
+			return err
 		}
 	}
-	return nil
+	if c.byPolicy {
+		return nil
+	}
+	if err := c.findRun(a.seen); err != nil {
+		return err
+	}
+	return c.gatherEvidence(a.seen, shown)
 }
 
-// choose selects the question whose P(correct) is nearest to the target. It skips questions with unmet prerequisites
-// and questions that were asked recently. asked[k] is the model's P(correct) for c.asked[k], or negative if the model
-// does not know the skill. shown is the model's mastery estimate by skill.
+// choose selects a question among those whose prerequisites are met. asked[k] is the model's P(correct) for c.asked[k],
+// or negative if the model does not know the skill. shown is the model's mastery estimate by skill.
 func (c *choice) choose(asked []float64, shown map[string]wire.Mastery) wire.NextReply {
 	r := wire.NextReply{Target: c.Target, Unknown: c.unknownSkills(asked)}
 	needed := c.masteries(asked[len(c.questions):], shown)
@@ -164,27 +156,13 @@ func (c *choice) choose(asked []float64, shown map[string]wire.Mastery) wire.Nex
 			open = append(open, wire.AskedQuestion{Question: q, P: p})
 		}
 	}
-	fresh := c.withoutRecent(open)
-	r.Considered, r.Recent, r.Next = len(fresh), len(open)-len(fresh), c.pick(fresh, shown)
+	if stuck := c.student.Stuck(); len(stuck) > 0 {
+		r.Stuck = stuckAmong(c.student, c.listedSkills())
+	}
+	if c.byPolicy {
+		c.decide(&r, open)
+	} else {
+		c.pickNearest(&r, open, shown)
+	}
 	return r
-}
-
-// withoutRecent removes the questions that the student was asked recently. If that would remove all questions, it keeps
-// the half that was asked longest ago.
-func (c *choice) withoutRecent(open []wire.AskedQuestion) []wire.AskedQuestion {
-	fresh := make([]wire.AskedQuestion, 0, len(open))
-	var ages []int
-	for _, q := range open {
-		if at, ok := c.recent[value.Name(q.Item)]; ok {
-			ages = append(ages, at)
-		} else {
-			fresh = append(fresh, q)
-		}
-	}
-	if len(fresh) > 0 || len(open) == 0 {
-		return fresh
-	}
-	slices.Sort(ages)
-	newest := ages[(len(ages)-1)/2]
-	return slices.DeleteFunc(open, func(q wire.AskedQuestion) bool { return c.recent[value.Name(q.Item)] > newest })
 }

@@ -21,6 +21,9 @@ func (c *choice) listedSkills() []string {
 
 // wantedMasteries returns the skills whose mastery is needed to choose a question. The result is never nil.
 func (c *choice) wantedMasteries() []string {
+	if c.byPolicy {
+		return c.needed
+	}
 	if listed := c.listedSkills(); len(listed) > 1 {
 		return append(listed, c.needed...)
 	}
@@ -62,20 +65,34 @@ func (t *timeline) runOf(n int) (string, error) {
 	return answers[0].Skill, nil
 }
 
-// pick returns the question to ask, or nil if there is none.
-func (c *choice) pick(open []wire.AskedQuestion, shown map[string]wire.Mastery) *wire.AskedQuestion {
+// pickNearest sets the question of a response to the one nearest to the target.
+func (c *choice) pickNearest(r *wire.NextReply, open []wire.AskedQuestion, shown map[string]wire.Mastery) {
 	learned := c.learnedSkills(shown)
+	eligible := c.withoutRecent(open, learned)
+	r.Considered = len(eligible)
+	r.Recent = len(open) - len(eligible)
 	c.chosen = advice.Candidates{
-		Len:        len(open),
-		P:          func(k int) float64 { return open[k].P },
-		Question:   func(k int) wire.Question { return open[k].Question },
-		IsOverused: func(k int) bool { return open[k].Skill == c.overused },
-		IsLearned:  func(k int) bool { return learned[open[k].Skill] },
+		Len:        len(eligible),
+		P:          func(k int) float64 { return eligible[k].P },
+		Question:   func(k int) wire.Question { return eligible[k].Question },
+		IsOverused: func(k int) bool { return eligible[k].Skill == c.overused },
+		IsLearned:  func(k int) bool { return learned[eligible[k].Skill] },
 	}.Choose(c.Target, c.variety)
-	if c.chosen.Index < 0 {
-		return nil
+	if c.chosen.Index >= 0 {
+		r.Next = &eligible[c.chosen.Index]
 	}
-	return &open[c.chosen.Index]
+}
+
+// withoutRecent removes the questions that the student was asked recently. If that leaves none on a skill that needs
+// practice, the oldest questions on those skills are repeated.
+func (c *choice) withoutRecent(open []wire.AskedQuestion, learned map[string]bool) []wire.AskedQuestion {
+	needsPractice := func(q wire.AskedQuestion) bool { return !learned[q.Skill] && q.Skill != c.overused }
+	fresh := c.recent.Without(open)
+	if slices.ContainsFunc(fresh, needsPractice) {
+		return fresh
+	}
+	repeatable := slices.DeleteFunc(slices.Clone(open), func(q wire.AskedQuestion) bool { return !needsPractice(q) || c.recent.WasJustAsked(q) })
+	return slices.Concat(fresh, c.recent.Without(repeatable))
 }
 
 // learnedSkills returns the request's skills that are learned and not due for review.

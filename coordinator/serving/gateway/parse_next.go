@@ -2,14 +2,12 @@ package gateway
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"slices"
 
-	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 )
@@ -113,9 +111,6 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 		return q, invalidRequest("field mastered is %g, but must be a probability from 0 to 1", q.Mastered)
 	case q.MaxConsecutive < 0:
 		return q, invalidRequest("max_consecutive is %d, but must be at least 1", q.MaxConsecutive)
-	}
-	if q.At == "" {
-		q.Target = cmp.Or(q.Target, advice.Target)
 	}
 	for k := range q.Skills {
 		if q.Skills[k], err = checkListed("skills[%d]", k, q.Skills[k]); err != nil {

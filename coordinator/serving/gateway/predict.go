@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 )
@@ -46,6 +47,7 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 		return nil, err
 	}
 	reply.Model, reply.Next, reply.BeyondSkills = &a.model, a.advice(), a.BeyondSkills
+	reply.Stuck = a.stuck
 	g.countOutcomes(a)
 	g.queueShadow(a)
 	g.served.keep(a)
@@ -58,6 +60,10 @@ type modelAnswer struct {
 	model wire.ServedModel
 	seen  *timeline // the student's answers as the version sees them
 	from  uint64    // timeline position of the first answer that the response covers
+
+	student *advice.Student // nil unless questions.traces was set
+	now     int64           // time of the questions in Unix milliseconds; 0 means just after the last answer
+	stuck   []string        // set by selection.narrow
 }
 
 // advice returns the skill to practise next, or nil if the model advises none.
@@ -83,6 +89,7 @@ type questions struct {
 	uncorrected     bool     // see wire.StepRequest
 	alsoUncorrected bool     // see wire.StepRequest
 
+	traces bool // the caller needs modelAnswer.student
 	recall bool // the replica has probably seen the answers, so they are sent only on a cache miss
 	newest bool // if the replica has newer answers, return errOvertaken instead of replaying the history
 	// checksSkills is true if the caller will call unknownSkills on the response. If the version's manifest is not
@@ -158,8 +165,12 @@ func (g *Gateway) askModel(
 			if err == nil && ask.checksSkills && seen.Scope().Skills() == nil {
 				ask.omitP, ask.brief = false, false
 			}
+			var student *advice.Student
+			if err == nil && ask.traces {
+				student, err = g.traceStudent(r.version, seen)
+			}
 			return func(ctx context.Context) (*replicaResponse, error) {
-				return g.requestStep(ctx, r, seen, from(seen), ask)
+				return g.requestAdvisedStep(ctx, r, seen, from(seen), ask, student)
 			}, err
 		},
 	}
@@ -174,6 +185,36 @@ func (g *Gateway) askModel(
 	}
 	a.answer.model = wire.ServedModel{Name: m.name, Version: by.version, Learned: a.answer.Learned}
 	return a.answer, nil
+}
+
+// requestAdvisedStep is requestStep for a traced student, who may be nil. If the caller wants the next skill among all of
+// the model's skills, the policy chooses it, and the replica only predicts it. The replica chooses only if the version's
+// skills are not available.
+func (g *Gateway) requestAdvisedStep(
+	ctx context.Context, r *replica, seen *timeline, begin uint64, ask questions, student *advice.Student,
+) (*replicaResponse, error) {
+	now := ask.request().At
+	next := ""
+	if student != nil && !ask.brief && !ask.omitNext {
+		next = recommendSkill(student, student.Course().Taught(), now)
+	}
+	asked := len(ask.list)
+	if next != "" {
+		ask.list = append(slices.Clip(ask.list), wire.Question{Skill: next})
+		ask.omitNext = true
+	}
+	response, err := g.requestStep(ctx, r, seen, begin, ask)
+	if err != nil || response.answer == nil {
+		return response, err
+	}
+	a := response.answer
+	a.student = student
+	a.now = now
+	if next != "" {
+		a.Next = next
+		a.NextP = a.Asked[asked]
+	}
+	return response, nil
 }
 
 // errorMessage returns the message of a replica's error response.

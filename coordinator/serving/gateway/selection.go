@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 )
@@ -57,6 +56,7 @@ func (s selection) has(field string) bool { return s.Fields == nil || slices.Con
 func (s selection) questions() questions {
 	some := len(s.Skills) > 0
 	q := questions{omitP: some || !s.has(wire.FieldP), omitNext: some || !s.has(wire.FieldNext), masteries: s.Skills}
+	q.traces = s.has(wire.FieldNext) || s.has(wire.FieldMastery)
 	if !s.has(wire.FieldMastery) {
 		if q.brief = q.omitP && q.omitNext; !some {
 			q.masteries = []string{}
@@ -81,8 +81,13 @@ func (s selection) narrow(r *modelAnswer) error {
 	if !s.has(wire.FieldNext) {
 		r.Next = ""
 	}
-	if !s.has(wire.FieldMastery) {
+	switch {
+	case !s.has(wire.FieldMastery):
 		r.Mastery = nil
+	case len(s.Skills) > 0:
+		r.stuck = stuckAmong(r.student, s.Skills)
+	default:
+		r.stuck = r.student.Stuck()
 	}
 	if !s.has(wire.FieldP) && !s.has(wire.FieldNext) {
 		r.BeyondSkills = nil // BeyondSkills is meaningless without the predictions
@@ -101,7 +106,7 @@ func (s selection) narrowSkills(r *modelAnswer) error {
 	names := slices.Sorted(maps.Keys(shown))
 	practised, beyond := value.NewVocabulary(names), value.NewVocabulary(r.BeyondSkills)
 	p, mastery := map[string]float64{}, map[string]json.RawMessage{}
-	written, open := r.Mastery, []wire.AskedQuestion(nil)
+	var open []string
 	r.Next, r.BeyondSkills, r.Mastery = "", nil, nil
 	for k, skill := range s.Skills {
 		at, isPractised := practised.Find(skill)
@@ -116,13 +121,13 @@ func (s selection) narrowSkills(r *modelAnswer) error {
 			p[skill] = r.Asked[k]
 		}
 		if known {
-			open = append(open, wire.AskedQuestion{Question: wire.Question{Skill: skill}, P: r.Asked[k]})
+			open = append(open, skill)
 		}
 	}
 	if s.has(wire.FieldNext) {
-		if err := s.advise(r, open, written); err != nil {
-			return err
-		}
+		r.student.Course().Sort(open)
+		r.Next = recommendSkill(r.student, open, r.now)
+		r.NextP = p[r.Next]
 	}
 	if len(mastery) > 0 {
 		if r.Mastery, err = json.Marshal(mastery); err != nil {
@@ -131,24 +136,6 @@ func (s selection) narrowSkills(r *modelAnswer) error {
 	}
 	r.P, err = json.Marshal(p)
 	return err
-}
-
-// advise sets the recommended skill of a response. It chooses among the selected skills in the same way as a request
-// for the next question.
-func (s selection) advise(r *modelAnswer, open []wire.AskedQuestion, masteries json.RawMessage) error {
-	shown, err := bySkill[wire.Mastery](masteries)
-	if err != nil {
-		return err
-	}
-	c := newChoice(wire.NextRequest{Skills: s.Skills, Target: advice.Target})
-	c.variety = advice.Seed(r.seen.Student, r.seen.end())
-	if err := c.findRun(r.seen); err != nil {
-		return err
-	}
-	if next := c.pick(open, shown); next != nil {
-		r.Next, r.NextP = next.Skill, next.P
-	}
-	return nil
 }
 
 // parseNextSelection reads the selection of a request for the next question.

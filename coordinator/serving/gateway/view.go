@@ -82,6 +82,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	} else {
 		reply.Model, reply.Next, reply.Beyond = &a.model, a.advice(), a.Beyond
 		reply.MasteredRight, reply.BeyondSkills = a.MasteredRight, a.BeyondSkills
+		reply.Stuck = a.stuck
 		setVersionHeaders(w, a.model.Name, a.model.Version)
 	}
 	begin, end := page(a.seen)

@@ -1,5 +1,3 @@
-// Package advice chooses a student's next question. Gateways use it to choose among the candidates in a request, and
-// replicas use it to choose among all skills of a model, so both follow the same rules.
 package advice
 
 import (
@@ -45,8 +43,9 @@ func Seed(student string, answers uint64) string {
 	return student + "\x00" + strconv.FormatUint(answers, 10)
 }
 
-// Choose returns the question whose P(correct) is nearest to the target. It first excludes the questions of the
-// overused skill, and then those of learned skills. Either exclusion is dropped if it would leave no question.
+// Choose is the rule for requests that set a target. It returns the question whose P(correct) is nearest to the target.
+// It first excludes the questions of the overused skill, and then those of learned skills. Either exclusion is dropped if
+// it would leave no question.
 func (c Candidates) Choose(target float64, seed string) Choice {
 	all := func(int) bool { return true }
 	first := c.nearest(target, seed, all)

@@ -1,0 +1,120 @@
+package advice
+
+import (
+	"slices"
+	"strings"
+	"unsafe"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+)
+
+// Student holds what the policy knows about one student. It depends only on the course and the student's answers.
+type Student struct {
+	course  *Course
+	skills  []practised // sorted by key
+	answers uint64
+
+	lastTime    int64  // of the last answer, in Unix milliseconds; 0 if unknown
+	last        string // key of the last answer's skill
+	run         int    // number of consecutive answers on that skill
+	hasReviewed bool   // that skill was already done before the last answer
+}
+
+// practised is a skill that the student has answered.
+type practised struct {
+	Belief
+	key      string
+	position uint64 // of the last answer on the skill
+}
+
+// NewStudent returns a student without answers.
+func (c *Course) NewStudent() *Student { return &Student{course: c} }
+
+// Course returns the student's course.
+func (s *Student) Course() *Course { return s.course }
+
+// Clone returns a copy to which answers can be added.
+func (s *Student) Clone() *Student {
+	clone := *s
+	clone.skills = slices.Clone(s.skills)
+	return &clone
+}
+
+// Answers returns the number of answers that were added.
+func (s *Student) Answers() uint64 { return s.answers }
+
+// LastTime returns the time of the last answer in Unix milliseconds, or 0 if it is unknown.
+func (s *Student) LastTime() int64 { return s.lastTime }
+
+// Bytes returns the approximate memory usage.
+func (s *Student) Bytes() int {
+	return int(unsafe.Sizeof(*s)) + cap(s.skills)*int(unsafe.Sizeof(practised{}))
+}
+
+// Add adds the next answer. The time is in Unix microseconds, and is ignored if it is not a date.
+func (s *Student) Add(q wire.Question, correct bool, at int64) {
+	key := s.course.keyOf(q.Skill)
+	tracing := s.course.tracingOf(key)
+	k, found := s.search(key)
+	if !found {
+		s.skills = slices.Insert(s.skills, k, practised{key: strings.Clone(key), Belief: NewBelief(tracing, s.course.halfLife)})
+	}
+	skill := &s.skills[k]
+	if key != s.last {
+		s.last = skill.key
+		s.run = 0
+	}
+	s.run++
+	s.hasReviewed = skill.isDone
+	s.lastTime = 0
+	if value.Clock(at) {
+		s.lastTime = at / 1000
+	}
+	skill.Add(tracing, s.course.easiness[value.ID(q.Item)], correct, s.lastTime)
+	skill.position = s.answers
+	s.answers++
+}
+
+func (s *Student) search(key string) (k int, found bool) {
+	return slices.BinarySearchFunc(s.skills, key, func(p practised, key string) int { return strings.Compare(p.key, key) })
+}
+
+// find returns the student's record of a skill, or nil if the student has not practised it.
+func (s *Student) find(skill string) *practised {
+	if k, found := s.search(s.course.keyOf(skill)); found {
+		return &s.skills[k]
+	}
+	return nil
+}
+
+// Known returns the probability that the student knows a skill at a time in Unix milliseconds.
+func (s *Student) Known(skill string, at int64) float64 {
+	if p := s.find(skill); p != nil {
+		return p.KnownAt(at)
+	}
+	return s.course.tracingOf(s.course.keyOf(skill)).Prior
+}
+
+// IsDone reports whether the student can move on from a skill. Only errors undo that, so that a holiday does not lock
+// the rest of a course.
+func (s *Student) IsDone(skill string) bool {
+	p := s.find(skill)
+	return p != nil && p.isDone
+}
+
+// IsStuck reports whether the student has many answers on a skill, and shows no progress.
+func (s *Student) IsStuck(skill string) bool {
+	p := s.find(skill)
+	return p != nil && p.isStuck()
+}
+
+// Stuck returns the skills for which IsStuck is true, sorted.
+func (s *Student) Stuck() (skills []string) {
+	for k := range s.skills {
+		if s.skills[k].isStuck() {
+			skills = append(skills, s.skills[k].key)
+		}
+	}
+	return skills
+}

@@ -1,0 +1,86 @@
+// Package curriculum derives a wire.Curriculum from training data: the order in which students met the skills, the
+// parameters of knowledge tracing, and the easiness of items. Package advice uses the result.
+package curriculum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+)
+
+// minSkillAnswers is the number of answers below which a skill is left out of the curriculum.
+const minSkillAnswers = 20
+
+// Fit returns the curriculum of a dataset. If withTracing is false, it has only the skills and their order.
+func Fit(ctx context.Context, b lake.Blobs, dataset, multiSkill string, withTracing bool) (*wire.Curriculum, error) {
+	s, err := readSample(ctx, b, dataset, multiSkill)
+	if err != nil {
+		return nil, fmt.Errorf("derive the curriculum: %w", err)
+	}
+	return s.fit(withTracing), nil
+}
+
+func (s *sample) fit(withTracing bool) *wire.Curriculum {
+	var names []string
+	for _, name := range slices.SortedFunc(maps.Keys(s.skills), dataplane.Shortlex) {
+		if s.skills[name].answers >= minSkillAnswers {
+			names = append(names, name)
+		}
+	}
+	c := &wire.Curriculum{Skills: []wire.CurriculumSkill{}}
+	names, c.Ordered = commonOrder(names, s.paths)
+	if withTracing {
+		c.Easiness = s.fitEasiness()
+	}
+	for _, name := range names {
+		skill := wire.CurriculumSkill{Name: name}
+		if withTracing {
+			skill.Tracing = fitTracing(s.skills[name].sequences)
+		}
+		c.Skills = append(c.Skills, skill)
+	}
+	if withTracing {
+		c.HalfLife = s.fitHalfLife(c)
+	}
+	return c
+}
+
+// round keeps two decimals, which is more than the estimates support, and keeps the manifest short.
+func round(x float64) float64 { return math.Round(100*x) / 100 }
+
+// maxSample is the number of events after which no further student is read. A few numbers per skill need no more.
+const maxSample = 500_000
+
+// errSampleFull stops the reading of a dataset.
+var errSampleFull = errors.New("the sample is full")
+
+// readSample reads the first students of a dataset. They are a pseudo-random sample, because their IDs are masked.
+func readSample(ctx context.Context, b lake.Blobs, dataset, multiSkill string) (*sample, error) {
+	s := &sample{skills: map[string]*skillSample{}}
+	var events []dataplane.Event
+	read := 0
+	err := lake.ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
+		if len(events) > 0 && e.Student != events[0].Student {
+			s.addStudent(lake.Steps(events, multiSkill))
+			events = events[:0]
+			if read >= maxSample {
+				return errSampleFull
+			}
+		}
+		read++
+		events = append(events, e)
+		return nil
+	})
+	if err != nil && !errors.Is(err, errSampleFull) {
+		return nil, err
+	}
+	s.addStudent(lake.Steps(events, multiSkill))
+	return s, nil
+}

@@ -1,0 +1,79 @@
+package curriculum
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+)
+
+const (
+	// minItemAnswers is the number of answers that an item needs for an easiness of its own.
+	minItemAnswers = 20
+	// easinessPrior shrinks an item's easiness towards 0. It is the precision of a normal prior, in 1/logit².
+	easinessPrior = 3
+	// minEasiness is the smallest absolute easiness that is worth storing.
+	minEasiness = 0.2
+	// maxItems limits the size of the manifest. The items with the most answers are kept.
+	maxItems = 10_000
+)
+
+// itemSums compares an item's answers with all answers at the same stage of practice on the skill.
+type itemSums struct {
+	answers          int
+	excess, variance float64
+}
+
+// fitEasiness returns wire.Curriculum.Easiness. An answer is compared with the other students' answers after the same
+// number of questions on the skill, so that an item is not taken for hard because it is asked first.
+func (s *sample) fitEasiness() map[string]float64 {
+	sums := map[string]itemSums{}
+	for _, name := range slices.Sorted(maps.Keys(s.skills)) {
+		sequences := s.skills[name].sequences
+		curve := learningCurve(sequences)
+		for _, sequence := range sequences {
+			for k, a := range sequence {
+				one := sums[a.item]
+				one.answers++
+				one.excess += indicatorOf(a.correct) - curve[k]
+				one.variance += curve[k] * (1 - curve[k])
+				sums[a.item] = one
+			}
+		}
+	}
+	delete(sums, "")
+	byAnswers := func(a, b string) int { return cmp.Or(cmp.Compare(sums[b].answers, sums[a].answers), cmp.Compare(a, b)) }
+	easiness := map[string]float64{}
+	for _, item := range slices.SortedFunc(maps.Keys(sums), byAnswers) {
+		one := sums[item]
+		if one.answers < minItemAnswers || len(easiness) == maxItems {
+			break
+		}
+		if logits := one.excess / (one.variance + easinessPrior); math.Abs(logits) >= minEasiness {
+			easiness[item] = round(logits)
+		}
+	}
+	return easiness
+}
+
+// learningCurve returns the fraction of correct answers after each number of earlier answers on a skill.
+func learningCurve(sequences [][]answer) (curve [maxSequence]float64) {
+	var counts [maxSequence]float64
+	for _, sequence := range sequences {
+		for k, a := range sequence {
+			curve[k] += indicatorOf(a.correct)
+			counts[k]++
+		}
+	}
+	for k := range curve {
+		curve[k] /= max(counts[k], 1)
+	}
+	return curve
+}
+
+func indicatorOf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

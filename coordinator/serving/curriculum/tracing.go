@@ -1,0 +1,145 @@
+package curriculum
+
+import (
+	"math"
+
+	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/wire"
+)
+
+const (
+	// minStudents is the number of students who must have practised a skill for it to get parameters of its own.
+	minStudents = 30
+	// maxStudents limits the students whose answers on one skill are fitted.
+	maxStudents = 1000
+	// fitRounds is the number of iterations of expectation maximisation.
+	fitRounds = 12
+	// fittedWeight is the weight of the fitted parameters beside the defaults. Maximum likelihood explains differences
+	// between students by high guess and slip rates, with which the policy would confirm a skill too slowly.
+	fittedWeight = 0.5
+)
+
+// fitTracing returns the parameters of a skill, or nil if too few students have practised it.
+func fitTracing(sequences [][]answer) *wire.Tracing {
+	if len(sequences) < minStudents {
+		return nil
+	}
+	defaults := advice.DefaultTracing()
+	t := defaults
+	for range fitRounds {
+		var counts expectedCounts
+		for _, sequence := range sequences[:min(len(sequences), maxStudents)] {
+			counts.add(t, sequence)
+		}
+		t = wire.Tracing{
+			Prior: counts.prior.within(0.01, 0.75), Learn: counts.learn.within(0.05, 0.4),
+			Guess: counts.guess.within(0.05, 0.45), Slip: counts.slip.within(0.02, 0.2),
+		}
+	}
+	mix := func(fitted, fixed float64) float64 { return round(fittedWeight*fitted + (1-fittedWeight)*fixed) }
+	return &wire.Tracing{
+		Prior: mix(t.Prior, defaults.Prior), Learn: mix(t.Learn, defaults.Learn),
+		Guess: mix(t.Guess, defaults.Guess), Slip: mix(t.Slip, defaults.Slip),
+	}
+}
+
+// rate is an expected number of events, and of the chances for them.
+type rate struct{ events, chances float64 }
+
+func (r *rate) add(events, chances float64) {
+	r.events += events
+	r.chances += chances
+}
+
+// within returns the rate, limited to a range in which knowing a skill still shows in the answers.
+func (r *rate) within(lo, hi float64) float64 {
+	return min(max((r.events+lo)/(r.chances+1), lo), hi)
+}
+
+// expectedCounts holds the result of the expectation step.
+type expectedCounts struct{ prior, learn, guess, slip rate }
+
+// add adds one student's answers. Without forgetting, the hidden state is only the answer from which the student knows
+// the skill, so its posterior can be enumerated.
+func (c *expectedCounts) add(t wire.Tracing, sequence []answer) {
+	var buffer [maxSequence + 1]float64
+	from := buffer[:len(sequence)+1] // from[k] is the weight of knowing from answer k on; the last element means never
+	ifKnown := 1.0
+	for k := len(sequence) - 1; k >= 0; k-- {
+		ifKnown *= chanceOf(sequence[k].correct, 1-t.Slip)
+		from[k] = ifKnown
+	}
+	from[0] *= t.Prior
+	total := from[0]
+	unknown := 1 - t.Prior
+	for k, a := range sequence {
+		unknown *= chanceOf(a.correct, t.Guess)
+		if k+1 < len(sequence) {
+			from[k+1] *= unknown * t.Learn
+			unknown *= 1 - t.Learn
+		} else {
+			from[k+1] = unknown
+		}
+		total += from[k+1]
+	}
+	c.prior.add(from[0]/total, 1)
+	known := 0.0
+	for k, a := range sequence {
+		known += from[k] / total
+		c.guess.add((1-known)*indicatorOf(a.correct), 1-known)
+		c.slip.add(known*indicatorOf(!a.correct), known)
+		if k+1 < len(sequence) {
+			c.learn.add(from[k+1]/total, 1-known)
+		}
+	}
+}
+
+// chanceOf returns the probability of an outcome, given the probability of a correct answer.
+func chanceOf(correct bool, p float64) float64 {
+	if correct {
+		return p
+	}
+	return 1 - p
+}
+
+const (
+	// minPause is the shortest pause after which an answer says something about forgetting: a day, in milliseconds.
+	minPause = 24 * 3600e3
+	// minPauses is the number of such answers that the fit of the half-life needs.
+	minPauses = 200
+)
+
+// fitHalfLife returns the half-life that best predicts the answers after a pause, or 0 if there are too few. It stays
+// within a factor of two of the default, because a pause also selects which students come back.
+func (s *sample) fitHalfLife(c *wire.Curriculum) (best float64) {
+	highest := math.Inf(-1)
+	for _, halfLife := range []float64{advice.DefaultHalfLife / 2, advice.DefaultHalfLife, 2 * advice.DefaultHalfLife} {
+		sum, pauses := s.scorePauses(c, halfLife)
+		if pauses >= minPauses && sum > highest {
+			best = halfLife
+			highest = sum
+		}
+	}
+	return best
+}
+
+// scorePauses returns the log likelihood of the answers after a pause, and their number.
+func (s *sample) scorePauses(c *wire.Curriculum, halfLife float64) (sum float64, pauses int) {
+	for _, skill := range c.Skills {
+		if skill.Tracing == nil {
+			continue
+		}
+		sequences := s.skills[skill.Name].sequences
+		for _, sequence := range sequences[:min(len(sequences), maxStudents)] {
+			belief := advice.NewBelief(*skill.Tracing, halfLife)
+			for k, a := range sequence {
+				likelihood := belief.Add(*skill.Tracing, c.Easiness[a.item], a.correct, a.at)
+				if k > 0 && sequence[k-1].at != 0 && a.at-sequence[k-1].at >= minPause {
+					sum += math.Log(likelihood)
+					pauses++
+				}
+			}
+		}
+	}
+	return sum, pauses
+}

@@ -1,0 +1,111 @@
+package gateway
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/wire"
+)
+
+// followsPolicy reports whether a request leaves the choice to the policy of package advice. Otherwise the question
+// nearest to the request's target is chosen.
+func followsPolicy(q wire.NextRequest) bool { return q.Target == 0 && q.At == "" && q.Mastered == 0 }
+
+// decide sets the question of a response by the policy.
+func (c *choice) decide(r *wire.NextReply, open []wire.AskedQuestion) {
+	c.decision = c.student.Choose(advice.Request{
+		Questions: open, After: c.After, MaxConsecutive: c.MaxConsecutive, Now: c.now, Recent: c.recent, Seed: c.variety,
+	})
+	r.Next = c.decision.Question
+	r.Recent = c.decision.Skipped
+	r.Considered = len(open) - r.Recent
+	if r.Next != nil {
+		r.Known = new(c.student.Known(r.Next.Skill, c.now))
+	}
+}
+
+// unmetByPolicy returns the prerequisites of a skill from which the student cannot move on yet. A skill with the status
+// learned always satisfies a prerequisite.
+func (c *choice) unmetByPolicy(skill string, needed map[string]wire.Mastery) (needs []wire.NeededSkill) {
+	for _, before := range c.After[skill] {
+		m := needed[before]
+		if c.student.IsDone(before) || (m.Status != "" && m.Status != wire.StatusLearning) {
+			continue
+		}
+		need := wire.NeededSkill{Skill: before, Known: new(c.student.Known(before, c.now))}
+		switch {
+		case m.P < 0:
+		case m.Status != "":
+			need.Mastery = &m.P
+			need.Mastered = wire.NotMastered
+		default:
+			need.Mastery = &m.P
+			need.Unproven = true
+		}
+		needs = append(needs, need)
+	}
+	return needs
+}
+
+// explainDecision returns the sentences that explain the policy's choice.
+func explainDecision(r *wire.NextReply, c *choice) (all []string) {
+	d := &c.decision
+	all = append(all, explainPurpose(d.SkillChoice, *r.Known))
+	if d.StuckOn != "" && d.Purpose != advice.Prerequisite {
+		all = append(all, fmt.Sprintf("The student is stuck on skill %s, so another question comes first.", d.StuckOn))
+	}
+	if d.Overused != "" {
+		all = append(all, explainOveruse(d.Overused, c.MaxConsecutive))
+	}
+	if d.Items.Compared > 1 {
+		all = append(all, fmt.Sprintf("Of %s on the skill, this item is closest to the target of %.2f, with a predicted probability of a correct answer of %.2f.",
+			countOf(d.Items.Compared, "eligible question"), r.Target, r.Next.P))
+	}
+	return all
+}
+
+func explainPurpose(choice advice.SkillChoice, known float64) string {
+	var text string
+	switch choice.Purpose {
+	case advice.Start:
+		return fmt.Sprintf("Skill %s is the next new skill.", choice.Skill)
+	case advice.Practise:
+		text = fmt.Sprintf("Skill %s needs more practice", choice.Skill)
+	case advice.Retry:
+		text = fmt.Sprintf("The student is stuck on skill %s, which needs more practice", choice.Skill)
+	case advice.Prerequisite:
+		text = fmt.Sprintf("The student is stuck on skill %s, so its prerequisite %s is checked", choice.StuckOn, choice.Skill)
+	case advice.Refresh:
+		text = fmt.Sprintf("Skill %s needs a review after a pause", choice.Skill)
+	case advice.Review:
+		text = fmt.Sprintf("No other skill needs practice now, so the weakest skill, %s, is reviewed", choice.Skill)
+	}
+	return fmt.Sprintf("%s: the probability that the student knows it is %.2f.", text, known)
+}
+
+// recommendSkill returns the skill for the field next of a knowledge state, or "" if there are no skills. They must be in
+// the order of the curriculum. now is in Unix milliseconds; 0 means just after the last answer.
+func recommendSkill(student *advice.Student, skills []string, now int64) string {
+	return student.ChooseSkill(advice.SkillRequest{Skills: skills, MaxConsecutive: advice.MaxConsecutive, Now: cmp.Or(now, student.LastTime())}).Skill
+}
+
+// stuckAmong returns those of the skills on which the student is stuck.
+func stuckAmong(student *advice.Student, skills []string) []string {
+	return slices.DeleteFunc(slices.Clone(skills), func(skill string) bool { return !student.IsStuck(skill) })
+}
+
+// recentItems returns the items of the student's recent answers.
+func (t *timeline) recentItems() (advice.Recent, error) {
+	end := t.end()
+	answers, err := t.answers(end-min(end, advice.RecentAnswers), end)
+	if err != nil {
+		return nil, err
+	}
+	items := make([]string, len(answers))
+	for k := range answers {
+		items[k] = answers[k].Item
+	}
+	return advice.RecentOf(items), nil
+}
