@@ -20,15 +20,20 @@ func (p *program) recoverCommand() *cli.Command {
 		&cli.StringFlag{Name: "data-dir", Usage: "data `DIR` of the surviving coordinator (required)"},
 		&cli.StringFlag{Name: "id", Usage: "`ID` of the surviving coordinator, if its data directory does not record the ID"},
 		&cli.StringFlag{Name: "key-file", Usage: "`FILE` with the encryption key, if the coordinator uses at_rest"},
+		&cli.StringFlag{Name: "forgotten", Usage: "also erase the students listed in `FILE` (the output of \"cohort student forgotten -o json\"), because lost writes may include erasures"},
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"},
 		logFlag("error"),
 	}
-	c := p.command("recover", "", "recover the cluster from one coordinator after a permanent loss of quorum", flags, p.recover)
+	c := p.command("recover", "", "recover the cluster from one coordinator after a permanent loss of quorum, or from corrupt Raft data", flags, p.recover)
 	c.Description = `Stop the surviving coordinator first. The command shows what its data directory contains and
 what may be missing, and asks for confirmation. Afterwards, start the coordinator with its
 existing configuration file. Add new coordinators with empty data directories, and set "join:
 [HOST:PORT]" to the survivor's HTTP address. The data directories of the lost coordinators
 cannot be used again.
+
+If the Raft log or a Raft snapshot is corrupt, the command recovers every write that still
+verifies. It keeps a copy of the corrupt files in the data directory, under set-aside. The copy
+is encrypted if the files were, and the next erasure of a student deletes it.
 
 Do not use this command if the other coordinators are only temporarily down.`
 	return c
@@ -43,6 +48,35 @@ type recovered struct {
 	Contents  wire.SnapshotContents `json:"contents"`
 	Missing   []string              `json:"missing"`
 	Recovered bool                  `json:"recovered"`
+
+	// The following fields are set only if the Raft data is corrupt.
+	Corruption  string       `json:"corruption,omitempty"`
+	LostEntries []entryRange `json:"lost_entries,omitempty"`
+	Unverified  string       `json:"unverified_snapshot,omitempty"`
+	Copy        string       `json:"copy,omitempty"` // directory with the corrupt files
+}
+
+// entryRange is a range of Raft log indexes. Both bounds are inclusive.
+type entryRange struct {
+	First uint64 `json:"first"`
+	Last  uint64 `json:"last"`
+}
+
+func describeRecovery(r *node.Recovery) recovered {
+	found := recovered{
+		ID: r.ID, Lost: append([]string{}, r.Lost...), Index: r.Index, Contents: r.Holds, Missing: append([]string{}, r.Missing...),
+		Unverified: r.Unverified,
+	}
+	if !r.Written.IsZero() {
+		found.Written = r.Written.UnixMilli()
+	}
+	if r.Corruption != nil {
+		found.Corruption = r.Corruption.Error()
+	}
+	for _, gap := range r.Gaps {
+		found.LostEntries = append(found.LostEntries, entryRange(gap))
+	}
+	return found
 }
 
 func (p *program) recover(c *cli.Context) (err error) {
@@ -57,15 +91,19 @@ func (p *program) recover(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	forgotten, err := readForgottenFile(c.String("forgotten"))
+	if err != nil {
+		return err
+	}
 	r, err := node.PlanRecovery(c.Context, dir, c.String("id"), secretFile(c), log)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	found := recovered{ID: r.ID, Lost: append([]string{}, r.Lost...), Index: r.Index, Contents: r.Holds, Missing: append([]string{}, r.Missing...)}
-	if !r.Written.IsZero() {
-		found.Written = r.Written.UnixMilli()
+	if err := r.Forget(forgotten); err != nil {
+		return usagef("--forgotten: %v", err)
 	}
+	found := describeRecovery(r)
 	p.explainRecovery(found)
 	if !c.Bool("yes") {
 		if !onTerminal(p.in) {
@@ -78,11 +116,20 @@ func (p *program) recover(c *cli.Context) (err error) {
 	if err := r.Run(); err != nil {
 		return err
 	}
-	if found.Recovered = true; p.format == "json" {
+	found.Recovered = true
+	found.Copy = r.Copy
+	if r.Copy != "" {
+		p.talk("a copy of the corrupt files is in %s until the next erasure of a student", r.Copy)
+	}
+	if p.format == "json" {
 		return p.printJSON(found)
 	}
+	next := "start it, and then join new coordinators to it"
+	if r.Corruption != nil && len(r.Lost) == 0 {
+		next = "start it"
+	}
 	if !p.quiet {
-		p.printf("%s is now a single-coordinator cluster: start it, and then join new coordinators to it\n", r.ID)
+		p.printf("%s is now a single-coordinator cluster: %s\n", r.ID, next)
 	}
 	return nil
 }
@@ -112,10 +159,31 @@ func (p *program) explainRecovery(r recovered) {
 	if r.Written != 0 {
 		last += ", of " + time.UnixMilli(r.Written).UTC().Format("2006-01-02 15:04:05Z")
 	}
+	if r.Corruption != "" {
+		p.explainCorruption(r, last)
+	}
 	if len(r.Lost) > 0 {
 		p.talk("writes acknowledged after %s are lost if they were stored only on %s; the same applies to job logs", last, strings.Join(r.Lost, " and "))
 	}
 	for _, what := range r.Missing {
 		p.talk("missing or corrupt: %s", what)
 	}
+}
+
+// explainCorruption prints what the corruption may have destroyed. last describes the last write that was recovered.
+func (p *program) explainCorruption(r recovered, last string) {
+	p.talk("%s", r.Corruption)
+	if r.Unverified != "" {
+		p.talk("the Raft snapshot %s is complete, but its checksum is lost", r.Unverified)
+	}
+	for _, gap := range r.LostEntries {
+		p.talk("lost: Raft log entries %d to %d, and later writes that depend on them", gap.First, gap.Last)
+	}
+	if r.Index == 0 {
+		p.talk("lost: all writes, because neither a Raft snapshot nor a log entry is intact")
+	} else {
+		p.talk("may be lost: writes acknowledged after %s; job logs are not recovered", last)
+	}
+	p.talk("lost writes may include erasures and token revocations: repeat them, or pass the erasures with --forgotten")
+	p.talk("if a backup has more data, restore it into a new data directory instead: see \"cohort docs backup\"")
 }

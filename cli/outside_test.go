@@ -151,7 +151,7 @@ func privateKeys(t *testing.T, dir string, disk atrest.Setting, ids ...string) (
 		if id != "c1" || disk.Key == "" {
 			continue
 		}
-		log, err := consensus.OpenSurvivor(filepath.Join(folder, "raft"), ring, slog.New(slog.DiscardHandler))
+		log, err := consensus.OpenSurvivor(filepath.Join(folder, "raft"), true, ring, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,15 +15,15 @@ import (
 func (n *Node) openConsensus(ctx context.Context) (err error) {
 	c := n.cfg
 	config := consensus.Config{
-		ID: c.ID, Dir: n.subdir("raft"), Transport: c.Raft, Bootstrap: c.Peers, Timings: c.Timings, Snapshots: c.Cut,
-		State: n.core.State, Keys: c.Keys, Logger: n.core.Log, WrapStores: c.Disk, Disk: n.disk,
+		ID: c.ID, Dir: n.subdir("raft"), Used: membership.WasUsed(c.DataDir), Transport: c.Raft, Bootstrap: c.Peers, Timings: c.Timings,
+		Snapshots: c.Cut, State: n.core.State, Keys: c.Keys, Logger: n.core.Log, WrapStores: c.Disk, Disk: n.disk,
 	}
 	var corruption error
 	if n.consensus, corruption = consensus.Open(config); !errors.Is(corruption, consensus.ErrCorrupt) {
 		return corruption
 	}
 	const waiting = "has corrupt Raft data, and keeps it until a quorum of the other coordinators can replace it"
-	n.core.Log.Error("this coordinator "+waiting, "error", corruption)
+	n.core.Log.Error("this coordinator "+waiting, "error", corruption, "without_other_coordinators", n.recoverCommand())
 	n.server.api.Store(new(routes.Unavailable(c.ID, fmt.Sprintf("%s: %v", waiting, corruption))))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -35,6 +35,9 @@ func (n *Node) openConsensus(ctx context.Context) (err error) {
 		}
 	}()
 	cluster, err := membership.GiveUpVote(ctx, n.membershipConfig())
+	if errors.Is(err, membership.ErrAlone) {
+		return fmt.Errorf("%w; %w to repair it from. Keep the files, and run \"%s\" to see what can be recovered", corruption, err, n.recoverCommand())
+	}
 	if err != nil {
 		return fmt.Errorf("%w; the data cannot be repaired: %w; see \"cohort docs high-availability\"", corruption, err)
 	}
@@ -44,6 +47,15 @@ func (n *Node) openConsensus(ctx context.Context) (err error) {
 	n.core.Log.Warn("the corrupt Raft data was discarded; this coordinator will vote again when it has caught up")
 	n.consensus, err = consensus.Open(config)
 	return err
+}
+
+// recoverCommand returns the command line that recovers this coordinator's data directory.
+func (n *Node) recoverCommand() string {
+	command := fmt.Sprintf("cohort operator recover --data-dir %s --id %s", n.cfg.DataDir, n.cfg.ID)
+	if n.cfg.Keys != nil {
+		command += " --key-file FILE"
+	}
+	return command
 }
 
 // minVotersForRepair is the size of the smallest cluster that still has a quorum if one voter fails.

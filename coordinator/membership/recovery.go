@@ -25,7 +25,7 @@ import (
 )
 
 // Recovery creates a new cluster from one coordinator's data directory, after the old cluster has permanently lost its
-// quorum. Nothing is changed until Run is called.
+// quorum or the directory's Raft data has become corrupt. Nothing is changed until Run is called.
 type Recovery struct {
 	ID      string                // the coordinator that owns the directory
 	Lost    []string              // IDs of the old cluster's other coordinators, which the new cluster drops
@@ -35,8 +35,18 @@ type Recovery struct {
 	// Missing describes the data that the state refers to but that is partly or wholly missing from the directory.
 	Missing []string
 
+	// The following fields apply only if the Raft data is corrupt.
+	Corruption error           // the reason why the coordinator cannot start; nil if the Raft data is intact
+	Gaps       []consensus.Gap // see consensus.Salvage
+	Unverified string          // see consensus.Salvage
+	UsedIndex  uint64          // the caller sets it to the last log index in the audit trail before it calls Run
+	Copy       string          // the directory in which Run has kept the corrupt files
+
 	dir      string
-	survivor *consensus.Survivor
+	replayed *consensus.Replayed
+	survivor *consensus.Survivor // nil if the Raft data is corrupt
+	salvage  *consensus.Salvage  // nil if the Raft data is intact
+	self     consensus.Peer      // the only member after a salvage
 }
 
 // answerTimeout bounds the check whether another coordinator is alive.
@@ -48,23 +58,47 @@ const answerTimeout = 2 * time.Second
 // The id argument names the coordinator that owns the directory, and may be empty if the owner can be inferred. The
 // keys decrypt the directory. The caller must call Close.
 func PlanRecovery(ctx context.Context, dir, id string, keys *atrest.Keyring, log *slog.Logger) (r *Recovery, err error) {
-	survivor, err := consensus.OpenSurvivor(filepath.Join(dir, "raft"), keys, log)
+	survivor, err := consensus.OpenSurvivor(filepath.Join(dir, "raft"), WasUsed(dir), keys, log)
+	switch {
+	case errors.Is(err, consensus.ErrCorrupt):
+		corruption := err
+		r, err = planSalvage(ctx, dir, id, keys, log)
+		if err != nil {
+			return nil, err
+		}
+		r.Corruption = corruption
+	case err != nil:
+		return nil, err
+	default:
+		r, err = planSurvival(ctx, dir, id, survivor, openPeers(dir, keys, log).all())
+		if err != nil {
+			return nil, errors.Join(err, survivor.Close())
+		}
+	}
+	blobs, err := lake.OpenFolder(filepath.Join(dir, "blobs"))
+	if err == nil {
+		r.Missing, err = missingBlobs(ctx, r.replayed.State.Read(), blobs.WithKeys(keys))
+	}
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+func newRecovery(dir, id string, replayed *consensus.Replayed) *Recovery {
+	return &Recovery{
+		ID: id, Index: replayed.Index, Written: replayed.Written, Holds: replayed.State.Read().Contents(), dir: dir, replayed: replayed,
+	}
+}
+
+// planSurvival plans the recovery of a directory with intact Raft data. known has the other coordinators' addresses.
+func planSurvival(ctx context.Context, dir, id string, survivor *consensus.Survivor, known map[string]address) (*Recovery, error) {
+	id, err := ownerOf(survivor.Members, known, id)
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, survivor.Close())
-		}
-	}()
-	known := openPeers(dir, keys, log).all()
-	if id, err = ownerOf(survivor.Members, known, id); err != nil {
-		return nil, err
-	}
-	v := survivor.State.Read()
-	r = &Recovery{
-		ID: id, Index: survivor.Index, Written: survivor.Written, Holds: v.Contents(), dir: dir, survivor: survivor,
-	}
+	r := newRecovery(dir, id, &survivor.Replayed)
+	r.survivor = survivor
 	voters, alive := 0, []string{}
 	for _, m := range survivor.Members {
 		if m.Voter {
@@ -84,12 +118,21 @@ func PlanRecovery(ctx context.Context, dir, id string, keys *atrest.Keyring, log
 		return nil, service.Conflict("recovery is not needed: %s and %s form a quorum of the %d coordinators. "+
 			"Start %s normally; all acknowledged writes are safe", strings.Join(alive, " and "), id, voters, id)
 	}
-	blobs, err := lake.OpenFolder(filepath.Join(dir, "blobs"))
-	if err != nil {
-		return nil, err
+	return r, nil
+}
+
+// Forget adds erasure requests to the recovered state, because the lost writes may include erasures. The new cluster
+// carries them out once it runs.
+func (r *Recovery) Forget(students []wire.ForgottenStudent) error {
+	if len(students) == 0 {
+		return nil
 	}
-	r.Missing, err = missingBlobs(ctx, v, blobs.WithKeys(keys))
-	return r, err
+	env, err := state.Envelope(wire.CmdForgetStudents, wire.ForgetStudents{Students: students}, "recovery", "")
+	if err != nil {
+		return err
+	}
+	env.Time = time.Now().UnixMilli()
+	return r.replayed.Append(env)
 }
 
 // ownerOf returns the ID of the member that owns a data directory, given the peer addresses that are saved there. If id
@@ -157,14 +200,14 @@ func missingBlobs(ctx context.Context, v *state.View, blobs lake.Blobs) (missing
 // directories. The stream server has lost its quorum too. Its directory, which holds the job logs, is therefore moved
 // to rejoin.Folder, and the server starts empty.
 func (r *Recovery) Run() error {
-	if err := r.survivor.Recover(r.ID); err != nil {
+	aside, err := r.recoverRaft()
+	if err != nil {
 		return err
 	}
-	aside := filepath.Join(r.dir, rejoin.Folder, "lost-"+cmp.Or(r.survivor.Cluster, "cluster"))
 	if err := os.MkdirAll(aside, 0o700); err != nil {
 		return fmt.Errorf("set stream aside: %w", err)
 	}
-	err := os.Rename(filepath.Join(r.dir, "stream"), filepath.Join(aside, "stream"))
+	err = os.Rename(filepath.Join(r.dir, "stream"), filepath.Join(aside, "stream"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("set stream aside: %w", err)
 	}
@@ -175,5 +218,19 @@ func (r *Recovery) Run() error {
 	return nil
 }
 
+// recoverRaft converts the Raft directory, and returns the directory for the files that are set aside.
+func (r *Recovery) recoverRaft() (aside string, err error) {
+	if r.salvage != nil {
+		return r.runSalvage()
+	}
+	aside = filepath.Join(r.dir, rejoin.Folder, "lost-"+cmp.Or(r.survivor.Cluster, "cluster"))
+	return aside, r.survivor.Recover(r.ID)
+}
+
 // Close closes the directory's files.
-func (r *Recovery) Close() error { return r.survivor.Close() }
+func (r *Recovery) Close() error {
+	if r.survivor == nil {
+		return nil
+	}
+	return r.survivor.Close()
+}

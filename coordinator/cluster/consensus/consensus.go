@@ -42,6 +42,7 @@ type Peer struct{ ID, Addr string }
 type Config struct {
 	ID        string
 	Dir       string // directory of the log and the snapshots; if empty, they are kept in memory (for simulations)
+	Used      bool   // files outside Dir show that the member has had a log, so a missing or empty log is corrupt
 	Transport raft.Transport
 	Bootstrap []Peer // voters of a new cluster; ignored once the member has a log
 	Timings   Timings

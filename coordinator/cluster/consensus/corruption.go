@@ -59,24 +59,18 @@ func checkStores(log *store, snapshots *encryptedSnapshots) error {
 //
 // After a crash, either the reset is complete or Open still reports corruption.
 func Reset(dir string, keys *atrest.Keyring, cluster string, index uint64) error {
-	path := filepath.Join(dir, logFile)
-	if err := os.RemoveAll(path + newSuffix); err != nil {
-		return err
-	}
-	empty, err := openStore(path+newSuffix, keys)
-	if err != nil {
-		return err
-	}
-	err = errors.Join(
-		empty.Set([]byte(keyCluster), []byte(cluster)), empty.SetUint64([]byte(keyRejoined), index),
-		empty.SetUint64([]byte(keyTerm), 1), // a member with a term never bootstraps a cluster
-		empty.Close(),
-	)
-	if err == nil {
-		err = errors.Join(os.RemoveAll(filepath.Join(dir, snapshotFolder)), durable.SyncFolder(dir))
-	}
+	err := writeEmptyLog(dir, keys, func(empty *store) error {
+		err := errors.Join(
+			empty.Set([]byte(keyCluster), []byte(cluster)), empty.SetUint64([]byte(keyRejoined), index),
+			empty.SetUint64([]byte(keyTerm), 1), // a member with a term never bootstraps a cluster
+		)
+		if err != nil {
+			return err
+		}
+		return errors.Join(os.RemoveAll(filepath.Join(dir, snapshotFolder)), durable.SyncFolder(dir))
+	})
 	if err != nil {
 		return fmt.Errorf("reset %s: %w", dir, err)
 	}
-	return durable.Rename(durable.OS{}, path+newSuffix, path)
+	return nil
 }

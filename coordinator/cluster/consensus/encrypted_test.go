@@ -110,10 +110,10 @@ func TestAPlainLogAndItsSnapshotsAreEncryptedAtTheNextStart(t *testing.T) {
 			t.Errorf("start %d: plain in %v", try+1, found)
 		}
 	}
-	if _, err := OpenSurvivor(dir, nil, slog.New(slog.DiscardHandler)); err == nil {
+	if _, err := OpenSurvivor(dir, true, nil, slog.New(slog.DiscardHandler)); err == nil {
 		t.Error("it was read without keys")
 	}
-	s, err := OpenSurvivor(dir, keys, slog.New(slog.DiscardHandler))
+	s, err := OpenSurvivor(dir, true, keys, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,28 +4,54 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
-	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 
 	"github.com/hashicorp/raft"
 )
 
-// Survivor is the Raft directory of one member of a cluster that has permanently lost its quorum. No Node may use the
-// directory while a Survivor is open.
-type Survivor struct {
-	Cluster string       // the cluster's name
+// Replayed is the result of replaying a member's log outside a cluster.
+type Replayed struct {
 	Members []Member     // from the newest configuration in the directory
 	Index   uint64       // index of the last log entry
 	Written time.Time    // when the leader wrote that entry; zero if unknown
 	State   *state.Store // the state after the last log entry
+
+	term     uint64      // term of the last log entry
+	appended []*raft.Log // the entries of Append
+}
+
+func (r *Replayed) advance(entry *raft.Log) {
+	r.Index = entry.Index
+	r.term = entry.Term
+	r.Written = entry.AppendedAt
+}
+
+// Append applies a further command to State. The command is stored only when the directory is recovered.
+func (r *Replayed) Append(env wire.Envelope) error {
+	data, err := state.Encode(env)
+	if err != nil {
+		return err
+	}
+	entry := &raft.Log{Index: r.Index + 1, Term: r.term, Type: raft.LogCommand, Data: data, AppendedAt: time.UnixMilli(env.Time)}
+	if err := r.State.Apply(entry.Index, env).Err(); err != nil {
+		return err
+	}
+	r.advance(entry)
+	r.appended = append(r.appended, entry)
+	return nil
+}
+
+// Survivor is the Raft directory of one member of a cluster that has permanently lost its quorum. No Node may use the
+// directory while a Survivor is open.
+type Survivor struct {
+	Replayed
+	Cluster string // the cluster's name
 
 	stores stores
 	log    *slog.Logger
@@ -33,14 +59,14 @@ type Survivor struct {
 
 // OpenSurvivor reads a member's directory and replays its log up to the last entry, including entries that the member
 // does not know to be committed. It changes no data. The caller must call Close.
-func OpenSurvivor(dir string, keys *atrest.Keyring, log *slog.Logger) (s *Survivor, err error) {
-	if _, err := os.Stat(filepath.Join(dir, logFile)); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s does not contain a coordinator's Raft log: %w", dir, err)
-	}
-	if err := boltsum.Verify(filepath.Join(dir, logFile)); err != nil {
+//
+// The error wraps ErrCorrupt if the log or a needed snapshot is corrupt; see ReadSalvage. For the used argument, see
+// Config.Used.
+func OpenSurvivor(dir string, used bool, keys *atrest.Keyring, log *slog.Logger) (s *Survivor, err error) {
+	if err := verifyLog(dir, used); err != nil {
 		return nil, err
 	}
-	s = &Survivor{State: state.New(), log: log}
+	s = &Survivor{Replayed: Replayed{State: state.New()}, log: log}
 	if s.stores, err = openStores(Config{Dir: dir, Keys: keys, Logger: log}); err != nil {
 		return nil, err
 	}
@@ -89,6 +115,7 @@ func (s *Survivor) replay() error {
 	}
 	if newest >= 0 {
 		s.Index = all[newest].Index
+		s.term = all[newest].Term
 	}
 	last, err := s.stores.logs.LastIndex()
 	if err != nil {
@@ -102,7 +129,7 @@ func (s *Survivor) replay() error {
 		if entry.Type == raft.LogCommand {
 			replica.Apply(&entry)
 		}
-		s.Index, s.Written = entry.Index, entry.AppendedAt
+		s.advance(&entry)
 	}
 	return nil
 }
@@ -128,6 +155,9 @@ func (s *Survivor) Recover(id string) error {
 	)
 	if err != nil {
 		return fmt.Errorf("recover: store the cluster's identity: %w", err)
+	}
+	if err := s.stores.file.StoreLogs(s.appended); err != nil {
+		return fmt.Errorf("recover: %w", err)
 	}
 	_, transport := raft.NewInmemTransport(raft.ServerAddress(s.Members[k].Addr))
 	err = raft.RecoverCluster(s.config(id), &fsm{state: state.New()},

@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cohort/coordinator/cluster/boltsum"
 	"cohort/dataplane/storage/durable"
 )
 
@@ -58,11 +57,14 @@ func openStores(c Config) (stores, error) {
 // any unencrypted data.
 func prepareStores(c Config) (stores, error) {
 	if c.Dir != "" {
-		path := filepath.Join(c.Dir, logFile)
-		if err := errors.Join(removeUnfinished(c.Dir), boltsum.Verify(path)); err != nil {
+		err := verifyLog(c.Dir, c.Used)
+		if errors.Is(err, errNoLog) {
+			err = writeEmptyLog(c.Dir, c.Keys, nil)
+		}
+		if err := errors.Join(err, removeUnfinished(c.Dir)); err != nil {
 			return stores{}, err
 		}
-		if err := encryptLog(path, c.Keys); err != nil {
+		if err := encryptLog(filepath.Join(c.Dir, logFile), c.Keys); err != nil {
 			return stores{}, err
 		}
 	}

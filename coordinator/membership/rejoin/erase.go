@@ -17,8 +17,9 @@ func (p *Plan) IsFinished() bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// EraseAttempts deletes the student data of all provisional clusters that were set aside in the data directory dir. The
-// lists of their other writes are kept. It must not be called while an unfinished plan needs the files.
+// EraseAttempts deletes the student data that was set aside in the data directory dir: that of provisional clusters,
+// and the files that a recovery kept. The lists of other writes are kept. It must not be called while an unfinished
+// plan needs the files.
 func EraseAttempts(dir string) error {
 	aside, err := filepath.Glob(filepath.Join(dir, Folder, "*"))
 	for _, cluster := range aside {
