@@ -53,6 +53,7 @@ type recovered struct {
 	Corruption  string       `json:"corruption,omitempty"`
 	LostEntries []entryRange `json:"lost_entries,omitempty"`
 	Unverified  string       `json:"unverified_snapshot,omitempty"`
+	LosesCA     bool         `json:"lost_ca,omitempty"`
 	Copy        string       `json:"copy,omitempty"` // directory with the corrupt files
 }
 
@@ -65,7 +66,7 @@ type entryRange struct {
 func describeRecovery(r *node.Recovery) recovered {
 	found := recovered{
 		ID: r.ID, Lost: append([]string{}, r.Lost...), Index: r.Index, Contents: r.Holds, Missing: append([]string{}, r.Missing...),
-		Unverified: r.Unverified,
+		Unverified: r.Unverified, LosesCA: r.LosesCA,
 	}
 	if !r.Written.IsZero() {
 		found.Written = r.Written.UnixMilli()
@@ -177,12 +178,15 @@ func (p *program) explainCorruption(r recovered, last string) {
 		p.talk("the Raft snapshot %s is complete, but its checksum is lost", r.Unverified)
 	}
 	for _, gap := range r.LostEntries {
-		p.talk("lost: Raft log entries %d to %d, and later writes that depend on them", gap.First, gap.Last)
+		p.talk("lost: %s at Raft log index %d, and any later writes that depend on the lost data", plural(int(gap.Last-gap.First+1), "record"), gap.First)
 	}
 	if r.Index == 0 {
 		p.talk("lost: all writes, because neither a Raft snapshot nor a log entry is intact")
 	} else {
 		p.talk("may be lost: writes acknowledged after %s; job logs are not recovered", last)
+	}
+	if r.LosesCA {
+		p.talk("lost: the certificate authority and all tokens; log in with the new admin.token, and join the workers again")
 	}
 	p.talk("lost writes may include erasures and token revocations: repeat them, or pass the erasures with --forgotten")
 	p.talk("if a backup has more data, restore it into a new data directory instead: see \"cohort docs backup\"")

@@ -39,6 +39,7 @@ type Recovery struct {
 	Corruption error           // the reason why the coordinator cannot start; nil if the Raft data is intact
 	Gaps       []consensus.Gap // see consensus.Salvage
 	Unverified string          // see consensus.Salvage
+	LosesCA    bool            // the coordinator has a certificate, but the certificate authority (CA) is lost
 	UsedIndex  uint64          // the caller sets it to the last log index in the audit trail before it calls Run
 	Copy       string          // the directory in which Run has kept the corrupt files
 

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/membership/rejoin"
 	"cohort/coordinator/service"
@@ -68,6 +69,7 @@ func planSalvage(ctx context.Context, dir, id string, keys *atrest.Keyring, log 
 	r := newRecovery(dir, id, &salvage.Replayed)
 	r.Gaps = salvage.Gaps
 	r.Unverified = salvage.Unverified
+	r.LosesCA = pki.Exists(dir) && len(salvage.State.Read().Authorities(nil)) == 0
 	r.salvage = salvage
 	r.self = members[slices.IndexFunc(members, isOwner)].Peer
 	for _, m := range members {

@@ -184,14 +184,26 @@ func (s *Salvage) apply(entry *raft.Log) error {
 	if err != nil {
 		return err
 	}
-	// A seal drops records by position, and a lost entry shifts the positions. The seal could therefore drop records
-	// that its segment lacks. Without the seal, the records stay in the state until the leader seals them again.
-	isSeal := env.Number == wire.CmdSealAttempts || env.Number == wire.CmdSealJournal
-	if isSeal && len(s.Gaps) > 0 {
-		return nil
+	if len(s.Gaps) == 0 || s.isSafeAfterGap(env.Number) {
+		s.State.Apply(entry.Index, env)
 	}
-	s.State.Apply(entry.Index, env)
 	return nil
+}
+
+// isSafeAfterGap reports whether a command may be applied although earlier entries are lost. Most commands check their
+// own preconditions.
+func (s *Salvage) isSafeAfterGap(command wire.Number) bool {
+	switch command {
+	case wire.CmdSealAttempts, wire.CmdSealJournal:
+		// A seal drops records by position, and a lost entry shifts the positions. The seal could therefore drop
+		// records that its segment lacks. Without the seal, the leader seals the records again.
+		return false
+	case wire.CmdPutToken:
+		// A token is useless without its certificate authority, and would keep the leader from creating a first token.
+		return len(s.State.Read().Authorities(nil)) > 0
+	default:
+		return true
+	}
 }
 
 // indexMargin is the number of log indexes that a salvage skips. Lost entries may have used indexes beyond all that are
