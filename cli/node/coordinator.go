@@ -300,6 +300,9 @@ func (w *wiring) startStream(ctx context.Context) (*stream.Server, error) {
 	c := stream.ServerConfig{
 		Name: w.ID, Dir: filepath.Join(w.DataDir, "stream"), Key: w.keys.Derive("stream"), Advertise: w.host, Plain: w.protection.plain, Logger: w.Logger,
 	}
+	if err := removeUnreadableStreams(c.Dir, w.Logger); err != nil {
+		return nil, err
+	}
 	if p := w.protection.credentials; p != nil {
 		c.TLS = p.Server(wire.RoleCoordinator, wire.RoleWorker)
 	}

@@ -32,6 +32,9 @@ func LoadSigningKey(dir string, keys atrest.Keys) (ed25519.PrivateKey, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return createKeyFile(path, keys)
 	}
+	if errors.Is(err, atrest.ErrDamaged) {
+		return nil, corruptKeyError(path, "cannot be decrypted")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read signing key: %w", err)
 	}
@@ -40,14 +43,18 @@ func LoadSigningKey(dir string, keys atrest.Keys) (ed25519.PrivateKey, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return nil, fmt.Errorf("signing key %s is not a PEM file", path)
+		return nil, corruptKeyError(path, "is not a PEM file")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if private, ok := key.(ed25519.PrivateKey); ok && err == nil {
 		return private, nil
 	}
 	// The parser's error is left out, since it might contain a part of the key.
-	return nil, fmt.Errorf("signing key %s is not an ed25519 key", path)
+	return nil, corruptKeyError(path, "is not an ed25519 key")
+}
+
+func corruptKeyError(path, problem string) error {
+	return fmt.Errorf("signing key %s %s: restore it from a copy, or delete %s to get a new key; earlier signatures stay valid", path, problem, path)
 }
 
 // checkKeyMode returns an error if the key file grants any permission to "other" users. Group permissions are
