@@ -138,6 +138,9 @@ func TestSalvage_ReplaceStartsANewClusterBeyondAllUsedIndexes(t *testing.T) {
 		if got := replica.Read().AttemptLog().Last; got != loggedAttempts || last <= usedIndex {
 			t.Errorf("got %d attempts at index %d, want %d after index %d", got, last, loggedAttempts, usedIndex)
 		}
+		if got := n.Compacted(); got < s.Index { // an earlier erasure would run again, and delete the copy of the corrupt files
+			t.Errorf("Compacted = %d, want at least %d", got, s.Index)
+		}
 		if err := n.Close(); err != nil {
 			t.Error(err)
 		}
