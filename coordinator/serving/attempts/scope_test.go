@@ -12,7 +12,7 @@ import (
 )
 
 func scopeWith(model, course string, keepHistory bool, skills ...string) *Scope {
-	return NewScope(model, wire.CourseSettings{Course: course, KeepHistory: keepHistory}).withSkills(skills, fmt.Sprint(skills))
+	return NewScope(model, wire.CourseSettings{Course: course, KeepHistory: keepHistory}).withManifest(&wire.ModelManifest{Skills: skills}, fmt.Sprint(skills))
 }
 
 func TestScope_Includes(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/serving/scoring/scoringtest"
 	"cohort/coordinator/wire"
 )
@@ -59,7 +58,7 @@ func TestParseAttempt_ReadsWholeNumbersAsNames(t *testing.T) {
 func TestParseNext_ReadsWholeNumbersAsNames(t *testing.T) {
 	body := `{"items":[{"item":3.0,"skill":12.0}],"after":{"12.0":[7.0]}}`
 	got, err := parseNext(httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(body)))
-	want := wire.NextRequest{Items: []wire.Question{{Item: "3", Skill: "12"}}, After: map[string][]string{"12": {"7"}}, Target: advice.Target}
+	want := wire.NextRequest{Items: []wire.Question{{Item: "3", Skill: "12"}}, After: map[string][]string{"12": {"7"}}}
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Error(err, d)
 	}

@@ -45,7 +45,7 @@ func TestPrerequisites_NeedEvidence(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		choice := newChoice(q)
+		choice := nearestChoice(q)
 		withEvidence(choice, map[string]string{"low": "111", "high": "111", "easy": "0", "without status": "0111", "guessed": "01001101"})
 		r := choice.choose([]float64{0.75, 0.81}, shown)
 		if reason := reasonOf(&r, choice, false); (r.Next != nil) != (c.reason == "") || !strings.Contains(reason, c.reason) {

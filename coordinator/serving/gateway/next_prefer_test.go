@@ -75,7 +75,7 @@ func TestNext_PrefersSkillsThatAreNotMastered(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		choice := newChoice(q)
+		choice := nearestChoice(q)
 		withEvidence(choice, map[string]string{"yes": "111", "high": "111", "unpromised": "111"})
 		choice.overused = c.overused
 		if r := choice.choose([]float64{0.75, 0.95}, shown); r.Next.Skill != c.want || len(choice.wantedMasteries()) != 2 {

@@ -11,10 +11,26 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/wire"
 )
 
-// chooseFrom returns the response to a request for the next question. p has the model's predictions for the candidates,
+// choiceWithoutAnswers returns the choice for a new student.
+func choiceWithoutAnswers(q wire.NextRequest) *choice {
+	c := newChoice(q)
+	c.student = advice.NewCourse(nil, nil).NewStudent()
+	return c
+}
+
+// nearestChoice is like choiceWithoutAnswers, but sets the default target if the request would follow the policy.
+func nearestChoice(q wire.NextRequest) *choice {
+	if followsPolicy(q) {
+		q.Target = advice.Target
+	}
+	return choiceWithoutAnswers(q)
+}
+
+// chooseFrom returns the response to a request for the question nearest to a target. p has the model's predictions for the candidates,
 // followed by those for the prerequisite skills.
 func chooseFrom(t *testing.T, body string, shown map[string]wire.Mastery, p ...float64) wire.NextReply {
 	t.Helper()
@@ -22,7 +38,7 @@ func chooseFrom(t *testing.T, body string, shown map[string]wire.Mastery, p ...f
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := newChoice(q)
+	c := nearestChoice(q)
 	if n := len(c.asked); n != len(p) {
 		t.Fatalf("%d questions for the model, want %d", n, len(p))
 	}
@@ -75,7 +91,7 @@ func TestUnknownSkillsAreNamedWhereverTheyStand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := newChoice(q)
+	c := nearestChoice(q)
 	if d := cmp.Diff([]wire.Question{{Skill: "1"}, {Skill: "sest"}, {Skill: "2"}, {Skill: "1"}, {Skill: "mpas"}, {Skill: "stes"}}, c.asked); d != "" {
 		t.Fatal(d)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -24,7 +25,7 @@ func decodeAs[T any](text string) (v T) {
 const selectionAnswers = 71
 
 // selectFrom applies a selection to a full view. The test models know the skills 0 to 19.
-func selectFrom(v wire.StudentView, s wire.Selection) wire.StudentView {
+func selectFrom(v wire.StudentView, s wire.Selection, student *advice.Student) wire.StudentView {
 	if len(s.Skills) > 0 {
 		v.P, v.Mastery, v.Next = maps.Clone(v.P), maps.Clone(v.Mastery), nil
 		maps.DeleteFunc(v.P, func(skill string, _ float64) bool { return !slices.Contains(s.Skills, skill) })
@@ -32,11 +33,12 @@ func selectFrom(v wire.StudentView, s wire.Selection) wire.StudentView {
 		v.BeyondSkills = slices.DeleteFunc(slices.Clone(s.Skills), func(skill string) bool { return !slices.Contains(v.BeyondSkills, skill) })
 	}
 	known := slices.DeleteFunc(slices.Clone(s.Skills), func(skill string) bool { return v.P[skill] == 0 || skill == "21" })
-	if k := (advice.Candidates{
-		Len: len(known), P: func(k int) float64 { return v.P[known[k]] }, Question: func(k int) wire.Question { return wire.Question{Skill: known[k]} },
-		IsOverused: func(int) bool { return false }, IsLearned: func(k int) bool { return v.Mastery[known[k]].Status == wire.StatusLearned },
-	}).Choose(advice.Target, advice.Seed(v.Student, selectionAnswers)).Index; k >= 0 {
-		v.Next = &wire.Advice{Skill: known[k], P: v.P[known[k]]}
+	now := student.LastTime()
+	if at, err := time.Parse(time.RFC3339, v.At); err == nil {
+		now = at.UnixMilli()
+	}
+	if next := student.ChooseSkill(advice.SkillRequest{Skills: known, MaxConsecutive: advice.MaxConsecutive, Now: now}).Skill; next != "" {
+		v.Next = &wire.Advice{Skill: next, P: v.P[next]}
 	}
 	only := selection(s)
 	if !only.has(wire.FieldP) {
@@ -78,17 +80,21 @@ func TestSelection_ReturnsPartOfTheFullResponse(t *testing.T) {
 			last := l.drawAttempts(1, 0)
 			after := decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts", last))
 			full := decodeAs[wire.StudentView](l.view(""))
+			student := advice.NewCourse(nil, nil).NewStudent()
+			for _, a := range slices.Backward(decodeAs[wire.StudentView](l.want200(http.MethodGet, "?limit=100", "")).History) {
+				student.Add(wire.Question{Skill: a.Skill, Item: a.Item}, a.Correct, a.Time)
+			}
 			for _, s := range selections {
 				query := s.Query().Encode()
 				check := func(route string, want, got wire.StudentView) {
-					if diff := cmp.Diff(selectFrom(want, s), got, cmpopts.EquateEmpty()); diff != "" {
+					if diff := cmp.Diff(selectFrom(want, s, student), got, cmpopts.EquateEmpty()); diff != "" {
 						t.Errorf("%s, replica kind %d, %s?%s (-want +got):\n%s", name, kind, route, query, diff)
 					}
 				}
 				check("view", full, decodeAs[wire.StudentView](l.view("&"+query)))
 				check("attempts", after, decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts?"+query, last)))
 				_, text, _ := l.send("/v1/students/standing?at="+future+"&"+query, `{"students":["ann"]}`)
-				if got, want := decodeAs[wire.StandingsReply](text).Students[0].P, selectFrom(full, s).P; !maps.Equal(got, want) {
+				if got, want := decodeAs[wire.StandingsReply](text).Students[0].P, selectFrom(full, s, student).P; !maps.Equal(got, want) {
 					t.Errorf("%s, standing?%s: p is %v, want %v", name, query, got, want)
 				}
 			}

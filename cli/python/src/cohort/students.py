@@ -116,9 +116,10 @@ class Students:
     ) -> NextQuestion:
         """Choose a student's next question from a list of skills, or from a list of items with their skills.
 
-        target is the desired probability of a correct answer. after maps each skill to its prerequisites, which must be
-        mastered first. max_consecutive limits the consecutive answers on one skill while other skills are available;
-        the default is 5. fields lists the optional fields to return: "blocked", "unknown" and "reason".
+        after maps each skill to its prerequisites. By default, the skill that needs practice is chosen. With target,
+        mastered or at, the question whose probability of a correct answer is nearest to target is chosen instead.
+        max_consecutive limits the consecutive answers on one skill while other skills are available; the default
+        is 5. fields lists the optional fields to return: "blocked", "unknown" and "reason".
         """
         if (skills is None) == (items is None):
             raise ValueError("pass either skills or items (but not both) to choose the next question from")

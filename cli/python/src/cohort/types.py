@@ -59,6 +59,7 @@ class Standing(TypedDict, total=False):
     p: dict[str, float]
     next: Advice
     mastery: dict[str, Mastery]
+    stuck: list[str]  # skills on which the student has many answers and shows no progress
     at: str
     beyond_data: bool
     beyond_data_skills: list[str]
@@ -84,6 +85,8 @@ class NextQuestion(TypedDict, total=False):
     target: float
     considered: int
     recent: int
+    known: float  # probability that the student knows the chosen skill
+    stuck: list[str]
     blocked: list[dict[str, Any]]
     unknown: list[str]
 
