@@ -33,6 +33,7 @@ test('each skill has a status and its evidence, the lowest chance first', () => 
   ])
   expect(statusMeans(0.575)).toContain(' 57.5 % ')
   expect(statusMeans(undefined)).not.toContain('%')
+  expect(statusMeans(undefined, true)).toContain('only after a long run')
 })
 
 test('without statuses, the practised skills that are not strong are repeated', () => {

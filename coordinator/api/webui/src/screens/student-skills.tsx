@@ -56,9 +56,12 @@ export function evidenceOf(s: Skill, nowMs = Date.now()): string {
 }
 
 // statusMeans explains the statuses. promised is the model's target, if it was checked on the training data.
-export function statusMeans(promised: number | undefined): string {
+// unmetTarget is true if no threshold fits the model's target.
+export function statusMeans(promised: number | undefined, unmetTarget = false): string {
   return [
-    `A skill is “${learned}” when the student's recent answers on different questions confirm a high chance, or after a long run of correct answers.`,
+    unmetTarget
+      ? `A skill is “${learned}” only after a long run of correct answers, because the training data does not support the target accuracy.`
+      : `A skill is “${learned}” when the student's recent answers on different questions confirm a high chance, or after a long run of correct answers.`,
     promised &&
       `On average, such students answer at least ${Number((100 * promised).toPrecision(4))} % of their next questions on the skill correctly.`,
     `After a break, it becomes “${due}”. All other skills are “${learning}”.`,
@@ -74,7 +77,7 @@ export function Skills({ student: s, skills }: { student: Student; skills: Skill
     { head: 'Chance', means: chanceMeans, cell: (k) => <Chance of={k.p} guess={isGuess(s, k.name)} /> },
   ]
   if (skills.some((k) => k.status)) {
-    const means = statusMeans(promises ? s.mastered_right : undefined)
+    const means = statusMeans(promises ? s.mastered_right : undefined, !promises)
     columns.push({ head: 'Status', means, cell: (k) => <State of={k.status ?? learning} /> })
   }
   const unmet = Object.keys(s.p ?? {}).length - skills.filter((k) => k.p !== undefined).length
