@@ -15,7 +15,7 @@ func describePromise(m *wire.MasteryPromise) string {
 	if row := slices.IndexFunc(m.From, func(p float64) bool { return p > 0 }); row > 0 {
 		return fmt.Sprintf("%s, said from answer %d on", of, wire.MasteryRows()[row])
 	} else if row < 0 {
-		return "no verdicts: the training data does not show that " + of
+		return "no verdicts: the training data does not show that " + of + "; " + mastery.DescribeLongRun(m.Right)
 	}
 	return of
 }

@@ -6,7 +6,7 @@ import "cmp"
 type MasteredSpec struct {
 	// Right is the target accuracy for mastery, such as 0.85. The aim is that, on average, students reported to have mastered a skill
 	// answer at least this fraction of their next three questions on that skill correctly. The value must be at least 0.5
-	// and below 1. Default: none.
+	// and below 1. If no threshold fits the target, only a long run of correct answers makes a skill `learned`. Default: none.
 	Right float64 `yaml:"right" json:"right,omitempty"`
 }
 

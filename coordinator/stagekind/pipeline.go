@@ -114,6 +114,10 @@ const LargerBatches = 22
 // mastery verdicts.
 const MasteryEvidence = 22
 
+// UnmetTargets is the first feature level at which a mastery target without a threshold does not fall back to the
+// default threshold, and training searches for a lower target. It raised the versions of the train and score stages.
+const UnmetTargets = 23
+
 // CheckedExports is the first feature level at which an import applies rows that amend other rows, rows can be
 // filtered, skills can have display names, and a job can read an exported file followed by the attempt log. It raised
 // the versions of the stages that read sources.
@@ -161,10 +165,13 @@ var (
 		Memory:  Memory{First: 160, Event: 40, Skill: 1200},
 	})
 	_ = define(Train, Definition{
-		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits, LargeBatches, MasteryEvidence}, Reusable: true,
-		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
-		Outputs: contents{"weights": ContentLearned, "length": ContentGeneral, "batch": ContentGeneral},
-		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
+		Levels: []int{
+			1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits, LargeBatches, MasteryEvidence, UnmetTargets,
+		},
+		Reusable: true,
+		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
+		Outputs:  contents{"weights": ContentLearned, "length": ContentGeneral, "batch": ContentGeneral},
+		Memory:   Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = define(Test, Definition{
 		Levels: []int{1, ModelKinds, Clocks, ReliablePredictions, StudentGroups, CheckedSplits}, Reusable: true, AllCores: true,

@@ -16,7 +16,7 @@ const (
 
 var (
 	_ = define(Score, Definition{
-		Levels:  []int{BatchScores, MasteryEvidence},
+		Levels:  []int{BatchScores, MasteryEvidence, UnmetTargets},
 		Inputs:  contents{"dataset": ContentDataset, "manifest": ContentGeneral, "weights": ContentLearned},
 		Outputs: scoreParts(),
 	})

@@ -21,7 +21,8 @@ const (
 	Mastered    = "yes"
 	NotMastered = "not yet"
 	TooFew      = "too few answers to say"
-	// NoPromise means that no threshold reached the target accuracy (mastered.right) during training.
+	// NoPromise means that no threshold reached the target accuracy (mastered.right) during training. Only a long
+	// run of correct answers then gives StatusLearned.
 	NoPromise = "the data support no promise"
 )
 
@@ -107,4 +108,9 @@ type MasterySupport struct {
 	// Best is the highest accuracy after a "mastered" verdict that any threshold achieved. It is 0 if no threshold was
 	// reached by enough students.
 	Best float64 `json:"best"`
+	// Capped is true if the sample had reached its size limit, so that further training students would not join it.
+	Capped bool `json:"capped,omitempty"`
+	// LowerTarget is a lower mastered.right at which a threshold fits the same students, or 0 if the search found none.
+	// It is absent if the job's own target has a threshold, and below feature level 23.
+	LowerTarget *float64 `json:"lower_target,omitempty"`
 }

@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/format/scores"
@@ -91,4 +92,10 @@ func (s *Scorer) practisedSkills(steps []dataplane.Event, answers []model.Answer
 		skill.Mastery, skill.Mastered, skill.Status = o.Mastery[k].P, o.Judged[k].Mastered, o.Judged[k].Status
 	}
 	return skills
+}
+
+// usesMasteryFallback reports whether the stage is a score stage from before stagekind.UnmetTargets. Workers of the
+// previous release may score other parts of the same job, and all parts must follow one rule.
+func usesMasteryFallback(s wire.Stage) bool {
+	return s.Kind == stagekind.Score && s.CodeVersion() < stagekind.VersionAt(stagekind.Score, stagekind.UnmetTargets)
 }

@@ -58,24 +58,31 @@ func (c *Corpus) itemNumber(item int32) int64 {
 	return n
 }
 
-// The sample for fitting mastery thresholds is large enough once it has fitStudents students, or once it has both
-// minFitStudents students and fitAnswers answers.
+// A sample with long histories is large enough once it has both minFitStudents students and fitAnswers answers.
 const (
-	fitStudents    = 300
 	minFitStudents = 100
 	fitAnswers     = 200_000
 )
+
+// isFullSample reports whether a sample is large enough to fit mastery thresholds.
+func isFullSample(students, answers int) bool {
+	return students >= mastery.SampleStudents || (students >= minFitStudents && answers >= fitAnswers)
+}
+
+func countAnswers(histories []dataplane.History) (answers int) {
+	for _, h := range histories {
+		answers += len(h.Skill)
+	}
+	return answers
+}
 
 // fillSample returns the training students to add to the validation students, so that the sample is large enough to fit
 // mastery thresholds. It takes the first students, who are a pseudo-random sample because histories are sorted by
 // masked ID.
 func fillSample(validated, trained []dataplane.History) []dataplane.History {
-	answers := 0
-	for _, h := range validated {
-		answers += len(h.Skill)
-	}
+	answers := countAnswers(validated)
 	for k, h := range trained {
-		if students := len(validated) + k; students >= fitStudents || students >= minFitStudents && answers >= fitAnswers {
+		if isFullSample(len(validated)+k, answers) {
 			return slices.Clone(trained[:k])
 		}
 		answers += len(h.Skill)
@@ -106,13 +113,13 @@ func (c *Corpus) variedSkills(histories []dataplane.History) (varied []int32) {
 }
 
 // promiseMastery fits mastery thresholds, so that the fraction of correct answers on mastered skills reaches target. It
-// fits them on students of the first corpus, and measures them on the test part of the second. The last argument is the
-// result of Job.requiresEvidence.
+// fits them on students of the first corpus, and measures them on the test part of the second. version is the code
+// version of the train stage.
 func promiseMastery(
-	p *kernels.Params, path vector.Path, threads int, c, tested *Corpus, target float64, evidence bool,
+	p *kernels.Params, path vector.Path, threads int, c, tested *Corpus, target float64, version int,
 ) (*wire.MasteryResult, error) {
 	rule, students := mastery.ThresholdsOnly(), c.validated
-	if evidence {
+	if version >= stagekind.VersionAt(stagekind.Train, stagekind.MasteryEvidence) {
 		rule, students = mastery.NewRule(nil, c.varied), slices.Concat(c.validated, c.sampled)
 	}
 	tracks, err := predictTracks(p, path, threads, c, students)
@@ -120,6 +127,13 @@ func promiseMastery(
 		return nil, err
 	}
 	promise, support := mastery.Fit(tracks, rule, target, threads)
+	if version >= stagekind.VersionAt(stagekind.Train, stagekind.UnmetTargets) {
+		support.Capped = isFullSample(len(students), countAnswers(students))
+		if !promise.HasThreshold() {
+			lower := mastery.LowerTarget(tracks, rule, target, support, threads)
+			support.LowerTarget = &lower
+		}
+	}
 	if tracks, err = predictTracks(p, path, threads, tested, tested.Tested); err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -81,7 +82,7 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	slices.Reverse(c.validated)
-	again, err := promiseMastery(p, "", 3, c, c, 0.85, true)
+	again, err := promiseMastery(p, "", 3, c, c, 0.85, a.Stage.Version)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,5 +133,59 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 		if len(row.students) >= 200 && right < m.Mastered.Right {
 			t.Errorf("the promise of %g is broken from %d answers on: %.3f", m.Mastered.Right, wire.MasteryRows()[k], right)
 		}
+	}
+}
+
+// trainForTarget runs a train stage of the given feature level with a mastery target, and returns its result.
+func trainForTarget(t *testing.T, students *traintest.Students, level int, target float64) trained {
+	t.Helper()
+	r := newRound(t, 1, students)
+	names, err := json.Marshal(students.Items)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := r.blobs.Put(t.Context(), bytes.NewReader(names)); err != nil {
+		t.Fatal(err)
+	}
+	s := traintest.ReKT()
+	s.Mastered.Right = target
+	s.Train.Epochs = 2
+	s.Train.Kernels = "auto"
+	a := r.assignment(0, s)
+	a.Stage.Version = stagekind.VersionAt(stagekind.Train, level)
+	result, err := Train(t.Context(), r.env(0), a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var reported trained
+	if err := json.Unmarshal(result.Result, &reported); err != nil {
+		t.Fatal(err)
+	}
+	return reported
+}
+
+func TestTrain_SuggestsAMasteryTargetThatFits(t *testing.T) {
+	t.Parallel()
+	students, _ := simulateLearners(t, simulate.Config{Students: 500, Skills: 3, Answers: 30, Seed: 3})
+	first := trainForTarget(t, students, stagekind.UnmetTargets, 0.99)
+	support := first.Mastered.Support
+	if first.Mastered.HasThreshold() || !support.Capped || support.LowerTarget == nil || *support.LowerTarget == 0 {
+		t.Fatalf("got %+v, want no threshold, a capped sample and a lower target", first.Mastered)
+	}
+	_, advice, _ := strings.Cut(first.Mastered.Warning, "lower mastered.right to ")
+	var target float64
+	if _, err := fmt.Sscanf(advice, "%g", &target); err != nil {
+		t.Fatalf("got the warning %q, want a target in it: %v", first.Mastered.Warning, err)
+	}
+
+	second := trainForTarget(t, students, stagekind.UnmetTargets, target)
+	if !second.Mastered.HasThreshold() || second.Weights != first.Weights {
+		t.Errorf("target %v: got %+v and the weights %s, want a threshold and %s", target, second.Mastered, second.Weights, first.Weights)
+	}
+
+	previous := trainForTarget(t, students, stagekind.UnmetTargets-1, 0.99)
+	want := wire.MasterySupport{Students: support.Students, Best: support.Best}
+	if previous.Mastered.Support != want || previous.Weights != first.Weights {
+		t.Errorf("previous level: got %+v and the weights %s, want %+v and %s", previous.Mastered.Support, previous.Weights, want, first.Weights)
 	}
 }

@@ -176,7 +176,7 @@ func (j *Job) promiseMastery(ctx context.Context, p *kernels.Params) (_ *wire.Ma
 			return nil, err
 		}
 	}
-	return promiseMastery(p, j.path, j.threads, j.data, tested, j.mastered.Right, j.requiresEvidence())
+	return promiseMastery(p, j.path, j.threads, j.data, tested, j.mastered.Right, j.version)
 }
 
 // putChoices stores the settings that training chose and that later stages need, and adds them to outputs.

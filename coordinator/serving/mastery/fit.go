@@ -14,6 +14,10 @@ const (
 	nextAnswers = 3
 	// MinStudents is the minimum number of students whose answers are needed to accept a threshold.
 	MinStudents = 20
+	// SampleStudents is the number of students at which training stops adding students to the sample for Fit.
+	SampleStudents = 300
+	// minTargetPercent is the lowest mastered.right that a job file accepts, in percent.
+	minTargetPercent = 50
 	// lateAnswers is the number of answers on a skill from which a verdict is counted in sums.late instead of
 	// sums.early.
 	lateAnswers = 6
@@ -118,6 +122,25 @@ func Fit(tracks []Track, rule *Rule, target float64, threads int) (*wire.Mastery
 		}
 	}
 	return p, f.support
+}
+
+// LowerTarget searches for a target at which Fit finds a threshold, after Fit found none for the given target and
+// returned support. It tries whole percentages in descending order, and returns the first that fits, or 0 if none does.
+//
+// support.Best itself rarely fits, because Fit requires statistical confidence, and because a lower target shortens
+// the long run. It only limits the search.
+func LowerTarget(tracks []Track, rule *Rule, target float64, support wire.MasterySupport, threads int) float64 {
+	for percent := int(100 * support.Best); percent >= minTargetPercent; percent-- {
+		lower := float64(percent) / 100
+		if lower >= target {
+			continue
+		}
+		promise, _ := Fit(tracks, rule, lower, threads)
+		if promise.HasThreshold() {
+			return lower
+		}
+	}
+	return 0
 }
 
 // fitRow returns the lowest threshold for a row at which students reach the target, or 0 if there is none. It descends

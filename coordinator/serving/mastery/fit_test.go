@@ -98,3 +98,23 @@ func TestWarning_NamesTheCause(t *testing.T) {
 		}
 	}
 }
+
+func TestLowerTarget_IsTheHighestThatFits(t *testing.T) {
+	t.Parallel()
+	p := []float32{0, 0, .92, 0, 0, 0}
+	rule := NewRule(nil, nil)
+	for name, c := range map[string]struct {
+		tracks []Track
+		want   float64
+	}{
+		// 83.3 % of the next answers are correct, with a standard error of 1.5 %.
+		"a margin below the best accuracy": {slices.Concat(repeatedTracks("111111", p...), repeatedTracks("111110", p...)), 0.8},
+		"no valid target":                  {repeatedTracks("111100", p...), 0},
+		"too few students":                 {repeatedTracks("111111", p...)[:19], 0},
+	} {
+		_, support := Fit(c.tracks, rule, 0.95, 1)
+		if got := LowerTarget(c.tracks, rule, 0.95, support, 1); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	// DefaultThreshold is the minimum P(correct) of a learned skill if no thresholds were fitted. It is the customary
+	// DefaultThreshold is the minimum P(correct) of a learned skill if the job set no target. It is the customary
 	// criterion of mastery learning (Bloom 1968, Learning for Mastery).
 	DefaultThreshold = 0.8
-	// MinAnswers is the minimum number of answers on a learned skill if no thresholds were fitted.
+	// MinAnswers is the minimum number of answers on a learned skill if the job set no target.
 	MinAnswers = 3
-	// maxLongRun caps the result of longRunFor, so that this many consecutive correct answers are enough for any
+	// maxLongRun caps the result of LongRun, so that this many consecutive correct answers are enough for any
 	// target.
 	maxLongRun = 30
 	// longRunMargin is how far a pause may lower P(correct) before a skill that was mastered through a long run of
@@ -24,7 +24,7 @@ const (
 // Rule holds a model's parameters for deciding whether a skill is mastered.
 type Rule struct {
 	promise    *wire.MasteryPromise // the fitted thresholds; nil if the job file set no target
-	thresholds *wire.MasteryPromise // the thresholds in use: promise if it has a threshold, and otherwise the defaults
+	thresholds *wire.MasteryPromise // the thresholds in use: promise, or the defaults if promise is nil
 	varied     []int32              // skills that have several known items, sorted
 	longRun    int                  // number of consecutive correct answers that make a skill mastered regardless of the threshold
 	// thresholdsOnly makes the rule ignore the student's Evidence. See ThresholdsOnly.
@@ -32,12 +32,13 @@ type Rule struct {
 }
 
 // NewRule returns the rule of a model. promise may be nil. varied lists the skills that have several known items, sorted.
+// If promise has no threshold, only a long run of correct answers makes a skill learned (see LongRun).
 func NewRule(promise *wire.MasteryPromise, varied []int32) *Rule {
 	thresholds := promise
-	if promise == nil || !promise.HasThreshold() {
+	if promise == nil {
 		thresholds = &wire.MasteryPromise{Right: DefaultThreshold, From: []float64{0, DefaultThreshold, DefaultThreshold, DefaultThreshold}}
 	}
-	return &Rule{promise: promise, thresholds: thresholds, varied: varied, longRun: longRunFor(thresholds.Right)}
+	return &Rule{promise: promise, thresholds: thresholds, varied: varied, longRun: LongRun(thresholds.Right)}
 }
 
 // ThresholdsOnly returns a rule that compares predictions with thresholds and ignores the student's Evidence. Below
@@ -45,22 +46,34 @@ func NewRule(promise *wire.MasteryPromise, varied []int32) *Rule {
 // model.
 func ThresholdsOnly() *Rule { return &Rule{thresholdsOnly: true, longRun: math.MaxInt} }
 
+// WithDefaultFallback returns a rule that uses the default thresholds if no threshold was fitted. Below feature level
+// 23, score stages must use it, so that all workers of a job report the same statuses.
+func (r *Rule) WithDefaultFallback() *Rule {
+	if r.Promises() {
+		return r
+	}
+	fallback := NewRule(nil, r.varied)
+	fallback.promise = r.promise
+	return fallback
+}
+
 // Promises reports whether the rule uses fitted thresholds.
-func (r *Rule) Promises() bool { return r.promise == r.thresholds }
+func (r *Rule) Promises() bool { return r.promise != nil && r.promise.HasThreshold() }
 
 // withThresholds returns a copy of the rule with other thresholds, even if they are all 0.
 func (r *Rule) withThresholds(p *wire.MasteryPromise) *Rule {
 	with := *r
 	with.promise, with.thresholds = p, p
 	if !r.thresholdsOnly {
-		with.longRun = longRunFor(p.Right)
+		with.longRun = LongRun(p.Right)
 	}
 	return &with
 }
 
-// longRunFor returns the length of the shortest run of correct answers that a student with the target accuracy achieves
-// in at most one of ten tries. The result is between convincingRun and maxLongRun.
-func longRunFor(target float64) (run int) {
+// LongRun returns the number of consecutive correct answers that make a skill learned without a threshold. It is the
+// shortest run that a student with the target accuracy achieves in at most one of ten tries, limited to the range from
+// convincingRun to maxLongRun.
+func LongRun(target float64) (run int) {
 	for chance := 1.0; chance > 0.1 && run < maxLongRun; chance *= target {
 		run++
 	}

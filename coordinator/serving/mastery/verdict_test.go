@@ -137,3 +137,23 @@ func TestEvidence_ConvincesForFewCoinFlippers(t *testing.T) {
 		t.Errorf("got a fraction of %.3f, want at most 0.05", share)
 	}
 }
+
+func TestVerdict_NeedsTheLongRunIfNoThresholdFits(t *testing.T) {
+	t.Parallel()
+	for target, run := range map[float64]int{.8: 11, .9: 22, .95: 30} {
+		rule := NewRule(&wire.MasteryPromise{Right: target, From: make([]float64, 4)}, []int32{1})
+		correct := strings.Repeat("ab", run)[:run]
+		for answers, status := range map[string]string{
+			correct[1:]:              wire.StatusLearning,
+			correct:                  wire.StatusLearned,
+			"..." + correct:          wire.StatusLearned,
+			correct + ".abcde":       wire.StatusLearning,
+			strings.Repeat("a", run): wire.StatusLearning,
+		} {
+			want := Judgement{Status: status, Mastered: wire.NoPromise}
+			if got := judge(rule, answers, .99, 0); got != want {
+				t.Errorf("target %v, %q: got %+v, want %+v", target, answers, got, want)
+			}
+		}
+	}
+}

@@ -60,6 +60,9 @@ func (Kind) OpenNetwork(m model.Stored) (model.Network, error) {
 		n.promised = m.Info.Mastered.Right
 	}
 	rule := mastery.NewRule(m.Info.Mastered, m.Info.VariedSkills)
+	if m.DefaultMasteryFallback {
+		rule = rule.WithDefaultFallback()
+	}
 	lanes := make([]batch.Lane[run], m.Threads)
 	for k := range lanes {
 		lanes[k] = lane{rekt.NewLane(predictor), rule}
