@@ -118,6 +118,10 @@ const MasteryEvidence = 22
 // default threshold, and training searches for a lower target. It raised the versions of the train and score stages.
 const UnmetTargets = 23
 
+// StudentCorrections is the first feature level at which a new rekt model corrects its predictions for each student, and
+// predicts skills without training answers like unknown skills. It raised the version of the train stage.
+const StudentCorrections = 23
+
 // CheckedExports is the first feature level at which an import applies rows that amend other rows, rows can be
 // filtered, skills can have display names, and a job can read an exported file followed by the attempt log. It raised
 // the versions of the stages that read sources.

@@ -24,7 +24,16 @@ func versionOf(s kernels.Shape) string {
 	return "1"
 }
 
-func isKnownVersion(version string) bool { return version == "1" || version == "2" }
+// weightsVersionOf is like versionOf for a weights file. It is 3 if older releases would ignore metadata that changes
+// the predictions.
+func weightsVersionOf(m Model) string {
+	if m.CorrectsStudents || len(m.UntrainedSkills) > 0 {
+		return "3"
+	}
+	return versionOf(m.Shape)
+}
+
+func isKnownVersion(version string) bool { return version == "1" || version == "2" || version == "3" }
 
 // splitTensors splits a flat parameter vector into named tensors, and prepends prefix to each name.
 func splitTensors(prefix string, s kernels.Shape, data []float32) []tensor {
@@ -154,6 +163,13 @@ type Model struct {
 	Mastered *wire.MasteryPromise `json:"mastered,omitempty"`
 	// VariedSkills lists, in ascending order, the ids of the skills that have more than one item in the training data.
 	VariedSkills []int32 `json:"varied_skills,omitempty"`
+
+	// CorrectsStudents is set if a rekt model corrects its predictions for each student by its errors on the student's
+	// earlier submissions. See worker/model/rektmodel/DESIGN.md.
+	CorrectsStudents bool `json:"corrects_students,omitempty"`
+	// UntrainedSkills lists, in ascending order, the ids of a rekt model's skills that have no training answers. See
+	// ServedWeights.
+	UntrainedSkills []int32 `json:"untrained_skills,omitempty"`
 }
 
 // ReadsItems reports whether the model uses item ids as input.
@@ -172,7 +188,7 @@ func WeightsOf(p *kernels.Params, m Model) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode model: %w", err)
 	}
-	meta := map[string]string{"format": "cohort-weights", "version": versionOf(p.Shape), "model": string(text)}
+	meta := map[string]string{"format": "cohort-weights", "version": weightsVersionOf(m), "model": string(text)}
 	return newFile(splitTensors("", p.Shape, p.Data), meta)
 }
 
@@ -208,6 +224,9 @@ func ReadWeights(r io.Reader) (*kernels.Params, Model, error) {
 	}
 	if err := checkShape(m.Shape); err != nil {
 		return nil, m, err
+	}
+	if !m.hasValidUntrainedSkills() {
+		return nil, m, fmt.Errorf("%w: the list of untrained skills does not fit the model", ErrCorrupt)
 	}
 	p := &kernels.Params{Shape: m.Shape}
 	if p.Data, err = joinTensors("", m.Shape, c); err != nil {

@@ -28,6 +28,7 @@ const (
 	int64s = 7
 	texts  = 8
 	bools  = 9
+	double = 11
 )
 
 // floatTensor returns a float32 TensorProto, for an initialiser.

@@ -172,6 +172,15 @@ func unique(x array, compare func(a, b float64) int) []array {
 	}, x)}
 }
 
+// cumulativeRows replaces each row of a matrix by the sum of the rows up to it.
+func cumulativeRows(x array) array {
+	y := array{x.shape, slices.Clone(x.data)}
+	for k := x.shape[1]; k < len(y.data); k++ {
+		y.data[k] += y.data[k-x.shape[1]]
+	}
+	return y
+}
+
 // matMul multiplies two matrices, or two lists of matrices.
 func matMul(x, w array) array {
 	inner, columns := w.shape[len(w.shape)-2], w.shape[len(w.shape)-1]

@@ -53,13 +53,17 @@ type answers struct {
 // states are reset.
 func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
 	b := rektBuilder{newBuilder(rekt.Name), p.Shape, m, map[string][]float32{}}
-	data := p.Data
+	data := m.ServedWeights(p).Data
 	for _, t := range p.Shape.Tensors() {
 		b.tensors[t.Name], data = data[:t.Len()], data[t.Len():]
 	}
 	a := b.answerInputs()
 	q, planned := b.questionInputs()
 	had := b.stateInputs()
+	var sums value
+	if m.CorrectsStudents {
+		had, sums = b.splitSums(had)
+	}
 	if m.SkillsOnly {
 		a.item, q.item = b.noItems(a.item), b.noItems(q.item)
 	}
@@ -75,7 +79,14 @@ func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
 	asked := b.op("Where", b.op("Equal", q.asked, 0), r.lastAnswered, q.asked)
 	all.asked = b.op("Concat", a.asked, b.op("Expand", asked, askCount), axis(0))
 	planned = b.op("Concat", b.op("Expand", 0, count), b.op("Expand", b.cast(planned, int64s), askCount), axis(0))
-	probabilities := b.opWithOutputs(2, "Split", b.op("Sigmoid", b.logits(all, planned, embedded, r)), parts)
+	z := b.logits(all, planned, embedded, r)
+	byItem := b.corrections(all.item)
+	logits := z.faded
+	if m.CorrectsStudents {
+		logits, sums = b.correctStudent(z, byItem, sums, a.right, parts, r, memory)
+		r.state = b.joinSums(r.state, sums)
+	}
+	probabilities := b.opWithOutputs(2, "Split", b.op("Sigmoid", b.op("Add", logits, byItem)), parts)
 	first := b.op("Equal", b.opWithOutputs(2, "Split", b.column(r.rows, studentStream), parts)[0], 0)
 
 	b.output("p_before", tensorType(float, "answers"), b.op("Where", first, b.floats("nan", nil, float32(math.NaN())), probabilities[0]))

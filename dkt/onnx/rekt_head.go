@@ -15,9 +15,16 @@ const (
 	shortPause
 )
 
-// logits returns the logit of each of N questions, including the per-item corrections. planned is 1 for questions asked
-// at a planned date, and embedded is the result of embed.
-func (b rektBuilder) logits(q questions, planned, embedded value, r reading) value {
+// headLogits holds the logits of N questions, without corrections.
+type headLogits struct {
+	faded   value // after forgetting
+	unfaded value // before forgetting; set only with Shape.Floor
+	floor   value // for a new student; set only with Shape.Floor
+}
+
+// logits returns the logits of N questions. planned is 1 for questions asked at a planned date, and embedded is the
+// result of embed.
+func (b rektBuilder) logits(q questions, planned, embedded value, r reading) headLogits {
 	h := b.shape.Hidden
 	noItem := b.op("Equal", b.lookUp(q.item, []string{""}), 1)
 	rows := [streams]value{b.column(r.rows, studentStream), b.column(r.rows, skillStream), b.op("Where", noItem, 0, b.column(r.rows, itemStream))}
@@ -42,12 +49,12 @@ func (b rektBuilder) logits(q questions, planned, embedded value, r reading) val
 	}
 	output := b.op("Relu", a)
 	if !b.shape.Floor {
-		return b.op("Add", b.outputLayer(output, w), b.corrections(q.item))
+		return headLogits{faded: b.outputLayer(output, w)}
 	}
 	z, floor := b.outputLayer(output, b.matrix("w")), b.floors(embedded, noItem)
 	divisor := b.op("Sub", b.floats("one", nil, 1), b.sumRows(b.op("Mul", output, w), h)) // 1 + the amount forgotten (Y in kernels/DESIGN.md)
 	faded := b.op("Min", z, b.op("Add", floor, b.op("Mul", b.op("Relu", b.op("Sub", z, floor)), b.op("Reciprocal", divisor))))
-	return b.op("Add", faded, b.corrections(q.item))
+	return headLogits{faded: faded, unfaded: z, floor: floor}
 }
 
 // outputLayer returns the dot product of each row of output with w, plus the output bias.

@@ -24,14 +24,15 @@ const (
 
 // reading holds the LSTM states from which one run of the graph predicts its answers and questions.
 type reading struct {
-	table              // an empty row 0, then the input state's rows, then three rows per answer
-	rows         value // [T + Q, 3]: the row that each answer or question reads in each stream
-	lastAnswered value // the time of the student's last answer
-	state        table // the state after the answers
+	table               // an empty row 0, then the input state's rows, then three rows per answer
+	rows          value // [T + Q, 3]: the row that each answer or question reads in each stream
+	lastAnswered  value // the time of the student's last answer
+	firstPosition value // the position of the first of the T answers
+	state         table // the state after the answers
 }
 
 func (b rektBuilder) stateInputs() table {
-	width := 2 * b.shape.Hidden
+	width := 2*b.shape.Hidden + b.sumColumns()
 	names := b.optionalInput("state_names", tensorType(texts, "rows"), b.texts())
 	matrix := func(name value, kind, width int, empty value) value {
 		return b.inputAsLongAs("state_names", names, name, tensorType(kind, "rows", width), empty, width)
@@ -45,7 +46,7 @@ func (b rektBuilder) stateInputs() table {
 func (b rektBuilder) stateOutputs(s table) {
 	b.output("next_state_names", tensorType(texts, "next_rows"), s.names)
 	b.output("next_state_marks", tensorType(int64s, "next_rows", marks), s.marks)
-	b.output("next_state_cells", tensorType(float, "next_rows", 2*b.shape.Hidden), s.cells)
+	b.output("next_state_cells", tensorType(float, "next_rows", 2*b.shape.Hidden+b.sumColumns()), s.cells)
 }
 
 // readAnswers runs the LSTMs over the answers, starting from the state in the first argument. x is the LSTMs' input,
@@ -55,7 +56,8 @@ func (b rektBuilder) readAnswers(had table, a answers, x, names value, memory in
 	had = b.concatTables(table{b.texts(""), b.ints([]int{1, marks}, streams, -1, 0), b.floats("cells", []int{1, width}, make([]float32, width)...)}, had)
 	count := b.length(a.skill)
 	order := b.op("Range", 0, count, 1)
-	positions := b.op("Add", order, b.op("Add", b.op("ReduceMax", b.column(had.marks, positionMark), intAttribute("keepdims", 0)), 1))
+	r.firstPosition = b.op("Add", b.op("ReduceMax", b.column(had.marks, positionMark), intAttribute("keepdims", 0)), 1)
+	positions := b.op("Add", order, r.firstPosition)
 	firstRows := b.op("Add", b.op("Mul", order, streams), b.length(had.names))
 
 	hadSlots, slots, empty := b.assignSlots(had, names)

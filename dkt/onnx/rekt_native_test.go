@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"cohort/dkt/checkpoint"
@@ -24,18 +25,23 @@ type rektModel struct {
 	checkpoint.Model
 }
 
-// rektModels returns test models for each value of Shape.Clocks, with Shape.Floor, and without items. Noise is added to
-// the weights, because some are initialised to 0.
+// rektModels returns test models for each value of Shape.Clocks, with Shape.Floor, with the student correction, and
+// without items. Noise is added to the weights, because some are initialised to 0.
 func rektModels() map[string]rektModel {
 	all := map[string]rektModel{}
 	for name, c := range map[string]struct{ items, hidden, clocks int }{
 		"no clock": {20, 32, rekt.NoClock}, "one clock": {20, 32, rekt.OneClock}, "two clocks": {20, 32, rekt.TwoClocks},
 		"wide without items": {0, 64, rekt.TwoClocks}, "floor": {20, 32, rekt.TwoClocks}, "skills only": {0, 32, rekt.OneClock},
+		"corrected": {20, 32, rekt.NoClock}, "corrected with floor": {20, 32, rekt.TwoClocks},
 	} {
 		s := rekt.NewShape(6, c.items, c.hidden)
-		s.Clocks, s.Floor = c.clocks, name == "floor"
+		s.Clocks, s.Floor = c.clocks, strings.HasSuffix(name, "floor")
 		m, random := rektModel{kernels.InitParams(s, 42), checkpoint.Model{Skills: skills(s.Skills)}}, rand.New(rand.NewPCG(1, 2))
 		m.SkillsOnly = name == "skills only"
+		if strings.HasPrefix(name, "corrected") {
+			m.CorrectsStudents = true
+			m.UntrainedSkills = []int32{2}
+		}
 		for k := range m.Data {
 			m.Data[k] += 0.3 * (random.Float32() - 0.5)
 		}
@@ -173,8 +179,7 @@ func (n nativeReKT) question(skill, item string) rekt.Answer {
 	return q
 }
 
-func (n nativeReKT) probability(m *rekt.Memory, q rekt.Answer, item string) float64 {
-	logit := n.Ask(m, q)
+func (n nativeReKT) probability(logit float32, item string) float64 {
 	if k := slices.IndexFunc(n.Questions, func(q checkpoint.Question) bool { return q.Item == item }); k >= 0 {
 		logit += n.Questions[k].Correction()
 	}
@@ -184,13 +189,14 @@ func (n nativeReKT) probability(m *rekt.Memory, q rekt.Answer, item string) floa
 // native returns the expected outputs p_before and p for a whole history, with -1 in place of NaN.
 func (m rektModel) native(t *testing.T, c call) [][]float64 {
 	t.Helper()
-	predictor, err := rekt.NewPredictor(m.Params, "")
+	predictor, err := rekt.NewPredictor(m.ServedWeights(m.Params), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	n := nativeReKT{m, rekt.NewLane(predictor), map[string]int64{}}
 	var before, after []float64
 	remembered, known, at := &rekt.Memory{}, &rekt.Memory{}, c.AskTime/1000
+	observes := false
 	for k, skill := range c.Skill {
 		a := n.question(skill, entry(c.Item, k))
 		if a.Right, a.Answered = c.Correct[k] == 1, max(entry(c.Time, k), 0)/1000; c.Time == nil {
@@ -201,12 +207,19 @@ func (m rektModel) native(t *testing.T, c call) [][]float64 {
 		}
 		if k%memory == 0 {
 			remembered = &rekt.Memory{}
+			observes = false
 		}
 		if !c.joins(k) {
 			known = remembered.Frozen()
+			observes = m.CorrectsStudents && len(known.Answers) > 0
 		}
-		if before = append(before, -1); len(known.Answers) > 0 {
-			before[k] = n.probability(known, a, entry(c.Item, k))
+		logit, uncorrected := n.Predict(known, a)
+		before = append(before, -1)
+		if len(known.Answers) > 0 {
+			before[k] = n.probability(logit, entry(c.Item, k))
+		}
+		if observes {
+			remembered.Observe(float32(n.probability(uncorrected, entry(c.Item, k))), a.Right)
 		}
 		if n.Add(remembered, a); c.AskTime == 0 {
 			at = a.Answered
@@ -218,7 +231,7 @@ func (m rektModel) native(t *testing.T, c call) [][]float64 {
 	for k, skill := range c.AskSkill {
 		q := n.question(skill, entry(c.AskItem, k))
 		q.Asked, q.Planned = at, c.Planned
-		after = append(after, n.probability(remembered, q, entry(c.AskItem, k)))
+		after = append(after, n.probability(n.Ask(remembered, q), entry(c.AskItem, k)))
 	}
 	return [][]float64{before, after}
 }

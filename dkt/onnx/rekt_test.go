@@ -67,10 +67,12 @@ func TestTheGraphOfReKTIsTheModel(t *testing.T) {
 
 func TestStepsWithAStateSayWhatTheWholeHistoryDoes(t *testing.T) {
 	t.Parallel()
-	m := rektModels()["two clocks"]
-	file := m.export(t)
-	for name, c := range students() {
-		t.Run(name, func(t *testing.T) { agree(t, load(t, file).runCalls(c.steps()), m.native(t, c)) })
+	for _, model := range []string{"two clocks", "corrected with floor"} {
+		m := rektModels()[model]
+		file := m.export(t)
+		for name, c := range students() {
+			t.Run(model+"/"+name, func(t *testing.T) { agree(t, load(t, file).runCalls(c.steps()), m.native(t, c)) })
+		}
 	}
 }
 

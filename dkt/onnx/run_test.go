@@ -217,6 +217,8 @@ func (r runtime) runSimple(n node, in []array) array {
 		return broadcast(func(v []float64) float64 {
 			return float64(values[slices.Index(n.texts["keys_strings"], r.names[v[0]])+1])
 		}, x)
+	case "CumSum":
+		return cumulativeRows(x)
 	case "MatMul":
 		return matMul(x, in[1])
 	case "Transpose":

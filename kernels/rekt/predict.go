@@ -93,6 +93,7 @@ type Memory struct {
 	student    cell
 	skills     []skillMemory        // in order of first answer
 	items      map[int64]itemMemory // see KeepItems
+	errors     studentErrors        // see Observe
 }
 
 // itemMemory is the state of an item's LSTM.
@@ -130,7 +131,7 @@ type skillMemory struct {
 func (m *Memory) Clone() *Memory {
 	n := len(m.Answers)
 	return &Memory{
-		Answers: m.Answers[:n:n], generation: m.generation + 1, student: m.student,
+		Answers: m.Answers[:n:n], generation: m.generation + 1, student: m.student, errors: m.errors,
 		skills: append(make([]skillMemory, 0, len(m.skills)+1), m.skills...),
 	}
 }
@@ -296,6 +297,12 @@ func (l *Lane) begin(room []float32, bySkill, byItem int, w waits) unsafe.Pointe
 
 // Ask returns the logit of the question q, ignoring q.Right. An item of 0 asks by skill alone.
 func (l *Lane) Ask(m *Memory, q Answer) float32 {
+	logit, _ := l.Predict(m, q)
+	return logit
+}
+
+// Predict is like Ask, and also returns the logit without the student's correction (see Memory.Observe).
+func (l *Lane) Predict(m *Memory, q Answer) (logit, uncorrected float32) {
 	t, h := l.t, l.p.e.shape.Hidden
 	in := l.joined.at(0)
 	clear(in)
@@ -320,10 +327,12 @@ func (l *Lane) Ask(m *Memory, q Answer) float32 {
 	t.multiply(1, l.joined, l.p.e.w.join, t.starts, l.a)
 	t.relu(l.a.at(0), l.keep)
 	z, forgotten := l.logit(l.a.at(0), w)
-	if forgotten != 0 {
-		z, _, _ = fade(z, l.floor(q), forgotten)
+	if forgotten == 0 {
+		return z + m.errors.correction, z
 	}
-	return z
+	floor := l.floor(q)
+	faded, _, _ := fade(z, floor, forgotten)
+	return correctFaded(faded, z, floor, m.errors.correction), faded
 }
 
 // floor returns the logit of a question for a new student.
@@ -402,10 +411,12 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	t.relu(l.heads.data[:p.Skills()*h], l.keep)
 	for s := range logits {
 		z, forgotten := l.logit(l.heads.at(s), l.asked[s])
-		if forgotten != 0 {
-			z, _, _ = fade(z, p.floors[s], forgotten)
+		if forgotten == 0 {
+			logits[s] = z + m.errors.correction
+			continue
 		}
-		logits[s] = z
+		faded, _, _ := fade(z, p.floors[s], forgotten)
+		logits[s] = correctFaded(faded, z, p.floors[s], m.errors.correction)
 	}
 }
 

@@ -56,8 +56,8 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 	if want := input.Vocabulary(len(m.Skills), m.Inputs).Shape(p.Shape); p.Shape != want || len(m.Items) != p.Shape.Items {
 		return nil, inputf("the production weights %s have shape %+v, but their vocabulary implies %+v", c.a.Stage.Inputs["production"], p.Shape, want)
 	}
-	if c.data.ByTime() {
-		z, _, err = c.predictLater(ctx, p, m, engineSpec(m))
+	if c.needsReplica(m) {
+		z, _, err = c.predictAsReplica(ctx, p, m, engineSpec(m))
 	} else {
 		err = c.overwriteLogits(ctx, z, p, m, engineSpec(m))
 	}
@@ -141,8 +141,8 @@ type window struct {
 func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model) (*translation, error) {
 	ids := value.NewVocabulary(m.Skills)
 	known := make([]int32, len(c.data.Skills))
-	if !slices.ContainsFunc(c.data.Skills, func(name string) bool { _, ok := ids.Find(name); return ok }) {
-		return nil, inputf("the production model knows none of the data's %d skills, such as %q: register the model under another name", len(known), c.data.Skills[0])
+	if err := c.checkSharedSkills(ids); err != nil {
+		return nil, err
 	}
 	for k, name := range c.data.Skills {
 		id, ok := ids.Find(name)
@@ -174,6 +174,17 @@ func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model) (*tr
 		first = t.appendWindow(w, known, first)
 	}
 	return t, nil
+}
+
+// checkSharedSkills returns an error if a model's skills include none of the data's.
+func (c *comparison) checkSharedSkills(known *value.Vocabulary) error {
+	for _, name := range c.data.Skills {
+		if _, ok := known.Find(name); ok {
+			return nil
+		}
+	}
+	return inputf("the production model knows none of the data's %d skills, such as %q: register the model under another name",
+		len(c.data.Skills), c.data.Skills[0])
 }
 
 // testWindows cuts the test histories into windows of the given number of rows.

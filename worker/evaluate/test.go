@@ -115,8 +115,8 @@ func (out *tested) addTest(c *comparison, z []float32) (err error) {
 
 // predictCandidate returns the candidate's logits for the test answers, with and without items (see predictWithBySkill).
 func (c *comparison) predictCandidate(ctx context.Context, p *kernels.Params, m checkpoint.Model) (z, bySkill []float32, err error) {
-	if c.data.ByTime() {
-		return c.predictLater(ctx, p, m, c.s.Model)
+	if c.needsReplica(m) {
+		return c.predictAsReplica(ctx, p, m, c.s.Model)
 	}
 	e, err := train.NewEngine(c.env, c.a, p.Shape, c.s.Model, c.s.Train)
 	if err != nil {

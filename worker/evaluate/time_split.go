@@ -7,13 +7,10 @@ import (
 	"math"
 	"slices"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/value"
-	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
-	"cohort/kernels"
 	"cohort/worker/task"
 	"cohort/worker/train"
 )
@@ -53,25 +50,6 @@ func countNewSkillAnswers(data *train.Corpus) (n int64) {
 		}
 	}
 	return n
-}
-
-// predictLater returns a model's logits for the answers after the cutoff time, computed as a serving replica would. It
-// also returns the logits without items (see predictWithBySkill). The per-skill mean is used where a replica makes no
-// prediction.
-func (c *comparison) predictLater(
-	ctx context.Context, p *kernels.Params, m checkpoint.Model, spec jobfile.ModelSpec,
-) (z, bySkill []float32, err error) {
-	if !train.CanReplay(p.Shape.Architecture) {
-		if z, err = c.skillMeanLogits(); err == nil {
-			err = c.overwriteLogits(ctx, z, p, m, spec)
-		}
-		return z, nil, err
-	}
-	found, err := c.data.PredictAsReplica(p, m, train.KernelPath(c.env, c.s.Train), c.a.Task.Granted.Cores, c.simultaneous)
-	if err != nil || m.SkillsOnly {
-		return found.ByItem, nil, err
-	}
-	return found.ByItem, found.BySkill, nil
 }
 
 // findTimeOverlap checks whether the production model's training data extends past the candidate's cutoff time. It

@@ -61,6 +61,15 @@ type Reader interface {
 	Ask(q Row) float32
 }
 
+// CorrectingReader is the Reader of a kind whose models may set checkpoint.Model.CorrectsStudents.
+type CorrectingReader interface {
+	Reader
+	// Predict is like Ask, and also returns the logit without the student's correction.
+	Predict(q Row) (logit, uncorrected float32)
+	// Observe adds the error of a prediction to the student's correction. p is P(correct) without that correction.
+	Observe(p float32, right bool)
+}
+
 // Row is an answer or a question, with its skill and item given as the model's numbers.
 type Row struct {
 	Skill           int64 // negative for a skill that the model does not know

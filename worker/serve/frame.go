@@ -28,7 +28,7 @@ const answerColumns = 4
 func requiredColumns() []string { return frameColumns()[:3] }
 
 // jsonRow has the JSON text of one row's frameColumns. An absent column is nil.
-type jsonRow [answerColumns + 6][]byte
+type jsonRow [answerColumns + 7][]byte
 
 // frame collects the rows of a data frame by student. The students are in the order in which they
 // first appear.

@@ -140,18 +140,17 @@ func (m *served) parseNamed(at string, text []byte) (h history, err error) {
 // namedLists converts a sequence of the form {"skills": […], "correct": […], …} to data frame columns, without the
 // student column. It checks that the lists have equal lengths.
 func namedLists(at string, text []byte) (lists jsonRow, err error) {
-	// The list "together" is accepted but ignored; see orderedSequences for the reason.
-	names := append(append([]string{"together", "skills", "correct", "items"}, timeColumns()...), "times")
+	names := append(append([]string{"student", "skills", "correct", "items"}, timeColumns()...), "times")
 	for name, list := range jsonscan.Fields(text) {
 		if !isList(list) {
 			return lists, badRequest(`%s is %s; expected {"skills": [names], "correct": [0 or 1]}`, at, shortenValue(text))
 		}
 		switch k := slices.Index(names, string(name)); {
-		case k < 0:
+		case k <= 0:
 			return lists, badRequest("%s: field %.40q is unknown; expected skills and correct, and optionally items, times, elapsed, order and together", at, name)
 		case names[k] == "times":
 			lists[answerColumns] = list
-		case names[k] != "together":
+		default:
 			lists[k] = list
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cohort/coordinator/serving/scoring"
+	"cohort/dataplane"
 	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
@@ -22,17 +23,18 @@ type history struct {
 	cells   []timeCells // cells[k] belongs to answers[k]; the slice is shorter if the last answers have none
 }
 
-// timeCells are the unparsed time, response time and order number of an answer. They are parsed after the whole request has
-// been read, because their meaning depends on the zone and on the rest of the column.
+// timeCells are the unparsed time, response time, order number and submission of an answer. They are parsed after the
+// whole request has been read, because their meaning depends on the zone and on the rest of the column.
 type timeCells struct {
 	time, elapsed, order string
+	together             string
 	timed                bool // the row has a time column, although the cell may be empty
 }
 
 // timeColumns lists the optional columns that timeCells are read from. If a frame has several aliases of a column, the
 // first alias in this list is used.
 func timeColumns() []string {
-	return []string{"time", "time_us", "timestamp", "elapsed", "elapsed_ms", "order"}
+	return []string{"time", "time_us", "timestamp", "elapsed", "elapsed_ms", "order", "together"}
 }
 
 // newTimeCells returns a row's timeCells. cell returns the text of timeColumns()[c], and whether the row has that column.
@@ -48,6 +50,7 @@ func newTimeCells(cell func(c int) (string, bool)) (t timeCells) {
 	t.time, t.timed = first(0, 3)
 	t.elapsed, _ = first(3, 5)
 	t.order, _ = first(5, 6)
+	t.together, _ = first(6, 7)
 	return t
 }
 
@@ -86,9 +89,6 @@ func (q *query) readDate(values url.Values, now time.Time) (*time.Location, erro
 
 // orderedSequences returns the answers of each history with their times, in the order in which training reads them. It
 // adds a warning to q for each kind of input that it cannot use.
-//
-// The "together" column needs no handling. It only determines which earlier answers are known when an answer is
-// predicted, and /invocations predicts only after the last answer, when all answers are known.
 func (m *served) orderedSequences(q *query, zone *time.Location) [][]model.Answer {
 	sequences := make([][]model.Answer, len(q.rows))
 	r := timeReader{histories: q.rows, zone: zone, warnings: &q.warnings}
@@ -169,14 +169,21 @@ func (r *timeReader) read(k int, h history) (answers []model.Answer, timed bool)
 		}
 	}
 	if !timed {
+		for n := 1; n < len(cells); n++ {
+			h.answers[n].Simultaneous = cells[n].together != "" && value.ID(cells[n].together) == value.ID(cells[n-1].together)
+		}
 		return h.answers, false
 	}
 	slices.SortFunc(rows, func(a, b row) int {
 		return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.order, b.order), cmp.Compare(a.index, b.index))
 	})
 	answers = make([]model.Answer, len(rows))
+	var previous dataplane.Moment
 	for n, row := range rows {
 		a := h.answers[row.index]
+		moment := dataplane.Moment{Time: row.time, Together: value.ID(cells[row.index].together)}
+		a.Simultaneous = n > 0 && moment.Is(previous)
+		previous = moment
 		if value.Clock(row.time) {
 			a.Answered = row.time / 1000
 			a.Asked = a.Answered - int64(a.Elapsed)

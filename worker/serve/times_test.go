@@ -57,6 +57,7 @@ func stepPredictions(t *testing.T, r *serve.Replica, log []wire.StepAttempt, at 
 func TestInvocations_AgreeWithStepsOnTimedAnswers(t *testing.T) {
 	kinds := kindsOfModels()
 	kinds["rekt with clocks"] = ofClocks
+	kinds["rekt that corrects students"] = ofCorrectedStudents
 	log := randomLog(1030, 5) // longer than a ReKT model's memory
 	for k := 3; k < len(log); k += 4 {
 		log[k].Answered, log[k].Simultaneous = log[k-1].Answered, true

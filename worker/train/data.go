@@ -28,6 +28,7 @@ type Corpus struct {
 	validated []dataplane.History // source histories of the validation part
 	sampled   []dataplane.History // training students that supplement the validation students when fitting mastery thresholds; see fillSample
 	varied    []int32             // see checkpoint.Model.VariedSkills
+	untrained []int32             // see checkpoint.Model.UntrainedSkills
 	testCut   sequence.Options    // the options with which the test histories were cut into windows
 
 	// timed and until are set only for a split by time; see Corpus.After.
@@ -80,6 +81,7 @@ func LoadCorpus(
 		c.Items = sequence.KnownItems(parts[sequence.Train], c.ItemNames)
 		c.numbers = sequence.NumberItems(c.ItemNames, c.Items)
 		c.varied = c.variedSkills(parts[sequence.Train])
+		c.untrained = untrainedSkills(parts[sequence.Train], len(c.Skills))
 	}
 	c.sampled = fillSample(c.validated, parts[sequence.Train])
 	if split.ByTime() && split.Folds == 0 {

@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/kernels/vector"
@@ -14,27 +15,32 @@ import (
 )
 
 // predictTracks replays each history as a serving replica would, and returns its predictions as a mastery.Track.
-func predictTracks(p *kernels.Params, path vector.Path, threads int, c *Corpus, histories []dataplane.History) ([]mastery.Track, error) {
+func predictTracks(
+	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c *Corpus, histories []dataplane.History,
+) ([]mastery.Track, error) {
 	tracks := make([]mastery.Track, len(histories))
-	err := replayAll(p, path, threads, c.Window, len(tracks), func(r model.Reader, capacity, k int) {
-		h := histories[k]
-		tracks[k] = mastery.NewTrack(h, c.numbers, c.until[h.Student], p.Shape.Clocks != kernels.NoClock, c.readSkills(r, capacity, h))
+	corrections := correctionsByIndex(m, c.ItemNames)
+	err := replayAll(p, m, path, threads, c.Window, len(tracks), func(r replayer, k int) {
+		h := &histories[k]
+		tracks[k] = mastery.NewTrack(*h, c.numbers, c.until[h.Student], p.Shape.Clocks != kernels.NoClock, c.readSkills(r, h, corrections))
 	})
 	return tracks, err
 }
 
 // readSkills returns the callback that mastery.NewTrack calls for each row of h, in order. The callback adds the row to
-// r, and returns a function that predicts the row's skill after a pause.
-func (c *Corpus) readSkills(r model.Reader, capacity int, h dataplane.History) func(row int) func(pause int64) float32 {
-	answered, asked := sequence.TimesOf(h, 0, len(h.Skill))
+// r, and returns a function that predicts the row's skill after a pause. corrections is the result of correctionsByIndex.
+func (c *Corpus) readSkills(r replayer, h *dataplane.History, corrections []float32) func(row int) func(pause int64) float32 {
+	answered, asked := sequence.TimesOf(*h, 0, len(h.Skill))
+	student := r.begin(h)
+	student.itemCorrection = func(k int) float32 { return corrections[h.Item[k]] }
+	student.answer = func(k int) model.Row {
+		return model.Row{Skill: c.skillNumber(h.Skill[k]), Item: c.itemNumber(h.Item[k]), Right: h.Correct[k] == 1, Asked: asked[k], Answered: answered[k]}
+	}
 	return func(k int) func(pause int64) float32 {
-		if k%capacity == 0 {
-			r.Reset()
-		}
+		student.add(k)
 		skill := c.skillNumber(h.Skill[k])
-		r.Add(model.Row{Skill: skill, Item: c.itemNumber(h.Item[k]), Right: h.Correct[k] == 1, Asked: asked[k], Answered: answered[k]})
 		return func(pause int64) float32 {
-			return kernels.Sigmoid(r.Ask(model.Row{Skill: skill, Asked: answered[k] + pause, Planned: true}))
+			return kernels.Sigmoid(r.reader.Ask(model.Row{Skill: skill, Asked: answered[k] + pause, Planned: true}))
 		}
 	}
 }
@@ -116,13 +122,13 @@ func (c *Corpus) variedSkills(histories []dataplane.History) (varied []int32) {
 // fits them on students of the first corpus, and measures them on the test part of the second. version is the code
 // version of the train stage.
 func promiseMastery(
-	p *kernels.Params, path vector.Path, threads int, c, tested *Corpus, target float64, version int,
+	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c, tested *Corpus, target float64, version int,
 ) (*wire.MasteryResult, error) {
 	rule, students := mastery.ThresholdsOnly(), c.validated
 	if version >= stagekind.VersionAt(stagekind.Train, stagekind.MasteryEvidence) {
 		rule, students = mastery.NewRule(nil, c.varied), slices.Concat(c.validated, c.sampled)
 	}
-	tracks, err := predictTracks(p, path, threads, c, students)
+	tracks, err := predictTracks(p, m, path, threads, c, students)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +140,7 @@ func promiseMastery(
 			support.LowerTarget = &lower
 		}
 	}
-	if tracks, err = predictTracks(p, path, threads, tested, tested.Tested); err != nil {
+	if tracks, err = predictTracks(p, m, path, threads, tested, tested.Tested); err != nil {
 		return nil, err
 	}
 	result := mastery.Measure(tracks, rule, promise, threads)

@@ -68,7 +68,7 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 	s.Window, s.Split, s.Mastered.Right = 200, wire.Split{Test: 0.4, Valid: 0.3, Seed: 1}, 0.85
 	s.Train.Schedule, s.Train.Epochs, s.Train.Batch, s.Train.LR, s.Train.Kernels = "falling", 6, 0, 0, "auto"
 	env, a := r.env(0), r.assignment(0, s)
-	a.Stage.Version = stagekind.VersionAt(stagekind.Train, stagekind.MasteryEvidence)
+	a.Stage.Version = stagekind.VersionAt(stagekind.Train, stagekind.StudentCorrections)
 	result, err := Train(t.Context(), env, a)
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	slices.Reverse(c.validated)
-	again, err := promiseMastery(p, "", 3, c, c, 0.85, a.Stage.Version)
+	again, err := promiseMastery(p, m, "", 3, c, c, 0.85, a.Stage.Version)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,11 +95,11 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 		t.Errorf("got the result %s, %v; want %+v", result.Result, err, again)
 	}
 
-	tracks, err := predictTracks(p, "", 1, c, c.Tested)
+	tracks, err := predictTracks(p, m, "", 1, c, c.Tested)
 	if err != nil {
 		t.Fatal(err)
 	}
-	portable, err := predictTracks(p, "portable", 3, c, c.Tested[:20])
+	portable, err := predictTracks(p, m, "portable", 3, c, c.Tested[:20])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,12 +29,13 @@ func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, seat dkt.Member, 
 		return nil, err
 	}
 	_, unpredicted := consecutivePart(c.Parts[sequence.Train].Seqs, seat)
-	if earlier, valid := consecutivePart(c.Parts[sequence.Valid].Seqs, seat); j.validation.Weights == st.BestHash {
+	served := j.servingRules().ServedWeights(st.Best)
+	if earlier, valid := consecutivePart(c.Parts[sequence.Valid].Seqs, seat); j.validation.Weights == st.BestHash && served == st.Best {
 		sums.add(valid, j.validation.Logits[(&sequence.Set{Seqs: earlier}).Answers():])
-	} else { // the best epoch was validated before this task joined or resumed, so its logits must be recomputed
+	} else { // the best epoch was validated before this task joined or resumed, or with other embeddings for untrained skills
 		unpredicted = slices.Concat(unpredicted, valid)
 	}
-	if err := sums.predict(ctx, j.engine, st.Best, &sequence.Set{Seqs: unpredicted}); err != nil {
+	if err := sums.predict(ctx, j.engine, served, &sequence.Set{Seqs: unpredicted}); err != nil {
 		return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
 	}
 	if err := sums.addOtherMembers(ctx, r); err != nil {

@@ -1,11 +1,13 @@
 package train
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
 
 	"cohort/dataplane"
+	"cohort/dataplane/lake"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
@@ -60,24 +62,20 @@ type ReplicaLogits struct {
 	BySkill []float32 // logits as if the item were unknown
 }
 
-// PredictAsReplica predicts the test part the way a serving replica would. c must come from Corpus.After, and CanReplay
-// must be true for the model's kind. Unlike a model.Engine, it also reads and predicts answers on skills that the model
-// does not know. The last argument is passed to Corpus.Asked.
+// PredictAsReplica predicts the test part the way a serving replica would. c must have items (see WithItems), and
+// CanReplay must be true for the model's kind. Unlike a model.Engine, it applies the student's correction, and reads and
+// predicts answers on skills that the model does not know. The last argument is passed to Corpus.Asked.
 func (c *Corpus) PredictAsReplica(p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, simultaneous bool) (all ReplicaLogits, err error) {
-	items, numbers := c.timed.answers.Items, make([]int32, len(c.timed.answers.Items))
-	for k := range numbers {
-		numbers[k] = int32(k + 1)
+	items := c.ItemNames
+	if c.until != nil {
+		items = c.timed.answers.Items
 	}
-	reader, corrections := newRowReader(p.Shape, m, c.Skills, items), CorrectionsOf(m, items, numbers)
+	rows := newRowReader(p.Shape, m, c.Skills, items)
+	corrections := correctionsByIndex(m, items)
 	found := make([]ReplicaLogits, len(c.Tested))
-	err = replayAll(p, path, threads, c.Window, len(found), func(student model.Reader, capacity, k int) {
-		h, out := &c.Tested[k], &found[k]
-		reader.replay(student, h, c.Asked(*h, c.Window, simultaneous), capacity, func(row int) {
-			q := reader.answer(h, row)
-			out.ByItem = append(out.ByItem, student.Ask(q)+corrections[numbers[h.Item[row]]])
-			q.Item = 0
-			out.BySkill = append(out.BySkill, student.Ask(q))
-		})
+	err = replayAll(p, m, path, threads, c.Window, len(found), func(r replayer, k int) {
+		h := &c.Tested[k]
+		found[k] = rows.predict(r, h, c.Asked(*h, c.Window, simultaneous), corrections)
 	})
 	for _, one := range found {
 		all.ByItem, all.BySkill = append(all.ByItem, one.ByItem...), append(all.BySkill, one.BySkill...)
@@ -85,28 +83,67 @@ func (c *Corpus) PredictAsReplica(p *kernels.Params, m checkpoint.Model, path ve
 	return all, err
 }
 
-// replay feeds h to a model.Reader, and calls the callback for each row whose label is not kernels.Unasked. At that
-// point the reader has seen neither the row nor any answer that was submitted with it. The reader is reset every
-// capacity rows, so replay skips the rows before the last reset that precedes the first prediction.
-func (r *rowReader) replay(student model.Reader, h *dataplane.History, asked []uint8, capacity int, ask func(row int)) {
-	first := slices.IndexFunc(asked, func(right uint8) bool { return right != kernels.Unasked })
+// WithItems returns a corpus whose test histories have items. It reads them from the dataset if c was loaded for a model
+// that ignores items.
+func (c *Corpus) WithItems(ctx context.Context, b lake.Blobs) (*Corpus, error) {
+	if c.ItemNames != nil || c.until != nil {
+		return c, nil
+	}
+	answers, err := c.ReadAnswers(ctx, b)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the answers' items: %w", err)
+	}
+	items := make(map[string][]int32, len(answers.Students))
+	for k := range answers.Students {
+		items[answers.Students[k].Student] = answers.Students[k].Item
+	}
+	with := *c
+	with.ItemNames = answers.Items
+	with.Tested = slices.Clone(c.Tested)
+	for k := range with.Tested {
+		h := &with.Tested[k]
+		h.Item = items[h.Student]
+		if len(h.Item) != len(h.Skill) {
+			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", h.Student)
+		}
+	}
+	return &with, nil
+}
+
+// predict returns the logits of the rows of h whose label is not kernels.Unasked. It skips the rows before the last reset
+// that precedes the first prediction. corrections is the result of correctionsByIndex.
+func (r *rowReader) predict(with replayer, h *dataplane.History, labels []uint8, corrections []float32) (out ReplicaLogits) {
+	first := slices.IndexFunc(labels, func(right uint8) bool { return right != kernels.Unasked })
 	if first < 0 {
-		return
+		return out
 	}
-	moments := sequence.MomentsOf(*h)
-	added := 0
-	for row := first / capacity * capacity; row < len(asked); row++ {
-		if row%capacity == 0 {
-			student.Reset()
-			added = row
-		}
-		for ; added < int(moments[row]); added++ {
-			student.Add(r.answer(h, added))
-		}
-		if asked[row] != kernels.Unasked {
-			ask(row)
-		}
+	student := with.begin(h)
+	student.labels = labels
+	student.answer = func(row int) model.Row { return r.answer(h, row) }
+	student.itemCorrection = func(row int) float32 { return corrections[h.Item[row]] }
+	student.predict = func(row int, logit float32) {
+		q := r.answer(h, row)
+		q.Item = 0
+		out.ByItem = append(out.ByItem, logit)
+		out.BySkill = append(out.BySkill, with.reader.Ask(q))
 	}
+	for row := first / with.capacity * with.capacity; row < len(labels); row++ {
+		student.add(row)
+	}
+	return out
+}
+
+// correctionsByIndex returns the model's correction from training for each of the named items.
+func correctionsByIndex(m checkpoint.Model, items []string) []float32 {
+	numbers := make([]int32, len(items))
+	for k := range numbers {
+		numbers[k] = int32(k + 1)
+	}
+	corrections := make([]float32, len(items))
+	for number, correction := range CorrectionsOf(m, items, numbers) {
+		corrections[number-1] = correction
+	}
+	return corrections
 }
 
 // CanReplay reports whether the named model kind implements model.Replayer.
@@ -116,15 +153,14 @@ func CanReplay(name string) bool {
 	return ok
 }
 
-// replayAll calls f for each of n students, on several threads that each have their own reader. It passes f a capacity,
-// which is the number of answers after which a replica resets its reader.
-func replayAll(p *kernels.Params, path vector.Path, threads, window, n int, f func(r model.Reader, capacity, student int)) error {
+// replayAll calls f for each of n students, on several threads that each have their own reader.
+func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads, window, n int, f func(r replayer, student int)) error {
 	kind, _ := kinds.Find(p.Shape.Architecture)
-	replayer, ok := kind.(model.Replayer)
+	replaying, ok := kind.(model.Replayer)
 	if !ok {
 		return inputf("a model of kind %q cannot read one answer at a time", p.Shape.Architecture)
 	}
-	newReader, err := replayer.Readers(p, path)
+	newReader, err := replaying.Readers(m.ServedWeights(p), path)
 	if err != nil {
 		return fmt.Errorf("kernels: %w", err)
 	}
@@ -132,9 +168,12 @@ func replayAll(p *kernels.Params, path vector.Path, threads, window, n int, f fu
 	var running sync.WaitGroup
 	for first := range threads {
 		running.Go(func() {
-			r := newReader()
+			r := replayer{reader: newReader(), capacity: capacity}
+			if m.CorrectsStudents {
+				r.corrector, _ = r.reader.(model.CorrectingReader)
+			}
 			for k := first; k < n; k += threads {
-				f(r, capacity, k)
+				f(r, k)
 			}
 		})
 	}

@@ -169,14 +169,14 @@ type trained struct {
 }
 
 // promiseMastery fits the model's mastery thresholds, and measures them on the test answers.
-func (j *Job) promiseMastery(ctx context.Context, p *kernels.Params) (_ *wire.MasteryResult, err error) {
+func (j *Job) promiseMastery(ctx context.Context, p *kernels.Params, m checkpoint.Model) (_ *wire.MasteryResult, err error) {
 	tested := j.data
 	if j.data.ByTime() {
 		if tested, err = j.data.After(ctx, j.env.Blobs, j.data.Set.Cut.At); err != nil {
 			return nil, err
 		}
 	}
-	return promiseMastery(p, j.path, j.threads, j.data, tested, j.mastered.Right, j.version)
+	return promiseMastery(p, m, j.path, j.threads, j.data, tested, j.mastered.Right, j.version)
 }
 
 // putChoices stores the settings that training chose and that later stages need, and adds them to outputs.
@@ -208,6 +208,9 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		Membership: &j.membership,
 	})
 	m := checkpoint.Model{Skills: j.data.Skills, Items: j.data.Items, Inputs: j.data.Inputs, Cell: j.cell, SkillsOnly: j.data.skillsOnly()}
+	rules := j.servingRules()
+	m.CorrectsStudents = rules.CorrectsStudents
+	m.UntrainedSkills = rules.UntrainedSkills
 	if j.version >= clockRules {
 		if m.Questions = j.questions; !j.sharesFinish() {
 			if m.Questions, err = j.sumQuestions(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
@@ -224,7 +227,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	}
 	var mastered *wire.MasteryResult
 	if j.mastered.Right > 0 {
-		if mastered, err = j.promiseMastery(ctx, st.Best); err != nil {
+		if mastered, err = j.promiseMastery(ctx, st.Best, m); err != nil {
 			return r, err
 		}
 		m.Mastered = &mastered.MasteryPromise

@@ -66,7 +66,7 @@ func (Kind) Readers(p *kernels.Params, path vector.Path) (func() model.Reader, e
 	return func() model.Reader { return &reader{lane: rekt.NewLane(predictor)} }, err
 }
 
-// reader implements model.Reader.
+// reader implements model.CorrectingReader.
 type reader struct {
 	lane   *rekt.Lane
 	memory *rekt.Memory
@@ -80,3 +80,9 @@ func (r *reader) Reset() {
 func (r *reader) Add(a model.Row) { r.lane.Add(r.memory, rekt.Answer(a)) }
 
 func (r *reader) Ask(q model.Row) float32 { return r.lane.Ask(r.memory, rekt.Answer(q)) }
+
+func (r *reader) Predict(q model.Row) (logit, uncorrected float32) {
+	return r.lane.Predict(r.memory, rekt.Answer(q))
+}
+
+func (r *reader) Observe(p float32, right bool) { r.memory.Observe(p, right) }

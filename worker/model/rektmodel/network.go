@@ -43,7 +43,7 @@ func (Kind) OpenNetwork(m model.Stored) (model.Network, error) {
 	if m.Shape.Items != len(m.Info.Items) {
 		return nil, fmt.Errorf("the model has weights for %d items, but lists %d item names", m.Shape.Items, len(m.Info.Items))
 	}
-	predictor, err := rekt.NewPredictor(m.Params, m.Path)
+	predictor, err := rekt.NewPredictor(m.Info.ServedWeights(m.Params), m.Path)
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the caller names the model
 	}
@@ -65,7 +65,7 @@ func (Kind) OpenNetwork(m model.Stored) (model.Network, error) {
 	}
 	lanes := make([]batch.Lane[run], m.Threads)
 	for k := range lanes {
-		lanes[k] = lane{rekt.NewLane(predictor), rule}
+		lanes[k] = lane{Lane: rekt.NewLane(predictor), rule: rule, correctsStudents: m.Info.CorrectsStudents, trained: n.trained}
 	}
 	n.Batcher = batch.New(lanes, m.Queue, m.Observe)
 	return n, nil
@@ -108,6 +108,8 @@ type state struct {
 	// may add answers to that group, and they are predicted from this snapshot.
 	asked *rekt.Memory
 	clock mastery.Clock
+	// observes is true if the errors on the latest group of answers count for the student's correction.
+	observes bool
 }
 
 // around holds the model's predictions just before and just after an answer.
@@ -160,7 +162,7 @@ type run struct {
 	answers  []rekt.Answer
 	names    func(k int) string // returns the skill name of answer k
 	steps    bool               // set by Step: also record the trace and update the masteries
-	joins    func(k int) bool   // whether answer k was given together with the previous answer; set if steps is true
+	joins    func(k int) bool   // whether answer k was given together with the previous answer
 	state    state              // the initial state, updated in place
 	trace    []around           // predictions for the recalled answers (see model.Questions.Recall) and the request's answers
 	at       rekt.Answer        // holds the time at which the questions are asked; the zero value means right after the last answer
@@ -182,6 +184,9 @@ type run struct {
 type lane struct {
 	*rekt.Lane
 	rule *mastery.Rule
+
+	correctsStudents bool              // see checkpoint.Model
+	trained          model.Corrections // see network
 }
 
 func (l lane) Serve(next func() *run, ended func(*run, error)) error {
@@ -191,17 +196,14 @@ func (l lane) Serve(next func() *run, ended func(*run, error)) error {
 	for r := next(); r != nil; r = next() {
 		r.state.memory.KeepItems()
 		switch {
-		case r.stateOnly:
-			for k := range r.answers {
-				l.add(r, k, unpredicted)
-			}
-		case r.steps:
+		case r.steps && !r.stateOnly:
 			l.addMoments(r)
 			mastery.Encode(r.state.mastery)
+		case l.correctsStudents: // the state depends on the predictions
+			l.addMoments(r)
 		default:
-			for _, a := range r.answers {
-				r.state.makeRoom(r.capacity)
-				l.Add(r.state.memory, a)
+			for k := range r.answers {
+				l.add(r, k, prediction{logit: unpredicted})
 			}
 		}
 		at := r.at
@@ -246,6 +248,7 @@ func (s *state) makeRoom(capacity int) {
 	if len(s.memory.Answers) == capacity {
 		s.memory, s.trace = &rekt.Memory{}, slices.Clone(s.trace[max(0, len(s.trace)-infer.Remembered):])
 		s.memory.KeepItems()
+		s.observes = false
 	}
 }
 
@@ -260,26 +263,45 @@ func (l lane) addMoments(r *run) {
 		asked := s.asked
 		if asked == nil || !r.joins(from) {
 			s.makeRoom(r.capacity)
+			s.observes = l.correctsStudents && len(s.memory.Answers) > 0
 			if asked = s.memory; end == len(r.answers) {
 				s.asked = s.memory.Frozen()
 			}
 		}
-		logits := make([]float32, end-from)
-		for k := range logits {
-			if logits[k] = unpredicted; len(asked.Answers) > 0 {
-				logits[k] = l.Ask(asked, r.answers[from+k])
+		predictions := make([]prediction, end-from)
+		for k := range predictions {
+			predictions[k].logit = unpredicted
+			if len(asked.Answers) > 0 {
+				predictions[k].logit, predictions[k].uncorrected = l.Predict(asked, r.answers[from+k])
 			}
 		}
-		for k, before := range logits {
+		for k, before := range predictions {
 			l.add(r, from+k, before)
 		}
 	}
 }
 
-// add adds answer k to a run's state. logit is the answer's prediction, which is stored in the trace.
-func (l lane) add(r *run, k int, logit float32) {
+// prediction holds the logits before an answer, with and without the student's correction. Neither has the item's
+// correction.
+type prediction struct{ logit, uncorrected float32 }
+
+// remember adds an answer to the memory of s, which must have room for it, and updates the student's correction. That
+// correction never uses live item statistics, so that a state depends only on the student's own answers.
+func (l lane) remember(s *state, a rekt.Answer, before prediction) {
+	l.Add(s.memory, a)
+	if s.observes {
+		s.memory.Observe(kernels.Sigmoid(before.uncorrected+l.trained.Of(a.Item)), a.Right)
+	}
+}
+
+// add adds answer k to a run's state. If r.steps is set, it also updates the trace and the skill's mastery.
+func (l lane) add(r *run, k int, before prediction) {
 	s, a := &r.state, r.answers[k]
 	s.makeRoom(r.capacity)
+	if !r.steps {
+		l.remember(s, a, before)
+		return
+	}
 	m := s.masteryOf(a.Skill)
 	if m == nil {
 		s.mastery = append(s.mastery, mastery.Skill{Skill: a.Skill, P: l.ask(r, rekt.Answer{Skill: a.Skill, Asked: a.Asked})})
@@ -288,10 +310,10 @@ func (l lane) add(r *run, k int, logit float32) {
 			m.Name = r.names(k)
 		}
 	}
-	l.Add(s.memory, a)
+	l.remember(s, a, before)
 	m.Add(s.position, a.Right, l.ask(r, rekt.Answer{Skill: a.Skill, Asked: a.Answered}))
 	s.position++
-	one := around{a.Item, logit, m.P, l.updateVerdict(r, k, m)}
+	one := around{a.Item, before.logit, m.P, l.updateVerdict(r, k, m)}
 	r.trace, s.trace = append(r.trace, one), append(s.trace, one)
 }
 
@@ -324,6 +346,7 @@ func (n *network) AfterEach(ctx context.Context, sequences [][]model.Answer, at 
 		} else if r.answers = n.readAll(remembered); at != 0 {
 			r.at = rekt.Answer{Asked: max(at, last), Planned: true}
 		}
+		r.joins = func(k int) bool { return remembered[k].Simultaneous }
 		runs[k], p[k] = r, r.p
 	}
 	if err := n.Run(ctx, large, runs...); err != nil {
@@ -350,7 +373,7 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 	case ok && s.continues(from, read) && s.position-from+q.Recall <= uint64(len(s.trace)):
 		o.From, at = "state", int(s.position-from)
 		r.trace = slices.Clip(s.trace[len(s.trace)-at-int(q.Recall):])
-		r.state = state{s.position, s.memory.Clone(), slices.Clip(s.trace), s.mastery, s.asked, s.clock}
+		r.state = state{s.position, s.memory.Clone(), slices.Clip(s.trace), s.mastery, s.asked, s.clock, s.observes}
 		if at < len(read) {
 			r.state.mastery = append(make([]mastery.Skill, 0, len(s.mastery)+1), s.mastery...)
 		}

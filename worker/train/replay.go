@@ -1,0 +1,80 @@
+package train
+
+import (
+	"cohort/dataplane"
+	"cohort/dkt/sequence"
+	"cohort/kernels"
+	"cohort/worker/model"
+)
+
+// replay feeds one history to a model.Reader, as a serving replica would.
+type replay struct {
+	replayer
+	answer         func(row int) model.Row
+	itemCorrection func(row int) float32 // the correction from training
+
+	// predict, if not nil, is called for each row that is not kernels.Unasked in labels. The reader has then seen neither
+	// the row nor any answer that was submitted with it. logit includes all corrections.
+	predict func(row int, logit float32)
+	labels  []uint8
+
+	moments []int32 // see sequence.MomentsOf
+	// expected holds P(correct), without the student's correction, of the latest submission's rows. It is empty if their
+	// errors do not count.
+	expected []float32
+}
+
+// replayer is a reader that is used for one history after another.
+type replayer struct {
+	reader    model.Reader
+	corrector model.CorrectingReader // the same reader; nil unless the model corrects students
+	capacity  int                    // number of answers after which a replica resets its reader
+}
+
+// begin returns a replay of h. The caller sets its functions.
+func (r replayer) begin(h *dataplane.History) *replay {
+	return &replay{replayer: r, moments: sequence.MomentsOf(*h)}
+}
+
+// add adds a row to the reader. The rows must be consecutive, and the first must be a multiple of the capacity.
+func (r *replay) add(row int) {
+	first := int(r.moments[row])
+	switch {
+	case row%r.capacity == 0:
+		r.reader.Reset()
+		r.expected = r.expected[:0]
+	case row == first:
+		r.predictSubmission(row)
+	}
+	a := r.answer(row)
+	r.reader.Add(a)
+	if len(r.expected) > 0 {
+		r.corrector.Observe(r.expected[row-first], a.Right)
+	}
+}
+
+// predictSubmission predicts the submission that begins at the given row.
+func (r *replay) predictSubmission(first int) {
+	r.expected = r.expected[:0]
+	for row := first; row < len(r.moments) && int(r.moments[row]) == first; row++ {
+		wanted := r.predict != nil && r.labels[row] != kernels.Unasked
+		if !wanted && r.corrector == nil {
+			continue
+		}
+		logit := r.ask(row)
+		if wanted {
+			r.predict(row, logit)
+		}
+	}
+}
+
+// ask returns a row's logit with all corrections, and extends r.expected if the model corrects students.
+func (r *replay) ask(row int) float32 {
+	byItem := r.itemCorrection(row)
+	if r.corrector == nil {
+		return r.reader.Ask(r.answer(row)) + byItem
+	}
+	logit, uncorrected := r.corrector.Predict(r.answer(row))
+	r.expected = append(r.expected, kernels.Sigmoid(uncorrected+byItem))
+	return logit + byItem
+}
