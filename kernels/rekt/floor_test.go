@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// For any weights and history, a later date never raises the logit. The logit also never falls below the smaller of its
+// For any weights, history and student correction, a later date never raises the logit. The logit also never falls below the smaller of its
 // value after ten minutes and a new student's logit. The comparisons are exact.
 func TestLane_ForgetsNoFurtherThanANewStudent(t *testing.T) {
 	const minute, day = int64(60_000), int64(86_400_000)
@@ -30,6 +30,10 @@ func TestLane_ForgetsNoFurtherThanANewStudent(t *testing.T) {
 		for step := range q.In {
 			lane.Add(m, answerAt(s, &q, step))
 		}
+		right := rapid.Bool().Draw(t, "sign of the correction")
+		for range rapid.IntRange(0, 20).Draw(t, "observed errors") {
+			m.Observe(0.5, right)
+		}
 		now := slices.Max(q.Answered)
 		for k := range int64(6 * 8) {
 			ask := Answer{Skill: k%6 - 1, Item: k/6 - 1, Asked: now + 10*minute, Planned: true}
@@ -40,6 +44,13 @@ func TestLane_ForgetsNoFurtherThanANewStudent(t *testing.T) {
 				z := lane.Ask(m, ask)
 				if z > previous || z < least {
 					t.Fatalf("%+v: logit %g after %d ms, want from %g to %g", ask, z, pause, least, previous)
+				}
+				if ask.Item == 0 && ask.Skill >= 0 {
+					all := make([]float32, s.Skills)
+					lane.AskAllAt(m, ask, all)
+					if all[ask.Skill] != z {
+						t.Fatalf("%+v: got the logit %g among all skills, want %g", ask, all[ask.Skill], z)
+					}
 				}
 				if z < previous {
 					faded++

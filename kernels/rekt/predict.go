@@ -100,6 +100,9 @@ type Memory struct {
 type itemMemory struct {
 	last int // index of the last answer on the item
 	cell cell
+	// pending is true if cell does not include the last answer yet. Most items are never asked again, so Add leaves that
+	// step to the next question or answer on the item.
+	pending bool
 }
 
 // KeepItems makes m cache the state of each item that is asked, until ForgetItems is called. Otherwise that state is
@@ -246,8 +249,16 @@ func (l *Lane) Add(m *Memory, a Answer) {
 		m.skills = append(m.skills, skillMemory{a.Skill, n, l.step(m, skill, a, cell{})})
 	}
 	if of, kept := m.items[a.Item]; kept {
-		m.items[a.Item] = itemMemory{n, l.step(m, item, a, of.cell)}
+		m.items[a.Item] = itemMemory{last: n, cell: l.caughtUp(m, of).cell, pending: true}
 	}
+}
+
+// caughtUp returns an item's state with its pending answer, if it has one. The result must replace the cached state.
+func (l *Lane) caughtUp(m *Memory, of itemMemory) itemMemory {
+	if !of.pending {
+		return of
+	}
+	return itemMemory{last: of.last, cell: l.step(m, item, m.Answers[of.last], of.cell)}
 }
 
 // itemCell returns the state of an item's LSTM and the gap since the last answer on the item. It returns zero values if
@@ -255,10 +266,14 @@ func (l *Lane) Add(m *Memory, a Answer) {
 // few.
 func (l *Lane) itemCell(m *Memory, id int64) (c cell, ago int) {
 	of, kept := m.items[id]
+	if of.pending {
+		of = l.caughtUp(m, of)
+		m.items[id] = of
+	}
 	if !kept {
 		for k := range m.Answers {
 			if m.Answers[k].Item == id {
-				of = itemMemory{k, l.step(m, item, m.Answers[k], of.cell)}
+				of = itemMemory{last: k, cell: l.step(m, item, m.Answers[k], of.cell)}
 			}
 		}
 		if m.items != nil {

@@ -267,6 +267,7 @@ func TestTimeSplit_PredictsWithTheEarlierHistory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	m.CorrectsStudents = false // the engine does not correct students
 	got, err := data.PredictAsReplica(p, m, "", 3, true)
 	if err != nil {
 		t.Fatal(err)

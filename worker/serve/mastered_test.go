@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dkt/checkpoint"
 	"cohort/worker/serve"
 )
 
@@ -21,6 +22,7 @@ func TestStep_CorrectAnswerKeepsMastered(t *testing.T) {
 	promise := &wire.MasteryPromise{Right: 0.85, From: []float64{0, 0.2, 0.4, 0.3}}
 	k := storeModel(t, func(k *storedModel) {
 		ofClocks(k)
+		k.describe = func(m *checkpoint.Model) { m.CorrectsStudents = true }
 		k.mastered = promise
 	})
 	r := startReplica(t, k.config(t))
