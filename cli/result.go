@@ -89,7 +89,7 @@ func (p *program) printResult(j wire.JobView) error {
 		if r.BySkill != nil {
 			rows = append(rows, measuredRow("  by skill alone", *r.BySkill))
 		}
-		for _, b := range []struct{ key, name string }{{"logistic", "logistic"}, {"skill_mean", "skill mean"}} {
+		for _, b := range []struct{ key, name string }{{"logistic", "logistic"}, {"starter", "starter"}, {"skill_mean", "skill mean"}} {
 			if m, ok := r.Baselines[b.key]; ok {
 				rows = append(rows, measuredRow(b.name, m))
 			}

@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -19,6 +20,35 @@ func (w *simCluster) awaitLiveAnswers(api *client.Client, version int, want int6
 	if got != want {
 		w.t.Errorf("version %d: got %d live answers, want %d", version, got, want)
 	}
+}
+
+func TestItemStatistics_LearnFromAnOpeningQuiz(t *testing.T) {
+	t.Parallel()
+	inTutorCluster(t, func(t *testing.T, w *simCluster, api *client.Client) {
+		w.questions(0)
+		const students = 20
+		quiz := []wire.Attempt{{ID: "1", Skill: "1", Item: "easy", Correct: true}, {ID: "2", Skill: "1", Item: "hard"}}
+		for student := range students {
+			if _, err := api.SendAttempts(t.Context(), "", fmt.Sprint("new ", student), quiz); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := api.SealAttempts(t.Context(), 0); err != nil {
+			t.Fatal(err)
+		}
+		w.questions(2 * students)
+		r, err := api.Items(t.Context(), "tutor", 1000)
+		if err != nil {
+			t.Fatal(err)
+		}
+		corrections := map[string]float64{}
+		for _, item := range r.Items {
+			corrections[item.Item] = item.Correction
+		}
+		if corrections["easy"] < 0.3 || corrections["hard"] > -0.3 {
+			t.Errorf("got the corrections %.2f and %.2f for the easy and the hard item", corrections["easy"], corrections["hard"])
+		}
+	})
 }
 
 func TestLiveMetrics_CountTheAnswersOfAVersionThatLostItsTraffic(t *testing.T) {

@@ -112,7 +112,7 @@ func TestAModelLearnsTheSameUnderAnyLeader(t *testing.T) {
 				t.Errorf("%+v, %v", r, err)
 			}
 			items, err := api.Items(t.Context(), "tutor", 0)
-			if err != nil || len(items.Items) < 2 || items.Items[0].Answers+items.Items[1].Answers != students*(rounds*4-1) {
+			if err != nil || len(items.Items) < 2 || items.Items[0].Answers+items.Items[1].Answers != students*rounds*4 {
 				t.Errorf("%+v, %v", items, err)
 			}
 			live, err := api.Live(t.Context(), "tutor", 0, 3660)

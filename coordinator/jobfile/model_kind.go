@@ -20,6 +20,9 @@ type ModelKind struct {
 
 	Items   bool // the model reads the item of each answer
 	Mastery bool // its replicas report which skills a student has mastered
+	// Untrained means that a version of the kind holds only settings. It accepts any skill, and learns the difficulty of
+	// skills and items from live answers.
+	Untrained bool
 	// Rules means that the kind supports model.forgetting, train.first_answers, train.length and train.batch_scaling.
 	Rules   bool
 	Lazy    bool // the kind supports train.lazy
@@ -78,11 +81,11 @@ func unknownKind() ModelKind {
 	}}
 }
 
-// ModelKinds returns the values of model.kind.
+// ModelKinds returns the values of model.kind, which are the kinds that can be trained.
 func ModelKinds() []string {
 	names := []string{DKT}
 	for _, name := range slices.Sorted(maps.Keys(modelKinds)) {
-		if name != "" {
+		if name != "" && !modelKinds[name].Untrained {
 			names = append(names, name)
 		}
 	}

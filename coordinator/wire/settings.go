@@ -87,7 +87,7 @@ func (s TrainSettings) Overlay(chosen map[string]json.RawMessage) (TrainSettings
 // test students.
 //
 // Inputs: "weights" and "shards". Optional inputs: "folds" and "best" (the tuned hyperparameters).
-// Result: {"test":{…},"test_by_skill":{…},"baselines":{"skill_mean":{…},"logistic":{…}}}.
+// Result: {"test":{…},"test_by_skill":{…},"baselines":{"skill_mean":{…},"logistic":{…},"starter":{…}}}.
 type TestSettings struct {
 	Window    int               `json:"window"`
 	Split     Split             `json:"split"`

@@ -111,7 +111,7 @@ type NextRequest struct {
 // NextReply is the recommended next question for a student, with the reason.
 type NextReply struct {
 	Student    string         `json:"student"`
-	Model      ServedModel    `json:"model"`
+	Model      ServedModel    `json:"model"`                 // has version 0 if no model is serving
 	Next       *AskedQuestion `json:"next"`                  // null if no question is eligible; reason explains why
 	Target     float64        `json:"target"`                // target P(correct)
 	Considered int            `json:"considered"`            // number of eligible questions

@@ -16,19 +16,20 @@ import (
 const (
 	skillMean = "skill_mean"
 	logistic  = "logistic"
+	starter   = "starter"
 )
 
-// baselines holds the metrics of two simple predictors, which ignore model.inputs. They are fitted on the model's
+// baselines holds the metrics of three simple predictors, which ignore model.inputs. They are fitted on the model's
 // sequences, so they depend on its history length, but that changes their AUC by less than 0.001. The measure methods
 // may run concurrently, and do nothing unless the settings enable baselines.
-type baselines struct{ skillMean, logistic metric.Binary }
+type baselines struct{ skillMean, logistic, starter metric.Binary }
 
 // byName returns the metrics by baseline name, or nil if the settings do not enable baselines.
 func (b *baselines) byName(c *comparison) map[string]metric.Binary {
 	if !c.s.Baselines {
 		return nil
 	}
-	return map[string]metric.Binary{skillMean: b.skillMean, logistic: b.logistic}
+	return map[string]metric.Binary{skillMean: b.skillMean, logistic: b.logistic, starter: b.starter}
 }
 
 func (b *baselines) measureSkillMean(c *comparison) (err error) {
@@ -47,8 +48,8 @@ func (b *baselines) measureSkillMean(c *comparison) (err error) {
 	return nil
 }
 
-// measureLogistic fits and measures the logistic regression. answers is the result of readAnswers, and is needed only if the
-// shards have no items.
+// measureLogistic fits and measures the logistic regression, and then the starter model on the same sequences. answers is
+// the result of readAnswers, and is needed only if the shards have no items.
 func (b *baselines) measureLogistic(c *comparison, answers *lake.Answers) (err error) {
 	if !c.s.Baselines {
 		return nil
@@ -61,6 +62,9 @@ func (b *baselines) measureLogistic(c *comparison, answers *lake.Answers) (err e
 	}
 	if b.logistic, err = baseline.Regression(learnt, test, o); err != nil {
 		return fmt.Errorf("logistic regression: %w", err)
+	}
+	if b.starter, err = metric.Compute(starterLogits(learnt, test, o.Skills), test.Right()); err != nil {
+		return fmt.Errorf("starter model: %w", err)
 	}
 	return nil
 }

@@ -92,7 +92,7 @@ func TestTheFirstModelIsComparedWithThePerSkillMean(t *testing.T) {
 	r := newRound(t, 1, traintest.NewStudents(120))
 	weights := r.trial(8)
 	e, out, result := r.evaluate(map[string]string{"weights": weights})
-	if out.Test != r.test(weights) || e.Of != wire.Measures(out.Test) || len(out.Baselines) != 2 {
+	if out.Test != r.test(weights) || e.Of != wire.Measures(out.Test) || len(out.Baselines) != 3 {
 		t.Errorf("measured as %+v, tested as %+v", out.Test, r.test(weights))
 	}
 	if e.Against != wire.Measures(out.Baselines["skill_mean"]) {

@@ -70,7 +70,7 @@ func TestTheWeightsAreTestedBesideTheBaselines(t *testing.T) {
 	if err := json.Unmarshal(out.Result, &got); err != nil {
 		t.Fatal(err)
 	}
-	if got.Test.AUC <= 0.5 || got.Test.Answers == 0 || len(got.Baselines) != 2 {
+	if got.Test.AUC <= 0.5 || got.Test.Answers == 0 || len(got.Baselines) != 3 {
 		t.Errorf("test %+v", got)
 	}
 	for name, b := range got.Baselines {

@@ -27,8 +27,8 @@ type Kind interface {
 // Description says what a kind of model can do.
 type Description struct {
 	jobfile.ModelKind
-	// Architecture describes the layout of the weights. It is nil for the built-in kinds, dkt and rekt, which need no
-	// registration with packages jobfile and kernels.
+	// Architecture describes the layout of the weights. It is nil for the built-in kinds, which are already
+	// registered with packages jobfile and kernels.
 	Architecture kernels.Architecture
 
 	Times        bool // the model reads the pauses between answers
@@ -46,7 +46,7 @@ type Data struct {
 }
 
 // Replayer is a Kind that can read a history one answer at a time, including answers on skills that it was not trained
-// on. A kind that sets Description.Mastery must implement Replayer.
+// on. A trained kind that sets Description.Mastery must implement Replayer.
 type Replayer interface {
 	// Readers returns a function that creates readers for the weights p. Their results equal those of a Network.
 	Readers(p *kernels.Params, path vector.Path) (func() Reader, error)

@@ -23,6 +23,10 @@ func (r *Replica) handleInvocations(w http.ResponseWriter, req *http.Request) {
 
 // predict parses a request, runs the model on its sequences and returns the encoded response.
 func (r *Replica) predict(ctx context.Context, w http.ResponseWriter, req *http.Request) ([]byte, error) {
+	if r.model.acceptsAnySkill() {
+		return nil, badRequest("version %d of model %s is the starter model, which has no list of skills to predict: "+
+			"use the student API until a trained model is deployed", r.model.version, r.model.name)
+	}
 	kind, err := contentType(req)
 	if err != nil {
 		return nil, err

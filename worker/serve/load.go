@@ -35,6 +35,9 @@ type served struct {
 	unknownAt *string // JSON path of the first unknown skill in a request; nil except in the per-request copy that predict makes
 }
 
+// acceptsAnySkill reports whether the model has no vocabulary, and treats all skills alike.
+func (m *served) acceptsAnySkill() bool { return len(m.skills) == 0 }
+
 // readSettings returns the settings of a stage of kind serve.
 func readSettings(stage wire.Stage) (s wire.ServeSettings, err error) {
 	if err := json.Unmarshal(stage.Settings, &s); err != nil {

@@ -75,7 +75,7 @@ func (s *Scorer) practisedSkills(steps []dataplane.Event, answers []model.Answer
 		place, seen := places[a.Skill]
 		if !seen {
 			place, places[a.Skill] = len(skills), len(skills)
-			skill := scores.Skill{Name: a.Name, P: scores.None, Mastery: scores.None, Unknown: a.Skill < 0}
+			skill := scores.Skill{Name: a.Name, P: scores.None, Mastery: scores.None, Unknown: a.Skill < 0 && !s.model.acceptsAnySkill()}
 			if a.Skill >= 0 {
 				skill.Name, skill.P = s.model.skills[a.Skill], o.P[a.Skill]
 			}

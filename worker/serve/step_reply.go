@@ -36,8 +36,11 @@ func (m *served) appendStepReply(b []byte, position uint64, o reply, questions [
 		}
 		b = appendP(append(append(b, m.quoted[k]...), ':'), v)
 	}
-	for _, s := range o.More {
-		b = appendP(append(append(append(b, ','), quoteJSON(s.Name)...), ':'), s.P)
+	for k, s := range o.More {
+		if len(o.P)+k > 0 {
+			b = append(b, ',')
+		}
+		b = appendP(append(append(b, quoteJSON(s.Name)...), ':'), s.P)
 	}
 	b = append(b, '}')
 	if len(o.Mastery) > 0 {
@@ -53,7 +56,10 @@ func (m *served) appendShortFields(b []byte, o reply, questions []model.Answer) 
 		b = append(append(b, `,"next":`...), m.quoted[next]...)
 		b = appendP(append(b, `,"next_p":`...), o.P[next])
 	}
-	b = appendUnknown(appendList(b, `,"asked":[`, o.Asked), questions)
+	b = appendList(b, `,"asked":[`, o.Asked)
+	if !m.acceptsAnySkill() {
+		b = appendUnknown(b, questions)
+	}
 	b = appendList(b, `,"before_uncorrected":[`, o.BeforeUncorrected)
 	if o.Beyond {
 		b = append(b, `,"beyond":true`...)

@@ -74,7 +74,7 @@ class ClusterTest(unittest.TestCase):
         epochs = list(self.model.metrics()["epoch"])
         self.assertIn(epochs, [list(range(1, last + 1)) for last in (9, 15, 27)])
         results, held_out = self.model.results(), self.model.predictions()
-        self.assertEqual(list(results.index), ["rekt", "by skill alone", "logistic", "skill mean"])
+        self.assertEqual(list(results.index), ["rekt", "by skill alone", "logistic", "skill mean", "starter"])
         self.assertEqual(len(held_out), results["answers"]["rekt"])
         self.assertAlmostEqual(((held_out["p"] > 0.5) == held_out["right"]).mean(), results["accuracy"]["rekt"], 2)
 

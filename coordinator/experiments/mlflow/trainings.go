@@ -183,7 +183,7 @@ func pointsOf(j *wire.Job, r wire.ComparedRun, members map[string]json.RawMessag
 		add("test_calibration_error", t.Calibration, 0)
 	}
 	baselines := decodeResult(members).Baselines
-	for _, name := range []string{"logistic", "skill_mean"} {
+	for _, name := range []string{"logistic", "starter", "skill_mean"} {
 		if m, ok := baselines[name]; ok {
 			add(name+"_auc", m.AUC, 0)
 		}

@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unsafe"
@@ -25,6 +26,7 @@ type Student struct {
 type practised struct {
 	Belief
 	key      string
+	first    uint64 // position of the first answer on the skill
 	position uint64 // of the last answer on the skill
 }
 
@@ -58,7 +60,7 @@ func (s *Student) Add(q wire.Question, correct bool, at int64) {
 	tracing := s.course.tracingOf(key)
 	k, found := s.search(key)
 	if !found {
-		s.skills = slices.Insert(s.skills, k, practised{key: strings.Clone(key), Belief: NewBelief(tracing, s.course.halfLife)})
+		s.skills = slices.Insert(s.skills, k, practised{key: strings.Clone(key), first: s.answers, Belief: NewBelief(tracing, s.course.halfLife)})
 	}
 	skill := &s.skills[k]
 	if key != s.last {
@@ -88,12 +90,29 @@ func (s *Student) find(skill string) *practised {
 	return nil
 }
 
+// Practised returns the student's skills, in the order in which the student met them.
+func (s *Student) Practised() (skills []string) {
+	byFirst := func(a, b practised) int { return cmp.Compare(a.first, b.first) }
+	for _, p := range slices.SortedFunc(slices.Values(s.skills), byFirst) {
+		skills = append(skills, p.key)
+	}
+	return skills
+}
+
 // Known returns the probability that the student knows a skill at a time in Unix milliseconds.
 func (s *Student) Known(skill string, at int64) float64 {
 	if p := s.find(skill); p != nil {
 		return p.KnownAt(at)
 	}
 	return s.course.tracingOf(s.course.keyOf(skill)).Prior
+}
+
+// Predict returns the probability of a correct answer to a question at a time in Unix milliseconds. It stands in for a
+// model's prediction while no model is serving.
+func (s *Student) Predict(q wire.Question, at int64) float64 {
+	ifKnown, ifNot := chancesOf(s.course.tracingOf(s.course.keyOf(q.Skill)), s.course.easiness[value.ID(q.Item)])
+	known := s.Known(q.Skill, at)
+	return known*ifKnown + (1-known)*ifNot
 }
 
 // IsDone reports whether the student can move on from a skill. Only errors undo that, so that a holiday does not lock

@@ -7,14 +7,15 @@ import (
 
 // Prediction is a model's prediction just before an answer, with facts about the student's history at that point.
 type Prediction struct {
-	P        float32 // P(correct), or -1 if the model made no prediction
-	Mastered bool    // the skill counted as mastered after the previous answer on it
-	Earlier  int8    // bucket for the number of earlier answers; an index in metric.EarlierGroups
-	Pause    int8    // bucket for the time since the previous answer on the skill; an index in metric.PauseGroups
-	Again    bool    // the student had answered the same question before
+	P         float32 // P(correct), or -1 if the model made no prediction
+	Mastered  bool    // the skill counted as mastered after the previous answer on it
+	Earlier   int8    // bucket for the number of earlier answers; an index in metric.EarlierGroups
+	Pause     int8    // bucket for the time since the previous answer on the skill; an index in metric.PauseGroups
+	Again     bool    // the student had answered the same question before
+	IsOpening bool    // the answer is part of the student's first submission
 }
 
-// Describe sets the fields Earlier, Pause and Again of each prediction. answers is the student's history in time order,
+// Describe sets the fields Earlier, Pause, Again and IsOpening of each prediction. answers is the student's history in time order,
 // and at[k] is the index of the answer that predictions[k] is for.
 func Describe(predictions []Prediction, at []uint64, answers []Answer) {
 	wanted := make(map[uint64][]*Prediction, len(at))
@@ -34,6 +35,7 @@ func Describe(predictions []Prediction, at []uint64, answers []Answer) {
 		for _, p := range wanted[uint64(k)] {
 			a := &answers[k]
 			p.Earlier, p.Pause, p.Again = metric.EarlierGroup(before), metric.FirstOnSkill, seen[value.Name(a.Item)]
+			p.IsOpening = before == 0
 			if previous, ok := last[value.Name(a.Skill)]; ok {
 				p.Pause = metric.PauseGroup(answers[previous].milliseconds(), a.asked())
 			}

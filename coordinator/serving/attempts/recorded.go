@@ -29,6 +29,9 @@ type Recorded struct {
 	sent        []sentAttempt
 }
 
+// NoAnswers returns the history of a student who has no attempts.
+func NoAnswers(student string) *Recorded { return &Recorded{history: &history{Student: student}} }
+
 // sentAttempt is an attempt of a request.
 type sentAttempt struct {
 	entry

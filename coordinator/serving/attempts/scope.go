@@ -33,6 +33,7 @@ func NewScope(model string, c wire.CourseSettings) *Scope {
 // withManifest returns a copy of the scope that has a version's skills and curriculum.
 func (s Scope) withManifest(m *wire.ModelManifest, hash string) *Scope {
 	s.skills = NewSkills(m.Skills)
+	s.skills.isOpen = m.Spec.Describe().Untrained
 	s.policy = advice.NewCourse(m.Skills, m.Curriculum)
 	s.key += "\x00" + hash
 	return &s
@@ -88,16 +89,23 @@ func (s *Scope) includes(to destination, skill string) bool {
 	case to.course == s.Course:
 		return true
 	}
-	return s.KeepHistory && (to.model == s.model || to.model == "" && s.knows(skill))
+	return s.KeepHistory && (to.model == s.model || (to.model == "" && (s.skills == nil || s.skills.Accepts(skill))))
 }
 
 func (s *Scope) knows(skill string) bool { return s.skills == nil || s.skills.Has(skill) }
 
 // Skills is the set of skills that a model knows.
-type Skills struct{ names *value.Vocabulary }
+type Skills struct {
+	names  *value.Vocabulary
+	isOpen bool
+}
 
 // NewSkills returns the set of the given skills.
-func NewSkills(names []string) *Skills { return &Skills{value.NewVocabulary(names)} }
+func NewSkills(names []string) *Skills { return &Skills{names: value.NewVocabulary(names)} }
+
+// Accepts reports whether the model can use answers on a skill. A model that is not trained knows no skill, so that it
+// claims no attempts of other models, but accepts every skill.
+func (s *Skills) Accepts(name string) bool { return s.isOpen || s.Has(name) }
 
 // Has reports whether the model knows a skill. It accepts the same spellings as a replica.
 func (s *Skills) Has(name string) bool {

@@ -35,9 +35,15 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	c := newChoice(q)
-	a, err := g.askAbout(r.Context(), g.resolveModel(r), history, (*timeline).end, questions{
-		list: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.wantedMasteries(), traces: true,
-	})
+	var a *modelAnswer
+	isUntrained := g.hasNoModel(r.Context(), g.resolveModel(r), student)
+	if isUntrained {
+		a, err = g.answerWithoutModel(history, c.asked, at)
+	} else {
+		a, err = g.askAbout(r.Context(), g.resolveModel(r), history, (*timeline).end, questions{
+			list: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.wantedMasteries(), traces: true,
+		})
+	}
 	if err != nil {
 		return modelFault(err)
 	}
@@ -54,8 +60,12 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 		reply.At = at.Format(time.RFC3339)
 	}
 	reply.Reason = reasonOf(&reply, c, a.seen.end() == 0)
+	if isUntrained {
+		reply.Reason = untrainedReason + reply.Reason
+	} else {
+		setVersionHeaders(w, a.model.Name, a.model.Version)
+	}
 	only.narrowNext(&reply)
-	setVersionHeaders(w, a.model.Name, a.model.Version)
 	g.markDegraded(w)
 	return writeJSON(w, reply)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 )
 
@@ -89,6 +90,15 @@ func explainPurpose(choice advice.SkillChoice, known float64) string {
 // the order of the curriculum. now is in Unix milliseconds; 0 means just after the last answer.
 func recommendSkill(student *advice.Student, skills []string, now int64) string {
 	return student.ChooseSkill(advice.SkillRequest{Skills: skills, MaxConsecutive: advice.MaxConsecutive, Now: cmp.Or(now, student.LastTime())}).Skill
+}
+
+// skillsToRecommend returns the skills among which the field next is chosen, or nil if the version's skills are not
+// available. A model without a vocabulary offers the skills that the student has practised.
+func skillsToRecommend(student *advice.Student, scope *attempts.Scope) []string {
+	if taught := student.Course().Taught(); len(taught) > 0 || scope.Skills() == nil {
+		return taught
+	}
+	return student.Practised()
 }
 
 // stuckAmong returns those of the skills on which the student is stuck.

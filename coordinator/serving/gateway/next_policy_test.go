@@ -43,6 +43,18 @@ func TestNext_UnlocksByTheProbabilityOfKnowing(t *testing.T) {
 	}
 }
 
+func TestNext_AnswersWithoutAModel(t *testing.T) {
+	o := newFakeCluster(t, "")
+	const body = `{"skills":["subtract","add"],"after":{"subtract":["add"]}}`
+	for k, want := range []string{"add", "add", "add", "subtract"} {
+		r := o.next("ann", body)
+		if r.Next.Skill != want || r.Model.Version != 0 || !strings.HasPrefix(r.Reason, "No model is serving") || r.Next.P < 0.25 || r.Next.P > 0.9 {
+			t.Fatalf("after %d correct answers: got %+v, want %s without a model", k, r, want)
+		}
+		o.attempt("ann", fmt.Sprint(k), "add", true)
+	}
+}
+
 func TestNext_LearnedSkillSatisfiesAPrerequisite(t *testing.T) {
 	t.Parallel()
 	for status, want := range map[string]int{wire.StatusLearning: 1, wire.StatusLearned: 0, wire.StatusDue: 0} {

@@ -126,9 +126,6 @@ func TestWrongRequestsForTheNextQuestionNameTheField(t *testing.T) {
 			t.Errorf("%.60s: %d %q, want %q", body, status, text, want)
 		}
 	}
-	if status, text, _ := o.send("/v1/students/ann/next", `{"skills":["1"]}`); status != http.StatusNotFound || !strings.Contains(text, "no model is deployed") {
-		t.Errorf("%d %s", status, text)
-	}
 	f := newFake(t)
 	o.deploy(deployed(trafficRoutes(100), []*fake{f}))
 	f.kill()

@@ -196,7 +196,7 @@ func (g *Gateway) requestAdvisedStep(
 	now := ask.request().At
 	next := ""
 	if student != nil && !ask.brief && !ask.omitNext {
-		next = recommendSkill(student, student.Course().Taught(), now)
+		next = recommendSkill(student, skillsToRecommend(student, seen.Scope()), now)
 	}
 	asked := len(ask.list)
 	if next != "" {
@@ -239,7 +239,7 @@ func (a *modelAnswer) unknownSkills(skills []string) (unknown []string, err erro
 		known = attempts.NewSkills(slices.Collect(maps.Keys(p)))
 	}
 	for _, skill := range skills {
-		if !known.Has(skill) && !slices.Contains(unknown, skill) {
+		if !known.Accepts(skill) && !slices.Contains(unknown, skill) {
 			unknown = append(unknown, skill)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/wire"
 )
 
 // learnedBy returns the hash of the item statistics that a version has learned since its deployment, or "" if there are
@@ -46,6 +47,23 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 	}
 	attempts.Describe(before, places, answers)
 	return before, nil
+}
+
+// newcomer is the student of PredictedForNewcomer. No student's ID has a zero byte.
+const newcomer = "\x00newcomer"
+
+// PredictedForNewcomer returns the predictions that a version makes for a student without answers, without its per-item
+// corrections. The request does not count in the live statistics, and has a low priority.
+func (g *Gateway) PredictedForNewcomer(ctx context.Context, name string, version int, list []wire.Question) (p []float64, err error) {
+	nobody := &timeline{Recorded: attempts.NoAnswers(newcomer)}
+	for part := range slices.Chunk(list, maxQuestions) {
+		a, _, err := g.askVersion(ctx, name, version, nobody, nil, questions{list: part, uncorrected: true, brief: true, masteries: []string{}})
+		if err != nil {
+			return nil, err
+		}
+		p = append(p, a.Asked...)
+	}
+	return p, nil
 }
 
 // askUncorrected asks a replica for the fields P and Mastered of PredictedBefore's result.

@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"cohort/coordinator/serving/itemreport"
+	"cohort/coordinator/serving/rating"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/metric"
+	"cohort/kernels"
 )
 
 // The splits (dimensions) by which each day's answers are grouped. Every answer is in exactly one group of each split,
@@ -117,18 +119,33 @@ func (c *liveCounts) addSegment(segment wire.AttemptSegment, groups map[group][]
 			if e.P < 0 || e.first < segment.First {
 				continue
 			}
-			sums, known := trained.find(e.item)
-			if live := learned[value.Name(e.item)]; live != nil {
-				sums.Excess += live.Excess
-				sums.Variance += live.Variance
-			}
-			bin, groups := int64(wire.BinOf(sums.Correct(e.P))), groupsOf(e, known)
+			p, known := correctedOf(e, trained, learned)
+			bin, groups := int64(wire.BinOf(p)), groupsOf(e, known)
 			if e.corrects {
 				c.add(days[e.first], groups, bin, e.wasRight, -1)
 			}
 			c.add(days[e.first], groups, bin, e.right, 1)
 		}
 	}
+}
+
+// correctedOf returns the prediction that a replica makes for an entry with the given live statistics, and whether the
+// item occurs in the training data.
+func correctedOf(e *entry, trained *trainedQuestions, learned checkpoint.LearnedSums) (p float64, known bool) {
+	sums, known := trained.find(e.item)
+	if live := learned[value.Name(e.item)]; live != nil {
+		sums.Excess += live.Excess
+		sums.Variance += live.Variance
+	}
+	var skill *checkpoint.LearnedQuestion
+	if trained.learnsSkills {
+		skill = learned[rating.SkillKey(e.skill)]
+	}
+	if skill == nil {
+		return sums.Correct(e.P), known
+	}
+	odds := float64(float64(e.P) * kernels.Exp(float64(rating.Easiness(skill.Question, sums))))
+	return odds / (odds + 1 - float64(e.P)), known
 }
 
 // writeCounts stores counts, and returns the hash of the blob.

@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service"
 	"cohort/coordinator/serving/itemreport"
+	"cohort/coordinator/serving/rating"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
@@ -125,6 +126,9 @@ func (s *Service) liveItems(ctx context.Context, v *state.View, m *wire.ServedMo
 	}
 	m.Learned = live.Position
 	for _, one := range live.Questions {
+		if rating.IsSkillKey(one.Item) {
+			continue
+		}
 		had, known := trained.find(one.Item)
 		item := compareWithTraining(had, one)
 		item.New = !known

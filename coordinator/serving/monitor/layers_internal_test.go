@@ -155,7 +155,8 @@ func (c *cluster) wantUnreferenced(hashes []string) {
 
 func TestLayers_AreNotWrittenBelowTheirLevel(t *testing.T) {
 	t.Parallel()
-	layered, _ := newLayeredCluster(t)
+	layered := newClusterAt(t, wire.LevelScale)
+	layered.sealLayers(layered.learnNow)
 	c := newClusterAt(t, wire.LevelScale-1)
 	c.sealLayers(c.learnNow)
 	if q := c.storedSums(); q.Bases != "" || !cmp.Equal(layered.learned(), c.learned()) {

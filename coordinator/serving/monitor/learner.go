@@ -48,10 +48,10 @@ func (l *learner) add(segment wire.AttemptSegment, answers map[group][]entry) {
 		l.live.addSegment(segment, l.servedOf(answers), l.trained, l.sums.Sums())
 		l.counted = true
 	}
-	if len(l.trained.all) > 0 {
+	if l.trained.learns() {
 		// Each segment is added separately, so that the layers do not depend on how many segments a leader commits at once.
 		added := checkpoint.LearnedSums{}
-		addTo(added, answers)
+		addTo(added, answers, l.trained)
 		l.sums.Add(segment.Last, added)
 	}
 }
@@ -75,7 +75,7 @@ func (l *learner) servedOf(answers map[group][]entry) map[group][]entry {
 // store writes the updated sums and counts to blobs, and returns the command that records them in the state.
 func (l *learner) store(ctx context.Context, b lake.Blobs) (c wire.PutQuestions, err error) {
 	c = wire.PutQuestions{Model: l.had.Model, Version: l.had.Version, Position: l.position, CheckIndex: l.had.ModifyIndex}
-	if len(l.trained.all) > 0 {
+	if l.trained.learns() {
 		if !l.layers {
 			l.sums.Flatten()
 		}

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/serving/attempts"
@@ -45,6 +46,8 @@ type Config struct {
 	// PredictedBefore returns a version's prediction just before each of the given attempts, without per-item
 	// corrections.
 	PredictedBefore func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Prediction, error)
+	// PredictedForNewcomer returns a version's predictions for a student without answers, without per-item corrections.
+	PredictedForNewcomer func(ctx context.Context, model string, version int, questions []wire.Question) ([]float64, error)
 	// AnswersOf returns a student's answers as a version sees them, and the indexes in that list of the attempts with
 	// the given Seqs.
 	AnswersOf func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Answer, []uint64, error)
@@ -62,7 +65,12 @@ type Service struct {
 type trainedQuestions struct {
 	all   []checkpoint.Question
 	items *value.Vocabulary // the item name of each element of all
+	// learnsSkills is true for a model that is not trained. It has no sums yet, and also learns sums for each skill.
+	learnsSkills bool
 }
+
+// learns reports whether the version updates its difficulties from live answers.
+func (q *trainedQuestions) learns() bool { return len(q.all) > 0 || q.learnsSkills }
 
 // find returns the sums of an item. known is false if the item does not occur in the training data.
 func (q *trainedQuestions) find(item string) (sums checkpoint.Question, known bool) {
@@ -145,7 +153,7 @@ func (s *Service) isTracked(ctx context.Context, v *state.View, model string, ve
 		return false
 	}
 	known, err := s.trainedOf(ctx, v, model, version)
-	return err == nil && len(known.all) > 0
+	return err == nil && known.learns()
 }
 
 // learn adds newly sealed attempts to the statistics of each version that has traffic, or has served attempts that are
@@ -193,7 +201,7 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 		return nil
 	}
 	known, err := s.trainedOf(ctx, v, model, version)
-	if err != nil || len(known.all) == 0 && v.Level() < wire.LevelLiveCounts {
+	if err != nil || (!known.learns() && v.Level() < wire.LevelLiveCounts) {
 		return err
 	}
 	l := learner{had: had, trained: known, counts: v.Level() >= wire.LevelLiveCounts, layers: v.Level() >= wire.LevelScale, sums: s.stacks.take(had)}
@@ -266,7 +274,8 @@ func (s *Service) trainedOf(ctx context.Context, v *state.View, model string, ve
 	for k, one := range info.Questions {
 		names[k] = one.Item
 	}
-	q := &trainedQuestions{info.Questions, value.NewVocabulary(names)}
+	kind := jobfile.ModelSpec{Kind: info.Shape.Architecture}.Describe()
+	q := &trainedQuestions{all: info.Questions, items: value.NewVocabulary(names), learnsSkills: kind.Untrained}
 	s.trained.Put(m.Weights, q)
 	return q, nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,6 +60,9 @@ func newClusterAt(t *testing.T, level int) *cluster {
 		},
 	}
 	c.Service = New(Config{Core: core, PredictedBefore: predict})
+	c.PredictedForNewcomer = func(_ context.Context, _ string, _ int, questions []wire.Question) ([]float64, error) {
+		return slices.Repeat([]float64{0.625}, len(questions)), nil
+	}
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
 	c.restoreWith(map[string]any{
 		"versions":    wire.ModelVersion{Model: "m", Version: 1, Weights: weights, Manifest: manifest},
@@ -192,7 +196,7 @@ func TestAnswersCountTheSameWheneverTheyAreLearnt(t *testing.T) {
 	for _, q := range step.learned().Questions {
 		answers += q.Answers
 	}
-	if answers != 195 { // the first answer of a student is not predicted
+	if answers != 200 {
 		t.Errorf("%d answers count", answers)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/serving/itemreport"
+	"cohort/coordinator/serving/rating"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
 	"cohort/dkt/checkpoint"
@@ -21,15 +22,17 @@ const studentRequests = 4
 
 // entry is an answer or a correction of an answer.
 type entry struct {
-	first    uint64 // Seq of the original answer; the entry's own Seq unless it is a correction
-	item     string
-	right    bool
-	corrects bool
-	wasRight bool // correctness of the entry that this entry corrects
-	time     int64
+	first       uint64 // Seq of the original answer; the entry's own Seq unless it is a correction
+	item, skill string
+	right       bool
+	corrects    bool
+	wasRight    bool // correctness of the entry that this entry corrects
+	time        int64
 
-	attempts.Prediction              // the prediction just before the answer
-	rated               *ratedAnswer // nil if the answer is not counted in the item report
+	attempts.Prediction // the prediction just before the answer
+	// opening is a newcomer's P(correct) for an answer of a student's first submission that has no Prediction; otherwise 0.
+	opening float32
+	rated   *ratedAnswer // nil if the answer is not counted in the item report
 }
 
 // group identifies a student's answers in one segment. They are all predicted from the same history.
@@ -82,7 +85,7 @@ func (s *Service) predictAttempts(
 			corrections = append(corrections, a)
 		default:
 			g := groupOf(v, a.Student, a.Seq)
-			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, right: a.Correct, time: a.Time})
+			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, skill: a.Skill, right: a.Correct, time: a.Time})
 		}
 	}
 	for _, a := range corrections {
@@ -95,7 +98,7 @@ func (s *Service) predictAttempts(
 		}
 		if a.Corrects == 0 { // the original answer was in a lost segment, so the correction counts as the answer
 			g := groupOf(v, a.Student, a.Seq)
-			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, right: a.Correct, time: a.Time})
+			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, skill: a.Skill, right: a.Correct, time: a.Time})
 			continue
 		}
 		first, wasRight, err := history.Version(a.Corrects)
@@ -104,7 +107,7 @@ func (s *Service) predictAttempts(
 		}
 		if first > of.Began {
 			g := groupOf(v, a.Student, first)
-			groups[g] = append(groups[g], entry{first: first, item: a.Item, right: a.Correct, time: a.Time, corrects: true, wasRight: wasRight})
+			groups[g] = append(groups[g], entry{first: first, item: a.Item, skill: a.Skill, right: a.Correct, time: a.Time, corrects: true, wasRight: wasRight})
 		}
 	}
 	return groups, forEachGroup(ctx, groups, func(ctx context.Context, g group, entries []entry) error {
@@ -119,19 +122,31 @@ func (s *Service) predictAttempts(
 	})
 }
 
-// addTo adds the answers to sums. For a correction, it first removes the corrected answer.
-func addTo(sums checkpoint.LearnedSums, groups map[group][]entry) {
+// addTo adds the answers to a version's sums. For a correction, it first removes the corrected answer.
+func addTo(sums checkpoint.LearnedSums, groups map[group][]entry, of *trainedQuestions) {
 	for _, entries := range groups {
-		for _, e := range entries {
-			if e.P < 0 || e.item == "" {
-				continue // there is no prediction, or the answer names no item
+		for k := range entries {
+			e := &entries[k]
+			if e.item != "" {
+				e.addTo(sums, e.item)
 			}
-			if e.corrects {
-				sums.Remove(e.item, e.P, e.wasRight)
+			if of.learnsSkills {
+				e.addTo(sums, rating.SkillKey(e.skill))
 			}
-			sums.Add(e.item, e.P, e.right)
 		}
 	}
+}
+
+// addTo adds an answer to the sums with the given key, unless the answer has no prediction.
+func (e *entry) addTo(sums checkpoint.LearnedSums, key string) {
+	p := cmp.Or(e.opening, e.P)
+	if p < 0 {
+		return
+	}
+	if e.corrects {
+		sums.Remove(key, p, e.wasRight)
+	}
+	sums.Add(key, p, e.right)
 }
 
 // forEachGroup calls do for each group, from up to studentRequests goroutines. It stops at the first error.
@@ -164,6 +179,37 @@ func (s *Service) predictGroup(ctx context.Context, of *wire.QuestionSums, histo
 	}
 	for k := range entries {
 		entries[k].Prediction = p[k]
+	}
+	if !history.JoinsByIdentity { // the sums of earlier feature levels lack first submissions, and an erasure must agree
+		return nil
+	}
+	return s.predictOpening(ctx, of, entries)
+}
+
+// predictOpening sets the field opening of the entries that need it. A model does not predict a student's first submission
+// in tests or live metrics, but an opening quiz says as much about its items as any later answer.
+func (s *Service) predictOpening(ctx context.Context, of *wire.QuestionSums, entries []entry) error {
+	var opening []*entry
+	var questions []wire.Question
+	for k := range entries {
+		if e := &entries[k]; e.IsOpening && e.P < 0 && e.item != "" {
+			opening = append(opening, e)
+			questions = append(questions, wire.Question{Skill: e.skill, Item: e.item})
+		}
+	}
+	if len(opening) == 0 {
+		return nil
+	}
+	trained, err := s.trainedOf(ctx, s.State.Read(), of.Model, of.Version)
+	if err != nil || !trained.learns() {
+		return err
+	}
+	p, err := s.PredictedForNewcomer(ctx, of.Model, of.Version, questions)
+	if err != nil {
+		return err
+	}
+	for k, e := range opening {
+		e.opening = float32(p[k])
 	}
 	return nil
 }

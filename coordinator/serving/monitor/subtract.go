@@ -73,8 +73,12 @@ func (s *Service) subtractFrom(ctx context.Context, v *state.View, had *wire.Que
 	if err != nil {
 		return "", err //nolint:wrapcheck // the error already names the operation
 	}
+	trained, err := s.trainedOf(ctx, v, had.Model, had.Version)
+	if err != nil {
+		return "", err
+	}
 	sums, part := learned.Sums(), checkpoint.LearnedSums{}
-	addTo(part, answers)
+	addTo(part, answers, trained)
 	if err := subtractPart(sums, part); err != nil {
 		return "", err
 	}

@@ -31,7 +31,12 @@ type erasing struct {
 
 func newErasing(t *testing.T) *erasing {
 	t.Helper()
-	c := &erasing{cluster: newCluster(t), draw: rand.New(rand.NewPCG(7, 7))}
+	return newErasingAt(t, wire.FeatureLevel)
+}
+
+func newErasingAt(t *testing.T, level int) *erasing {
+	t.Helper()
+	c := &erasing{cluster: newClusterAt(t, level), draw: rand.New(rand.NewPCG(7, 7))}
 	t.Cleanup(func() { c.check(c.log.Close()) })
 	c.apply(wire.CmdPutAudit, wire.PutAudit{Key: []byte("key")})
 	c.setReplicas(map[int]string{1: "replicas"})
@@ -163,6 +168,20 @@ func TestSubtract_EqualsReplay(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The sums from before the upgrade lack first submissions, so the erasure must not subtract them.
+func TestSubtract_UsesTheRulesFromBeforeAnUpgrade(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newErasingAt(t, wire.LevelJoinedAnswers-1)
+		c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+		c.addSegment()
+		c.learnNow()
+		c.request()
+		c.lead(t.Context())
+		c.checkEqualsReplay()
+	})
 }
 
 // loseLeader stops the leader when it proposes its first command. A new leader finishes the erasure, and then the old

@@ -7,6 +7,7 @@ import (
 	"cohort/worker/model"
 	"cohort/worker/model/dktmodel"
 	"cohort/worker/model/rektmodel"
+	"cohort/worker/model/startermodel"
 )
 
 var byName = map[string]model.Kind{} //nolint:gochecknoglobals // filled while packages are initialised, then only read
@@ -14,6 +15,7 @@ var byName = map[string]model.Kind{} //nolint:gochecknoglobals // filled while p
 var (
 	_ = Register(dktmodel.Kind{})
 	_ = Register(rektmodel.Kind{})
+	_ = Register(startermodel.Kind{})
 )
 
 // Register makes a kind known to job files, checkpoints and workers, and returns its name. Call it in the initialiser

@@ -72,7 +72,7 @@ export interface JobResult {
   test?: Measures
   test_by_skill?: Measures
   student_groups?: StudentGroup[]
-  baselines?: { logistic?: Measures; skill_mean?: Measures }
+  baselines?: { logistic?: Measures; starter?: Measures; skill_mean?: Measures }
   dataset?: {
     events: number
     answers?: number

@@ -23,6 +23,7 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
     { name: `This model, ${r.kind ?? 'dkt'}`, of: r.test },
     { name: 'This model, given only the skill', of: r.test_by_skill },
     { name: 'Logistic regression', of: r.baselines?.logistic },
+    { name: 'Starter model', of: r.baselines?.starter },
     { name: 'Per-skill mean', of: r.baselines?.skill_mean },
     {
       name: 'Production model at the time',

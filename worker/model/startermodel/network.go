@@ -1,0 +1,129 @@
+package startermodel
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/serving/rating"
+	"cohort/dkt/checkpoint"
+	"cohort/kernels"
+	"cohort/kernels/vector"
+	"cohort/worker/model"
+)
+
+// network serves a starter model. A step costs too little to need a queue, so it runs on the caller's goroutine.
+type network struct {
+	settings rating.Settings
+	rule     *mastery.Rule
+}
+
+func (*network) Path() vector.Path { return vector.Portable }
+func (*network) Queued() int       { return 0 }
+func (*network) Close()            {}
+
+// AfterEach implements model.Network. It always fails, because the model has no list of skills to predict.
+func (*network) AfterEach(context.Context, [][]model.Answer, int64, bool) ([][]float32, error) {
+	return nil, errors.New("the starter model has no list of skills")
+}
+
+// CorrectionsWith implements model.Corrector. The statistics of skills and of items are both stored as those of items.
+func (*network) CorrectionsWith(below model.Corrections, hash string, changed []checkpoint.LearnedQuestion) model.Corrections {
+	byKey := make(map[int64]model.ItemCorrection, len(changed))
+	for _, q := range changed {
+		byKey[model.UnknownNumber(q.Item)] = model.ItemCorrection{Live: []checkpoint.Question{q.Question}}
+	}
+	return append(slices.Clip(below), model.CorrectionLayer{Hash: hash, ByItem: byKey})
+}
+
+// question holds the numbers under which model.Corrections has a question's statistics. item is 0 if there is none.
+type question struct{ skill, item int64 }
+
+func questionOf(skill, item string) question {
+	q := question{skill: model.UnknownNumber(rating.SkillKey(skill))}
+	if item != "" {
+		q.item = model.UnknownNumber(item)
+	}
+	return q
+}
+
+// predict returns P(correct) of a question, given its logit without the question's easiness.
+func (q question) predict(logit float32, c model.Corrections) float32 {
+	sumsOf := func(number int64) (sums checkpoint.Question) {
+		if live := c.Find(number).Live; len(live) > 0 {
+			sums = live[0]
+		}
+		return sums
+	}
+	return kernels.Sigmoid(logit + rating.Easiness(sumsOf(q.skill), sumsOf(q.item)))
+}
+
+// Step implements model.Network.
+func (n *network) Step(_ context.Context, had model.State, from uint64, answers []model.Answer, q model.Questions) (o model.Outcome, err error) {
+	s, isCached := had.(*state)
+	switch {
+	case isCached && s.continues(from, answers, q.Recall):
+		o.From = "state"
+	case from == 0:
+		o.From = "window"
+		s = &state{}
+	default:
+		return model.Outcome{From: "need"}, nil
+	}
+	known := int(s.position - from)
+	trace := slices.Clone(s.trace[len(s.trace)-known-int(q.Recall):])
+	if known < len(answers) {
+		s = s.clone()
+		for _, a := range answers[known:] {
+			trace = append(trace, n.add(s, a))
+		}
+		s.remember(trace[len(trace)-(len(answers)-known):])
+		mastery.Encode(s.mastery)
+	}
+	o.State = s
+	describeAnswers(&o, trace, q)
+	n.predictQuestions(&o, s, q)
+	n.judgeSkills(&o, s, q)
+	return o, nil
+}
+
+// describeAnswers sets the predictions before each answer, and the masteries after it.
+func describeAnswers(o *model.Outcome, trace []traced, q model.Questions) {
+	for _, t := range trace {
+		o.Before = append(o.Before, float64(t.predict(t.logit, q.Corrections)))
+		o.After = append(o.After, t.mastery)
+		if q.AlsoUncorrected {
+			o.BeforeUncorrected = append(o.BeforeUncorrected, float64(t.predict(t.logit, nil)))
+		}
+	}
+}
+
+// predictQuestions predicts the questions and, if they are wanted, the skills that the student has practised.
+func (n *network) predictQuestions(o *model.Outcome, s *state, q model.Questions) {
+	for _, a := range q.All {
+		skill := &rating.Rating{}
+		if k := s.find(a.Skill); k >= 0 {
+			skill = &s.ratings[k]
+		}
+		o.Asked = append(o.Asked, questionOf(a.Name, a.Item).predict(n.settings.Logit(&s.student, skill), q.Corrections))
+	}
+	if !q.AllSkills {
+		return
+	}
+	for k := range s.mastery {
+		name := s.mastery[k].Name
+		p := questionOf(name, "").predict(n.settings.Logit(&s.student, &s.ratings[k]), q.Corrections)
+		o.More = append(o.More, model.OfSkill{Name: name, P: p})
+	}
+}
+
+func (n *network) judgeSkills(o *model.Outcome, s *state, q model.Questions) {
+	o.Mastery = s.mastery
+	if q.Masteries != nil {
+		o.Mastery = q.Masteries(s.mastery)
+	}
+	for k := range o.Mastery {
+		o.Judged = append(o.Judged, o.Mastery[k].Verdict.At(n.rule, s.clock, q.At))
+	}
+}
