@@ -116,8 +116,8 @@ func TestCourses_DoNotMix(t *testing.T) {
 			live, err := api.Live(t.Context(), model, 0, 3660)
 			items, itemsErr := api.Items(t.Context(), model, 0)
 			answered := slices.DeleteFunc(items.Items, func(i wire.LiveItem) bool { return i.Answers == 0 })
-			// A student's first answer may have no prediction.
-			if err != nil || itemsErr != nil || live.Answers < 5 || live.Answers > 6 || int64(len(answered)) != live.Answers {
+			// A student's first answer may have no prediction, but counts for its item.
+			if err != nil || itemsErr != nil || live.Answers < 5 || live.Answers > 6 || len(answered) != 6 {
 				t.Errorf("%s: got %d live answers on %d items, %v, %v; want its own", model, live.Answers, len(answered), err, itemsErr)
 			}
 		}

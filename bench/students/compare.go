@@ -25,11 +25,12 @@ func comparedRows() []string {
 	return []string{
 		fmt.Sprintf("cold read, %d clients", clients), fmt.Sprintf("attempt, %d clients", clients),
 		fmt.Sprintf("cold read, %d/s", steadyRate), fmt.Sprintf("attempt, %d/s", steadyRate),
+		fmt.Sprintf("next of %d skills", skills), fmt.Sprintf("next of %d items", candidateSkills*itemsPerSkill),
 	}
 }
 
-// compare measures the CPU time of a read and of an attempt with two binaries. Both clusters run throughout, and take
-// turns to receive requests.
+// compare measures the CPU time of a read, an attempt and a next question with two binaries. Both clusters run
+// throughout, and take turns to receive requests.
 func compare(ctx context.Context, o options, out io.Writer, log *slog.Logger) error {
 	if need := firstOther + o.pairs*roundStudents; o.pairs < 1 || o.small < need {
 		return fmt.Errorf("invalid flags: need -pairs >= 1 and -small >= %d, because every read is a student's first", need)
@@ -74,7 +75,11 @@ func (c *cluster) measureRound(ctx context.Context, round, rounds int) ([]float6
 		return nil, err
 	}
 	err := c.measureStudents(ctx, &steady, traffic{rate: steadyRate}, steadyStudents, roundAttempts, func(k int) int { return student(busyStudents + k) })
-	return []float64{busy.coldRead, busy.attempt, steady.coldRead, steady.attempt}, err
+	if err != nil {
+		return nil, err
+	}
+	next, err := c.measureNext(ctx, busyStudents, student)
+	return append([]float64{busy.coldRead, busy.attempt, steady.coldRead, steady.attempt}, next...), err
 }
 
 // reportPairs prints each cost's medians, and the median and range of its paired ratios. The costs are indexed by round

@@ -33,7 +33,7 @@ type options struct {
 func main() {
 	var o options
 	flag.StringVar(&o.binary, "binary", "bin/cohort", "the cohort binary to measure")
-	flag.StringVar(&o.before, "before", "", "compare the CPU time of a read and an attempt with this binary, at the small size only")
+	flag.StringVar(&o.before, "before", "", "compare the CPU time of a read, an attempt and a next question with this binary, at the small size only")
 	flag.IntVar(&o.pairs, "pairs", 5, "number of paired measurements for -before")
 	flag.IntVar(&o.small, "small", 50_000, "number of students at the small size; each has 20 attempts")
 	flag.IntVar(&o.large, "large", 500_000, "number of students at the large size")
