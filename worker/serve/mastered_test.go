@@ -19,10 +19,16 @@ import (
 // from it. Time can also change a status. The status survives a reset of the model's memory, and does not depend on a
 // cached state.
 func TestStep_CorrectAnswerKeepsMastered(t *testing.T) {
-	promise := &wire.MasteryPromise{Right: 0.85, From: []float64{0, 0.2, 0.4, 0.3}}
+	t.Run("uncorrected", func(t *testing.T) { checkVerdicts(t, false, []float64{0, 0.2, 0.4, 0.3}) })
+	t.Run("corrected", func(t *testing.T) { checkVerdicts(t, true, []float64{0, 0.5, 0.7, 0.6}) })
+}
+
+// checkVerdicts checks the verdicts of a model with the given mastery thresholds after each answer of a long history.
+func checkVerdicts(t *testing.T, correctsStudents bool, thresholds []float64) {
+	promise := &wire.MasteryPromise{Right: 0.85, From: thresholds}
 	k := storeModel(t, func(k *storedModel) {
 		ofClocks(k)
-		k.describe = func(m *checkpoint.Model) { m.CorrectsStudents = true }
+		k.describe = func(m *checkpoint.Model) { m.CorrectsStudents = correctsStudents }
 		k.mastered = promise
 	})
 	r := startReplica(t, k.config(t))
