@@ -26,7 +26,7 @@ var layers = []string{
 	"coordinator worker/evaluate",
 	"worker",
 	"cli/node",
-	"bench",
+	"bench bench/learning",
 	"cli",
 	"cli/cohort",
 }

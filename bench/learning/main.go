@@ -1,0 +1,4 @@
+// Learning measures how much simulated students learn when they follow a next-question policy.
+package main
+
+func main() {}
