@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students
+.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students bench-learning
 
 ## Generated files
 
@@ -82,3 +82,7 @@ MODE     ?= plain|tls
 bench-overload: $(if $(BINARY),,build) # load a cluster on CPU 0 at 2 and 5 times its capacity, from a load generator on CPU 1
 	$(GO) test -exec 'taskset -c 1' -run '^$$' -bench 'Overload/^($(MODE))$$' -benchtime 1x -timeout 60m ./bench/overload \
 	  -binary $(abspath $(or $(BINARY),bin/cohort)) -duration $(DURATION) $(FLAGS)
+
+# FLAGS takes the flags of bench/learning, such as "-models bkt -students 200" or "-trace bin/traces".
+bench-learning: # measure how much 1,000 simulated students learn with cohort's next questions, and with three in a row
+	$(GO) run ./bench/learning $(FLAGS)
