@@ -25,13 +25,18 @@ func newAdviser(id string, v *version, r *request) *adviser {
 }
 
 func (a *adviser) next(ctx context.Context, history []answer, now int64) (question, error) {
+	a.read(history)
+	return a.choose(ctx, now*1e3)
+}
+
+// read adds the answers that are new in the history.
+func (a *adviser) read(history []answer) {
 	for _, given := range history[len(a.items):] {
 		q := given.named()
 		a.student.Add(q, given.correct, given.time*1e6)
 		a.predictor.add(q, given.correct, given.time*1e3)
 		a.items = append(a.items, q.Item)
 	}
-	return a.choose(ctx, now*1e3)
 }
 
 // choose returns the next question at a time in Unix milliseconds.

@@ -57,7 +57,7 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 
 // compareArms trains a model on a world, runs the arms, and returns their table.
 func compareArms(ctx context.Context, api *client.Client, w *world, o options) (string, error) {
-	trained, err := train(ctx, api, w)
+	trained, err := train(ctx, api, w, trainingStudents)
 	if err != nil {
 		return "", err
 	}

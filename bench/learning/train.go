@@ -38,9 +38,10 @@ func startCluster(ctx context.Context, dir string) (*node.Cluster, error) {
 	return cluster, nil
 }
 
-// train trains and registers a model that is named after the world. The caller closes the version's network.
-func train(ctx context.Context, api *client.Client, w *world) (*version, error) {
-	log, err := trainingLog(ctx, w)
+// train trains a model on a log of the given number of students, and registers it under the name of the world. The
+// caller closes the version's network.
+func train(ctx context.Context, api *client.Client, w *world, students int) (*version, error) {
+	log, err := trainingLog(ctx, w, students)
 	if err != nil {
 		return nil, err
 	}
@@ -55,9 +56,9 @@ func train(ctx context.Context, api *client.Client, w *world) (*version, error) 
 }
 
 // trainingLog returns, as CSV, the answers of students who follow the fixed curriculum.
-func trainingLog(ctx context.Context, w *world) (*bytes.Buffer, error) {
+func trainingLog(ctx context.Context, w *world, students int) (*bytes.Buffer, error) {
 	log := bytes.NewBufferString("student,skill,item,correct,time\n")
-	for n := range trainingStudents {
+	for n := range students {
 		s := newSession(w, fmt.Sprintf("earlier-%d", n), trainingStart+int64(n%trainingDays)*day)
 		if err := s.follow(ctx, fixedCurriculum{s}, answersPerSkill*w.skills()+reviewAnswers); err != nil {
 			return nil, err
