@@ -17,7 +17,7 @@ import (
 // The test sends too few attempts for the log to be sealed, so item difficulties get no online updates.
 func TestAdviser_ChoosesWhatTheAPIChooses(t *testing.T) {
 	t.Parallel()
-	tested := []*world{forgettingWorld, bktWorld}
+	tested := []*world{forgettingWorld(), bktWorld(), factorsWorld()}
 	answers := 150
 	if testing.Short() {
 		tested = tested[:1]
@@ -29,7 +29,7 @@ func TestAdviser_ChoosesWhatTheAPIChooses(t *testing.T) {
 		deploy(t, api, w.name)
 		for _, a := range []arm{skillsArm, itemsArm, noAfterArm} {
 			for _, daysAgo := range []int{(answers + answersPerDay - 1) / answersPerDay, 90} {
-				s := newSession(w, fmt.Sprintf("%s-%d", a.name, daysAgo), time.Now().Unix()-int64(daysAgo)*day)
+				s := newSession(w, fmt.Sprintf("%s-%d", a, daysAgo), time.Now().Unix()-int64(daysAgo)*day)
 				p := &comparedAdviser{adviser: a.newPolicy(s, trained).(*adviser), api: api, model: w.name}
 				if err := s.follow(t.Context(), p, answers); err != nil {
 					t.Errorf("%s: %v", w.name, err)

@@ -2,32 +2,36 @@ package main
 
 import "cohort/coordinator/serving/advice"
 
-// An arm is a policy under comparison.
-type arm struct {
-	name string
-	// newPolicy returns the policy of one student. trained is the version that was trained on the student's world.
-	newPolicy func(s *session, trained *version) policy
-}
+// An arm is the name of a policy under comparison.
+type arm string
 
-// The arms. Every arm is compared with the baseline.
-var (
-	baselineArm = arm{"three-in-a-row", func(s *session, _ *version) policy {
-		return &threeInARow{skills: s.world.skills()}
-	}}
-	skillsArm = arm{"skills", func(s *session, trained *version) policy {
-		return newAdviser(s.id, trained, skillsRequest(s.world))
-	}}
-	itemsArm = arm{"items", func(s *session, trained *version) policy {
-		return newAdviser(s.id, trained, itemsRequest(s.world))
-	}}
-	noAfterArm = arm{"no-after", func(s *session, trained *version) policy {
-		return newAdviser(s.id, trained, shuffledRequest(s.world, seeded("candidates "+s.id)))
-	}}
-	untrainedArm = arm{"untrained", func(s *session, _ *version) policy {
-		return newAdviser(s.id, &version{course: advice.NewCourse(nil, nil)}, skillsRequest(s.world))
-	}}
-	oracleArm = arm{"oracle", func(s *session, _ *version) policy { return oracle{s} }}
+const (
+	baselineArm  arm = "three-in-a-row"
+	skillsArm    arm = "skills"
+	itemsArm     arm = "items"
+	noAfterArm   arm = "no-after"
+	untrainedArm arm = "untrained"
+	oracleArm    arm = "oracle"
 )
 
-// comparedArms lists the arms other than the baseline.
-var comparedArms = []arm{skillsArm, itemsArm, noAfterArm, untrainedArm, oracleArm}
+// comparedArms lists the arms that are compared with the baseline.
+func comparedArms() []arm { return []arm{skillsArm, itemsArm, noAfterArm, untrainedArm, oracleArm} }
+
+// newPolicy returns the policy of one student. trained is the version that was trained on the student's world.
+func (a arm) newPolicy(s *session, trained *version) policy {
+	switch a {
+	case baselineArm:
+		return &threeInARow{skills: s.world.skills()}
+	case skillsArm:
+		return newAdviser(s.id, trained, skillsRequest(s.world))
+	case itemsArm:
+		return newAdviser(s.id, trained, itemsRequest(s.world))
+	case noAfterArm:
+		return newAdviser(s.id, trained, shuffledRequest(s.world, seeded("candidates "+s.id)))
+	case untrainedArm:
+		return newAdviser(s.id, &version{course: advice.NewCourse(nil, nil)}, skillsRequest(s.world))
+	case oracleArm:
+		return oracle{s}
+	}
+	panic("unknown arm " + a)
+}

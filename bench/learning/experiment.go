@@ -19,14 +19,14 @@ type experiment struct {
 
 // A result has the outcomes of one arm.
 type result struct {
-	arm      string
+	arm      arm
 	sessions []*session
 	outcomes map[int][]outcome // by horizon and student
 }
 
 // run lets every student follow an arm. No policy knows the horizon, so one session serves all horizons.
 func (e *experiment) run(ctx context.Context, a arm) (*result, error) {
-	r := &result{arm: a.name, sessions: make([]*session, e.students), outcomes: map[int][]outcome{}}
+	r := &result{arm: a, sessions: make([]*session, e.students), outcomes: map[int][]outcome{}}
 	for _, horizon := range e.horizons {
 		r.outcomes[horizon] = make([]outcome, e.students)
 	}
@@ -42,7 +42,7 @@ func (e *experiment) run(ctx context.Context, a arm) (*result, error) {
 	}
 	running.Wait()
 	if err := errors.Join(failures...); err != nil {
-		return nil, fmt.Errorf("arm %s: %w", a.name, err)
+		return nil, fmt.Errorf("arm %s: %w", a, err)
 	}
 	return r, nil
 }

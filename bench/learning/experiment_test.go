@@ -25,25 +25,25 @@ func TestExperiment_PolicyTeachesMoreThanThreeInARow(t *testing.T) {
 	}
 	api := connect(t)
 	for w, minimums := range map[*world][]minimum{
-		bktWorld:        {{skillsArm, 0, 0}, {itemsArm, 0, 0}, {untrainedArm, 0, 0}},
-		forgettingWorld: {{skillsArm, 0.6, 0.4}, {itemsArm, 0.9, 1.5}, {untrainedArm, 0.2, 0}},
+		bktWorld():        {{skillsArm, 0, 0}, {itemsArm, 0, 0}, {untrainedArm, 0, 0}},
+		forgettingWorld(): {{skillsArm, 0.6, 0.4}, {itemsArm, 0.9, 1.5}, {untrainedArm, 0.2, 0}},
 	} {
 		e := &experiment{world: w, trained: mustTrain(t, api, w, trainingStudents), students: shortStudents, horizons: []int{shortAnswers}}
 		baseline := mustRun(t, e, baselineArm)
-		gains := map[string]float64{}
+		gains := map[arm]float64{}
 		for _, want := range minimums {
 			outcomes := mustRun(t, e, want.arm)
-			gains[want.arm.name] = mean(outcomes, gained)
+			gains[want.arm] = mean(outcomes, gained)
 			moreGained, _ := pairedDifference(outcomes, baseline, gained)
 			moreRetained, _ := pairedDifference(outcomes, baseline, retained)
-			t.Logf("%s, %s: %+.2f gained, %+.2f retained", w.name, want.arm.name, moreGained, moreRetained)
+			t.Logf("%s, %s: %+.2f gained, %+.2f retained", w.name, want.arm, moreGained, moreRetained)
 			if moreGained < want.gained || moreRetained < want.retained {
 				t.Errorf("%s, %s: got %+.2f gained and %+.2f retained, want at least %+.2f and %+.2f",
-					w.name, want.arm.name, moreGained, moreRetained, want.gained, want.retained)
+					w.name, want.arm, moreGained, moreRetained, want.gained, want.retained)
 			}
 		}
 		got := mean(mustRun(t, e, noAfterArm), gained)
-		if want := 0.9 * gains[skillsArm.name]; got < want {
+		if want := 0.9 * gains[skillsArm]; got < want {
 			t.Errorf("%s: got %.2f skills gained without after, want at least %.2f", w.name, got, want)
 		}
 	}
@@ -53,7 +53,7 @@ func TestExperiment_PolicyTeachesMoreThanThreeInARow(t *testing.T) {
 func TestExperiment_BaselineIsFixed(t *testing.T) {
 	t.Parallel()
 	got := map[string][2]float64{}
-	for _, w := range worlds {
+	for _, w := range worlds() {
 		outcomes := mustRun(t, &experiment{world: w, students: 100, horizons: []int{shortAnswers}}, baselineArm)
 		got[w.name] = [2]float64{mean(outcomes, gained), mean(outcomes, retained)}
 	}

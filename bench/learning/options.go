@@ -20,15 +20,15 @@ type options struct {
 
 // parseOptions defines the flags in a set, and parses the arguments.
 func parseOptions(flags *flag.FlagSet, args []string) (options, error) {
-	o := options{worlds: worlds, arms: comparedArms, horizons: []int{80, 150, 300}}
+	o := options{worlds: worlds(), arms: comparedArms(), horizons: []int{80, 150, 300}}
 	flags.IntVar(&o.students, "students", 1000, "number of students")
 	flags.StringVar(&o.trace, "trace", "", "directory in which to write every answer as CSV")
 	flags.Func("models", "comma-separated student models (default: all)", func(list string) (err error) {
-		o.worlds, err = selectNamed(list, worlds, func(w *world) string { return w.name })
+		o.worlds, err = selectNamed(list, worlds(), func(w *world) string { return w.name })
 		return err
 	})
 	flags.Func("arms", "comma-separated policies to compare with three in a row (default: all)", func(list string) (err error) {
-		o.arms, err = selectNamed(list, comparedArms, func(a arm) string { return a.name })
+		o.arms, err = selectNamed(list, comparedArms(), func(a arm) string { return string(a) })
 		return err
 	})
 	flags.Func("answers", "comma-separated numbers of answers after which to measure (default 80,150,300)", func(list string) (err error) {

@@ -47,7 +47,7 @@ func (e *experiment) writeTrace(dir string, r *result) error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return fmt.Errorf("write the trace: %w", err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, e.world.name+"-"+r.arm+".csv"), text.Bytes(), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, e.world.name+"-"+string(r.arm)+".csv"), text.Bytes(), 0o600); err != nil {
 		return fmt.Errorf("write the trace: %w", err)
 	}
 	return nil

@@ -30,7 +30,9 @@ type world struct {
 }
 
 // worlds lists the student models. Their constants are fixed: a change would invalidate comparisons between policies.
-var worlds = []*world{bktWorld, forgettingWorld, factorsWorld, memoryWorld}
+func worlds() []*world {
+	return []*world{bktWorld(), forgettingWorld(), factorsWorld(), memoryWorld()}
+}
 
 func (w *world) skills() int { return len(w.after) }
 
@@ -52,6 +54,20 @@ func seeded(label string) *rand.Rand {
 	hash := fnv.New64a()
 	hash.Write([]byte(label))
 	return rand.New(rand.NewPCG(hash.Sum64(), 0x9e3779b97f4a7c15))
+}
+
+// content holds the properties of a course that all of its students share.
+type content struct {
+	easiness   []float64   // by skill
+	difficulty [][]float64 // by skill and item
+}
+
+// drawContent draws the content of the named course, with the given standard deviations.
+func drawContent(name string, skills, items int, skillDeviation, itemDeviation float64) *content {
+	return &content{
+		easiness:   normalTable(name+" skills", 1, skills, skillDeviation)[0],
+		difficulty: normalTable(name+" items", skills, items, itemDeviation),
+	}
 }
 
 // normalTable draws a table of values with mean 0 and the given standard deviation.

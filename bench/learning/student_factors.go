@@ -8,16 +8,19 @@ import (
 // factorsWorld follows performance factors analysis: each success and each failure adds to the logit of a skill.
 // Its items have four options, of which a student can often exclude one. Its skills form a strict chain: practice
 // teaches nothing until the previous skill is half mastered. Nobody forgets.
-var factorsWorld = &world{
-	name:  "factors",
-	items: factorsItems,
-	after: prerequisites(factorsSkills, func(skill int) []int {
-		if skill == 0 {
-			return nil
-		}
-		return []int{skill - 1}
-	}),
-	newStudent: newFactorsStudent,
+func factorsWorld() *world {
+	content := drawContent("factors", factorsSkills, factorsItems, 0.5, 0.5)
+	return &world{
+		name:  "factors",
+		items: factorsItems,
+		after: prerequisites(factorsSkills, func(skill int) []int {
+			if skill == 0 {
+				return nil
+			}
+			return []int{skill - 1}
+		}),
+		newStudent: func(_ *world, random *rand.Rand) student { return newFactorsStudent(content, random) },
+	}
 }
 
 const (
@@ -32,21 +35,17 @@ const (
 	factorsKnown   = 1.0  // logit of a known skill
 )
 
-var (
-	factorsEasiness   = normalTable("factors skills", 1, factorsSkills, 0.5)[0]
-	factorsDifficulty = normalTable("factors items", factorsSkills, factorsItems, 0.5)
-)
-
 type factorsStudent struct {
+	*content
 	random *rand.Rand
 	speed  float64
 	logit  []float64
 }
 
-func newFactorsStudent(_ *world, random *rand.Rand) student {
-	s := &factorsStudent{random: random, speed: math.Exp(0.2 * random.NormFloat64())}
+func newFactorsStudent(c *content, random *rand.Rand) student {
+	s := &factorsStudent{content: c, random: random, speed: math.Exp(0.2 * random.NormFloat64())}
 	ability := 0.5 * random.NormFloat64()
-	for _, easiness := range factorsEasiness {
+	for _, easiness := range s.easiness {
 		s.logit = append(s.logit, factorsStart+ability+easiness)
 	}
 	return s
@@ -59,7 +58,7 @@ func (s *factorsStudent) ready(skill int, _ int64) bool {
 }
 
 func (s *factorsStudent) answer(skill, item int, now int64) bool {
-	solves := sigmoid(s.logit[skill] - factorsDifficulty[skill][item])
+	solves := sigmoid(s.logit[skill] - s.difficulty[skill][item])
 	correct := s.random.Float64() < factorsGuess+(1-factorsGuess-factorsSlip)*solves
 	gain := factorsFailure
 	if correct {

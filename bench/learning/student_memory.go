@@ -8,11 +8,14 @@ import (
 // memoryWorld follows the ACT-R model of the spacing effect. Each practice leaves a trace that decays by a power law,
 // and decays faster if the skill was still active, so massed practice is worth little. Skills are independent,
 // answers cannot be guessed, and abilities vary widely. A skill is known if the student would recall it a day later.
-var memoryWorld = &world{
-	name:       "memory",
-	items:      memoryItems,
-	after:      make([][]int, memorySkills),
-	newStudent: newMemoryStudent,
+func memoryWorld() *world {
+	content := drawContent("memory", memorySkills, memoryItems, 0.2, 0.1)
+	return &world{
+		name:       "memory",
+		items:      memoryItems,
+		after:      make([][]int, memorySkills),
+		newStudent: func(_ *world, random *rand.Rand) student { return newMemoryStudent(content, random) },
+	}
 }
 
 const (
@@ -27,24 +30,20 @@ const (
 	memoryRestRate   = 0.025 // rate at which a trace ages afterwards
 )
 
-var (
-	memoryEasiness   = normalTable("memory skills", 1, memorySkills, 0.2)[0]
-	memoryDifficulty = normalTable("memory items", memorySkills, memoryItems, 0.1)
-)
-
 type memoryTrace struct {
 	time  int64
 	decay float64
 }
 
 type memoryStudent struct {
+	*content
 	random  *rand.Rand
 	ability float64
 	traces  [memorySkills][]memoryTrace
 }
 
-func newMemoryStudent(_ *world, random *rand.Rand) student {
-	return &memoryStudent{random: random, ability: 0.4 * random.NormFloat64()}
+func newMemoryStudent(c *content, random *rand.Rand) student {
+	return &memoryStudent{content: c, random: random, ability: 0.4 * random.NormFloat64()}
 }
 
 // strength is the sum of the skill's traces. Its logarithm is the activation.
@@ -59,7 +58,7 @@ func (s *memoryStudent) strength(skill int, now int64) float64 {
 }
 
 func (s *memoryStudent) recall(skill int, strength, difficulty float64) float64 {
-	activation := math.Log(strength) + s.ability + memoryEasiness[skill] - difficulty
+	activation := math.Log(strength) + s.ability + s.easiness[skill] - difficulty
 	return sigmoid((activation - memoryThreshold) / memoryNoise)
 }
 
@@ -71,7 +70,7 @@ func (*memoryStudent) ready(int, int64) bool { return true }
 
 func (s *memoryStudent) answer(skill, item int, now int64) bool {
 	strength := s.strength(skill, now)
-	correct := s.random.Float64() < s.recall(skill, strength, memoryDifficulty[skill][item])
+	correct := s.random.Float64() < s.recall(skill, strength, s.difficulty[skill][item])
 	s.traces[skill] = append(s.traces[skill], memoryTrace{time: now, decay: memoryBaseDecay + memoryDecayScale*strength})
 	return correct
 }
