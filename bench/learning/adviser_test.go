@@ -17,7 +17,7 @@ import (
 // The test sends too few attempts for the log to be sealed, so item difficulties get no online updates.
 func TestAdviser_ChoosesWhatTheAPIChooses(t *testing.T) {
 	t.Parallel()
-	tested := []*world{forgettingWorld(), bktWorld(), factorsWorld()}
+	tested := []*world{forgettingWorld(), bktWorld(), chainWorld()}
 	answers := 150
 	if testing.Short() {
 		tested = tested[:1]
@@ -37,6 +37,15 @@ func TestAdviser_ChoosesWhatTheAPIChooses(t *testing.T) {
 			}
 		}
 	}
+}
+
+// chainWorld is a course in which each skill needs the previous skill. In such a course, the choice often
+// depends on the rule that the status learned satisfies a prerequisite.
+func chainWorld() *world {
+	w := bktWorld()
+	w.name = "chain"
+	w.after = factorsWorld().after[:w.skills()]
+	return w
 }
 
 // deploy starts a replica of a model, and waits until it is serving.
