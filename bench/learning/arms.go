@@ -1,0 +1,37 @@
+package main
+
+import "cohort/coordinator/serving/advice"
+
+// An arm is the name of a policy under comparison.
+type arm string
+
+const (
+	baselineArm  arm = "three-in-a-row"
+	skillsArm    arm = "skills"
+	itemsArm     arm = "items"
+	noAfterArm   arm = "no-after"
+	untrainedArm arm = "untrained"
+	oracleArm    arm = "oracle"
+)
+
+// comparedArms lists the arms that are compared with the baseline.
+func comparedArms() []arm { return []arm{skillsArm, itemsArm, noAfterArm, untrainedArm, oracleArm} }
+
+// newPolicy returns the policy of one student. trained is the version that was trained on the student's world.
+func (a arm) newPolicy(s *session, trained *version) policy {
+	switch a {
+	case baselineArm:
+		return &threeInARow{skills: s.world.skills()}
+	case skillsArm:
+		return newAdviser(s.id, trained, skillsRequest(s.world))
+	case itemsArm:
+		return newAdviser(s.id, trained, itemsRequest(s.world))
+	case noAfterArm:
+		return newAdviser(s.id, trained, shuffledRequest(s.world, seeded("candidates "+s.id)))
+	case untrainedArm:
+		return newAdviser(s.id, &version{course: advice.NewCourse(nil, nil)}, skillsRequest(s.world))
+	case oracleArm:
+		return oracle{s}
+	}
+	panic("unknown arm " + a)
+}
