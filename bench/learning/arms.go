@@ -1,21 +1,19 @@
 package main
 
-import "cohort/coordinator/serving/advice"
-
 // An arm is the name of a policy under comparison.
 type arm string
 
 const (
-	baselineArm  arm = "three-in-a-row"
-	skillsArm    arm = "skills"
-	itemsArm     arm = "items"
-	noAfterArm   arm = "no-after"
-	untrainedArm arm = "untrained"
-	oracleArm    arm = "oracle"
+	baselineArm arm = "three-in-a-row"
+	skillsArm   arm = "skills"
+	itemsArm    arm = "items"
+	noAfterArm  arm = "no-after"
+	starterArm  arm = "starter"
+	oracleArm   arm = "oracle"
 )
 
 // comparedArms lists the arms that are compared with the baseline.
-func comparedArms() []arm { return []arm{skillsArm, itemsArm, noAfterArm, untrainedArm, oracleArm} }
+func comparedArms() []arm { return []arm{skillsArm, itemsArm, noAfterArm, starterArm, oracleArm} }
 
 // newPolicy returns the policy of one student. trained is the version that was trained on the student's world.
 func (a arm) newPolicy(s *session, trained *version) policy {
@@ -28,8 +26,8 @@ func (a arm) newPolicy(s *session, trained *version) policy {
 		return newAdviser(s.id, trained, itemsRequest(s.world))
 	case noAfterArm:
 		return newAdviser(s.id, trained, shuffledRequest(s.world, seeded("candidates "+s.id)))
-	case untrainedArm:
-		return newAdviser(s.id, &version{course: advice.NewCourse(nil, nil)}, skillsRequest(s.world))
+	case starterArm:
+		return newAdviser(s.id, starterVersion(), skillsRequest(s.world))
 	case oracleArm:
 		return oracle{s}
 	}

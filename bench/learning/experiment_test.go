@@ -25,8 +25,8 @@ func TestExperiment_PolicyTeachesMoreThanThreeInARow(t *testing.T) {
 	}
 	api := connect(t)
 	for w, minimums := range map[*world][]minimum{
-		bktWorld():        {{skillsArm, 0, 0}, {itemsArm, 0, 0}, {untrainedArm, 0, 0}},
-		forgettingWorld(): {{skillsArm, 0.6, 0.4}, {itemsArm, 0.9, 1.5}, {untrainedArm, 0.2, 0}},
+		bktWorld():        {{skillsArm, 0, 0}, {itemsArm, 0, 0}, {starterArm, 0, 0}},
+		forgettingWorld(): {{skillsArm, 0.6, 1}, {itemsArm, 0.9, 1.5}, {starterArm, 0.2, 0}},
 	} {
 		e := &experiment{world: w, trained: mustTrain(t, api, w, trainingStudents), students: shortStudents, horizons: []int{shortAnswers}}
 		baseline := mustRun(t, e, baselineArm)

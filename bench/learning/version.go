@@ -8,19 +8,21 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/serving/rating"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"
 	"cohort/kernels/vector"
 	"cohort/worker/model"
 	"cohort/worker/model/kinds"
+	"cohort/worker/model/startermodel"
 )
 
 // A version is what the next-question policy uses of a model version.
 type version struct {
 	course  *advice.Course
-	network model.Network // nil if the model has no weights
-	skills  []string      // by the network's skill number
+	network model.Network
+	skills  []string // by the network's skill number
 }
 
 // openVersion loads the first version of a registered model. The caller closes its network.
@@ -42,6 +44,11 @@ func openVersion(ctx context.Context, api *client.Client, name string) (*version
 		return nil, fmt.Errorf("open the network: %w", err)
 	}
 	return &version{course: advice.NewCourse(manifest.Skills, manifest.Curriculum), network: network, skills: manifest.Skills}, nil
+}
+
+// starterVersion returns a new version of the starter model.
+func starterVersion() *version {
+	return &version{course: advice.NewCourse(nil, nil), network: startermodel.NewNetwork(rating.DefaultSettings())}
 }
 
 func openNetwork(ctx context.Context, blobs lake.Blobs, manifest *wire.ModelManifest) (model.Network, error) {

@@ -10,7 +10,7 @@ const (
 	Retry                       // the student is stuck on it, and has had another question in between
 	Prerequisite                // the student is stuck on a skill that needs it
 	Refresh                     // the student may have forgotten it
-	Review                      // no other skill needs practice, and it is the weakest
+	Review                      // no other skill needs practice, and it was practised longest ago
 )
 
 // maxDoubtful is the probability of knowing below which a prerequisite is checked for a student who is stuck.
@@ -42,10 +42,10 @@ type option struct {
 
 // options holds the best allowed skill for each purpose. A name is empty if there is none.
 type options struct {
-	open    option // the first skill that is neither done nor stuck
-	stuck   option // the stuck skill that was asked longest ago
-	weakest option // the done skill with the lowest probability
-	known   float64
+	open   option // the first skill that is neither done nor stuck
+	stuck  option // the stuck skill that was asked longest ago
+	faded  option // the done skill that a pause has taken furthest below comeBack
+	oldest option // the done skill that was asked longest ago
 	// stuckFirst is true if a stuck skill precedes open in the curriculum.
 	stuckFirst bool
 }
@@ -112,13 +112,16 @@ func (s *Student) findDoubtful(prerequisites []string, available []option, now i
 
 // bestOf returns the best of the skills for each purpose.
 func bestOf(all []option, now int64) (best options) {
+	lowest := comeBack
 	for _, o := range all {
 		switch {
 		case o.record != nil && o.record.isDone:
-			known := o.record.KnownAt(now)
-			if best.weakest.name == "" || known < best.known || (known == best.known && o.isOlderThan(best.weakest)) {
-				best.weakest = o
-				best.known = known
+			if known := o.record.KnownAt(now); known < lowest {
+				best.faded = o
+				lowest = known
+			}
+			if best.oldest.name == "" || o.isOlderThan(best.oldest) {
+				best.oldest = o
 			}
 		case o.record != nil && o.record.isStuck():
 			best.stuckFirst = best.stuckFirst || best.open.name == ""
@@ -136,10 +139,10 @@ func (o option) isOlderThan(other option) bool { return o.record.position < othe
 
 // chooseAmong ranks the purposes. wasStuck says whether the last answer was on a skill on which the student is stuck.
 func (s *Student) chooseAmong(best options, wasStuck bool) (skill string, purpose Purpose) {
-	hasFaded := best.weakest.name != "" && best.known < comeBack
+	hasFaded := best.faded.name != ""
 	switch {
 	case hasFaded && !s.hasReviewed: // at most every other question, so that a long holiday does not halt the course
-		return best.weakest.name, Refresh
+		return best.faded.name, Refresh
 	case best.stuck.name != "" && (best.open.name == "" || (best.stuckFirst && !wasStuck)):
 		return best.stuck.name, Retry
 	case best.open.name != "" && best.open.record == nil:
@@ -147,7 +150,7 @@ func (s *Student) chooseAmong(best options, wasStuck bool) (skill string, purpos
 	case best.open.name != "":
 		return best.open.name, Practise
 	case hasFaded:
-		return best.weakest.name, Refresh
+		return best.faded.name, Refresh
 	}
-	return best.weakest.name, Review
+	return best.oldest.name, Review
 }

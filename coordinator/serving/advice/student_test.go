@@ -78,6 +78,7 @@ func TestChoose_Skill(t *testing.T) {
 		{"a01010 b1", "a b c", "a", advice.Practise},
 		{"a01010", "a", "a", advice.Practise},
 		{"a111 b111 c11111", "a b c", "a", advice.Review},
+		{"b11111 a111 c111", "a b c", "b", advice.Review},
 		{"a111 b1 +10", "a b c", "b", advice.Practise},
 		{"a111 b1 +40", "a b c", "a", advice.Refresh},
 		{"a111 b111 +40 a1", "a b c", "c", advice.Start},

@@ -81,7 +81,7 @@ func explainPurpose(choice advice.SkillChoice, known float64) string {
 	case advice.Refresh:
 		text = fmt.Sprintf("Skill %s needs a review after a pause", choice.Skill)
 	case advice.Review:
-		text = fmt.Sprintf("No other skill needs practice now, so the weakest skill, %s, is reviewed", choice.Skill)
+		text = fmt.Sprintf("No other skill needs practice now, so skill %s, which was practised longest ago, is reviewed", choice.Skill)
 	}
 	return fmt.Sprintf("%s: the probability that the student knows it is %.2f.", text, known)
 }

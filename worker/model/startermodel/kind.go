@@ -63,9 +63,14 @@ func (Kind) OpenEngine(model.EngineOptions) (model.Engine, error) {
 
 // OpenNetwork implements model.Kind.
 func (Kind) OpenNetwork(m model.Stored) (model.Network, error) {
-	n := &network{rule: mastery.NewRule(nil, nil)}
-	for k, field := range n.settings.Fields() {
+	var settings rating.Settings
+	for k, field := range settings.Fields() {
 		*field = m.Data[k]
 	}
-	return n, nil
+	return NewNetwork(settings), nil
+}
+
+// NewNetwork returns the network of a starter version with the given settings. It needs no closing.
+func NewNetwork(settings rating.Settings) model.Network {
+	return &network{settings: settings, rule: mastery.NewRule(nil, nil)}
 }
