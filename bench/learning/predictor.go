@@ -9,8 +9,7 @@ import (
 	"cohort/worker/model"
 )
 
-// A predictor follows one student with a version's network, as a replica does. If the version has no network, no skill
-// is learned and all items are tied. Times are in Unix milliseconds.
+// A predictor follows one student with a version's network, as a replica does. Times are in Unix milliseconds.
 type predictor struct {
 	version *version
 	state   model.State
@@ -19,9 +18,6 @@ type predictor struct {
 }
 
 func (p *predictor) add(q wire.Question, correct bool, at int64) {
-	if p.version.network == nil {
-		return
-	}
 	a := p.input(q)
 	a.Right = correct
 	a.Asked, a.Answered = at, at
@@ -29,32 +25,31 @@ func (p *predictor) add(q wire.Question, correct bool, at int64) {
 }
 
 func (p *predictor) input(q wire.Question) model.Answer {
-	return model.Answer{Skill: int64(slices.Index(p.version.skills, q.Skill)), Item: q.Item}
+	if k := slices.Index(p.version.skills, q.Skill); k >= 0 {
+		return model.Answer{Skill: int64(k), Item: q.Item}
+	}
+	return model.Answer{Skill: model.UnknownNumber(q.Skill), Name: q.Skill, Item: q.Item}
 }
 
 // learnedSkills returns the skills whose status satisfies a prerequisite.
 func (p *predictor) learnedSkills(ctx context.Context, now int64) (map[string]bool, error) {
 	learned := map[string]bool{}
-	if p.version.network == nil {
-		return learned, nil
-	}
 	o, err := p.step(ctx, model.Questions{At: now})
 	if err != nil {
 		return nil, err
 	}
 	for k, judged := range o.Judged {
-		if judged.Status != wire.StatusLearning {
-			learned[p.version.skills[o.Mastery[k].Skill]] = true
+		name := o.Mastery[k].Name
+		if skill := o.Mastery[k].Skill; skill >= 0 {
+			name = p.version.skills[skill]
 		}
+		learned[name] = judged.Status != wire.StatusLearning
 	}
 	return learned, nil
 }
 
 // predict sets P(correct) of each question.
 func (p *predictor) predict(ctx context.Context, questions []wire.AskedQuestion, now int64) error {
-	if p.version.network == nil {
-		return nil
-	}
 	ask := model.Questions{At: now, All: make([]model.Answer, len(questions))}
 	for k, q := range questions {
 		ask.All[k] = p.input(q.Question)
