@@ -93,6 +93,7 @@ type Gateway struct {
 	shadows      shadows
 	served       *servedPredictions
 	traced       *tracedCache
+	scheduled    scheduledModels
 }
 
 // New returns a Gateway with a routing table for the current deployments. The caller must start Run, and call Close

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 )
@@ -21,11 +22,20 @@ func (g *Gateway) resolveModel(r *http.Request) string {
 	if name, alias, ok := strings.Cut(given, "@"); ok {
 		view := g.State.Read()
 		_, known := view.VersionNamed(nil, name, alias)
-		if _, registered := view.Model(nil, name); known || registered && alias == string(wire.Production) {
+		if known || (alias == string(wire.Production) && g.knowsModel(view, name)) {
 			return name
 		}
 	}
 	return given
+}
+
+// knowsModel reports whether a model is registered, or whether a scheduled pipeline will register it.
+func (g *Gateway) knowsModel(view *state.View, name string) bool {
+	if _, registered := view.Model(nil, name); registered {
+		return true
+	}
+	_, scheduled := g.scheduled.find(view, name)
+	return scheduled
 }
 
 // scopeForAttempts returns the scope (model and course) with which a student's new attempts are stored. Once any model
@@ -33,7 +43,7 @@ func (g *Gateway) resolveModel(r *http.Request) string {
 // and appear in the histories of other models.
 func (g *Gateway) scopeForAttempts(ctx context.Context, name, student string) (*attempts.Scope, error) {
 	view := g.State.Read()
-	if _, registered := view.Model(nil, name); name == "" || registered {
+	if name == "" || g.knowsModel(view, name) {
 		return g.scopeFor(ctx, name, student)
 	}
 	var names []string
@@ -44,7 +54,8 @@ func (g *Gateway) scopeForAttempts(ctx context.Context, name, student string) (*
 	}
 	if len(names) > 0 {
 		const maxListed = 10
-		return nil, apiError(wire.CodeNotFound, "the attempts were not stored, because %.60q is not a registered model or alias; known: %s",
+		return nil, apiError(wire.CodeNotFound, "the attempts were not stored, because %.60q is not a registered model or alias; known: %s; "+
+			`to start a new course, see "cohort job init course"`,
 			name, strings.Join(names[:min(len(names), maxListed)], ", "))
 	}
 	name, _, _ = strings.Cut(name, "@")
@@ -75,7 +86,13 @@ func (g *Gateway) scopeFor(ctx context.Context, name, student string) (*attempts
 	if _, err := checkName("model", name, maxName); err != nil {
 		name = invalidModel
 	}
-	return g.scopeOf(ctx, name, g.expectedVersion(name)), nil
+	version := g.expectedVersion(name)
+	if version == 0 {
+		if m, ok := g.scheduled.find(g.State.Read(), name); ok {
+			return attempts.NewScope(m.name, m.CourseSettings), nil
+		}
+	}
+	return g.scopeOf(ctx, name, version), nil
 }
 
 // scopeWithoutDefault returns the scope of a request that names no model while no model is deployed. If all registered
@@ -94,10 +111,26 @@ func (g *Gateway) scopeWithoutDefault(ctx context.Context) (*attempts.Scope, err
 		}
 		chosen = v
 	}
-	if chosen == nil || chosen.Course == "" {
+	if chosen == nil {
+		return scopeOfScheduled(g.scheduled.list(view))
+	}
+	if chosen.Course == "" {
 		return g.scopeOf(ctx, "", 0), nil
 	}
 	return g.scopeOf(ctx, chosen.Model, chosen.Version), nil
+}
+
+// scopeOfScheduled returns the scope of a request that names no model while no model has a version. That is the shared
+// log, unless every scheduled pipeline reads a course.
+func scopeOfScheduled(models []scheduledModel) (*attempts.Scope, error) {
+	if len(models) == 0 || slices.ContainsFunc(models, func(m scheduledModel) bool { return m.Course == "" }) {
+		return attempts.NewScope("", wire.CourseSettings{}), nil
+	}
+	first := models[0]
+	if slices.ContainsFunc(models, func(m scheduledModel) bool { return m.Course != first.Course }) {
+		return nil, apiError(wire.CodeNotFound, "no model is deployed, and the scheduled pipelines belong to different courses: name the model with ?model=NAME")
+	}
+	return attempts.NewScope(first.name, first.CourseSettings), nil
 }
 
 // expectedVersion returns the version that will most likely serve a model's requests once the model has traffic. It
