@@ -71,7 +71,7 @@ func TestInitPrintsFilesThatWork(t *testing.T) {
 		bad := cohort(t, "", nil, kind, "--config", write(t, "node.yaml", text))
 		bad.expect(t, 1, "insecure: true")
 	}
-	cohort(t, "", nil, "job", "init", "zebra").expect(t, 2, "known: job, pipeline, coordinator, worker")
+	cohort(t, "", nil, "job", "init", "zebra").expect(t, 2, "known: job, pipeline, course, coordinator, worker")
 }
 
 func TestValidateReadsTheJobAndLooksForItsFiles(t *testing.T) {

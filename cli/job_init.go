@@ -97,6 +97,21 @@ deploy:                                # serve the model at POST /invocations on
 #   - {name: notify, kind: exec, after: [deploy], timeout: 1m, exec: {command: [./notify.sh]}}
 `
 
+// sampleCourse is the template for a course that has no log yet. A test checks that it parses.
+const sampleCourse = `# "cohort job run course.yaml" deploys the starter model, which needs no data. Each scheduled run then trains a model
+# on the recorded answers, and promotes it once it beats the starter. See "cohort docs new-course".
+name: algebra
+kind: pipeline
+course: algebra                        # keeps these answers separate from those of other courses
+schedule: "0 3 * * *"                  # every night at 03:00 UTC
+source: {kind: attempts}               # the answers recorded through /v1/students
+# mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs; without it, IDs can be guessed
+model: {kind: rekt}
+register: {model: algebra, promote: true, starter: true}
+# gates: {auc: 0.75}                   # further gates that a trained model must pass
+deploy: {replicas: 1}                  # use 2 or more in production
+`
+
 const sampleCoordinator = `# cohort coordinator --config coordinator.yaml
 id: c1
 data_dir: ./c1
@@ -171,12 +186,13 @@ func (p *program) jobInitCommand() *cli.Command {
 	flags := append([]cli.Flag{
 		&cli.StringFlag{Name: "from", Usage: "write the job for the event log `FILE`, with the columns that \"cohort data import\" detects"},
 	}, append(columnFlags(), setFlag())...)
-	c := p.command("init", "[job|pipeline|coordinator|worker]", "print a template for a job file or a configuration file", flags, func(c *cli.Context) error {
+	c := p.command("init", "[job|pipeline|course|coordinator|worker]", "print a template for a job file or a configuration file", flags, func(c *cli.Context) error {
 		text, ok := map[string]string{
-			"": sampleJob, "job": sampleJob, "pipeline": samplePipeline, "coordinator": sampleCoordinator, "worker": sampleWorker,
+			"": sampleJob, "job": sampleJob, "pipeline": samplePipeline, "course": sampleCourse,
+			"coordinator": sampleCoordinator, "worker": sampleWorker,
 		}[c.Args().First()]
 		if !ok {
-			return usagef("template %q is unknown; known: job, pipeline, coordinator, worker", c.Args().First())
+			return usagef("template %q is unknown; known: job, pipeline, course, coordinator, worker", c.Args().First())
 		}
 		if slices.ContainsFunc(flags, func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) }) {
 			return p.printJobForFile(c, text)
@@ -185,6 +201,7 @@ func (p *program) jobInitCommand() *cli.Command {
 		return nil
 	})
 	c.Description = `Prints a commented template to standard output. The default template is a training job.
+The template course needs no event log.
 With --from, the job reads that file, and the other flags correct the detected columns.`
 	return c
 }

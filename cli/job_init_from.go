@@ -13,6 +13,8 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	switch {
 	case c.String("from") == "":
 		return usagef("--preset, --set and the column flags describe an event log: pass --from FILE")
+	case template == sampleCourse:
+		return usagef("--from names an event log, but the template course starts without a log: use the template pipeline")
 	case template != sampleJob && template != samplePipeline:
 		return usagef("--from writes a job file, but %q is a configuration file: use the template job or pipeline", c.Args().First())
 	}

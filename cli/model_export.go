@@ -42,6 +42,10 @@ func (p *program) exportModel(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if v.Starter && ending == "onnx" {
+		return fmt.Errorf("%s is the starter model, which has no ONNX export: its difficulties are live statistics in the cluster; "+
+			"export a trained version", refOf(&v.ModelVersion))
+	}
 	r, err := verifyVersion(c.Context, api, &v.ModelVersion)
 	if err != nil {
 		return err

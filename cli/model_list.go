@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
 
@@ -75,7 +76,7 @@ func (p *program) listVersions(m wire.ModelView) error {
 		head+" | MADE | ALIASES | NOTES", func(v wire.ModelVersion) []string {
 			row := []string{refOf(&v), describeStage(&v)}
 			if trained {
-				row = append(row, versionAUC(&v), valueOrDash(v.Engine), valueOrDash(v.Job))
+				row = append(row, versionAUC(&v), versionEngine(&v), valueOrDash(v.Job))
 			}
 			if external {
 				row = append(row, valueOrDash(oneLine(cmp.Or(v.External, &wire.External{}).Source)))
@@ -89,4 +90,12 @@ func versionAUC(v *wire.ModelVersion) string {
 		return "-"
 	}
 	return fmt.Sprintf("%.4f", v.AUC)
+}
+
+// versionEngine returns the engine that trained a version, or "starter" for a starter version.
+func versionEngine(v *wire.ModelVersion) string {
+	if v.Starter {
+		return jobfile.Starter
+	}
+	return valueOrDash(v.Engine)
 }

@@ -122,6 +122,9 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 	if v.External != nil {
 		return externalRows(v)
 	}
+	if v.Starter {
+		return starterRows(v)
+	}
 	forgotten := describeForgotten(&v)
 	if !v.HasWeights() {
 		return [][]string{

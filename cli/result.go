@@ -28,6 +28,8 @@ type result struct {
 	NewSkills int64         // for a split by time: number of answers after the cutoff whose skill does not occur before it
 	Warnings  []string      // from the test and scoring stages
 	Changed   []string      // settings that differ from the defaults; set only if the model is no better than a baseline
+	Skipped   string        // why a pipeline with the starter trained no model
+	Starter   *wire.StarterStatus
 	modelOutcome
 }
 
@@ -61,6 +63,7 @@ func resultOf(j wire.JobView) (result, error) {
 		"answers_per_second": &r.Rate, "epochs": &r.Epochs, "best_epoch": &r.Best, "mastered": &r.Mastered,
 		"model": &r.Model, "version": &r.Version, "promoted": &r.Promoted, "why": &r.Why, "evaluation": &r.Found,
 		"cut": &r.Cut, "new_skill_answers": &r.NewSkills, "warnings": &r.Warnings, "changed_settings": &r.Changed,
+		"skipped": &r.Skipped, "starter": &r.Starter,
 	} {
 		if raw := j.Result[key]; raw != nil {
 			if err := json.Unmarshal(raw, into); err != nil {
@@ -94,7 +97,7 @@ func (p *program) printResult(j wire.JobView) error {
 				rows = append(rows, measuredRow(b.name, m))
 			}
 		}
-		if e := r.Found; e != nil && e.BaselineWeights != "" && e.Overlap == nil {
+		if e := r.Found; e != nil && e.BaselineWeights != "" && e.Overlap == nil && !e.AgainstStarter {
 			rows = append(rows, measuredRow("in production", e.Against))
 		}
 		if err := p.printTable(measuresHeader, rows); err != nil {
@@ -120,6 +123,7 @@ func (p *program) printResult(j wire.JobView) error {
 		return err
 	}
 	p.printLife(r.modelOutcome)
+	p.printStarter(r)
 	return nil
 }
 
@@ -180,7 +184,9 @@ func gainsOf(e *wire.Evaluation) string {
 	if e.Logistic != nil && e.Logistic.AUC > 0 {
 		gains = append(gains, fmt.Sprintf("%+.2f %% against the logistic regression", 100*(e.Of.AUC/e.Logistic.AUC-1)))
 	}
-	if e.BaselineWeights != "" && !e.Incomparable() {
+	if e.AgainstStarter {
+		gains = append(gains, withInterval("the starter"))
+	} else if e.BaselineWeights != "" && !e.Incomparable() {
 		gains = append(gains, withInterval("the production version"))
 	}
 	return cmp.Or(strings.Join(gains, ", "), withInterval("the skill mean"))

@@ -24,7 +24,7 @@ import (
 // page (see wildcard). Only the ports differ from the page. COHORT_UPDATE=1 rewrites the output that is out of date.
 func TestTutorials_RunAsWritten(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"quickstart", "own-data", "cluster"} {
+	for _, name := range []string{"quickstart", "own-data", "new-course", "cluster"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			runTutorial(t, filepath.Join("..", "..", "cli", "docs", name+".md"))

@@ -22,7 +22,7 @@ type Page struct {
 // contents returns the table of contents: the parts of the manual and their topics, in reading order.
 func contents() (parts []string, topics [][]string) {
 	return []string{"Tutorials", "How-to guides", "Reference", "Concepts"}, [][]string{
-		{"quickstart", "own-data", "cluster"},
+		{"quickstart", "own-data", "new-course", "cluster"},
 		{
 			"data", "datasets", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment", "serving",
 			"students", "items", "web-ui", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication", "operations",

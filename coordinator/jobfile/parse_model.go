@@ -9,6 +9,7 @@ import (
 func setModelDefaults(root *yaml.Node, s *Spec) {
 	if name := fieldAt(root, "register", "model"); name != nil {
 		s.Gates = DefaultGates()
+		setStarterDefaults(root, s)
 	}
 	if fieldAt(root, "deploy") != nil {
 		s.Deploy = DefaultDeploy()
@@ -34,6 +35,7 @@ func (d *decoder) checkModelStages(s *Spec) {
 	}
 	d.checkGates(s.Gates)
 	d.checkGroupGate(s)
+	d.checkStarter(s)
 	if d.has("deploy") {
 		if !s.Register.Promote && !d.bad["register.promote"] {
 			d.at("deploy", "needs register.promote: true (or remove the deploy section and run \"cohort deploy start\" later)")

@@ -21,6 +21,9 @@ type GatesSpec struct {
 	// fails if the lower bound of a group's 95 % confidence interval exceeds it, or if no group has enough test students
 	// to be measured.
 	GroupCalibration float64 `yaml:"group_calibration,omitempty" json:"group_calibration,omitempty"`
+
+	// Starter requires a higher AUC than the starter model. ParseSpec sets it for a file with register.starter.
+	Starter bool `yaml:"-" json:"starter,omitempty"`
 }
 
 // anyImprovement is the default of gates.improvement. It is so small that, in practice, the gate only requires the gain
@@ -44,4 +47,7 @@ type RegisterSpec struct {
 	Model string `yaml:"model" json:"model,omitempty"`
 	// Promote promotes the new version to production if it passes the gates.
 	Promote bool `yaml:"promote" json:"promote"`
+	// Starter keeps the starter model in production until a trained version beats it. Too little data is then no failure,
+	// and `gates.auc`, `gates.accuracy` and `validate.drift` are off by default. See `cohort docs new-course`.
+	Starter bool `yaml:"starter,omitempty" json:"starter,omitempty"`
 }

@@ -219,7 +219,7 @@ var (
 		Memory:  Memory{Model: 10},
 	})
 	_ = define(Promote, Definition{
-		Levels: []int{1, GuardedPromotions, StudentGroups},
+		Levels: []int{1, GuardedPromotions, StudentGroups, Starters},
 		Inputs: contents{"manifest": ContentGeneral, "evaluation": ContentGeneral},
 	})
 	_ = define(Compare, Definition{

@@ -168,6 +168,8 @@ type TaskResult struct {
 	// version's number and signature.
 	Evaluation *Evaluation   `json:"evaluation,omitempty"`
 	Version    *ModelVersion `json:"version,omitempty"`
+	// Skip says why a Stage.Skippable stage has too little data. It is empty if the task has done its work.
+	Skip string `json:"skip,omitempty"`
 }
 
 // ReleaseTasks takes tasks away from their workers, for example after a lease has expired or during a drain. It skips a

@@ -52,7 +52,7 @@ type UnsearchedFiles struct {
 type CleanedModel struct {
 	Model     string             `json:"model"`
 	Forgotten []ForgottenVersion `json:"forgotten"`         // versions trained on the student's data; their weights are deleted, unless they equal the weights of the current version
-	Current   *CurrentVersion    `json:"current,omitempty"` // the production version; nil if there is none
+	Current   *CurrentVersion    `json:"current,omitempty"` // the production version; nil if there is none, or if it is the starter
 }
 
 // ForgottenVersion is a version whose training data included the student.

@@ -23,7 +23,12 @@ func CheckGates(g jobfile.GatesSpec, e Evaluation) []GateResult {
 	if g.Accuracy != 0 {
 		results = append(results, atLeast("accuracy", "accuracy", e.Of.Accuracy, g.Accuracy))
 	}
-	if g.Improvement != 0 {
+	if g.Starter {
+		results = append(results, starterGate(e))
+	}
+	// Against the starter, the starter gate replaces the default improvement gate.
+	replaced := g.Starter && e.AgainstStarter && g.Improvement == jobfile.DefaultGates().Improvement
+	if g.Improvement != 0 && !replaced {
 		results = append(results, explainOverlap(improvementGate(g.Improvement, e), e))
 	}
 	if g.Logistic {
@@ -88,6 +93,9 @@ func firstAnswersGate(e Evaluation) []GateResult {
 
 // baselineOf describes the baseline of an evaluation, for messages.
 func baselineOf(e Evaluation) string {
+	if e.AgainstStarter {
+		return "the starter"
+	}
 	if e.Baseline == 0 {
 		return "the per-skill mean"
 	}

@@ -56,6 +56,8 @@ type ModelVersion struct {
 	Tags      map[string]string `json:"tags,omitempty"`
 	// External is set for a version that no pipeline has registered. The fields from Manifest to Key are then empty.
 	External *External `json:"external,omitempty"`
+	// Starter is true for a version of the starter model. It holds only settings, and has no dataset and no evaluation.
+	Starter bool `json:"starter,omitempty"`
 	CourseSettings
 	Meta
 }
@@ -209,6 +211,10 @@ type Evaluation struct {
 	// NewMasteryRule is true if the candidate has the same weights as the baseline, and differs only in the rule for
 	// reporting a skill as mastered.
 	NewMasteryRule bool `json:"new_mastery_rule,omitempty"`
+	// Starter has the starter model's metrics on all test answers, if the gates compare the candidate with the starter.
+	Starter *Measures `json:"starter,omitempty"`
+	// AgainstStarter is true if the baseline is a starter version. For the comparison, it learns from the training answers only.
+	AgainstStarter bool `json:"against_starter,omitempty"`
 	// Overlap is set if the baseline may have been trained on test students. It requires feature level LevelSafeguards.
 	Overlap *Overlap `json:"overlap,omitempty"`
 	// WorstGroup is the worst-calibrated student group, judged by the lower confidence bound of its calibration error.
@@ -226,7 +232,7 @@ type Evaluation struct {
 
 // GateResult is the result of one promotion gate.
 type GateResult struct {
-	Name  string  `json:"name"` // auc | first_answers | accuracy | improvement | logistic | fold_spread | group_calibration | quality | margin | comparison
+	Name  string  `json:"name"` // auc | first_answers | accuracy | improvement | starter | logistic | fold_spread | group_calibration | quality | margin | comparison
 	Value float64 `json:"value"`
 	Bound float64 `json:"bound"`
 	Pass  bool    `json:"pass"`
@@ -274,6 +280,12 @@ type PromoteSettings struct {
 	Name   string              `json:"name"`
 	Gates  jobfile.GatesSpec   `json:"gates"` // if the improvement gate is the only gate that fails, the stage succeeds without promoting the version
 	Deploy *jobfile.DeploySpec `json:"deploy,omitempty"`
+	// Starter means that the version is a starter version. The stage then has no evaluation, does nothing without a
+	// manifest, and has the result {"starter":StarterStatus}.
+	Starter bool `json:"starter,omitempty"`
+	// AfterErasure means that the version must replace a version that was trained on erased students. A failed starter
+	// gate then fails the stage.
+	AfterErasure bool `json:"after_erasure,omitempty"`
 }
 
 // A compare stage has no settings. It checks a reproduced dataset and reproduced weights against a model's manifest. A

@@ -8,6 +8,7 @@ type Lineage struct {
 	// Remaining is set if students were erased from the training data. Its dataset and fold table then replace those in
 	// the manifest.
 	Remaining *RemainingData `json:"remaining,omitempty"`
+	Starter   bool           `json:"starter,omitempty"` // true for a starter version, which was trained on no students
 }
 
 // OverlapCause says why the model in production may have been trained on a candidate's test students.

@@ -67,6 +67,18 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 	return z, nil
 }
 
+// useStarterAsBaseline replaces the baseline's logits with those of a starter that has learned from the training answers
+// only. The starter in production has also learned from the test answers. answers is the result of readAnswers.
+func (c *comparison) useStarterAsBaseline(answers *lake.Answers) {
+	skills := len(c.data.Skills)
+	training := c.data.Parts[sequence.Train].Plain(skills)
+	test := c.test.Plain(skills)
+	if c.data.ItemNames == nil && answers != nil {
+		addItems(c.data, answers, training, test)
+	}
+	c.paired.Baseline = starterLogits(training, test, skills)
+}
+
 // skillMeanLogits returns the logits of the per-skill mean for the test answers.
 func (c *comparison) skillMeanLogits() ([]float32, error) {
 	skills := len(c.data.Skills)

@@ -20,12 +20,14 @@ import (
 	"cohort/worker/train"
 )
 
-// Tasks returns the task functions for the evaluate, register and test stages.
+// Tasks returns the task functions for the kinds of stages that this package implements.
 func Tasks() task.Table {
 	return task.Table{
-		stagekind.Evaluate: train.ExplainingOverflow(Evaluate),
-		stagekind.Register: train.ExplainingOverflow(Register),
-		stagekind.Test:     train.ExplainingOverflow(Test),
+		stagekind.Evaluate:  train.ExplainingOverflow(Evaluate),
+		stagekind.Register:  train.ExplainingOverflow(Register),
+		stagekind.SizeCheck: CheckSize,
+		stagekind.Starter:   RegisterStarter,
+		stagekind.Test:      train.ExplainingOverflow(Test),
 	}
 }
 
@@ -77,6 +79,10 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 		return r, err
 	}
 	c := &comparison{env: env, a: a, s: s, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}
+	e.AgainstStarter = a.Production != nil && a.Production.Starter
+	if e.AgainstStarter {
+		c.productionWeights = "" // the starter's weights hold only settings; see useStarterAsBaseline
+	}
 	var unseen map[string]bool
 	if e.Overlap, unseen, err = c.findOverlap(ctx); err != nil {
 		return r, err
@@ -94,6 +100,9 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 		if answers, err = readAnswers(ctx, env, data); err != nil {
 			return r, err
 		}
+	}
+	if e.AgainstStarter {
+		c.useStarterAsBaseline(answers)
 	}
 	r.Outputs = map[string]string{}
 	if err := out.measureAll(ctx, c, answers, r.Outputs); err != nil {
@@ -160,6 +169,9 @@ func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *la
 	}
 	if c.s.Baselines && version >= modelKinds {
 		e.Logistic = new(wire.Measures(b.logistic))
+	}
+	if c.s.Gates.Starter {
+		e.Starter = new(wire.Measures(b.starter))
 	}
 	return nil
 }

@@ -51,7 +51,20 @@ func Register(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 			return r, err
 		}
 	}
-	text, err := json.Marshal(made)
+	if r, err = storeManifest(ctx, env, made); err != nil {
+		return r, err
+	}
+	r.Version.Evaluation = a.Stage.Job + "/" + s.Evaluation
+	r.Version.Job = a.Stage.Job
+	if why := s.Model.Unserved(); why != "" {
+		env.Logger.Warn("the model can be exported, but not deployed or promoted to production", "why", why)
+	}
+	return r, nil
+}
+
+// storeManifest stores a manifest, and returns the task result that registers its version.
+func storeManifest(ctx context.Context, env task.Env, m wire.ModelManifest) (r wire.TaskResult, err error) {
+	text, err := json.Marshal(m)
 	if err != nil {
 		return r, fmt.Errorf("encode model manifest: %w", err)
 	}
@@ -60,13 +73,7 @@ func Register(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 		return r, fmt.Errorf("store model manifest: %w", err)
 	}
 	r.Outputs = map[string]string{"manifest": hash}
-	r.Version = &wire.ModelVersion{
-		Model: s.Name, Manifest: hash, Weights: made.Weights, WeightsHash: m.Hash, Engine: made.Engine,
-		Evaluation: a.Stage.Job + "/" + s.Evaluation, Job: a.Stage.Job,
-	}
-	env.Logger.Info("registered", "model", s.Name, "manifest", hash, "weights_sha256", m.Hash, "engine", made.Engine)
-	if why := s.Model.Unserved(); why != "" {
-		env.Logger.Warn("the model can be exported, but not deployed or promoted to production", "why", why)
-	}
+	r.Version = &wire.ModelVersion{Model: m.Model, Manifest: hash, Weights: m.Weights, WeightsHash: m.WeightsHash, Engine: m.Engine}
+	env.Logger.Info("registered", "model", m.Model, "manifest", hash, "weights_sha256", m.WeightsHash, "engine", m.Engine)
 	return r, nil
 }

@@ -27,10 +27,10 @@ func findCut(ctx context.Context, env task.Env, dataset string, split *wire.Spli
 		return nil, inputf("split.test is a duration, but the times of the answers only give an order: " +
 			"set split.test to a fraction such as 0.2, or map data.columns.time to a column of dates")
 	case errors.Is(err, lake.ErrNothingBefore) && span > 0:
-		return nil, inputf("split.test leaves no answers for training, because all answers are within %g days of the newest answer: "+
+		return nil, emptySplitf("split.test leaves no answers for training, because all answers are within %g days of the newest answer: "+
 			"set a shorter duration, or a fraction such as 0.2", span.Hours()/24)
 	case errors.Is(err, lake.ErrNothingBefore):
-		return nil, inputf("split.by is time, but all answers have the same time: check data.columns.time, or split by student")
+		return nil, emptySplitf("split.by is time, but all answers have the same time: check data.columns.time, or split by student")
 	case err != nil:
 		return nil, fmt.Errorf("find the cut of the split: %w", err)
 	}
@@ -47,11 +47,21 @@ func cutAtDate(ctx context.Context, env task.Env, dataset string, from int64) (*
 		return nil, inputf("split.test is a date, but the times of the answers only give an order: " +
 			"set split.test to a fraction such as 0.2, or map data.columns.time to a column of dates")
 	case errors.Is(err, lake.ErrNothingBefore):
-		return nil, inputf("split.test leaves no answers for training, because no answer is before %s: set a later date", date)
+		return nil, emptySplitf("split.test leaves no answers for training, because no answer is before %s: set a later date", date)
 	case errors.Is(err, lake.ErrNothingAfter):
-		return nil, inputf("split.test leaves no answers for testing, because all answers are before %s: set an earlier date", date)
+		return nil, emptySplitf("split.test leaves no answers for testing, because all answers are before %s: set an earlier date", date)
 	case err != nil:
 		return nil, fmt.Errorf("find the cut of the split: %w", err)
 	}
 	return cut, nil
 }
+
+// emptySplitError is an input error that more data can resolve: a cut leaves no answers on one of its sides.
+type emptySplitError struct{ text string }
+
+func emptySplitf(format string, args ...any) error {
+	return &emptySplitError{fmt.Sprintf(format, args...)}
+}
+
+func (e *emptySplitError) Error() string { return e.Unwrap().Error() }
+func (e *emptySplitError) Unwrap() error { return inputf("%s", e.text) }

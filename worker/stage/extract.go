@@ -104,6 +104,9 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	if err := x.readAll(ctx); err != nil {
 		return r, err
 	}
+	if a.Stage.Skippable && x.isEmpty() {
+		return wire.TaskResult{Skip: "too little data: " + x.describeEmpty()}, nil
+	}
 	if err := x.finish(ctx, &r); err != nil {
 		return r, err
 	}

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"cmp"
 	"fmt"
 
 	"cohort/dataplane/support/reword"
@@ -24,4 +25,16 @@ func explainNoEvents(read *table.Reader) string {
 		text += "; " + reword.Stored(why)
 	}
 	return text
+}
+
+// isEmpty reports whether an extraction has no events, although no row was invalid.
+func (x *extractor) isEmpty() bool { return x.events.Len() == 0 && len(x.rejects) == 0 }
+
+// describeEmpty explains why an extraction is empty.
+func (x *extractor) describeEmpty() string {
+	read := cmp.Or(x.history, x.read)
+	if len(read.Stats.Dropped) == 0 {
+		return "there are no answers yet"
+	}
+	return explainNoEvents(read)
 }

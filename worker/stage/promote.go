@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -21,16 +22,20 @@ type promoted struct {
 }
 
 // runPromote asks the coordinator to promote a version to production. The stage succeeds without a promotion if the
-// candidate fails only the improvement gate, was rolled back earlier, or cannot be served by replicas.
+// candidate is merely no better than the other models, was rolled back earlier, or cannot be served by replicas.
 func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := settingsOf[wire.PromoteSettings](a.Stage)
 	if err != nil {
 		return r, err
 	}
-	version, err := findRegistered(ctx, env, s.Name, a.Stage.Inputs["manifest"])
+	if s.Starter {
+		return promoteStarter(ctx, env, a, s)
+	}
+	registered, err := findRegistered(ctx, env, s.Name, a.Stage.Inputs["manifest"])
 	if err != nil {
 		return r, err
 	}
+	version := registered.Version
 	unserved, err := whyUnserved(ctx, env, a.Stage.Inputs["manifest"])
 	if err != nil {
 		return r, err
@@ -54,7 +59,10 @@ func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		if !ok || refused.Code != wire.CodeGate {
 			return r, err
 		}
-		only, err := failsOnlyImprovement(ctx, env, s.Gates, a.Stage.Inputs["evaluation"])
+		if s.AfterErasure {
+			return r, &GateError{refused.Message + "; a rollback to the starter also completes the erasure"}
+		}
+		only, err := isOnlyNoBetter(ctx, env, s.Gates, a.Stage.Inputs["evaluation"])
 		if err != nil {
 			return r, err
 		}
@@ -94,19 +102,19 @@ func promotionResult(env task.Env, model string, out promoted) (r wire.TaskResul
 	return r, nil
 }
 
-// findRegistered returns the number of the version with this manifest. A missing version is a retryable error, because
+// findRegistered returns the version with this manifest. A missing version is a retryable error, because
 // the responding coordinator may lag behind the coordinator that registered it.
-func findRegistered(ctx context.Context, env task.Env, model, manifest string) (int, error) {
+func findRegistered(ctx context.Context, env task.Env, model, manifest string) (wire.ModelVersion, error) {
 	all, err := env.Registry.Versions(ctx, model)
 	if err != nil {
-		return 0, fmt.Errorf("cannot list the versions of model %s: %w", model, err)
+		return wire.ModelVersion{}, fmt.Errorf("cannot list the versions of model %s: %w", model, err)
 	}
 	for _, v := range all {
 		if v.Manifest == manifest {
-			return v.Version, nil
+			return v, nil
 		}
 	}
-	return 0, fmt.Errorf("model %s has no version with manifest %s yet", model, manifest)
+	return wire.ModelVersion{}, fmt.Errorf("model %s has no version with manifest %s yet", model, manifest)
 }
 
 // promoteVersion promotes the version immediately, or starts a deployment if the job file describes one. It returns the
@@ -125,9 +133,9 @@ func promoteVersion(ctx context.Context, env task.Env, s wire.PromoteSettings, v
 	return out.Index, err //nolint:wrapcheck // the coordinator names model and version
 }
 
-// failsOnlyImprovement reports whether the improvement gate is the only one that an evaluation
-// fails.
-func failsOnlyImprovement(ctx context.Context, env task.Env, g jobfile.GatesSpec, report string) (bool, error) {
+// isOnlyNoBetter reports whether an evaluation leaves the starter in production, or fails only the gates that compare the
+// candidate with production and with the starter.
+func isOnlyNoBetter(ctx context.Context, env task.Env, g jobfile.GatesSpec, report string) (bool, error) {
 	text, err := lake.Read(ctx, env.Blobs, report)
 	if err != nil {
 		return false, fmt.Errorf("evaluation: %w", err)
@@ -138,6 +146,11 @@ func failsOnlyImprovement(ctx context.Context, env task.Env, g jobfile.GatesSpec
 	if err := json.Unmarshal(text, &found); err != nil {
 		return false, fmt.Errorf("evaluation %s: %w", report, err)
 	}
-	names, _ := wire.FailedGates(wire.CheckGates(g, found.Evaluation))
-	return names == "improvement", nil
+	results := wire.CheckGates(g, found.Evaluation)
+	if found.Evaluation.KeepsStarter(results) {
+		return true, nil
+	}
+	failed := slices.DeleteFunc(results, func(r wire.GateResult) bool { return r.Pass })
+	isOther := func(r wire.GateResult) bool { return r.Name != "improvement" && r.Name != wire.GateStarter }
+	return len(failed) > 0 && !slices.ContainsFunc(failed, isOther), nil
 }

@@ -40,7 +40,7 @@ type rulesCheck struct {
 // runExtractAndCompareRules is runExtract, with a warning if a correction of the reading rules affects the pipeline's data.
 func runExtractAndCompareRules(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
 	r, err := runExtract(ctx, env, a)
-	if err != nil || a.Stage.CodeVersion() < checkedRules || a.Stage.Inputs["recorded"] != "" {
+	if err != nil || r.Skip != "" || a.Stage.CodeVersion() < checkedRules || a.Stage.Inputs["recorded"] != "" {
 		return r, err
 	}
 	c := &rulesCheck{env: env, a: a, result: &r}

@@ -2,6 +2,7 @@ package stage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -37,6 +38,10 @@ func runShard(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	}
 	env.Progress(wire.Progress{Message: "writing shards", Total: int64(s.Shards)})
 	cut, err := findCut(ctx, env, a.Stage.Inputs["dataset"], s.Split)
+	if empty, ok := errors.AsType[*emptySplitError](err); ok && a.Stage.Skippable {
+		r.Skip = "too little data: " + empty.text
+		return r, nil
+	}
 	if err != nil {
 		return r, err
 	}

@@ -65,6 +65,10 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	if err != nil {
 		return r, err
 	}
+	if a.Stage.Skippable && report.Events < wire.MinTestAnswers { // with so few events, chance would decide the gates
+		r.Skip = fmt.Sprintf("too little data (answers: %d); the test set alone needs %d answers", report.Events, wire.MinTestAnswers)
+		return r, nil
+	}
 	if err := v.storeReport(ctx, report, profile); err != nil {
 		return r, err
 	}

@@ -70,6 +70,10 @@ func findVersionAndJob(view *state.View, model string, n int) (*wire.ModelVersio
 	if v.External != nil {
 		return nil, nil, v.RefuseExternal()
 	}
+	if v.Starter {
+		return nil, nil, &wire.Error{Code: wire.CodeConflict, Message: versionRef(v) + " is the starter model, which is not trained: " +
+			`there is no training to reproduce; to check its files, run "cohort model verify"`}
+	}
 	made, ok := view.Job(nil, v.Job)
 	if !ok {
 		return nil, nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("job %q, which created %s, no longer exists", v.Job, versionRef(v))}

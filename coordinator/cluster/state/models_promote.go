@@ -97,6 +97,9 @@ const failedBaseline = "baseline"
 // checkGates returns an error, and the names of the failed checks, unless a version passed all gates and was evaluated
 // against the current production version.
 func (t *tx) checkGates(m *wire.Model, v *wire.ModelVersion) (failed string, err *wire.Error) {
+	if v.Starter {
+		return t.checkStarter(m, v)
+	}
 	e := firstRecord[wire.Evaluation](t.Txn, tableEvaluations, "id", v.Evaluation)
 	if e == nil || e.Model != m.Name || e.Candidate != v.Weights {
 		return "evaluation", refuseWith(wire.CodeGate, "version %d of model %s has no evaluation", v.Version, m.Name)
@@ -109,6 +112,17 @@ func (t *tx) checkGates(m *wire.Model, v *wire.ModelVersion) (failed string, err
 			v.Version, m.Name, orNone(e.Baseline), orNone(m.Production))
 	}
 	return "", nil
+}
+
+// checkStarter is checkGates for a starter version. That version has no evaluation, and may replace any version except a
+// trained version.
+func (t *tx) checkStarter(m *wire.Model, v *wire.ModelVersion) (failed string, err *wire.Error) {
+	current := t.version(m.Name, m.Production)
+	if current == nil || current.Starter {
+		return "", nil
+	}
+	return failedBaseline, refuseWith(wire.CodeGate, "version %d of model %s is the starter, but the trained version %d is in production: "+
+		"to return to the starter, roll back, or have an admin use --force", v.Version, m.Name, current.Version)
 }
 
 func orNone(version int) string {

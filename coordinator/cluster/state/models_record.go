@@ -20,11 +20,11 @@ func (t *tx) recordModel(s *wire.Stage, c *wire.TaskResult) *wire.Error {
 	if c.Version == nil {
 		return nil
 	}
-	if s.Kind != stagekind.Register {
+	if s.Kind != stagekind.Register && s.Kind != stagekind.Starter {
 		return refuseWith(wire.CodeInvalid, "stage %s/%s is of kind %s: only register makes a version of a model", s.Job, s.Name, s.Kind)
 	}
 	n, err := t.registerVersion(s, c)
-	if err == nil {
+	if err == nil && s.Kind == stagekind.Register { // a job's result names the version that the job has trained
 		c.Result = withVersion(c.Result, c.Version.Model, n)
 	}
 	return err
@@ -77,6 +77,7 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 		return 0, refuseWith(wire.CodeInvalid, "stage %s/%s: settings: %v", s.Job, s.Name, err)
 	}
 	v := *c.Version
+	v.Starter = s.Kind == stagekind.Starter
 	if refused := t.checkVersion(s, &v, settings.Name); refused != nil {
 		return 0, refused
 	}
@@ -121,7 +122,7 @@ func (t *tx) checkVersion(s *wire.Stage, v *wire.ModelVersion, name string) *wir
 		return refuseWith(wire.CodeInvalid, "stage %s/%s registers model %q, its settings say %q", s.Job, s.Name, v.Model, name)
 	case v.Manifest == "":
 		return refuseWith(wire.CodeInvalid, "stage %s/%s brings a version without a manifest", s.Job, s.Name)
-	case v.Weights == "" || v.Weights != s.Resolved["weights"]:
+	case v.Weights == "" || (!v.Starter && v.Weights != s.Resolved["weights"]):
 		return refuseWith(wire.CodeInvalid, "stage %s/%s registers weights %q, its input is %q", s.Job, s.Name, v.Weights, s.Resolved["weights"])
 	case key == nil:
 		return refuseWith(wire.CodeInvalid, "model %s: the signing key %q is unknown", name, v.Key)

@@ -77,7 +77,7 @@ func (v *View) productionLineage(s *wire.Stage) *wire.Lineage {
 	if version == nil {
 		return nil
 	}
-	l := &wire.Lineage{Manifest: version.Manifest}
+	l := &wire.Lineage{Manifest: version.Manifest, Starter: version.Starter}
 	if r := version.Remaining; r != nil {
 		l.Remaining = &wire.RemainingData{Dataset: r.Dataset, Folds: r.Folds}
 	}

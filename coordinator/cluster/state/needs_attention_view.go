@@ -78,10 +78,14 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 		a.Kind, a.Reason, a.Since = wire.TrafficTakenBack, d.Reason, d.Moved
 	case rolledBack != nil:
 		a.Kind, a.Reason = wire.NotPromoted, rolledBack.Message
+	case version.Starter:
+		return wire.Attention{}, false // it has no gates, and a failed deployment fails its job
 	case !evaluated:
 		a.Kind, a.Reason = wire.NotPromoted, "it has no evaluation"
 	case e.Candidate == e.BaselineWeights:
 		return wire.Attention{}, false // its weights were in production already
+	case e.KeepsStarter(e.Gates):
+		return wire.Attention{}, false // the course needs more data, not a user's help
 	case slices.ContainsFunc(e.Gates, func(g wire.GateResult) bool { return !g.Pass }):
 		a.Kind = wire.NotPromoted
 		_, a.Reason = wire.FailedGates(e.Gates)

@@ -151,6 +151,8 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	switch {
 	case s.Kind == stagekind.Serve && ownFailure(c):
 		t.failReplica(k, s, c)
+	case c.Error == "" && c.Skip != "" && s.Skippable:
+		t.skipStage(s, c.Skip)
 	case c.Error == "" && s.Run != jobfile.Service:
 		if refused := t.recordModel(s, &c); refused != nil {
 			return "", refused

@@ -136,6 +136,9 @@ func versionTags(v *state.View, record *wire.ModelVersion) tracking.Pairs {
 		tags["cohort.copy_of"] = fmt.Sprintf("%s@%d", record.Model, record.Version)
 	}
 	tags["cohort.weights_sha256"] = record.WeightsHash
+	if record.Starter {
+		tags["cohort.starter"] = "the starter model is not trained, so it has no metrics"
+	}
 	if !record.HasWeights() {
 		tags["cohort.erased"] = "it was trained on erased students, so its weights were deleted"
 	}

@@ -179,8 +179,8 @@ func TestAStudentIsErasedOnceEarlierJobsHaveEnded(t *testing.T) {
 func TestWhatAnyStageHasMadeOfHerDataGoes(t *testing.T) {
 	t.Parallel()
 	stays := []string{
-		"cross-validate/cross", "evaluate/report", "item-report/items", "register/manifest", "test/test", "train/batch", "train/length",
-		"trial/trial", "tune/best", "validate/report",
+		"cross-validate/cross", "evaluate/report", "item-report/items", "register/manifest", "starter/manifest", "test/test", "train/batch",
+		"train/length", "trial/trial", "tune/best", "validate/report",
 	}
 	c := newCluster(t)
 	_, withAda := c.dataset("ada", "ben")

@@ -83,6 +83,9 @@ func (f *finder) studentsIn(ctx context.Context, dataset string) ([]string, erro
 // remainingWithoutManifest is like remainingData, for a version whose manifest is written off. It finds the training
 // dataset through the version's job instead. The result has no dataset, because such a version cannot be retrained.
 func (f *finder) remainingWithoutManifest(ctx context.Context, v *wire.ModelVersion) (r *wire.RemainingData, students []string, err error) {
+	if v.Starter {
+		return nil, nil, nil // it has no training data, even if its job trained another version
+	}
 	dataset := ""
 	for _, s := range f.view.Stages(nil, v.Job) {
 		if s.Kind == stagekind.Register {

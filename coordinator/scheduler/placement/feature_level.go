@@ -43,6 +43,7 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		{columns.SkillName != "", stagekind.CheckedExports, "data.columns.skill_name requires"},
 		{len(spec.Data.Filter) > 0, stagekind.CheckedExports, "data.filter requires"},
 		{spec.HasHistory(), stagekind.CheckedExports, "data.events together with source.kind attempts requires"},
+		{spec.Register.Starter, stagekind.Starters, "register.starter requires"},
 		{spec.Scores(), stagekind.BatchScores, `the key "score" requires`},
 	} {
 		if feature.used && level < feature.level {

@@ -32,6 +32,7 @@ func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	b.addPipelineScoring(spec, run)
 	b.addItemReport(spec, run.Level, "validate/"+dataset)
 	b.addFolds(spec, split, data, inputs, after)
+	b.addStarter(spec, run, split)
 	for _, n := range graphNodes(spec) {
 		s, err := graphStage(n, run)
 		b.err = errors.Join(b.err, err)

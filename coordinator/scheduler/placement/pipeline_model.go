@@ -39,14 +39,14 @@ func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, i
 	b.addAfter(evaluateStage(b, spec, split, inputs), after...)
 	b.addAfter(registerStage(b, spec, split, inputs), evaluate, features)
 	if spec.Register.Promote && !run.Backfill {
-		b.addPromotion(spec)
+		b.addPromotion(spec, wire.PromoteSettings{})
 	}
 }
 
 // addPromotion adds the promote stage. If the stage deploys the model, it requests no cores, because it only waits for
-// replicas.
-func (b *builder) addPromotion(spec jobfile.Spec) {
-	b.addAfter(promoteStage(b, spec), register)
+// replicas. set has the settings that do not come from the job file.
+func (b *builder) addPromotion(spec jobfile.Spec, set wire.PromoteSettings) {
+	b.addAfter(promoteStage(b, spec, set), register)
 	if spec.Deploys() {
 		b.stages[len(b.stages)-1].Resources = wire.Resources{}
 	}
@@ -91,8 +91,9 @@ func registerStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[s
 }
 
 // promoteStage returns the stage that puts the version into production, or deploys it.
-func promoteStage(b *builder, spec jobfile.Spec) wire.Stage {
-	set := wire.PromoteSettings{Name: spec.Register.Model, Gates: spec.Gates}
+func promoteStage(b *builder, spec jobfile.Spec, set wire.PromoteSettings) wire.Stage {
+	set.Name = spec.Register.Model
+	set.Gates = spec.Gates
 	if spec.Deploys() {
 		set.Deploy = &spec.Deploy
 	}

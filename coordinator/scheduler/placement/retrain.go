@@ -168,7 +168,7 @@ func (r *retraining) build(quality string) error {
 	b.addAfter(trainStage(b, spec, split, inputs), "shard")
 	b.addAfter(r.evaluateStage(inputs, quality), "train")
 	b.addAfter(r.registerStage(inputs), after...)
-	b.addPromotion(spec)
+	b.addPromotion(spec, wire.PromoteSettings{AfterErasure: spec.Gates.Starter})
 	b.addItemReport(spec, r.level, r.old.Remaining.Dataset)
 	for k := range b.stages {
 		if s := &b.stages[k]; stagekind.Of(s.Kind).Reusable {

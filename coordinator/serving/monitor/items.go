@@ -58,6 +58,9 @@ func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error)
 // whyNoReport explains why a version has no item report, and how to get one.
 func whyNoReport(v *state.View, m wire.ServedModel) string {
 	if version, ok := v.Version(nil, m.Name, m.Version); ok {
+		if version.Starter {
+			return "the starter model has no training data, so the report has live answers only"
+		}
 		if stage, ok := v.Stage(nil, version.Job, string(stagekind.Items)); ok && stage.Status != wire.Done {
 			return "this version has no item report, because job " + version.Job + " ended before that stage was done; " +
 				"if it failed at a gate, run it again without register.promote and deploy"

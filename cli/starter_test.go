@@ -1,0 +1,33 @@
+package cli_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestJobInitCourse_DeploysTheStarterOnAnEmptyCluster(t *testing.T) {
+	t.Parallel()
+	env := []string{"COHORT_ADDR=" + startCluster(t, 1).URL()}
+	template := cohort(t, "", nil, "job", "init", "course").out
+	for _, c := range []struct {
+		args []string
+		code int
+		want string
+	}{
+		{[]string{"job", "run", "-"}, 0, "algebra@1 was put into production"},
+		{[]string{"job", "run", "-"}, 0, "algebra@1 was kept in production"},
+		{[]string{"job", "status", "algebra"}, 0, "training skipped"},
+		{[]string{"model", "list", "algebra"}, 0, "starter"},
+		{[]string{"model", "show", "algebra"}, 0, "not trained"},
+		{[]string{"model", "verify", "algebra"}, 0, "signature"},
+		{[]string{"model", "items", "algebra"}, 0, "no training data"},
+		{[]string{"model", "export", "algebra", "--format", "onnx", "--file", filepath.Join(t.TempDir(), "m.onnx")}, 1, "no ONNX export"},
+		{[]string{"job", "init", "course", "--from", "log.csv"}, 2, "without a log"},
+	} {
+		o := cohort(t, template, env, c.args...)
+		if text := o.out + o.err; o.code != c.code || !strings.Contains(text, c.want) {
+			t.Errorf("%v: got exit code %d and %q, want %d and %q", c.args, o.code, text, c.code, c.want)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package state
+
+import (
+	"encoding/json"
+	"slices"
+
+	"cohort/coordinator/wire"
+)
+
+// skipStage stops a stage that had too little data, and all stages that depend on it. The job's other stages continue,
+// and the job can still succeed. Nothing is cached, so that the next run checks the data again.
+func (t *tx) skipStage(s *wire.Stage, why string) {
+	result := must(json.Marshal(map[string]string{"skipped": why}))
+	t.setStage(*s, func(s *wire.Stage) { s.Result = result })
+	skipped := map[string]bool{}
+	for _, next := range t.stages(s.Job) { // in order, so that a stage comes after its dependencies
+		reason := "skipped"
+		if next.Name == s.Name {
+			reason += ": " + why
+		} else if !slices.ContainsFunc(next.After, func(name string) bool { return skipped[name] }) {
+			continue
+		}
+		skipped[next.Name] = true
+		t.stopTasks(next, reason)
+		t.setStage(*next, func(s *wire.Stage) {
+			s.Status = wire.Stopped
+			s.Reason = reason
+			s.Ended = t.now
+		})
+	}
+}

@@ -1,0 +1,37 @@
+package placement_test
+
+import (
+	"slices"
+	"testing"
+
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+const starterFile = `name: algebra
+kind: pipeline
+source: {kind: attempts}
+model: {kind: rekt}
+register: {model: algebra, promote: true, starter: true}
+`
+
+func TestSubmit_RejectsTheStarterBeforeTheUpgrade(t *testing.T) {
+	t.Parallel()
+	if _, err := placement.Submit(starterFile, placement.Run{Level: stagekind.Starters - 1}); err == nil {
+		t.Error("got no error, want the file to be rejected")
+	}
+}
+
+func TestSubmit_LeavesTheStarterOutOfABackfill(t *testing.T) {
+	t.Parallel()
+	for _, backfill := range []bool{false, true} {
+		s, err := placement.Submit(starterFile, placement.Run{At: 1, Backfill: backfill, Level: stagekind.Starters})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := slices.ContainsFunc(s.Stages, func(s wire.Stage) bool { return s.Kind == stagekind.Starter }); got == backfill {
+			t.Errorf("backfill %t: got a starter stage: %t", backfill, got)
+		}
+	}
+}
