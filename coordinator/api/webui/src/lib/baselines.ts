@@ -9,7 +9,9 @@ export function gainsOf(e: Evaluation): string {
     `${gain(e.gain)} against ${against} (95 % CI: ${gain(e.gain_low)} to ${gain(e.gain_high)})`
   const gains = [
     e.logistic?.auc && `${gain(e.of.auc / e.logistic.auc - 1)} against the logistic regression`,
-    e.baseline_weights && e.overlap?.compared !== 0 && withInterval('production'),
+    e.baseline_weights &&
+      e.overlap?.compared !== 0 &&
+      withInterval(e.against_starter ? 'the starter' : 'production'),
   ]
   return gains.filter(Boolean).join(', ') || withInterval('the per-skill mean')
 }

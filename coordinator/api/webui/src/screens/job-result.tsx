@@ -19,6 +19,7 @@ import { OverlapNote } from './overlap'
 export function Result({ job: { id, result: r } }: { job: Job }) {
   const operator = useMay('operator')
   if (!r.test) return null
+  const e = r.evaluation
   const rows = [
     { name: `This model, ${r.kind ?? 'dkt'}`, of: r.test },
     { name: 'This model, given only the skill', of: r.test_by_skill },
@@ -27,7 +28,7 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
     { name: 'Per-skill mean', of: r.baselines?.skill_mean },
     {
       name: 'Production model at the time',
-      of: r.evaluation?.baseline_weights && !r.evaluation.overlap ? r.evaluation.against : undefined,
+      of: e?.baseline_weights && !e.overlap && !e.against_starter ? e.against : undefined,
     },
   ]
   const savePredictions = async () =>

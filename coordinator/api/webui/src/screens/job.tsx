@@ -87,6 +87,16 @@ function Head({ job: j }: { job: Job }) {
       </p>
       {j.reason && <p class={j.status === 'failed' ? 'fault' : 'note'}>{j.reason}</p>}
       <Warnings job={j} />
+      {r.skipped && <p class="note">Training was skipped: {r.skipped}</p>}
+      {r.starter && j.status === 'done' && !r.promoted && (
+        <p class="note">
+          This run left the starter model{' '}
+          <a href={link(['models', r.starter.model, r.starter.version])}>
+            {r.starter.model}@{r.starter.version}
+          </a>{' '}
+          in production.
+        </p>
+      )}
       {r.promoted === false && r.model && r.version && (
         <p class="note wait">
           <a href={link(['models', r.model, r.version])}>

@@ -13,15 +13,19 @@ export function Lineage({ version: v }: { version: VersionView }) {
       <h2>Lineage</h2>
       <dl>
         <dt>Events</dt>
-        <dd>
-          {data && (
-            <>
-              {plural(data.events, 'event')} from {plural(data.students, 'student')} on{' '}
-              {plural(data.skills, 'skill')}, imported {moment(data.created_ms)}.{' '}
-            </>
-          )}
-          <a href={link(['jobs', v.job, 'file'])}>The job file</a> names their source.
-        </dd>
+        {v.starter ? (
+          <dd>None: the starter model is not trained.</dd>
+        ) : (
+          <dd>
+            {data && (
+              <>
+                {plural(data.events, 'event')} from {plural(data.students, 'student')} on{' '}
+                {plural(data.skills, 'skill')}, imported {moment(data.created_ms)}.{' '}
+              </>
+            )}
+            <a href={link(['jobs', v.job, 'file'])}>The job file</a> names their source.
+          </dd>
+        )}
         {v.found && (
           <>
             <dt>Dataset</dt>

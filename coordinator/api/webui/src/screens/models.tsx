@@ -109,7 +109,7 @@ function ModelScreen({ name }: { name: string }) {
                 cell: (v) => <VersionLink model={m.name} version={v.version} />,
               },
               { head: 'Stage', cell: (v) => <State of={v.stage} /> },
-              { head: 'AUC', num: true, cell: (v) => decimal(v.auc) },
+              { head: 'AUC', num: true, cell: (v) => (v.starter ? 'starter' : decimal(v.auc)) },
               {
                 head: 'Registered',
                 num: true,

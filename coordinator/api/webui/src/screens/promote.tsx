@@ -55,7 +55,9 @@ export function Promote({ version: v, force = false }: Props) {
 }
 
 // obstaclesOf returns the reasons why a version cannot be promoted, or an empty list.
-export function obstaclesOf({ found: e }: VersionView, production: number): string[] {
+export function obstaclesOf({ found: e, starter }: VersionView, production: number): string[] {
+  if (starter)
+    return production ? ['Another version is in production. To return to the starter, roll back.'] : []
   if (!e) return ['This version was not evaluated.']
   const failed = (e.gates ?? []).filter((g) => !g.pass).map((g) => g.text)
   if (failed.length > 0 || e.baseline === production) return failed

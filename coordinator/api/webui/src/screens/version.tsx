@@ -44,6 +44,12 @@ export function VersionScreen({ model, version }: { model: string; version: stri
           ) : (
             <Verdict version={v} />
           )}
+          {v.starter && (
+            <p>
+              This is the starter model. It needs no training data, accepts any skill, and learns difficulties
+              from live answers.
+            </p>
+          )}
           <RetrainAdvice model={v.model} version={v.version} />
           {v.notes && <p class="note">{v.notes}</p>}
           {v.found && <Found of={v.found} version={v} />}
