@@ -1,0 +1,63 @@
+package coordinator_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"cohort/coordinator/wire"
+)
+
+// newcomerChance waits until the starter has learned from the whole log, and returns a new student's P(correct).
+func (c *newCourse) newcomerChance(item string) (p float64) {
+	c.t.Helper()
+	if _, err := c.api.SealAttempts(c.t.Context(), 0); err != nil {
+		c.t.Fatal(err)
+	}
+	c.await("the live statistics", time.Minute, func() bool {
+		r, err := c.api.NextQuestion(c.t.Context(), "physics", "newcomer", wire.NextRequest{Items: []wire.Question{{Skill: "force", Item: item}}})
+		if err != nil || r.Model.Learned != c.coordinators[c.leader()].State().Read().AttemptLog().Last {
+			return false
+		}
+		p = r.Next.P
+		return true
+	})
+	return p
+}
+
+func (c *newCourse) failItem(student, item string) {
+	c.t.Helper()
+	if _, err := c.api.SendAttempts(c.t.Context(), "physics", student, []wire.Attempt{{ID: "1", Skill: "force", Item: item}}); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func TestStarter_LearnsDifficultiesThatAnErasureSubtracts(t *testing.T) {
+	withNewCourse(t, func(t *testing.T, c *newCourse) {
+		c.store(fmt.Sprintf(physicsJob, ""))
+		c.run()
+		untouched := c.newcomerChance("hard")
+		for n := range 20 {
+			c.failItem(physicsStudent(n), "hard")
+		}
+		hard, other := c.newcomerChance("hard"), c.newcomerChance("other")
+		if hard >= other || other >= untouched {
+			t.Fatalf("got %.2f for the failed item, %.2f for another item of its skill and %.2f at first; want them rising", hard, other, untouched)
+		}
+		if items, err := c.api.Items(t.Context(), "physics", 0); err != nil || len(items.Items) != 1 {
+			t.Errorf("got %+v, %v; want the statistics of one item", items, err)
+		}
+
+		c.failItem("ada", "hard")
+		if got := c.newcomerChance("hard"); got >= hard {
+			t.Fatalf("got %v after another wrong answer, want less than %v", got, hard)
+		}
+		c.erase("ada")
+		if got := c.newcomerChance("hard"); got != hard {
+			t.Errorf("got %v after the erasure, want %v, as before the student's answer", got, hard)
+		}
+		if versions := c.coordinators[c.leader()].State().Read().Versions(nil, "physics"); len(versions) != 1 {
+			t.Errorf("got %d versions, want no retraining", len(versions))
+		}
+	})
+}
