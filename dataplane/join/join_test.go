@@ -84,7 +84,9 @@ func TestJoin_MatchesByID(t *testing.T) {
 func TestJoin_MatchesByTime(t *testing.T) {
 	t.Parallel()
 	row := func(clock string) dataplane.Event { return dataplane.Event{Item: "q", Skill: "s", Time: at(clock)} }
-	attempt := func(clock string) join.Attempt { return join.Attempt{ID: clock, Item: "q", Skill: "s", Time: at(clock)} }
+	attempt := func(clock string) join.Attempt {
+		return join.Attempt{ID: clock, Item: "q", Skill: "s", Time: at(clock)}
+	}
 	rows := []dataplane.Event{row("9h"), row("9h4m")}
 	checkJoins(t, map[string]joinCase{
 		"the nearest":       {rows: rows, attempts: []join.Attempt{attempt("9h1m")}, want: "a0 r1"},

@@ -54,16 +54,7 @@ func (l *Log) record(
 	choose func(*history, []wire.Attempt) ([]wire.Attempt, error),
 ) (*Recorded, error) {
 	all = l.withoutWrongClocks(all)
-	if l.State.Read().Level() >= wire.LevelJoinedAnswers {
-		for k := range all {
-			all[k].Untimed = all[k].Time == 0
-		}
-	}
-	if scope != nil && l.State.Read().Level() >= wire.LevelCourses {
-		for k := range all {
-			all[k].Model, all[k].Course = scope.model, scope.Course
-		}
-	}
+	annotate(all, scope, l.State.Read().Level())
 	for range maxTries {
 		h, err := l.readHistory(ctx, scope, student, nil)
 		if err != nil {
@@ -98,6 +89,19 @@ func (l *Log) record(
 		}
 	}
 	return nil, apiError(wire.CodeConflict, "other requests are changing the same attempts: send this request again")
+}
+
+// annotate sets the fields of the attempts that the coordinator determines, as far as the feature level allows.
+func annotate(all []wire.Attempt, scope *Scope, level int) {
+	for k := range all {
+		if level >= wire.LevelJoinedAnswers {
+			all[k].Untimed = all[k].Time == 0
+		}
+		if scope != nil && level >= wire.LevelCourses {
+			all[k].Model = scope.model
+			all[k].Course = scope.Course
+		}
+	}
 }
 
 // readHistory returns a student's history as of now. earlier is nil, or the same history as of an earlier time.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/fnv"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -141,9 +142,9 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 	result := p.export.Join(all)
 	// The attempts at the end need no copy if they are in their own order and unchanged.
 	head := result.Steps
-	for last := len(logged) - 1; last >= 0; last-- {
+	for last, answer := range slices.Backward(logged) {
 		step := head[len(head)-1]
-		if step.Attempt != last || p.answerAt(step, &result, logged) != logged[last] {
+		if step.Attempt != last || p.answerAt(step, &result, logged) != answer {
 			break
 		}
 		head = head[:len(head)-1]
