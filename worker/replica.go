@@ -49,10 +49,13 @@ func (s *replicaServer) acquire(ctx context.Context, listen Listen, log *slog.Lo
 func (s *replicaServer) release() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.users--; s.users > 0 {
+	s.users--
+	if s.users > 0 {
 		return nil
 	}
-	return s.server.Close()
+	server := s.server
+	s.server = nil // frees the server's GC ballast
+	return server.Close()
 }
 
 // serveReplica serves a model until its task is revoked or stopped. If the worker drains, the replica reports that it

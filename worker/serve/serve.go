@@ -16,7 +16,6 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/lru"
-	"cohort/worker/device"
 )
 
 // Config describes a replica. The replica does not close any of these resources. If Timeout, Queue or States is 0, a
@@ -60,24 +59,6 @@ type Replica struct {
 	stop     func()
 	once     sync.Once
 	closed   error // the error that Close returns
-
-	// headroom is a GC ballast. It is never written, so it takes no physical memory, but the garbage collector counts
-	// it and runs less often. With a small heap, collections would otherwise take several percent of the time and delay
-	// requests.
-	headroom []byte
-}
-
-// maxHeadroom is the maximum size of the GC ballast in bytes.
-const maxHeadroom = 128 << 20
-
-// headroomFor returns the size of the GC ballast in bytes, for a process that may use memoryMB MiB (0 if unknown). The
-// ballast itself takes no physical memory, but it allows the same amount of additional garbage, which does. A small
-// container therefore gets a smaller ballast.
-func headroomFor(memoryMB int64) int64 {
-	if memoryMB == 0 {
-		return maxHeadroom
-	}
-	return min(maxHeadroom, (memoryMB<<20)/32)
 }
 
 // Start loads the model that the stage names, and serves it until Close. If the error is a *dataplane.InputError, a
@@ -103,8 +84,7 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 	}
 	r := &Replica{
 		model: m, metrics: measures, version: c.Version, timeout: c.Timeout, log: c.Logger, server: c.Server,
-		headroom: make([]byte, headroomFor(device.Inventory().MemoryMB)), states: lru.New(c.States, sizeOf),
-		learned: newLearnedQuestions(c, m.Network),
+		states: lru.New(c.States, sizeOf), learned: newLearnedQuestions(c, m.Network),
 	}
 	r.stopping, r.stop = context.WithCancel(c.Server.closing)
 	r.metrics.addGauges(m, r.states)

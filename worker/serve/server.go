@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cohort/dataplane/support/panics"
+	"cohort/worker/device"
 )
 
 // pathPrefix is the common prefix of all replicas' paths.
@@ -31,6 +32,11 @@ type Server struct {
 	closing     context.Context //nolint:containedctx // ends when Close begins
 	beginClose  func()
 
+	// headroom is a GC ballast for all replicas. It is never written, so it takes no physical memory, but the garbage
+	// collector counts it and runs less often. With a small heap, collections would otherwise take several percent of
+	// the time and delay requests.
+	headroom []byte
+
 	mu       sync.Mutex // guards the fields below
 	replicas []*mount   // oldest first
 }
@@ -46,6 +52,7 @@ type mount struct {
 // NewServer starts serving on l, which Close closes. addr is the advertised address, as HOST:PORT.
 func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 	s := &Server{addr: addr, done: make(chan struct{}), unusedConns: unusedConns{conns: map[net.Conn]bool{}}}
+	s.headroom = make([]byte, headroomFor(device.Inventory().MemoryMB))
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: headerTimeout, ReadTimeout: defaultTimeout, IdleTimeout: idleTimeout,

@@ -2,6 +2,7 @@ package serve_test
 
 import (
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -37,5 +38,23 @@ func TestReplicasShareAPort(t *testing.T) {
 	noError(t, old.Close())
 	if got := []string{version(old.Addr()), version(next.Addr()), version(hostPort)}; strings.Join(got, " ") != "none 4 4" {
 		t.Errorf("after one has ended, answered by %v", got)
+	}
+}
+
+func TestServer_ReplicasShareOneBallast(t *testing.T) {
+	config := storeModel(t, unchanged).config(t)
+	liveHeap := func() int64 {
+		runtime.GC()
+		var stats runtime.MemStats
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	before := liveHeap()
+	const replicas, limit = 4, 8 << 20
+	for range replicas {
+		startReplica(t, config)
+	}
+	if got := (liveHeap() - before) / replicas; got > limit {
+		t.Errorf("a replica of a tiny model holds %d bytes, want at most %d", got, limit)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // rollAsLeader executes the rollout decisions once, with the leader as the actor.
 func (b *bench) rollAsLeader() {
 	b.t.Helper()
-	decisions, _, _ := placement.Rollout(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, nil)
+	decisions, _, _ := placement.Rollout(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, placement.Health{})
 	for _, d := range decisions {
 		env, err := state.Envelope(d.Number, d.Body, "leader", "")
 		if err != nil {

@@ -39,7 +39,7 @@ func (b *bench) serve() {
 // roll executes the leader's rollout decisions once.
 func (b *bench) roll() {
 	b.t.Helper()
-	decisions, _, _ := placement.Rollout(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, nil)
+	decisions, _, _ := placement.Rollout(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, placement.Health{})
 	for _, d := range decisions {
 		b.must(d.Number, d.Body)
 	}

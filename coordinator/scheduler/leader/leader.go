@@ -153,7 +153,8 @@ func (l *loop) updateLeadership(ctx context.Context) bool {
 	leads, isNew := l.leader.begin(ctx)
 	if isNew {
 		l.leader.reset()
-		l.health, l.moves = nil, placement.Moves{}
+		l.health = placement.Health{}
+		l.moves = placement.Moves{}
 		l.Log.Info("leads")
 	}
 	return leads

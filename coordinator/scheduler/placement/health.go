@@ -8,9 +8,12 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Health records when each current threshold breach began, in Unix milliseconds. It exists only in the leader's memory,
-// so a new leader starts with an empty Health.
-type Health map[Breach]int64
+// Health is what the leader remembers between two calls of Rollout. A new leader starts with the zero value. All times
+// are in Unix milliseconds.
+type Health struct {
+	breaches map[Breach]int64 // when each current threshold breach began
+	unused   map[string]int64 // when each version without traffic lost it, by the ID of the job that runs its replicas
+}
 
 // Breach identifies a threshold that a model version exceeds.
 type Breach struct {
@@ -24,7 +27,7 @@ type Breach struct {
 const minRequests = 10
 
 // checkBounds compares the live statistics of the version under evaluation with the deployment's thresholds, and sets
-// r.broken and r.overdue. It adds each breach to the map current, keeping the start time from the previous check (last)
+// r.broken and r.overdue. It adds each breach to current, keeping the start time from the previous check (last)
 // if there is one.
 func (r *rollout) checkBounds(live Live, last, current Health) {
 	version, _ := r.d.Trial()
@@ -38,11 +41,11 @@ func (r *rollout) checkBounds(live Live, last, current Health) {
 	wait := r.d.Spec.ForMS()
 	for _, b := range findBreaches(r.d.Spec, stats) {
 		key := Breach{Model: r.d.Model, Version: version, Bound: b.bound}
-		since, known := last[key]
+		since, known := last.breaches[key]
 		if !known {
 			since = r.now
 		}
-		current[key] = since
+		current.breaches[key] = since
 		if over := r.isDue(since + wait); r.broken == "" || over && !r.overdue {
 			r.broken, r.overdue = b.text, over
 			if b.bound != "calibration" { // the calibration check covers the whole rollout, so its message omits the period

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -27,13 +28,15 @@ type Live func(model string) map[int]wire.LiveStats
 // The caller must pass the returned Health to the next call, as the parameter named last. next is the earliest time at
 // which more work is due, or 0.
 func Rollout(v *state.View, now int64, live Live, last Health) (decisions []Decision, next int64, current Health) {
-	current, next = Health{}, math.MaxInt64
+	current = Health{breaches: map[Breach]int64{}, unused: map[string]int64{}}
+	next = math.MaxInt64
 	for _, d := range v.Deployments(nil) {
-		r := &rollout{v: v, now: now, d: d, next: math.MaxInt64}
+		r := &rollout{v: v, now: now, d: d, next: math.MaxInt64, unused: current.unused}
 		if d.Status == wire.Ended {
 			continue
 		}
 		r.checkBounds(live, last, current)
+		r.noteUnused(last)
 		for _, step := range []func(){r.rollBack, r.advanceTraffic, r.endUnused} {
 			if r.decision == nil {
 				step()
@@ -59,6 +62,8 @@ type rollout struct {
 	broken   string // describes the threshold that the new version currently exceeds; empty if there is none
 	overdue  bool   // the breach has lasted long enough for a rollback
 	decision *Decision
+
+	unused map[string]int64 // see Health.unused
 }
 
 // isDue reports whether the given time has been reached. If not, it schedules a wake-up for that time in r.next.
@@ -187,10 +192,21 @@ func (r *rollout) endUnready() {
 	}
 }
 
+// noteUnused records when each unused version lost its traffic. The deployment has only the time of the latest shift,
+// which every rollout overwrites. A new leader falls back to that time, so it never stops replicas early.
+func (r *rollout) noteUnused(last Health) {
+	for version, job := range r.d.Jobs {
+		if version != r.d.Next && r.d.Share(version) == 0 {
+			r.unused[job] = cmp.Or(last.unused[job], r.d.Moved)
+		}
+	}
+}
+
 // endUnused stops replicas that have had no traffic for long enough.
 func (r *rollout) endUnused() {
 	for _, version := range slices.Sorted(maps.Keys(r.d.Jobs)) {
-		if version == r.d.Next || r.d.Share(version) > 0 {
+		since, isUnused := r.unused[r.d.Jobs[version]]
+		if !isUnused {
 			continue
 		}
 		keep, reason := int64(keepOthers), "no longer receives traffic"
@@ -200,7 +216,7 @@ func (r *rollout) endUnused() {
 		if version == r.d.Previous {
 			keep, reason = keepPrevious, "the next version has been serving for an hour"
 		}
-		if r.isDue(r.d.Moved + keep) {
+		if r.isDue(since + keep) {
 			r.endReplicas(version, reason)
 			return
 		}

@@ -5,6 +5,8 @@ import (
 	"crypto/ed25519"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -225,6 +227,17 @@ func TestRollout_KeepsReplicasUntilTheirAnswersAreCounted(t *testing.T) {
 	if h.deployment().Jobs[2] != "" {
 		t.Error("the replicas still run after an hour")
 	}
+}
+
+func TestRollout_LaterRolloutsDoNotPostponeStoppingOldReplicas(t *testing.T) {
+	h := newTraffic(t, 0)
+	for version := 1; version <= 10; version++ {
+		h.version(version)
+		h.start(version, specOf("blue-green"))
+		h.pass(25 * time.Second)
+	}
+	got := slices.Sorted(maps.Keys(h.deployment().Jobs))
+	h.cluster.expect("versions with replicas", []int{8, 9, 10}, got)
 }
 
 func TestACanaryGoesStepByStep(t *testing.T) {
