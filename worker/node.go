@@ -26,6 +26,7 @@ type Node struct {
 	cfg          Config
 	log          *slog.Logger
 	kernels      string
+	process      string          // see wire.Node.Process
 	execDir      string          // directory for exec stages
 	hub          *collective.Hub // accepts connections from the other workers in a training round
 	reports      *reports
@@ -50,6 +51,7 @@ type Node struct {
 	session       string    // session ID of the last registration
 	lastIteration time.Time // start of the last registration or renewal attempt; zero before the first
 	gpus          gpuHealth
+	health        ownHealth
 	ownStream     *stream.Conn // stream connection that this node dialled and must close
 	fetcher       *fetch.Fetcher
 	fetcherStream *stream.Conn // the connection that fetcher uses
@@ -80,7 +82,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		cfg: c, log: log, kernels: string(path), execDir: exec, hub: collective.NewHub(c.Listener, 0, log),
 		reports: newReports(c.API), renewNow: make(chan struct{}, 1), ready: make(chan struct{}),
 		cancel: cancel, leaseTerm: defaultLease, tasks: map[string]*runningTask{}, machine: machine.NewMeter(time.Second),
-		eraser: openCacheEraser(c.cacheDir()),
+		eraser: openCacheEraser(c.cacheDir()), process: newSession(),
 	}
 	n.cfg.Blobs = &retryingBlobs{blobs: c.Blobs, log: log}
 	if err := n.startGossip(ctx); err != nil {
@@ -93,6 +95,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 	n.wg.Go(func() { n.reports.run(ctx) })
 	n.wg.Go(func() {
 		n.encryptOldCache(ctx)
+		n.checkArithmetic(ctx)
 		n.checkGPUs(ctx)
 		n.runSessions(ctx)
 	})
@@ -175,7 +178,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 	node := wire.Node{
 		ID: n.cfg.ID, Session: session, Role: wire.RoleWorker, Addr: n.cfg.Addr,
 		Resources: resources, GPUs: n.cfg.GPUs, Version: n.cfg.Version, Kernels: n.kernels, Exec: len(n.cfg.Exec) > 0,
-		Stages: stagekind.Versions(), Status: wire.NodeReady,
+		Stages: stagekind.Versions(), Status: wire.NodeReady, Process: n.process, Fault: n.fault(),
 	}
 	var b backoff
 	for lastError := ""; ; {
@@ -187,6 +190,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 			n.applyRegistration(reply)
 			n.mu.Lock()
 			n.session, n.gpus.reported = session, withdrawn
+			n.health.reported = node.Fault
 			n.mu.Unlock()
 			n.log.Info("registered", "version", n.cfg.Version, "session", session, "cores", node.Resources.Cores, "kernels", node.Kernels,
 				"gpus", len(node.GPUs))
@@ -208,7 +212,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 func (n *Node) mustRegisterAgain(level int) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return level > n.featureLevel || n.gpus.withdrawn != n.gpus.reported
+	return level > n.featureLevel || n.gpus.withdrawn != n.gpus.reported || n.health.fault != n.health.reported
 }
 
 // applyRegistration stores the coordinator's reply to a registration.

@@ -54,6 +54,7 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) {
 	defer end()
 	result, err := n.executeTask(work, t, log)
 	n.endGPUUse(base, t, err)
+	n.checkAfterFailure(base, err)
 	if cause := context.Cause(base); cause != nil {
 		log.Info("task dropped", "reason", cause)
 		n.reports.forget(t.token())

@@ -73,6 +73,10 @@ type Config struct {
 	Gossip    *gossip.Config // must set Transport, or Bind and Port; nil disables gossip
 	Logger    *slog.Logger
 
+	// CheckArithmetic compares the worker's arithmetic with known answers. The worker calls it before it first registers,
+	// and after a task has failed. An error suspends the worker until it is restarted, unless ctx has ended. It may be nil.
+	CheckArithmetic func(ctx context.Context) error
+
 	// ListCoordinators returns the current coordinators. The worker calls it while no coordinator is in its gossip
 	// pool. If it is nil, the worker knows only the addresses from its last registration.
 	ListCoordinators func(ctx context.Context) ([]wire.Coordinator, error)

@@ -97,6 +97,9 @@ const (
 	CmdDropErasureLookups Number = 180
 
 	CmdRecordDownload Number = 190
+
+	CmdSuspendNode Number = 200
+	CmdResumeNode  Number = 201
 )
 
 // command is the metadata of a command.
@@ -190,6 +193,9 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 	CmdRecordDownload: {19, "record_download", "$job"},
 
 	CmdLimitStage: {LevelGrowthLimit, "limit_stage", ""},
+
+	CmdSuspendNode: {LevelWorkerHealth, "suspend_node", ""},
+	CmdResumeNode:  {LevelWorkerHealth, "resume_node", ""},
 }
 
 // Level returns the feature level that introduced the command, or math.MaxInt if the command is unknown.

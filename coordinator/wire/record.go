@@ -220,6 +220,11 @@ type Node struct {
 	// Stages lists the code versions that the worker supports for each stage kind. It is empty below feature level
 	// LevelVersions. The worker is then assumed to support the versions that were current just before that level.
 	Stages map[stagekind.Kind][]int `json:"stages,omitempty"`
+
+	// The following fields are empty below LevelWorkerHealth.
+	Process string     `json:"process,omitempty"` // random ID of the worker's process, which can have several sessions
+	Fault   *NodeFault `json:"fault,omitempty"`   // why the worker's own checks fail; nil if they pass
+	Health  Health     `json:"health,omitzero"`   // ignored in a registration
 	Meta
 }
 

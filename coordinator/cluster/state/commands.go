@@ -89,6 +89,9 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdDropErasureLookups: applyBody((*tx).dropErasureLookups),
 
 	wire.CmdRecordDownload: applyBody((*tx).recordDownload),
+
+	wire.CmdSuspendNode: applyBody((*tx).suspendNode),
+	wire.CmdResumeNode:  applyBody((*tx).resumeNode),
 }
 
 // apply executes a command. It returns the ID of the record that it created or changed. If it returns an error instead,

@@ -33,8 +33,29 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	} else if old != nil && old.Session == n.Session && old.Status == wire.NodeDraining {
 		n.Status, n.Reason = old.Status, old.Reason
 	}
+	n.Health = wire.Health{}
+	if t.level() < wire.LevelWorkerHealth {
+		n.Process = ""
+		n.Fault = nil
+	} else if old != nil {
+		n.Health = t.healthAfterRegistration(t.node(n.ID), &n)
+	}
 	t.put(tableNodes, &n)
+	if n.Fault != nil {
+		_ = t.suspend(&n, *n.Fault) // fails only if the worker is already suspended
+	}
 	return n.ID, nil
+}
+
+// healthAfterRegistration returns the health of a node that registers again as n. A restart ends a suspension for wrong
+// results.
+func (t *tx) healthAfterRegistration(old, n *wire.Node) wire.Health {
+	h := old.Health
+	h.Interrupted = nil
+	if h.Suspension != nil && h.Suspension.Evidence == wire.EvidenceProof && old.Process != n.Process {
+		t.endSuspension(&h)
+	}
+	return h
 }
 
 // nodeStatus sets a node's status. The tasks of a node that is down go back to pending.
@@ -57,11 +78,19 @@ func (t *tx) nodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
 
 // releaseNode sends all tasks that run on a node back to pending.
 func (t *tx) releaseNode(id string, cause wire.Cause) {
+	t.releaseTasksOf(id, cause, "", func(*wire.Stage) bool { return true })
+}
+
+// releaseTasksOf sends a node's tasks of the selected stages back to pending. text is added to their reasons.
+func (t *tx) releaseTasksOf(id string, cause wire.Cause, text string, selects func(*wire.Stage) bool) {
 	changed := stageSet{}
 	for _, k := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", id) {
-		if current := t.task(k.ID); current.Status == wire.Running && current.Node == id {
-			// The check above skips tasks that were already released together with another member of their gang.
-			t.returnToPending(current, t.stage(current.Job, current.Stage), cause, "")
+		current := t.task(k.ID)
+		if current.Status != wire.Running || current.Node != id {
+			continue // the task was released together with another member of its gang
+		}
+		if s := t.stage(k.Job, k.Stage); selects(s) {
+			t.returnToPending(current, s, cause, text)
 			changed.add(k)
 		}
 	}

@@ -68,7 +68,7 @@ func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 		return refuseWith(wire.CodeNotFound, "no task %s", p.Task)
 	case k.Status != wire.Pending:
 		return refuseWith(wire.CodeConflict, "task %s is %s", k.ID, k.Status)
-	case n == nil || n.Status != wire.NodeReady || n.Session != p.Session:
+	case n == nil || !n.Usable() || n.Session != p.Session:
 		return refuseWith(wire.CodeConflict, "node %s is not ready under session %s", p.Node, p.Session)
 	case p.Granted.Cores < 0 || p.Granted.MemoryMB < 0:
 		return refuseWith(wire.CodeInvalid, "task %s is granted %+v", k.ID, p.Granted)

@@ -113,6 +113,7 @@ func (l *loop) decide(ctx context.Context, studies map[string]placement.Looked, 
 	}
 	for k, step := range []func(context.Context) time.Duration{
 		noWait(func() { l.expireLeases(ctx) }),
+		noWait(func() { l.resumeWorkers(ctx) }),
 		noWait(func() { l.raiseFeatureLevel(ctx) }),
 		noWait(func() { l.extendStudies(ctx, studies) }),
 		l.fireSchedules,
@@ -171,6 +172,13 @@ func (l *loop) expireLeases(ctx context.Context) {
 		l.Try(ctx, wire.CmdNodeStatus, wire.SetNodeStatus{
 			Node: node.ID, Session: node.Session, Status: wire.NodeDown, Reason: reason,
 		})
+	}
+}
+
+// resumeWorkers proposes to end the suspensions that are over.
+func (l *loop) resumeWorkers(ctx context.Context) {
+	for _, d := range placement.ResumeWorkers(l.State.Read(), l.Now().UnixMilli()) {
+		l.Try(ctx, d.Number, d.Body)
 	}
 }
 

@@ -99,7 +99,7 @@ func newPlanner(v *state.View, now int64) *planner {
 		occupied: map[string]places{}, reservedGPUs: places{},
 	}
 	for _, n := range v.Nodes(nil) {
-		if n.Status == wire.NodeReady {
+		if n.Usable() {
 			p.nodes = append(p.nodes, n)
 			p.free[n.ID] = state.Free(n, v.TasksOf(nil, n.ID))
 		}

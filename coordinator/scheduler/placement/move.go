@@ -84,7 +84,7 @@ func (m *mover) isDue(when int64) bool {
 func (m *mover) noteArrivals() {
 	for _, n := range m.v.Nodes(nil) {
 		a, known := m.last.arrivals[n.ID]
-		ready := n.Status == wire.NodeReady
+		ready := n.Usable()
 		switch {
 		case !known:
 			a = arrival{since: m.now, wait: steadyTime}

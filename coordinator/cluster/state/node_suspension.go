@@ -1,0 +1,102 @@
+package state
+
+import (
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// Durations of suspensions, in milliseconds.
+const (
+	firstSuspension = 30_000
+	// MaxSuspension is the maximum pause before a suspended worker may return.
+	MaxSuspension = 32 * 60_000
+	// healthMemory is how long a strike counts, and how long a worker must stay healthy for its pause to be reset.
+	healthMemory = 60 * 60_000
+)
+
+// CanSuspend reports whether a SuspendNode command with the given evidence would be accepted for the node.
+func (v *View) CanSuspend(n *wire.Node, e wire.Evidence) bool {
+	return v.Level() >= wire.LevelWorkerHealth && checkSuspension(n, e, v.Nodes(nil)) == nil
+}
+
+// checkSuspension returns an error if the evidence does not suffice to suspend n, which is one of the nodes in all.
+func checkSuspension(n *wire.Node, e wire.Evidence, all []*wire.Node) *wire.Error {
+	if s := n.Health.Suspension; s != nil && !e.Outweighs(s.Evidence) {
+		return refuseWith(wire.CodeConflict, "worker %s is already suspended", n.ID)
+	}
+	if e != wire.EvidenceSuspicion {
+		return nil
+	}
+	for _, other := range all {
+		if other.ID != n.ID && other.Usable() {
+			return nil
+		}
+	}
+	return refuseWith(wire.CodeConflict, "worker %s is the last usable worker", n.ID)
+}
+
+// suspendNode suspends a worker at the leader's request.
+func (t *tx) suspendNode(c wire.SuspendNode) (string, *wire.Error) {
+	n := t.node(c.Node)
+	switch {
+	case n == nil:
+		return "", refuseWith(wire.CodeNotFound, "no node %s", c.Node)
+	case n.Session != c.Session:
+		return "", refuseWith(wire.CodeConflict, "node %s has a newer session", n.ID)
+	}
+	return n.ID, t.suspend(n, c.NodeFault)
+}
+
+// suspend suspends a worker, and releases the tasks that must not continue there. If it returns an error, it has changed
+// nothing.
+func (t *tx) suspend(n *wire.Node, f wire.NodeFault) *wire.Error {
+	if refused := checkSuspension(n, f.Evidence, listRecords[wire.Node](nil, t.Txn, tableNodes, "id")); refused != nil {
+		return refused
+	}
+	t.setNode(*n, func(n *wire.Node) {
+		h := &n.Health
+		if h.Suspension == nil {
+			if t.now-h.Returned > healthMemory {
+				h.Suspensions = 0
+			}
+			h.Suspensions++
+		}
+		h.Strikes = nil
+		h.Suspension = &wire.Suspension{NodeFault: f, Since: t.now}
+		if f.Evidence != wire.EvidenceProof {
+			h.Suspension.Until = t.now + min(int64(firstSuspension)<<min(h.Suspensions-1, 10), MaxSuspension)
+		}
+	})
+	t.releaseTasksOf(n.ID, wire.CauseNode, "worker "+n.ID+" is suspended: "+f.Reason, func(s *wire.Stage) bool {
+		return mustLeave(s, f.Evidence)
+	})
+	return nil
+}
+
+// mustLeave reports whether a suspension releases the worker's tasks of a stage. Replicas that stay are moved by the
+// leader, so that they serve until their replacements are ready.
+func mustLeave(s *wire.Stage, e wire.Evidence) bool {
+	if e == wire.EvidenceSuspicion {
+		return s.Run == jobfile.Elastic || s.Run == jobfile.Gang
+	}
+	return e == wire.EvidenceProof || s.Kind != stagekind.Serve
+}
+
+// resumeNode ends a worker's suspension.
+func (t *tx) resumeNode(c wire.ResumeNode) (string, *wire.Error) {
+	n := t.node(c.Node)
+	switch {
+	case n == nil:
+		return "", refuseWith(wire.CodeNotFound, "no node %s", c.Node)
+	case n.ModifyIndex != c.CheckIndex || n.Health.Suspension == nil:
+		return "", refuseWith(wire.CodeConflict, "node %s has changed, or is not suspended", n.ID)
+	}
+	t.setNode(*n, func(n *wire.Node) { t.endSuspension(&n.Health) })
+	return n.ID, nil
+}
+
+func (t *tx) endSuspension(h *wire.Health) {
+	h.Suspension = nil
+	h.Returned = t.now
+}

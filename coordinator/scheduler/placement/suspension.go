@@ -1,0 +1,33 @@
+package placement
+
+import (
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// Suspend returns the decision to suspend a worker on the evidence of other workers. It returns false if the state
+// would reject the command: below wire.LevelWorkerHealth, if the worker is already suspended, or if it is the last
+// usable worker and the evidence is a suspicion.
+func Suspend(v *state.View, node string, f wire.NodeFault) (Decision, bool) {
+	n, ok := v.Node(nil, node)
+	if !ok || !v.CanSuspend(n, f.Evidence) {
+		return Decision{}, false
+	}
+	return Decision{wire.CmdSuspendNode, wire.SuspendNode{Node: n.ID, Session: n.Session, NodeFault: f}}, true
+}
+
+// ResumeWorkers returns the decisions to end the suspensions whose pause is over, for the workers whose own checks pass.
+// now is the leader's clock in Unix milliseconds.
+func ResumeWorkers(v *state.View, now int64) (decisions []Decision) {
+	for _, n := range v.Nodes(nil) {
+		s := n.Health.Suspension
+		if s == nil || s.Evidence == wire.EvidenceProof || n.Fault != nil || n.Status == wire.NodeDown {
+			continue
+		}
+		clockWentBack := s.Until-now > state.MaxSuspension
+		if now >= s.Until || clockWentBack {
+			decisions = append(decisions, Decision{wire.CmdResumeNode, wire.ResumeNode{Node: n.ID, CheckIndex: n.ModifyIndex}})
+		}
+	}
+	return decisions
+}
