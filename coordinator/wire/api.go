@@ -83,6 +83,7 @@ type Progress struct {
 
 	Membership *Membership `json:"membership,omitempty"` // set for a task of an elastic stage
 	Pace       *Pace       `json:"pace,omitempty"`       // set by the first member of a round, once it has timed enough steps
+	Links      Links       `json:"links,omitempty"`      // set by a member that has just checked its links
 }
 
 // Pace is the speed of a training round, from which the leader decides whether the stage gains from its members.

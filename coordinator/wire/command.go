@@ -187,6 +187,8 @@ type FormRound struct {
 	Members []TokenOf `json:"members"` // in rank order
 	Orderly bool      `json:"orderly"` // see Round
 	Lost    int       `json:"lost"`    // number of members of the previous round that were lost
+
+	Witnesses []Witness `json:"witnesses,omitempty"` // see Round
 }
 
 // RecallTasks preempts tasks of an elastic stage. See Task.Recalled.

@@ -159,6 +159,9 @@ type Round struct {
 	Orderly bool `json:"orderly,omitempty"`
 	Count   int  `json:"count,omitempty"`  // rounds of the stage so far
 	Losses  int  `json:"losses,omitempty"` // members lost so far
+	// Witnesses lists other workers, if the members run on only two. When those two cannot reach each other, their links
+	// to the witnesses show which one is at fault. It is empty below feature level LevelLinkChecks.
+	Witnesses []Witness `json:"witnesses,omitempty"`
 	Meta
 }
 

@@ -43,6 +43,7 @@ const (
 	kindBye    kind = 4 // the sender is leaving the round and needs no more data
 	kindAbort  kind = 5 // the round has failed; offset is the rank of the lost member
 	kindSparse kind = 6 // data with all-zero rows omitted (see sparse.go); offset is relative to the span
+	kindProbe  kind = 7 // replaces the hello on a connection that only checks the link (see probe.go)
 )
 
 type phase uint8
@@ -118,7 +119,7 @@ func parseHeader(b []byte) (header, error) {
 
 // check returns an error that wraps ErrFrame if the fields contradict each other.
 func (h *header) check() error {
-	if h.kind < kindHello || h.kind > kindSparse {
+	if h.kind < kindHello || h.kind > kindProbe {
 		return fmt.Errorf("%w: kind %d", ErrFrame, h.kind)
 	}
 	if !h.hasValues() {

@@ -126,12 +126,15 @@ func (h *Hub) isClosed() bool {
 }
 
 // serveConn reads a connection's hello, and holds the connection until its round takes it or
-// maxWait has passed.
+// maxWait has passed. It responds to a probe itself.
 func (h *Hub) serveConn(conn net.Conn) {
 	_ = conn.SetReadDeadline(time.Now().Add(helloWait)) // if this fails, the read fails too
-	hello, err := readHello(conn)
+	hello, err := readFrame(conn, make([]byte, frameLen))
 	_ = conn.SetReadDeadline(time.Time{})
-	if err != nil {
+	if err == nil && hello.kind == kindProbe {
+		serveProbe(conn)
+	}
+	if err != nil || hello.kind != kindHello {
 		h.closePending(conn)
 		return
 	}

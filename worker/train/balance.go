@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"cohort/dkt"
@@ -24,12 +25,14 @@ type balancer struct {
 
 	steps       int     // steps since the last comparison
 	answerTimes []int64 // nanoseconds per answer, one value for each step since the last comparison
+
+	computed *atomic.Int64 // the nanoseconds of all computations are added to it
 }
 
 // newBalancer returns a balancer that begins with equal shares.
 func newBalancer(sums dkt.Reducer, seat dkt.Member, now func() time.Time) *balancer {
 	equal := slices.Repeat([]int{max(1000/seat.Size, 1)}, seat.Size)
-	return &balancer{sums: sums, rank: seat.Rank, now: now, shares: equal}
+	return &balancer{sums: sums, rank: seat.Rank, now: now, shares: equal, computed: new(atomic.Int64)}
 }
 
 // partition implements dkt.Partition. It divides a step's sequences in proportion to b.shares.
@@ -45,6 +48,7 @@ func (b *balancer) partition(ctx context.Context, seqs []kernels.Sequence) ([][]
 
 // recordTime records how long this member took to compute its sequences of a step.
 func (b *balancer) recordTime(seqs []kernels.Sequence, took time.Duration) {
+	b.computed.Add(took.Nanoseconds())
 	answers := 0
 	for k := range seqs {
 		answers += len(seqs[k].In)

@@ -35,6 +35,7 @@ type member struct {
 	st          *dkt.State // nil before the first round
 	saver       *saver
 	monitor     *monitor
+	links       *linkChecker
 	lastRound   uint64            // the latest round that this member took part in
 	joinFailed  bool              // the members of lastRound could not all connect
 	stays       atomic.Bool       // true once peers may have started a step that needs this member; it must then finish that step before it leaves
@@ -52,7 +53,9 @@ func newMember(ctx context.Context, j *Job, a wire.Assignment, st *dkt.State) *m
 		j: j, env: j.env, task: a.Task, gang: a.Stage.Run == jobfile.Gang, st: st,
 		saver: newSaver(ctx, j.env, a.Stage.Job+"/"+a.Stage.Name),
 	}
-	m.monitor = newMonitor(j.env, m.saver, startEpochReporter(ctx, j.env), j.config)
+	m.links = newLinkChecker(j.env.Dial, j.env.Progress)
+	m.env.Progress = m.links.progress
+	m.monitor = newMonitor(m.env, m.saver, startEpochReporter(ctx, j.env), j.config)
 	return m
 }
 
@@ -65,6 +68,12 @@ func (m *member) train(ctx context.Context) (err error) {
 		m.closing.Wait()
 		m.j.rate, m.j.membership = m.monitor.rate(m.monitor.rateSince), m.monitor.membership()
 	}()
+	if !m.gang {
+		stopChecks := m.links.start(ctx)
+		defer stopChecks()
+		current, _, _ := m.env.Updates.Latest()
+		m.links.checkBeforeJoining(ctx, current, m.task.Node)
+	}
 	for {
 		r, err := m.awaitRound(ctx)
 		if err != nil {
@@ -80,6 +89,7 @@ func (m *member) train(ctx context.Context) (err error) {
 			m.nextRequest = m.lossRequest(r)
 			if m.joinFailed { // report the lost member as unreachable only after a failed connection attempt, which is direct evidence
 				m.nextRequest.Accused = lost.Task
+				m.links.checkSoon()
 			}
 			m.env.Logger.Info("round is broken", "round", r.Number, "steps", m.nextRequest.Steps, "lost", lost.Task,
 				"error", lost.Err)
@@ -152,6 +162,7 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 	if !m.gang {
 		seat.Turn = func() bool { return m.env.Updates.HasRoundAfter(r.Number) }
 	}
+	m.links.beginRound(r, seat.Rank)
 	timings := m.env.Timings
 	if !m.gang { // a short timeout suffices: all members are already running, and at worst one must first finish a step
 		timings.Join = joinWait + 2*m.monitor.medianStep()
@@ -193,6 +204,7 @@ func (m *member) trainInRound(ctx context.Context, g *collective.Group, seat dkt
 	m.monitor.reportsPace = seat.Rank == 0 && !m.gang && m.j.version >= stagekind.VersionAt(stagekind.Train, wire.LevelGrowthLimit)
 	data := dkt.Data{Train: m.j.data.Parts[sequence.Train], Valid: m.j.data.Parts[sequence.Valid], Best: &m.j.validation}
 	b := newBalancer(g, seat, m.monitor.now)
+	b.computed = &m.links.computed
 	if seat.Size > 1 {
 		seat.Deal = b.partition
 	}

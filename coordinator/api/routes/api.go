@@ -62,11 +62,12 @@ type Leases interface {
 	Machine(node string) *wire.MachineUse
 }
 
-// RoundRequests collects, on the leader, the requests of tasks that are waiting for their next training round, and
-// the paces of the current rounds.
+// RoundRequests collects, on the leader, the requests of tasks that are waiting for their next training round, the
+// paces of the current rounds, and the members' checks of their links.
 type RoundRequests interface {
 	Add(r wire.RoundRequest)
 	AddPace(k *wire.Task, p wire.Pace)
+	SetLinks(k *wire.Task, l wire.Links)
 }
 
 // Logs stores the output of tasks.
@@ -98,6 +99,7 @@ type Deps struct {
 	Progress      *Progress
 	RoundRequests RoundRequests
 	Live          LiveStats              // nil if there are no live statistics
+	SlowReplicas  func() map[string]bool // returns the addresses of the slow replicas; may be nil
 	StreamURLs    func() string          // returns the event stream's URLs, which are sent to workers when they register
 	Alive         func(node string) bool // whether a worker is alive
 	Routes        []route.Route          // routes that the services declare

@@ -51,6 +51,9 @@ func (a *api) reportProgress(r *http.Request, q wire.Progress) (struct{}, error)
 	if k.Token == q.Token || k.Status.Final() {
 		a.Progress.put(q)
 	}
+	if k.Token == q.Token {
+		a.RoundRequests.SetLinks(k, q.Links)
+	}
 	if q.Pace != nil && k.Token == q.Token {
 		a.RoundRequests.AddPace(k, *q.Pace)
 	}

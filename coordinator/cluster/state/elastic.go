@@ -18,6 +18,9 @@ func (t *tx) formRound(c wire.FormRound) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "stage %s/%s is in round %d, not %d", s.Job, s.Name, s.Round, c.After)
 	}
 	r := wire.Round{Job: s.Job, Stage: s.Name, Number: t.index, Orderly: c.Orderly, Count: 1, Losses: c.Lost}
+	if t.level() >= wire.LevelLinkChecks {
+		r.Witnesses = c.Witnesses
+	}
 	r.CreateIndex, r.ModifyIndex = t.index, t.index
 	if s.Checkpoint != nil {
 		r.Checkpoints = append([]wire.Checkpoint{*s.Checkpoint}, s.Earlier...)

@@ -28,6 +28,7 @@ type Config struct {
 	Live        placement.Live
 	Unreachable func() map[string]bool // returns the addresses of the replicas that do not respond to a gateway
 	Found       <-chan struct{}        // receives a value whenever a replica becomes unreachable
+	Slow        func() map[string]bool // returns the addresses of the replicas that are much slower than the others of their version
 }
 
 // Leader holds the state that a coordinator keeps in memory while it is the leader.
@@ -118,6 +119,7 @@ func (l *loop) decide(ctx context.Context, studies map[string]placement.Looked, 
 		noWait(func() { l.extendStudies(ctx, studies) }),
 		l.fireSchedules,
 		l.rollOutDeployments,
+		noWait(func() { l.judgeLinks(ctx, rounds) }),
 		noWait(func() { l.limitGrowth(ctx) }), // before formRounds, which makes the requests stale
 		func(ctx context.Context) time.Duration { return l.formRounds(ctx, rounds) },
 		l.moveReplicas,
@@ -154,6 +156,7 @@ func (l *loop) updateLeadership(ctx context.Context) bool {
 	leads, isNew := l.leader.begin(ctx)
 	if isNew {
 		l.leader.reset()
+		l.leader.forgetLinks()
 		l.health = placement.Health{}
 		l.moves = placement.Moves{}
 		l.Log.Info("leads")
@@ -195,6 +198,14 @@ func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Dur
 		return 0
 	}
 	return time.Duration(max(next-now, 1)) * time.Millisecond
+}
+
+// judgeLinks proposes to suspend the workers whose links to other workers are cut or slow.
+func (l *loop) judgeLinks(ctx context.Context, failed placement.Rounds) {
+	v := l.State.Read()
+	for _, d := range placement.JudgeLinks(v, l.leader.currentLinks(v), failed, l.leader.now()) {
+		l.Try(ctx, d.Number, d.Body)
+	}
 }
 
 // limitGrowth proposes to shrink the elastic stages that do not gain from all their members, and to let the others grow.

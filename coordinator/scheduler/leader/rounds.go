@@ -10,8 +10,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Rounds holds the requests of tasks that are waiting for their next training round, and the paces of the current
-// rounds. They exist only in the leader's memory. Tasks repeat them, so a new leader soon has them.
+// Rounds holds the requests of tasks that are waiting for their next training round, the paces of the current
+// rounds, and the members' checks of their links. They exist only in the leader's memory. Tasks repeat them, so a new
+// leader soon has them.
 type Rounds struct {
 	added chan struct{} // receives a value after a new request; wakes the leader loop
 
@@ -20,10 +21,14 @@ type Rounds struct {
 	mu     sync.Mutex // guards the fields below
 	byTask map[string]placement.PendingRequest
 	paces  map[[2]string]wire.Pace // the latest pace of each stage, by job and stage
+	links  map[wire.TokenOf]wire.Links
 }
 
 func newRounds() *Rounds {
-	return &Rounds{started: time.Now(), added: make(chan struct{}, 1), byTask: map[string]placement.PendingRequest{}, paces: map[[2]string]wire.Pace{}}
+	return &Rounds{
+		started: time.Now(), added: make(chan struct{}, 1), byTask: map[string]placement.PendingRequest{},
+		paces: map[[2]string]wire.Pace{}, links: map[wire.TokenOf]wire.Links{},
+	}
 }
 
 // now returns a monotonic time in milliseconds. With the wall clock, setting the clock back by an hour would turn a
@@ -74,4 +79,34 @@ func (q *Rounds) currentPaces(v *state.View) map[[2]string]wire.Pace {
 		return !ok || s.Status.Final()
 	})
 	return maps.Clone(q.paces)
+}
+
+// SetLinks stores the links in a task's latest progress. A task withdraws an old check by reporting no links.
+func (q *Rounds) SetLinks(k *wire.Task, l wire.Links) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	held := wire.TokenOf{Task: k.ID, Token: k.Token}
+	if len(l) == 0 {
+		delete(q.links, held)
+		return
+	}
+	q.links[held] = l
+}
+
+// currentLinks returns the checks of the running tasks, and deletes the others.
+func (q *Rounds) currentLinks(v *state.View) map[wire.TokenOf]wire.Links {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	maps.DeleteFunc(q.links, func(held wire.TokenOf, _ wire.Links) bool {
+		k, ok := v.Task(nil, held.Task)
+		return !ok || k.Token != held.Token
+	})
+	return maps.Clone(q.links)
+}
+
+// forgetLinks deletes all checks. A new leader calls it, because tasks may have withdrawn them under another leader.
+func (q *Rounds) forgetLinks() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	clear(q.links)
 }

@@ -20,6 +20,7 @@ type PendingRequest struct {
 // Delays in FormRounds, in milliseconds.
 const (
 	requestWait   = 100   // how long to wait for the other members' requests after a round has broken
+	verdictWait   = 10000 // replaces requestWait while the requests do not show which member is cut off
 	joinWait      = 100   // how long to wait for tasks that are still loading, if training is under way
 	firstJoinWait = 1000  // how long to wait for tasks that are still loading, if no task is training
 	exclusionTime = 1000  // length of the first exclusion of a member that causes rounds to fail; doubles each time
@@ -29,6 +30,15 @@ const (
 // Rounds records failed rounds by job and stage. FormRounds modifies it. It is not replicated, so a new leader starts
 // with an empty Rounds.
 type Rounds map[[2]string]*roundFailures
+
+// of returns the record of a stage, which it creates if necessary.
+func (r Rounds) of(s *wire.Stage) *roundFailures {
+	key := [2]string{s.Job, s.Name}
+	if r[key] == nil {
+		r[key] = &roundFailures{exclusions: map[string]exclusion{}}
+	}
+	return r[key]
+}
 
 // roundFailures records the failed rounds of one stage.
 type roundFailures struct {
@@ -40,6 +50,7 @@ type roundFailures struct {
 type exclusion struct {
 	until int64
 	times int
+	round uint64 // the round that the task must leave at once, if any; see JudgeLinks
 }
 
 // FormRounds returns the next round for each elastic stage that needs one. The new round consists of the current
@@ -47,8 +58,8 @@ type exclusion struct {
 // time in milliseconds. next is the earliest time at which a decision may change without a new request, or 0.
 //
 // If two consecutive rounds break before a training step is completed, one member is temporarily excluded: the member
-// that is most often reported as unreachable, or the newest member in a tie. This guarantees progress under any network
-// partition, because two consecutive rounds either complete a step or lead to a smaller round.
+// with the most failed connections, or the newest member in a tie. This guarantees progress under any network partition,
+// because two consecutive rounds either complete a step or lead to a smaller round, down to the stage's minimum.
 func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds, now int64) (decisions []Decision, next int64) {
 	next = math.MaxInt64
 	known := map[[2]string]bool{}
@@ -59,10 +70,7 @@ func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds
 			}
 			key := [2]string{s.Job, s.Name}
 			known[key] = true
-			if memory[key] == nil {
-				memory[key] = &roundFailures{exclusions: map[string]exclusion{}}
-			}
-			a := inspectRound(v, s, requests, memory[key], now)
+			a := inspectRound(v, s, requests, memory.of(s), now)
 			if d, wait := a.decideRound(); d != nil {
 				decisions = append(decisions, Decision{wire.CmdFormRound, *d})
 			} else if wait > 0 {
@@ -83,6 +91,7 @@ func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds
 
 // roundState classifies the tasks of an elastic stage.
 type roundState struct {
+	v      *state.View
 	s      *wire.Stage
 	now    int64
 	memory *roundFailures
@@ -99,7 +108,7 @@ type roundState struct {
 
 // inspectRound classifies a stage's running tasks by their role in the newest round.
 func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingRequest, memory *roundFailures, now int64) *roundState {
-	a := &roundState{s: s, now: now, memory: memory, broken: map[string]PendingRequest{}, since: math.MaxInt64, waiting: math.MaxInt64}
+	a := &roundState{v: v, s: s, now: now, memory: memory, broken: map[string]PendingRequest{}, since: math.MaxInt64, waiting: math.MaxInt64}
 	held := map[string]*wire.Task{}
 	for k := range v.Held(s.Job, s.Name) {
 		held[k.ID] = k
@@ -111,7 +120,7 @@ func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingReque
 	if r, ok := v.Round(nil, s.Job, s.Name); ok && r.Number == s.Round {
 		for _, m := range r.Members {
 			k := held[m.Task]
-			if k == nil || k.Token != m.Token {
+			if k == nil || k.Token != m.Token || memory.exclusions[k.ID].round == r.Number {
 				a.lost++
 				continue
 			}
@@ -160,6 +169,7 @@ func (a *roundState) decideRound() (d *wire.FormRound, wait int64) {
 	for _, k := range next {
 		d.Members = append(d.Members, tokenOf(k))
 	}
+	d.Witnesses = chooseWitnesses(a.v, next)
 	return d, 0
 }
 
@@ -171,7 +181,7 @@ func (a *roundState) waitUntil() int64 {
 	until := int64(0)
 	switch {
 	case a.countSilent() > 0:
-		until = a.since + requestWait
+		until = a.since + a.silenceLimit()
 	case len(a.ready) > 0 && a.loading > 0 && (len(a.members) == 0 || !a.isBroken()):
 		until = a.waiting + a.gatherTime()
 	}
@@ -223,51 +233,4 @@ func (a *roundState) nextExclusionEnd() int64 {
 		}
 	}
 	return at
-}
-
-// excludeAccused returns the given members, without any member that must skip the next round. If rounds keep breaking
-// before a step is completed, it excludes the member that is most often reported as unreachable.
-func (a *roundState) excludeAccused(stay []*wire.Task) []*wire.Task {
-	accused := map[string]int{}
-	for _, w := range a.broken {
-		if w.Steps > 0 {
-			a.memory.failedRounds = 0
-			for _, k := range a.members {
-				delete(a.memory.exclusions, k.ID)
-			}
-			return stay
-		}
-		accused[w.Accused]++
-	}
-	if a.lost > 0 {
-		a.memory.failedRounds = 0
-		return stay
-	}
-	if a.countSilent() > 0 { // temporarily exclude the members that sent no request, or they would rejoin in the next round
-		for _, k := range a.members {
-			if _, asked := a.broken[k.ID]; !asked {
-				a.exclude(k)
-			}
-		}
-		return stay
-	}
-	if a.memory.failedRounds++; len(stay) < 2 {
-		return stay
-	}
-	worst := slices.MaxFunc(stay, func(x, y *wire.Task) int {
-		return cmp.Or(cmp.Compare(accused[x.ID], accused[y.ID]), cmp.Compare(x.Token, y.Token), cmp.Compare(x.Index, y.Index))
-	})
-	if a.memory.failedRounds < 2 && a.memory.exclusions[worst.ID].times == 0 {
-		return stay
-	}
-	a.exclude(worst)
-	return slices.DeleteFunc(stay, func(k *wire.Task) bool { return k == worst })
-}
-
-// exclude temporarily keeps a task out of rounds. The duration doubles with each exclusion.
-func (a *roundState) exclude(k *wire.Task) {
-	b := a.memory.exclusions[k.ID]
-	b.until = a.now + min(int64(exclusionTime)<<min(b.times, 10), maxExclusion)
-	b.times++
-	a.memory.exclusions[k.ID] = b
 }

@@ -1,0 +1,195 @@
+package train
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
+	"cohort/worker/collective"
+)
+
+// Timing of the link checks.
+const (
+	linkInterval = 3 * time.Second  // the period over which a member measures how long it computes
+	linkTries    = 3                // a link fails its check after this many failed probes in a row
+	linkLife     = 10 * time.Second // how long the result of a check is reported
+)
+
+// linkChecker checks a member's links to other workers while the member mostly waits, and adds the results to the
+// task's progress. The leader compares the members' results (placement.JudgeLinks). A step cannot show which link is
+// at fault, because every member waits for the slowest link. The methods are safe for concurrent use.
+type linkChecker struct {
+	probe    func(ctx context.Context, addr string) error
+	report   func(wire.Progress)
+	computed atomic.Int64  // nanoseconds spent computing gradients in the current linkInterval
+	urgent   chan struct{} // requests a check without delay
+
+	mu      sync.Mutex        // guards the fields below
+	targets map[string]string // addresses to probe, by node ID; replaced as a whole
+	latest  wire.Progress
+	links   wire.Links // nil if there is no recent check
+	checked time.Time
+}
+
+func newLinkChecker(dial collective.Dial, report func(wire.Progress)) *linkChecker {
+	probe := func(ctx context.Context, addr string) error { return collective.Probe(ctx, dial, addr) }
+	return &linkChecker{probe: probe, report: report, urgent: make(chan struct{}, 1)}
+}
+
+// start runs the checks in the background. The caller must call stop.
+func (c *linkChecker) start(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { c.run(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func (c *linkChecker) run(ctx context.Context) {
+	for {
+		c.computed.Store(0)
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.urgent:
+			c.check(ctx)
+		case <-time.After(linkInterval):
+			if 2*time.Duration(c.computed.Load()) < linkInterval {
+				c.check(ctx)
+			}
+		}
+		c.withdrawOldResult()
+	}
+}
+
+// checkSoon requests a check even if the member computes.
+func (c *linkChecker) checkSoon() {
+	select {
+	case c.urgent <- struct{}{}:
+	default: // a request is already pending
+	}
+}
+
+// beginRound selects the workers that later checks probe.
+func (c *linkChecker) beginRound(r wire.Round, rank int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.targets = linkTargets(r, r.Members[rank].Node)
+}
+
+// checkBeforeJoining probes a member of the round r, which the task on the given node is about to join. If the probe
+// times out, it runs a whole check, so that the leader can suspend this worker before it holds up the round. A probe that
+// fails quickly is ignored, because workers of the previous release reject probes.
+func (c *linkChecker) checkBeforeJoining(ctx context.Context, r wire.Round, node string) {
+	r.Members = append(slices.Clone(r.Members), wire.Member{Node: node})
+	r.Witnesses = nil
+	targets := linkTargets(r, node)
+	if len(targets) < 2 {
+		return // a single link cannot show which end is at fault
+	}
+	begin := time.Now()
+	err := c.probe(ctx, slices.Min(slices.Collect(maps.Values(targets))))
+	if err != nil && time.Since(begin) >= collective.ProbeTime {
+		c.checkTargets(ctx, targets)
+	}
+}
+
+// linkTargets returns the addresses that a member on the given node probes, by node ID. These are the round's
+// witnesses, and the node's two neighbours in a ring of the round's workers. Both ends thus check each link, at a cost
+// that does not grow with the round.
+func linkTargets(r wire.Round, node string) map[string]string {
+	addrs := map[string]string{}
+	for _, m := range r.Members {
+		addrs[m.Node] = m.Addr
+	}
+	ring := slices.Sorted(maps.Keys(addrs))
+	if len(ring) < 2 {
+		return nil
+	}
+	at := slices.Index(ring, node)
+	targets := map[string]string{}
+	for _, offset := range []int{1, len(ring) - 1} {
+		neighbour := ring[(at+offset)%len(ring)]
+		targets[neighbour] = addrs[neighbour]
+	}
+	for _, w := range r.Witnesses {
+		targets[w.Node] = w.Addr
+	}
+	return targets
+}
+
+// check checks the links of the latest round.
+func (c *linkChecker) check(ctx context.Context) {
+	c.mu.Lock()
+	targets := c.targets
+	c.mu.Unlock()
+	c.checkTargets(ctx, targets)
+}
+
+// checkTargets probes all targets concurrently, and reports the result.
+func (c *linkChecker) checkTargets(ctx context.Context, targets map[string]string) {
+	nodes := slices.Collect(maps.Keys(targets))
+	works := make([]bool, len(nodes))
+	var probes sync.WaitGroup
+	for k, node := range nodes {
+		probes.Go(func() { works[k] = c.linkWorks(ctx, targets[node]) })
+	}
+	probes.Wait()
+	if len(nodes) == 0 || ctx.Err() != nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.links = wire.Links{}
+	for k, node := range nodes {
+		c.links[node] = works[k]
+	}
+	c.checked = time.Now()
+	c.reportLocked()
+}
+
+// linkWorks reports whether any of linkTries probes succeeds. A failed probe always takes its full time, so that a brief
+// outage cannot fail all of them.
+func (c *linkChecker) linkWorks(ctx context.Context, addr string) bool {
+	for range linkTries {
+		begin := time.Now()
+		if c.probe(ctx, addr) == nil {
+			return true
+		}
+		if !sleep.For(ctx, collective.ProbeTime-time.Since(begin)) {
+			break
+		}
+	}
+	return false
+}
+
+func (c *linkChecker) withdrawOldResult() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.links != nil && time.Since(c.checked) > linkLife {
+		c.links = nil
+		c.reportLocked()
+	}
+}
+
+// progress reports a task's progress together with the result of the latest check.
+func (c *linkChecker) progress(p wire.Progress) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.latest = p
+	c.reportLocked()
+}
+
+// reportLocked reports the latest progress and links. The caller holds mu.
+func (c *linkChecker) reportLocked() {
+	c.latest.Links = c.links
+	c.report(c.latest)
+	c.latest.Lines = nil // log lines must be sent only once
+}

@@ -1,0 +1,87 @@
+package train
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/wire"
+	"cohort/worker/collective"
+)
+
+func roundOn(nodes ...string) (r wire.Round) {
+	for _, node := range nodes {
+		r.Members = append(r.Members, wire.Member{Node: node, Addr: node + ":1"})
+	}
+	return r
+}
+
+func TestLinkTargets_AreNeighboursAndWitnesses(t *testing.T) {
+	pair := roundOn("a", "a", "b")
+	pair.Witnesses = []wire.Witness{{Node: "w", Addr: "w:1"}}
+	for name, c := range map[string]struct {
+		round wire.Round
+		want  map[string]string
+	}{
+		"one worker":   {roundOn("a", "a"), nil},
+		"two workers":  {pair, map[string]string{"b": "b:1", "w": "w:1"}},
+		"four workers": {roundOn("a", "d", "c", "b"), map[string]string{"b": "b:1", "d": "d:1"}},
+	} {
+		if d := cmp.Diff(c.want, linkTargets(c.round, "a")); d != "" {
+			t.Errorf("%s: %s", name, d)
+		}
+	}
+}
+
+func TestLinkChecker_ReportsLinksWhileTheMemberWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var reported atomic.Pointer[wire.Progress]
+		c := newLinkChecker(nil, func(p wire.Progress) { reported.Store(&p) })
+		var probesOfC atomic.Int64
+		c.probe = func(_ context.Context, addr string) error {
+			if addr == "c:1" && probesOfC.Add(1)%linkTries == 0 {
+				return nil // one success is enough
+			}
+			return errors.New("cut")
+		}
+		c.beginRound(roundOn("a", "b", "c"), 0)
+		c.progress(wire.Progress{Message: "training"})
+		stop := c.start(t.Context())
+		defer stop()
+		pass := func(computing time.Duration, want wire.Links) {
+			t.Helper()
+			for range 30 {
+				c.computed.Add(computing.Nanoseconds())
+				<-time.After(time.Second)
+			}
+			if d := cmp.Diff(&wire.Progress{Message: "training", Links: want}, reported.Load()); d != "" {
+				t.Errorf("computing for %v of each second: %s", computing, d)
+			}
+		}
+		pass(time.Second, nil)
+		pass(time.Millisecond, wire.Links{"b": false, "c": true})
+		pass(time.Second, nil)
+	})
+}
+
+func TestLinkChecker_ChecksBeforeJoiningOnlyAfterATimeout(t *testing.T) {
+	for failsAfter, want := range map[time.Duration]wire.Links{0: nil, collective.ProbeTime: {"b": false, "c": false}} {
+		synctest.Test(t, func(t *testing.T) {
+			var got wire.Links
+			c := newLinkChecker(nil, func(p wire.Progress) { got = p.Links })
+			c.probe = func(context.Context, string) error {
+				<-time.After(failsAfter)
+				return errors.New("no response")
+			}
+			c.checkBeforeJoining(t.Context(), roundOn("b", "c"), "a")
+			if d := cmp.Diff(want, got); d != "" {
+				t.Errorf("probes that fail after %v: %s", failsAfter, d)
+			}
+		})
+	}
+}
