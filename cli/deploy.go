@@ -59,7 +59,10 @@ func (p *program) deployStatusCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		return p.printDeployment(d)
+		if err := p.printDeployment(d); err != nil {
+			return err
+		}
+		return p.printReplicas(d)
 	})
 	c.Description = `REQUESTS, ERRORS and P99 cover the last ten seconds. CALIBRATION is the difference between the
 mean predicted probability and the observed fraction of correct answers. CALIBRATION and AUC
@@ -104,6 +107,33 @@ func (p *program) printDeployment(d wire.DeploymentView) error {
 		rows[k] = append(rows[k], valueOrDash(oneLine(noteOf(d, v))))
 	}
 	return p.printTable("VERSION | TRAFFIC | READY | REQUESTS | ERRORS | P99 | CALIBRATION | AUC | NOTE", rows)
+}
+
+// printReplicas prints a table of a deployment's replicas, unless the output is JSON or quiet.
+func (p *program) printReplicas(d wire.DeploymentView) error {
+	var rows [][]string
+	for _, v := range d.Versions {
+		for _, r := range v.Replicas {
+			rows = append(rows, []string{r.Task, fmt.Sprintf("%s@%d", d.Model, v.Version), valueOrDash(r.Node), replicaStatus(r)})
+		}
+	}
+	if len(rows) == 0 || p.format == "json" || p.quiet {
+		return nil
+	}
+	p.printf("\n")
+	return p.printTable("REPLICA | VERSION | WORKER | STATUS", rows)
+}
+
+func replicaStatus(r wire.DeployedReplica) string {
+	switch {
+	case r.Node == "":
+		return "pending"
+	case r.Addr == "":
+		return "loading"
+	case r.Slow:
+		return "slow"
+	}
+	return "ready"
 }
 
 // liveOf returns the table cells for a version's recent metrics: requests, error rate, p99 latency, calibration error

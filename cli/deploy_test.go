@@ -218,3 +218,23 @@ func TestWrongDeployFlags(t *testing.T) {
 		o.oneLine(t)
 	}
 }
+
+func TestDeployStatus_ListsReplicas(t *testing.T) {
+	t.Parallel()
+	d := canaryOf(10)
+	d.Versions[0].Replicas = []wire.DeployedReplica{{Task: "b/serve/0", Node: "w1"}, {Task: "b/serve/1"}}
+	d.Versions[1].Replicas = []wire.DeployedReplica{
+		{Task: "a/serve/0", Node: "w1", Addr: "w1:1"}, {Task: "a/serve/1", Node: "w2", Addr: "w2:1", Slow: true},
+	}
+	_, url := newFake(t, map[string][]any{deployment: {d}})
+	want := `REPLICA    VERSION  WORKER  STATUS
+b/serve/0  rasch@2  w1      loading
+b/serve/1  rasch@2  -       pending
+a/serve/0  rasch@1  w1      ready
+a/serve/1  rasch@1  w2      slow
+`
+	_, got, _ := strings.Cut(cohort(t, "", nil, "deploy", "status", "rasch", "--addr", url).out, "\n\n")
+	if d := cmp.Diff(want, got); d != "" {
+		t.Error(d)
+	}
+}

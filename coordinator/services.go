@@ -62,7 +62,7 @@ func (n *Node) openServices() {
 		n.leader.Declare(leader.Config{
 			Core: core, Level: n.cfg.Level, Coordinators: n.members.List, Events: n.members.Events(),
 			Moved: func() { n.members.RefreshPeers() }, Live: n.live().Live,
-			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(),
+			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(), Slow: n.gateway.SlowReplicas,
 		}).Named("leader"),
 		n.reachability.Declare().Named("reachability"),
 		kept.Declare().Named("retention"),

@@ -109,6 +109,9 @@ type GatewayReport struct {
 	Models  map[string]map[int]LiveWindow `json:"models"`  // by model and version
 	// Silent lists the addresses of replicas that did not respond to a request.
 	Silent []string `json:"silent,omitempty"`
+	// Slow has the recently measured replicas, by address. The value is true for a replica that has been much slower than
+	// the other replicas of its version for a while.
+	Slow map[string]bool `json:"slow,omitempty"`
 }
 
 // GatewayStatus is the status of a gateway.

@@ -75,4 +75,14 @@ type DeployedVersion struct {
 	Addrs   []string   `json:"addrs"`            // addresses of the ready replicas
 	Reason  string     `json:"reason,omitempty"` // why some replicas are not ready
 	Live    *LiveStats `json:"live,omitempty"`   // null if it has served no requests recently
+
+	Replicas []DeployedReplica `json:"replicas,omitempty"` // includes the replacements for replicas that are being moved
+}
+
+// DeployedReplica is one replica of a version.
+type DeployedReplica struct {
+	Task string `json:"task"`
+	Node string `json:"node,omitempty"` // empty while the replica waits for a worker
+	Addr string `json:"addr,omitempty"` // empty unless the replica is ready
+	Slow bool   `json:"slow,omitempty"` // the replica is much slower than the others, and gets less traffic
 }

@@ -58,6 +58,9 @@ func (a *api) getDeployment(r *http.Request, v *state.View, on *state.Watch) (wi
 // deploymentView returns state.DeploymentView with the live statistics added.
 func (a *api) deploymentView(v *state.View, on *state.Watch, d *wire.Deployment) wire.DeploymentView {
 	view := state.DeploymentView(v, on, d)
+	if a.SlowReplicas != nil {
+		markSlow(view.Versions, a.SlowReplicas())
+	}
 	if a.Live == nil {
 		return view
 	}
@@ -68,6 +71,15 @@ func (a *api) deploymentView(v *state.View, on *state.Watch, d *wire.Deployment)
 		}
 	}
 	return view
+}
+
+// markSlow marks the replicas whose addresses are in slow.
+func markSlow(versions []wire.DeployedVersion, slow map[string]bool) {
+	for _, v := range versions {
+		for k, r := range v.Replicas {
+			v.Replicas[k].Slow = slow[r.Addr]
+		}
+	}
 }
 
 // startDeployment starts replicas of a version. If the request has no settings, it uses the current deployment's

@@ -69,9 +69,23 @@ func DeploymentView(v *View, w *Watch, d *wire.Deployment) wire.DeploymentView {
 			row.Addrs = []string{}
 		}
 		row.Reason = unreadyReason(v, w, d.Jobs[version], tasks)
+		row.Replicas = listReplicas(all)
 		view.Versions = append(view.Versions, row)
 	}
 	return view
+}
+
+// listReplicas returns the user-facing view of a version's tasks.
+func listReplicas(tasks []*wire.Task) (replicas []wire.DeployedReplica) {
+	for _, k := range tasks {
+		r := wire.DeployedReplica{Task: k.ID}
+		if k.Status == wire.Running {
+			r.Node = k.Node
+			r.Addr = k.Addr
+		}
+		replicas = append(replicas, r)
+	}
+	return replicas
 }
 
 // unreadyReason explains why some replicas are not serving, or returns "" if all are.

@@ -33,7 +33,8 @@ func (l *loop) rollOutDeployments(ctx context.Context) time.Duration {
 // none is known.
 func (l *loop) moveReplicas(ctx context.Context) time.Duration {
 	now := time.Now().UnixMilli()
-	decisions, next, moves := placement.MoveReplicas(l.State.Read(), now, l.Unreachable(), l.moves)
+	faults := placement.ReplicaFaults{Unreachable: l.Unreachable(), Slow: l.Slow()}
+	decisions, next, moves := placement.MoveReplicas(l.State.Read(), now, faults, l.moves)
 	l.moves = moves
 	for _, d := range decisions {
 		if c, ok := d.Body.(wire.MoveReplica); ok {

@@ -32,18 +32,25 @@ type arrival struct {
 	ready   bool
 	since   int64
 	wait    int64 // how long the node must stay ready to count as stable, in milliseconds
+
+	busyUntil int64 // until this time, the node's own work may explain a slow replica
+}
+
+// ReplicaFaults has the gateways' findings about replicas, by address.
+type ReplicaFaults struct {
+	Unreachable map[string]bool // the replica does not respond to the coordinators
+	Slow        map[string]bool // the replica is much slower than the other replicas of its version
 }
 
 // MoveReplicas decides which model replicas move to other nodes. A move starts a replacement first, and stops the old
-// replica shortly after the replacement is ready. now is the leader's clock in Unix milliseconds. unreachable has the
-// addresses of the replicas that do not respond to the coordinators. next is the earliest time at which more work is
-// due, or 0.
+// replica shortly after the replacement is ready. now is the leader's clock in Unix milliseconds. next is the earliest
+// time at which more work is due, or 0.
 //
-// A replica moves if its node is draining, or if its node has at least two more replicas of the version than another
-// node. If no replica of a version is reachable, a replacement starts immediately, because the leases of their nodes
-// may take seconds to expire.
-func MoveReplicas(v *state.View, now int64, unreachable map[string]bool, last Moves) (decisions []Decision, next int64, current Moves) {
-	m := &mover{v: v, now: now, next: math.MaxInt64, unreachable: unreachable, last: last}
+// A replica moves if it is slow, if its node is draining or suspended, or if its node has at least two more replicas of
+// the version than another node. If no replica of a version is reachable, a replacement starts immediately, because the
+// leases of their nodes may take seconds to expire.
+func MoveReplicas(v *state.View, now int64, faults ReplicaFaults, last Moves) (decisions []Decision, next int64, current Moves) {
+	m := &mover{v: v, now: now, next: math.MaxInt64, unreachable: faults.Unreachable, slow: faults.Slow, last: last}
 	m.current = Moves{arrivals: map[string]arrival{}, ready: map[wire.TokenOf]int64{}}
 	m.noteArrivals()
 	if v.Level() >= levelMoves {
@@ -66,6 +73,7 @@ type mover struct {
 	v             *state.View
 	now, next     int64
 	unreachable   map[string]bool
+	slow          map[string]bool
 	last, current Moves
 	plan          *planner // created on first use
 	decisions     []Decision
@@ -95,6 +103,9 @@ func (m *mover) noteArrivals() {
 			a.since = m.now
 		}
 		a.session, a.ready = n.Session, ready
+		if m.isBusy(n.ID) {
+			a.busyUntil = m.now + busyMemory
+		}
 		m.current.arrivals[n.ID] = a
 	}
 }
@@ -116,16 +127,19 @@ func (m *mover) moveOf(s *wire.Stage, rollingOut bool) {
 	stay := slices.DeleteFunc(state.WantedReplicas(tasks), func(k *wire.Task) bool {
 		return k.Status != wire.Running || slices.ContainsFunc(tasks, func(o *wire.Task) bool { return o.Replaces == k.ID })
 	})
-	if !m.leaveDraining(s, stay) && !m.replaceUnreachable(s, stay) && !rollingOut && !failing {
+	if m.leaveUnusable(s, stay) || m.replaceUnreachable(s, stay) || failing {
+		return
+	}
+	if !m.replaceSlow(s, stay) && !rollingOut {
 		m.evenOut(s, stay)
 	}
 }
 
 // endReplaced stops the old replica that task k replaces, once k has been serving for bothServe milliseconds. If the
-// old replica no longer responds, it is stopped as soon as k serves. If k itself is on a draining node, k is released
+// old replica no longer responds, it is stopped as soon as k serves. If k itself is on an unusable node, k is released
 // instead, so that it is placed again.
 func (m *mover) endReplaced(k *wire.Task) {
-	if n, ok := m.v.Node(nil, k.Node); ok && k.Status == wire.Running && n.Status == wire.NodeDraining {
+	if k.Status == wire.Running && m.isUnusable(k.Node) {
 		m.release(k)
 		return
 	}
@@ -149,11 +163,17 @@ func (m *mover) release(k *wire.Task) {
 	}})
 }
 
-// leaveDraining moves the first replica that is on a draining node and fits on another node. It reports whether it
+// isUnusable reports whether a node that runs tasks is draining or suspended.
+func (m *mover) isUnusable(node string) bool {
+	n, ok := m.v.Node(nil, node)
+	return ok && !n.Usable()
+}
+
+// leaveUnusable moves the first replica that is on an unusable node and fits on another node. It reports whether it
 // moved a replica.
-func (m *mover) leaveDraining(s *wire.Stage, replicas []*wire.Task) bool {
+func (m *mover) leaveUnusable(s *wire.Stage, replicas []*wire.Task) bool {
 	for _, k := range replicas {
-		if n, ok := m.v.Node(nil, k.Node); ok && n.Status == wire.NodeDraining && m.move(s, k, nil) {
+		if m.isUnusable(k.Node) && m.move(s, k, nil) {
 			return true
 		}
 	}

@@ -19,6 +19,7 @@ type moving struct {
 	*cluster
 	moves       placement.Moves
 	unreachable map[string]bool
+	slow        map[string]bool
 	loading     bool // if true, new replicas do not become ready
 	commands    int  // number of commands from MoveReplicas so far
 	fewest      int  // minimum number of ready replicas since the rollout
@@ -57,7 +58,8 @@ func (m *moving) pass(h *traffic, d time.Duration) {
 	m.t.Helper()
 	for end := m.now + d.Milliseconds(); m.now < end; m.now += 1000 {
 		var decisions []placement.Decision
-		decisions, _, m.moves = placement.MoveReplicas(m.s.Read(), m.now, m.unreachable, m.moves)
+		faults := placement.ReplicaFaults{Unreachable: m.unreachable, Slow: m.slow}
+		decisions, _, m.moves = placement.MoveReplicas(m.s.Read(), m.now, faults, m.moves)
 		for _, d := range decisions {
 			m.must(d.Number, d.Body)
 			m.commands++

@@ -239,6 +239,7 @@ func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time
 			return o
 		}
 		if !s.batch && ctx.Err() == nil && r.answered.Load() < start.UnixNano() {
+			s.g.recordLatency(s.name, r, start) // a lower bound, because another replica probably responds first
 			s.passOver(r, fmt.Errorf("a replica does not respond: %w", context.DeadlineExceeded))
 			return nil
 		}
@@ -283,6 +284,9 @@ func (s *replicaSearch) evaluate(ctx context.Context, o sendResult) bool {
 		return false
 	case err == nil && o.reply.status != http.StatusServiceUnavailable:
 		r.noteAnswer()
+		if !s.batch && o.reply.status == http.StatusOK {
+			s.g.recordLatency(s.name, r, o.start)
+		}
 		s.g.metrics.replicaRequests.WithLabelValues(s.name, strconv.Itoa(r.version), "answered").Inc()
 		s.countRequest(r.version, o.start, o.reply.status >= http.StatusInternalServerError)
 		return true

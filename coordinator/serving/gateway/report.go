@@ -53,6 +53,18 @@ func (r *reports) windows(model string, now time.Time) (all []map[int]wire.LiveW
 	return all
 }
 
+// slowVerdicts returns each other gateway's wire.GatewayReport.Slow.
+func (r *reports) slowVerdicts(now time.Time) (all []map[string]bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, one := range r.all {
+		if now.Sub(one.at) <= reportAge {
+			all = append(all, one.Slow)
+		}
+	}
+	return all
+}
+
 // Live returns recent statistics of a model's versions. On the leader they cover all gateways. On a follower they cover
 // only this gateway.
 func (g *Gateway) Live(model string) map[int]wire.LiveStats {
@@ -79,7 +91,8 @@ func (g *Gateway) sendReport(ctx context.Context, silent ...string) {
 	if _, leads := g.Serving(); leads || base == "" || len(seen)+len(silent) == 0 { //nolint:contextcheck // the leadership context is not needed
 		return
 	}
-	text, err := json.Marshal(wire.GatewayReport{Gateway: g.ID, Models: seen, Silent: silent})
+	slow := g.table.Load().slowVerdicts(time.Now())
+	text, err := json.Marshal(wire.GatewayReport{Gateway: g.ID, Models: seen, Silent: silent, Slow: slow})
 	if err != nil {
 		g.Logger.Error("live statistics could not be encoded", "error", err)
 		return

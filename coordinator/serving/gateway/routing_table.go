@@ -46,6 +46,7 @@ type replica struct {
 	answered       atomic.Int64 // time of the last response, in Unix nanoseconds
 	offersStreams  atomic.Bool  // the replica accepts step streams; see wire.StepProtocol
 	noStreamsUntil atomic.Int64 // steps use HTTP until this time after a failed upgrade, in Unix nanoseconds
+	latency        latency
 }
 
 // noteAnswer records that the replica has responded, and clears its penalties.
@@ -185,7 +186,7 @@ type candidate struct {
 }
 
 // orderReplicas returns the replicas in the order in which a request tries them: by version, and by
-// rank within a version. Replicas that failed a moment ago come last.
+// rank within a version. Replicas that failed a moment ago come last, and a slow replica rarely comes first.
 func (m *model) orderReplicas(share int, rank func(*replica) uint64) []*replica {
 	now := time.Now().UnixNano()
 	var all []candidate
@@ -201,6 +202,7 @@ func (m *model) orderReplicas(share int, rank func(*replica) uint64) []*replica 
 	for k, c := range all {
 		ordered[k] = c.replica
 	}
+	avoidSlow(ordered, now)
 	return ordered
 }
 

@@ -1,0 +1,66 @@
+package placement
+
+import (
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// busyMemory is how long a node's other work still explains a slow replica after that work has ended, in milliseconds.
+// It exceeds the time for which the gateways report a measurement.
+const busyMemory = 60_000
+
+// isBusy reports whether a node runs a task other than a replica.
+func (m *mover) isBusy(node string) bool {
+	return slices.ContainsFunc(m.v.TasksOf(nil, node), func(k *wire.Task) bool { return k.Stage != state.ServeStage })
+}
+
+// replaceSlow handles the first slow replica, and reports whether it has made a decision. If nothing else on the
+// replica's worker explains the delay, the worker is suspended, which then moves its replicas. Otherwise the worker is
+// only busy, and the replica moves if another worker is free.
+func (m *mover) replaceSlow(s *wire.Stage, replicas []*wire.Task) bool {
+	at := slices.IndexFunc(replicas, func(k *wire.Task) bool { return m.slow[k.Addr] })
+	if at < 0 {
+		return false
+	}
+	k := replicas[at]
+	if !m.hasOtherWork(k) {
+		fault := wire.NodeFault{Evidence: wire.EvidenceSuspicion, Reason: "its replica " + k.ID + " responds much more slowly than the others"}
+		if d, ok := Suspend(m.v, k.Node, fault); ok {
+			m.decisions = append(m.decisions, d)
+			return true
+		}
+	}
+	unfit := places{}
+	for _, other := range replicas {
+		unfit.add(other.Node, other.Granted)
+	}
+	for id, a := range m.current.arrivals {
+		if m.isBusy(id) || m.hasSlowReplica(id) || !a.ready || !m.isDue(a.since+a.wait) {
+			unfit.add(id, wire.Resources{})
+		}
+	}
+	return m.move(s, k, unfit)
+}
+
+// hasOtherWork reports whether the worker of replica k has recently been busy, or has another replica that receives
+// traffic.
+func (m *mover) hasOtherWork(k *wire.Task) bool {
+	if m.now < m.current.arrivals[k.Node].busyUntil {
+		return true
+	}
+	withTraffic := map[string]bool{}
+	for _, d := range m.v.Deployments(nil) {
+		for _, r := range d.Routes {
+			withTraffic[d.Jobs[r.Version]] = true
+		}
+	}
+	return slices.ContainsFunc(m.v.TasksOf(nil, k.Node), func(other *wire.Task) bool {
+		return other.ID != k.ID && withTraffic[other.Job]
+	})
+}
+
+func (m *mover) hasSlowReplica(node string) bool {
+	return slices.ContainsFunc(m.v.TasksOf(nil, node), func(k *wire.Task) bool { return m.slow[k.Addr] })
+}
