@@ -21,11 +21,13 @@ const (
 type Condition struct {
 	Cut   Cut
 	Delay time.Duration // one-way delay
+	Rate  int           // bytes per second, shared by the link's connections; 0 means unlimited
 }
 
 // link is the one-way path from one node to another.
 type link struct {
-	carried atomic.Int64 // number of bytes forwarded
+	carried   atomic.Int64 // number of bytes forwarded
+	bandwidth sender       // enforces Condition.Rate
 
 	mu      sync.Mutex // guards the fields below
 	is      Condition
@@ -42,6 +44,7 @@ func (l *link) set(c Condition) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.is = c
+	l.bandwidth.set(c.Rate)
 	close(l.changed)
 	l.changed = make(chan struct{})
 	if c.Cut == Reset {
@@ -93,7 +96,7 @@ func (l *link) pass(ctx context.Context, sent time.Time) error {
 	}
 }
 
-// sender is a node's outgoing bandwidth, which all of its connections share.
+// sender is the outgoing bandwidth of a node or a link, which all of its connections share.
 type sender struct {
 	mu   sync.Mutex // guards the fields below
 	rate int        // bytes per second; 0 means unlimited

@@ -40,8 +40,9 @@ func (w *way) read(ctx context.Context) error {
 	for b := make([]byte, chunkBytes); ; {
 		n, err := w.from.Read(b)
 		if n > 0 {
+			sent := w.link.bandwidth.send(w.sender.send(time.Now(), n), n)
 			select {
-			case w.queue <- chunk{w.sender.send(time.Now(), n), bytes.Clone(b[:n])}:
+			case w.queue <- chunk{sent, bytes.Clone(b[:n])}:
 			case <-ctx.Done():
 				return ctx.Err()
 			}
