@@ -56,7 +56,7 @@ func trainWithSickLinks(t *testing.T, random *rand.Rand, fault proxy.Condition) 
 	t.Helper()
 	const workers = 3
 	members := 2 + random.IntN(2)
-	sick := WorkerID(random.IntN(members)) // tasks are placed on the first workers
+	sick := WorkerID(random.IntN(members)) // tasks are usually placed on the first workers
 	atStart := random.IntN(2) == 0
 	t.Logf("%d members; %s is sick; from the start: %t", members, sick, atStart)
 
@@ -77,7 +77,13 @@ func trainWithSickLinks(t *testing.T, random *rand.Rand, fault proxy.Condition) 
 		inject()
 	}
 	begin := time.Now()
-	job := s.awaitJob(id, func(Job) bool { return false })
+	wasMember := false
+	job := s.awaitJob(id, func(j Job) bool {
+		for _, m := range j.Training.Members {
+			wasMember = wasMember || m.Node == sick
+		}
+		return false
+	})
 	suspended := s.everSuspended()
 	t.Logf("the job ended after %v; suspended: %v", time.Since(begin).Round(time.Second), suspended)
 	if want := Models()[0].Golden; job.Hash != want {
@@ -86,7 +92,7 @@ func trainWithSickLinks(t *testing.T, random *rand.Rand, fault proxy.Condition) 
 	if slices.ContainsFunc(suspended, func(id string) bool { return id != sick }) {
 		t.Errorf("got suspended workers %v, want at most %s", suspended, sick)
 	}
-	if members < workers && len(suspended) == 0 { // with three members, the job may end before the checks do
+	if wasMember && members < workers && len(suspended) == 0 { // with three members, the job may end before the checks do
 		t.Errorf("%s was not suspended", sick)
 	}
 }

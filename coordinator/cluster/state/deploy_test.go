@@ -330,6 +330,8 @@ func TestADeploymentSeenByAPerson(t *testing.T) {
 		{Version: 2, Job: "serve2", Wanted: 2, Addrs: []string{}, Reason: "waits for a worker with free cores"},
 		{Version: 1, Percent: 100, Job: "serve1", Ready: 1, Wanted: 2, Addrs: []string{"a:1"}},
 	}
+	want[0].Replicas = []wire.DeployedReplica{{Task: "serve2/serve/0"}, {Task: "serve2/serve/1"}}
+	want[1].Replicas = []wire.DeployedReplica{{Task: "serve1/serve/0", Node: "a", Addr: "a:1"}, {Task: "serve1/serve/1"}}
 	if diff := cmp.Diff(want, view.Versions); diff != "" {
 		t.Error(diff)
 	}
