@@ -98,6 +98,7 @@ func (c *linkChecker) checkBeforeJoining(ctx context.Context, r wire.Round, node
 	err := c.probe(ctx, slices.Min(slices.Collect(maps.Values(targets))))
 	if err != nil && time.Since(begin) >= collective.ProbeTime {
 		c.checkTargets(ctx, targets)
+		sleep.For(ctx, linkInterval) // a request for a round would otherwise overtake the report
 	}
 }
 

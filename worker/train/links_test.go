@@ -73,7 +73,11 @@ func TestLinkChecker_ChecksBeforeJoiningOnlyAfterATimeout(t *testing.T) {
 	for failsAfter, want := range map[time.Duration]wire.Links{0: nil, collective.ProbeTime: {"b": false, "c": false}} {
 		synctest.Test(t, func(t *testing.T) {
 			var got wire.Links
-			c := newLinkChecker(nil, func(p wire.Progress) { got = p.Links })
+			var reported time.Time
+			c := newLinkChecker(nil, func(p wire.Progress) {
+				got = p.Links
+				reported = time.Now()
+			})
 			c.probe = func(context.Context, string) error {
 				<-time.After(failsAfter)
 				return errors.New("no response")
@@ -81,6 +85,9 @@ func TestLinkChecker_ChecksBeforeJoiningOnlyAfterATimeout(t *testing.T) {
 			c.checkBeforeJoining(t.Context(), roundOn("b", "c"), "a")
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("probes that fail after %v: %s", failsAfter, d)
+			}
+			if time.Since(reported) == 0 {
+				t.Error("the task joins before the leader can have received the report")
 			}
 		})
 	}
