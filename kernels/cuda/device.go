@@ -48,4 +48,6 @@ type GPU struct {
 	Memory int64 // bytes
 	// Capability is the compute capability, such as 8.6.
 	Capability float64
+	// Exclusive means that the GPU's compute mode allows only one process at a time.
+	Exclusive bool
 }

@@ -60,6 +60,15 @@ func countGPUs() (int, error) {
 	return n, nil
 }
 
+// driverText returns the driver's description of a CUresult, or "" if it has none.
+func driverText(code int) string {
+	var text *C.char
+	if C.cuGetErrorString(C.CUresult(code), &text) != 0 {
+		return ""
+	}
+	return C.GoString(text)
+}
+
 // checkOrdinal returns an error unless there is a GPU with that number.
 func checkOrdinal(ordinal int) error {
 	n, err := countGPUs()
@@ -93,7 +102,8 @@ func GPUs() ([]GPU, error) {
 		if err != nil {
 			return nil, fmt.Errorf("GPU %d: %w", k, err)
 		}
-		all[k] = GPU{Name: name, Memory: memory, Capability: float64(10*major+minor) / 10}
+		mode, _ := d.Attribute(C.CU_DEVICE_ATTRIBUTE_COMPUTE_MODE) // an unknown mode counts as shared
+		all[k] = GPU{Name: name, Memory: memory, Capability: float64(10*major+minor) / 10, Exclusive: mode == C.CU_COMPUTEMODE_EXCLUSIVE_PROCESS}
 	}
 	return all, nil
 }

@@ -14,15 +14,25 @@ var ErrLost = errors.New("the GPU had a fault")
 // fatalResults returns the CUresult codes that make the GPU unusable for this process. These are the codes for which
 // cuda.h says "the process must be terminated and relaunched", and three hardware failures: 214 (memory), 220 (NVLink)
 // and 999 (the GPU has fallen off the bus).
-func fatalResults() []int { return []int{214, 220, 700, 702, 714, 715, 716, 717, 718, 719, 999} }
+func fatalResults() []int {
+	return []int{214, 220, 226, 700, 702, 714, 715, 716, 717, 718, 719, 721, 810, 911, 999}
+}
 
-// explainResult adds an explanation for the user to a driver error. It wraps ErrLost if the GPU is no longer usable.
+// explainResult adds the driver's text and an explanation for the user to a driver error. It wraps ErrLost if the GPU is
+// no longer usable.
 func explainResult(err error) error {
-	switch code := resultOf(err); {
-	case errors.Is(err, ErrLost):
+	code := resultOf(err)
+	if code == 0 || errors.Is(err, ErrLost) {
 		return err
+	}
+	if text := driverText(code); text != "" {
+		err = fmt.Errorf("%w (CUDA error %d: %s)", err, code, text)
+	}
+	switch {
 	case slices.Contains(fatalResults(), code):
 		return fmt.Errorf("%w: %w", ErrLost, err)
+	case code == 46:
+		return fmt.Errorf("%w: another program may be using the GPU in exclusive compute mode", err)
 	case code == 221:
 		return fmt.Errorf("%w: the driver's library libnvidia-ptxjitcompiler is missing", err)
 	case code == 801: // our stubs (libcuda/trampolines.c) also return this if the driver lacks a function

@@ -218,3 +218,16 @@ func TestTheGPUIsSharedWithoutMovingABit(t *testing.T) {
 		})
 	}
 }
+
+func TestStart_ExplainsARefusedContext(t *testing.T) {
+	needDriver(t, true)
+	t.Setenv("EMULATED_EXCLUSIVE", "1")
+	t.Setenv("EMULATED_BUSY", t.TempDir())
+	if gpus, err := cuda.GPUs(); err != nil || !gpus[0].Exclusive {
+		t.Errorf("got %+v and the error %v, want an exclusive GPU", gpus, err)
+	}
+	_, err := cuda.Start(t.Context(), cuda.Options{})
+	if err == nil || errors.Is(err, cuda.ErrLost) || !strings.Contains(err.Error(), "busy or unavailable") {
+		t.Errorf("got %v, want the driver's text for error 46", err)
+	}
+}

@@ -53,6 +53,7 @@ gpuWorkers:                  # workers with dedicated GPUs; see "cohort docs gpu
   image: ""                  # needs the binary from "make build-gpu"; empty appends -gpu to image.repository
   runtimeClassName: ""       # for example nvidia, unless the NVIDIA runtime is the nodes' default
   gpus: 1
+  resourceName: nvidia.com/gpu # or a MIG resource, such as nvidia.com/mig-1g.10gb
   cores: 4
   memory: 16Gi
   storage: 20Gi

@@ -144,6 +144,16 @@ func TestChart_ReusedValuesRenderLikeTheDefaults(t *testing.T) {
 	}
 }
 
+func TestChart_GPUWorkersCanRequestAMIGResource(t *testing.T) {
+	for values, want := range map[string]string{"gpus=1": "nvidia.com/gpu", "resourceName=nvidia.com/mig-1g.10gb": "nvidia.com/mig-1g.10gb"} {
+		r := mustRender(t, chartDir, nil, "gpuWorkers.replicas=1,gpuWorkers."+values)
+		limits := r.object(t, "StatefulSet/learn-gpu-worker").Spec.Template.Spec.Containers[0].Resources.Limits
+		if len(limits) != 2 || fmt.Sprint(limits[want]) != "1" {
+			t.Errorf("%s: got the limits %v, want memory and one %s", values, limits, want)
+		}
+	}
+}
+
 func TestChart_GPUWorkersHaveTheirOwnImageAndRuntime(t *testing.T) {
 	for values, want := range map[string][2]string{
 		"image.tag=2":                      {"cohort-gpu:2", ""},

@@ -53,6 +53,7 @@ type podSpec struct {
 	Containers         []struct {
 		Image          string
 		Args           []string
+		Resources      struct{ Limits map[string]any }
 		VolumeMounts   []named `yaml:"volumeMounts"`
 		ReadinessProbe struct {
 			HTTPGet struct{ Path, Scheme string } `yaml:"httpGet"`

@@ -12,7 +12,7 @@
 {{- if not (contains "gpu" (base $image)) }}
 {{- $image = printf "%s-gpu:%v" $.Values.image.repository $.Values.image.tag }}
 {{- end }}
-{{- $_ := set $resources.limits "nvidia.com/gpu" $values.gpus }}
+{{- $_ := set $resources.limits ($values.resourceName | default "nvidia.com/gpu") $values.gpus }}
 {{- end }}
 ---
 apiVersion: apps/v1

@@ -7,6 +7,8 @@
 //   EMULATED_CUDA=11080      the driver's version; by default 12010
 //   EMULATED_COMPILER=11080  the version of its PTX compiler, if that differs
 //   EMULATED_CLUSTER=4       larger clusters are refused
+//   EMULATED_EXCLUSIVE=1     the GPUs report the exclusive compute mode
+//   EMULATED_BUSY=FILE       GPU 0 refuses a context while the file exists
 //   EMULATED_LACKS=NAME…     these functions fail as if the driver did not have them
 //   EMULATED_FAULT=FILE      a launch that finds the file removes it and faults. If the file contains a number, each
 //                            context first completes that many launches.
@@ -184,6 +186,7 @@ DRIVER cuDeviceGetAttribute(int* value, CUdevice_attribute attribute, CUdevice)
         { CU_DEVICE_ATTRIBUTE_COMPUTE_CAPABILITY_MINOR, chosen.capability % 10 },
         { CU_DEVICE_ATTRIBUTE_MULTIPROCESSOR_COUNT, chosen.processors },
         { CU_DEVICE_ATTRIBUTE_MAX_SHARED_MEMORY_PER_BLOCK_OPTIN, chosen.sharedBytes },
+        { CU_DEVICE_ATTRIBUTE_COMPUTE_MODE, getenv("EMULATED_EXCLUSIVE") ? CU_COMPUTEMODE_EXCLUSIVE_PROCESS : CU_COMPUTEMODE_DEFAULT },
     };
     if (!attributes.contains(attribute))
         return CUDA_ERROR_NOT_SUPPORTED;
@@ -191,8 +194,17 @@ DRIVER cuDeviceGetAttribute(int* value, CUdevice_attribute attribute, CUdevice)
     return CUDA_SUCCESS;
 }
 
-DRIVER cuCtxCreate(CUcontext* context, unsigned, CUdevice)
+DRIVER cuGetErrorString(CUresult result, const char** text)
 {
+    *text = result == CUDA_ERROR_DEVICE_UNAVAILABLE ? "CUDA-capable device(s) is/are busy or unavailable" : nullptr;
+    return *text ? CUDA_SUCCESS : CUDA_ERROR_INVALID_VALUE;
+}
+
+DRIVER cuCtxCreate(CUcontext* context, unsigned, CUdevice device)
+{
+    const char* busy = getenv("EMULATED_BUSY");
+    if (busy && device == 0 && access(busy, F_OK) == 0)
+        return CUDA_ERROR_DEVICE_UNAVAILABLE;
     return attempt([&] { *context = current = new CUctx_st { Device(profile(), false) }; });
 }
 
