@@ -2,7 +2,7 @@ package cli
 
 import "cohort/coordinator/wire"
 
-// checkWorkers reports the addresses of workers to which the leader cannot connect.
+// checkWorkers reports the addresses of workers to which the leader cannot connect, and the suspended workers and GPUs.
 func checkWorkers(nodes []wire.NodeView) []finding {
 	if len(nodes) == 0 {
 		return nil
@@ -14,5 +14,10 @@ func checkWorkers(nodes []wire.NodeView) []finding {
 	if len(faults) > 0 {
 		faults = append(faults, wire.UnreachableAdvice)
 	}
-	return []finding{summarizeFaults("workers", "the leader reports no unreachable worker", faults)}
+	for _, n := range nodes {
+		if text := n.DescribeSuspensions(); text != "" {
+			faults = append(faults, text)
+		}
+	}
+	return []finding{summarizeFaults("workers", "the leader reports no unreachable or suspended worker", faults)}
 }

@@ -13,3 +13,16 @@ func TestCheckWorkers_WarnsOfUnreachableAddresses(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestCheckWorkers_WarnsOfSuspensions(t *testing.T) {
+	t.Parallel()
+	n := wire.Node{ID: "w2", Status: wire.NodeReady, GPUs: []wire.GPU{{}, {Fault: "it cannot be opened"}}}
+	n.Health.Suspension = &wire.Suspension{NodeFault: wire.NodeFault{Evidence: wire.EvidenceCheck, Reason: "its disk is full"}}
+	want := finding{"workers", "warn", "worker w2 is suspended: its disk is full; GPU 1 of worker w2 is suspended: it cannot be opened"}
+	if got := checkWorkers([]wire.NodeView{{Node: n}}); len(got) != 1 || got[0] != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if got := workerStatus(wire.NodeView{Node: n}); got != "suspended" {
+		t.Errorf("got the status %q, want suspended", got)
+	}
+}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -29,27 +30,47 @@ func (p *program) nodeListCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		return printList(p, nodes, func(n wire.NodeView) string { return n.ID },
+		err = printList(p, nodes, func(n wire.NodeView) string { return n.ID },
 			"ID | STATUS | ALIVE | CORES | MEMORY | CPU | RAM | KERNELS | ADDRESS | TASKS", func(n wire.NodeView) []string {
 				cpu, ram := machineUse(n.Machine)
 				return []string{
-					n.ID, string(n.Status), fmt.Sprint(n.Alive), usedOfAll(n.Used.Cores, n.Resources.Cores),
+					n.ID, workerStatus(n), fmt.Sprint(n.Alive), usedOfAll(n.Used.Cores, n.Resources.Cores),
 					usedMemory(n), cpu, ram, valueOrDash(n.Kernels), valueOrDash(n.Addr), fmt.Sprint(len(n.Tasks)),
 				}
 			})
+		if err == nil && p.format != "json" && !p.quiet {
+			p.printSuspensions(nodes)
+		}
+		return err
 	})
 	c.Description = `CORES and MEMORY show how much of the worker's capacity is allocated to tasks. The memory of
 small tasks is not counted. CPU and RAM show the actual usage of the whole machine.`
 	return c
 }
 
-// gpuUsage describes each of a worker's GPUs and its memory usage. A worker disables a GPU that failed its check or had
-// consecutive errors.
+// workerStatus returns a worker's status, or "suspended" for a worker that is ready but gets no tasks.
+func workerStatus(n wire.NodeView) string {
+	if n.Status == wire.NodeReady && !n.Usable() {
+		return "suspended"
+	}
+	return string(n.Status)
+}
+
+// printSuspensions prints a line for each worker that is suspended or has a suspended GPU.
+func (p *program) printSuspensions(nodes []wire.NodeView) {
+	for _, n := range nodes {
+		if text := n.DescribeSuspensions(); text != "" {
+			p.printf("%s\n", oneLine(text))
+		}
+	}
+}
+
+// gpuUsage describes each of a worker's GPUs and its memory usage.
 func gpuUsage(n wire.NodeView) (all []string) {
 	for k, g := range n.GPUs {
 		use := fmt.Sprintf("%d %% used", n.Used.GPUs[k])
 		if n.Resources.GPUs[k] == 0 {
-			use = "disabled after errors: see the worker's log, and restart the worker"
+			use = "suspended: " + cmp.Or(g.Fault, "see the worker's log")
 		}
 		if g.Capability > 0 {
 			use = fmt.Sprintf("compute capability %.1f, %s", g.Capability, use)
@@ -102,8 +123,8 @@ func (p *program) nodeStatusCommand() *cli.Command {
 		}
 		return p.printTable("KEY | VALUE", [][]string{
 			{"id", n.ID},
-			{"status", string(n.Status)},
-			{"reason", valueOrDash(oneLine(n.Reason))},
+			{"status", workerStatus(n)},
+			{"reason", valueOrDash(oneLine(cmp.Or(n.Reason, n.DescribeSuspensions())))},
 			{"alive", fmt.Sprint(n.Alive)},
 			{"cores given to tasks", usedOfAll(n.Used.Cores, n.Resources.Cores)},
 			{"memory given to tasks", fmt.Sprintf("%s of %s", formatBytes(n.Used.MemoryMB<<20), formatBytes(n.Resources.MemoryMB<<20))},

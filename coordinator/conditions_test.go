@@ -64,7 +64,14 @@ var conditions = map[string]func(s *troubled) (end func()){
 		return func() { s.must(s.api.Undrain(s.t.Context(), "w1")) }
 	},
 	jobfile.WhenWorkerLost: (*troubled).loseWorker,
-	jobfile.WhenNoWorkers:  (*troubled).loseWorker,
+	jobfile.WhenWorkerSuspended: func(s *troubled) func() {
+		machine := &workerMachine{}
+		s.configureWorker = machine.install
+		s.startWorker("w2")
+		machine.set(fullDisk)
+		return func() { machine.set(healthy) }
+	},
+	jobfile.WhenNoWorkers: (*troubled).loseWorker,
 	jobfile.WhenLate: func(s *troubled) func() {
 		_, err := s.api.PutSchedule(s.t.Context(), wire.ScheduleRequest{
 			Spec: "name: yearly\nkind: graph\nstages: [{name: one, kind: idle}]\nschedule: {cron: '0 0 1 7 *', finish_by: 1m}\n",

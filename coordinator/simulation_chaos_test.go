@@ -149,7 +149,16 @@ func simulateChaos(t *testing.T, seed uint64) {
 // weights. COHORT_SEEDS sets the number of seeds to run, starting at COHORT_SEED.
 func TestSimulatedChaosOfCoordinators(t *testing.T) {
 	t.Parallel()
-	first, n := seed(t), uint64(4)
+	forEachSeed(t, 4, func(t *testing.T, seed uint64) {
+		synctest.Test(t, func(t *testing.T) { simulateChaos(t, seed) })
+	})
+}
+
+// forEachSeed runs a test in parallel for n consecutive seeds, or for one seed with -short. COHORT_SEEDS overrides the
+// number.
+func forEachSeed(t *testing.T, n uint64, test func(t *testing.T, seed uint64)) {
+	t.Helper()
+	first := seed(t)
 	if testing.Short() {
 		n = 1
 	}
@@ -162,7 +171,7 @@ func TestSimulatedChaosOfCoordinators(t *testing.T) {
 	for k := range n {
 		t.Run(fmt.Sprintf("COHORT_SEED=%d", first+k), func(t *testing.T) {
 			t.Parallel()
-			synctest.Test(t, func(t *testing.T) { simulateChaos(t, first+k) })
+			test(t, first+k)
 		})
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"cohort/coordinator/wire"
@@ -12,20 +14,29 @@ import (
 	"cohort/worker/device"
 )
 
-// maxGPUFaults is the number of consecutive faults after which a node stops offering a GPU. A stage has three
-// attempts, so its last attempt runs on another GPU or on the CPU.
-const maxGPUFaults = 2
+const (
+	// maxGPUFaults is the number of consecutive faults after which a node suspends a GPU. A stage has three attempts, so
+	// its last attempt runs on another GPU or on the CPU.
+	maxGPUFaults = 2
 
-// gpuSet is a set of a node's GPUs, indexed by ordinal.
-type gpuSet [len(wire.GPUs{})]bool
+	// The pause before a suspended GPU is checked. It doubles with each failed check and each suspension, until a task
+	// succeeds on the GPU.
+	firstGPUPause = 30 * time.Second
+	maxGPUPause   = 32 * time.Minute
+)
+
+// gpuFaults has the reasons why a node's GPUs are suspended, by ordinal. The reason of a usable GPU is empty.
+type gpuFaults [len(wire.GPUs{})]string
 
 // gpuHealth counts the faults of a node's GPUs. A fault kills only the task's GPU process, and the next task starts a
-// new process. The node therefore withdraws (stops offering) a GPU only after maxGPUFaults consecutive faults.
+// new process. The node therefore suspends (stops offering) a GPU only after maxGPUFaults consecutive faults.
 type gpuHealth struct {
-	faults      [len(wire.GPUs{})]int // total since the node started
-	consecutive [len(wire.GPUs{})]int // faults since a task last succeeded on the GPU
-	withdrawn   gpuSet
-	reported    gpuSet // the withdrawn GPUs that the coordinator knows about
+	faults      [len(wire.GPUs{})]int           // total since the node started
+	consecutive [len(wire.GPUs{})]int           // faults since a task last succeeded on the GPU
+	pause       [len(wire.GPUs{})]time.Duration // the last pause; 0 after a task has succeeded on the GPU
+	wrong       [len(wire.GPUs{})]bool          // the GPU has computed wrong results, so it is not checked again
+	suspended   gpuFaults
+	reported    gpuFaults // the suspensions that the coordinator knows about
 }
 
 // gpuUse records which GPU a task has opened.
@@ -35,20 +46,22 @@ type gpuUse struct {
 }
 
 // record updates the fault counts when a task has finished using a GPU; err is the task's result. It reports whether
-// this call withdrew the GPU. A fault that hits several tasks on a shared GPU counts once.
+// the GPU must now be suspended. A fault that hits several tasks on a shared GPU counts once.
 func (h *gpuHealth) record(use gpuUse, err error) bool {
 	k := use.ordinal
-	if h.withdrawn[k] || use.faults != h.faults[k] {
+	if h.suspended[k] != "" || use.faults != h.faults[k] {
 		return false
 	}
 	if err == nil {
 		h.consecutive[k] = 0
-	} else if errors.Is(err, cuda.ErrLost) {
-		h.faults[k]++
-		h.consecutive[k]++
-		h.withdrawn[k] = h.consecutive[k] >= maxGPUFaults
+		h.pause[k] = 0
 	}
-	return h.withdrawn[k]
+	if !errors.Is(err, cuda.ErrLost) {
+		return false
+	}
+	h.faults[k]++
+	h.consecutive[k]++
+	return h.consecutive[k] >= maxGPUFaults
 }
 
 // openGPU opens a GPU with the node's kernel cache.
@@ -57,35 +70,53 @@ func (n *Node) openGPU(ctx context.Context, o cuda.Options) (cuda.Device, error)
 	return n.cfg.OpenGPU(ctx, o)
 }
 
-// checkGPUs withdraws each GPU whose training results differ from the CPU's. It must return before the node first
-// registers.
+// checkGPUs checks all GPUs. It must return before the node first registers.
 func (n *Node) checkGPUs(ctx context.Context) {
 	for k := 0; k < len(n.cfg.GPUs) && ctx.Err() == nil; k++ {
-		n.log.Info("checking a GPU against the CPU", "gpu", k, "name", n.cfg.GPUs[k].Name)
-		if err := n.checkGPU(ctx, k); err != nil && ctx.Err() == nil {
-			n.log.Error("a GPU failed its check and is disabled: restart the worker to check it again", "gpu", k, "error", err)
-			n.mu.Lock()
-			n.gpus.withdrawn[k] = true
-			n.mu.Unlock()
+		n.checkGPU(ctx, k)
+	}
+}
+
+// checkGPU compares a GPU's training results with the CPU's. It suspends the GPU if that fails, and otherwise offers it.
+func (n *Node) checkGPU(ctx context.Context, ordinal int) {
+	n.log.Info("checking a GPU against the CPU", "gpu", ordinal, "name", n.cfg.GPUs[ordinal].Name)
+	err := device.CheckGPU(ctx, n.openGPU, cuda.Options{Ordinal: ordinal})
+	switch {
+	case ctx.Err() != nil:
+	case errors.Is(err, device.ErrWrongResults):
+		n.mu.Lock()
+		n.gpus.wrong[ordinal] = true
+		n.mu.Unlock()
+		n.suspendGPU(ordinal, "it computes wrong results, and is not checked again until the worker is restarted", err)
+	case err != nil:
+		n.suspendGPU(ordinal, "it failed its check", err)
+	default:
+		n.setGPUFault(ordinal, "")
+	}
+}
+
+// watchGPU checks a GPU after a growing pause whenever it is suspended, until ctx ends.
+func (n *Node) watchGPU(ctx context.Context, ordinal int) {
+	for sleep.For(ctx, checkEvery) {
+		if pause := n.nextGPUPause(ordinal); pause > 0 && sleep.For(ctx, pause) {
+			n.checkGPU(ctx, ordinal)
 		}
 	}
 }
 
-// checkGPU checks a GPU and retries after errors that may be transient, for example when another process holds the GPU
-// or its memory.
-func (n *Node) checkGPU(ctx context.Context, ordinal int) error {
-	const attempts, pause = 4, 5 * time.Second
-	for attempt := 1; ; attempt++ {
-		err := device.CheckGPU(ctx, n.openGPU, cuda.Options{Ordinal: ordinal})
-		isFinal := err == nil || errors.Is(err, device.ErrWrongResults) || errors.Is(err, cuda.ErrLost)
-		if isFinal || attempt == attempts || !sleep.For(ctx, pause) {
-			return err
-		}
+// nextGPUPause returns how long to wait before checking a GPU, or 0 if no check is needed.
+func (n *Node) nextGPUPause(ordinal int) time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.gpus.suspended[ordinal] == "" || n.gpus.wrong[ordinal] {
+		return 0
 	}
+	n.gpus.pause[ordinal] = min(max(2*n.gpus.pause[ordinal], firstGPUPause), maxGPUPause)
+	return n.gpus.pause[ordinal]
 }
 
-// gpuOpener returns the function that task t calls to open its GPU. If opening fails, that function records the failure
-// immediately, because the task may fall back to the CPU and end without an error.
+// gpuOpener returns the function that task t calls to open its GPU. A GPU that cannot be opened, for example because
+// another program holds it, is suspended immediately. The task may then fall back to the CPU and end without an error.
 func (n *Node) gpuOpener(ctx context.Context, t *runningTask) func(cuda.Options) (cuda.Device, error) {
 	return func(o cuda.Options) (cuda.Device, error) {
 		n.mu.Lock()
@@ -93,7 +124,9 @@ func (n *Node) gpuOpener(ctx context.Context, t *runningTask) func(cuda.Options)
 		n.mu.Unlock()
 		d, err := n.openGPU(ctx, o)
 		if err != nil {
-			n.recordGPUUse(use, err)
+			if ctx.Err() == nil {
+				n.suspendGPU(o.Ordinal, "it cannot be opened", err)
+			}
 			return nil, err
 		}
 		t.gpu = &use
@@ -101,41 +134,43 @@ func (n *Node) gpuOpener(ctx context.Context, t *runningTask) func(cuda.Options)
 	}
 }
 
-// recordGPUUse records the outcome of a GPU use. If the GPU is withdrawn as a result, it triggers an immediate lease
-// renewal, which informs the coordinator.
+// recordGPUUse records the outcome of a task that used a GPU.
 func (n *Node) recordGPUUse(use gpuUse, err error) {
 	n.mu.Lock()
-	withdrawn := n.gpus.record(use, err)
+	mustSuspend := n.gpus.record(use, err)
 	n.mu.Unlock()
-	if withdrawn {
-		n.log.Error("a GPU was disabled after repeated faults: restart the worker to use it again", "gpu", use.ordinal, "error", err)
+	if mustSuspend {
+		n.suspendGPU(use.ordinal, "it had repeated faults", err)
+	}
+}
+
+func (n *Node) suspendGPU(ordinal int, reason string, err error) {
+	n.log.Error("a GPU is suspended", "gpu", ordinal, "reason", reason, "error", err)
+	first, _, _ := strings.Cut(err.Error(), "\n")
+	n.setGPUFault(ordinal, reason+": "+first)
+}
+
+// setGPUFault suspends a GPU, or offers it again if reason is empty. The next lease renewal informs the coordinator.
+func (n *Node) setGPUFault(ordinal int, reason string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.gpus.suspended[ordinal] != reason {
+		n.gpus.suspended[ordinal] = reason
 		n.renewSoon()
 	}
 }
 
-// endGPUUse records the outcome of a task that used a GPU. If a fault caused the GPU to be withdrawn, it blocks until
-// the coordinator has been told, so that the task's next attempt is not placed on that GPU.
-func (n *Node) endGPUUse(ctx context.Context, t *runningTask, err error) {
-	if t.gpu != nil {
-		n.recordGPUUse(*t.gpu, err)
-	}
-	n.mu.Lock()
-	session, known := n.session, n.gpus.withdrawn == n.gpus.reported
-	n.mu.Unlock()
-	if !known && errors.Is(err, cuda.ErrLost) {
-		n.register(ctx, session)
-	}
-}
-
-// offered returns the resources that the node offers, and the GPUs that it has withdrawn.
-func (n *Node) offered() (r wire.Resources, withdrawn gpuSet) {
+// offered returns the resources that the node offers, its GPUs, and the faults that these results reflect.
+func (n *Node) offered() (wire.Resources, []wire.GPU, gpuFaults) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	r = n.cfg.Resources
-	for ordinal, isWithdrawn := range n.gpus.withdrawn {
-		if isWithdrawn {
-			r.GPUs[ordinal] = 0
+	resources := n.cfg.Resources
+	gpus := slices.Clone(n.cfg.GPUs)
+	for k := range gpus {
+		gpus[k].Fault = n.gpus.suspended[k]
+		if gpus[k].Fault != "" {
+			resources.GPUs[k] = 0
 		}
 	}
-	return r, n.gpus.withdrawn
+	return resources, gpus, n.gpus.suspended
 }

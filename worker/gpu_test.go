@@ -40,7 +40,7 @@ func TestOnlyFaultsInARowWithdrawAGPU(t *testing.T) {
 			t.Fatal("one fault that several tasks meet withdraws it")
 		}
 	}
-	if h.record(open(), context.Canceled) || !h.record(open(), cuda.ErrLost) || h.withdrawn != (gpuSet{1: true}) {
+	if h.record(open(), context.Canceled) || !h.record(open(), cuda.ErrLost) {
 		t.Fatalf("after the next fault: %+v", h)
 	}
 }
@@ -120,10 +120,8 @@ func TestAGPUThatKeepsFaultingIsNoLongerOffered(t *testing.T) {
 		}
 	}
 	// Training falls back to the CPU if the GPU cannot be opened.
-	for range maxGPUFaults {
-		if result, _ := train(2, true); result.Error != "" {
-			t.Errorf("without the GPU: %s", result.Error)
-		}
+	if result, _ := train(2, true); result.Error != "" {
+		t.Errorf("without the GPU: %s", result.Error)
 	}
 	c.await(t, "another registration", func() bool { return offered() == [3]int{100, 0, 0} })
 }

@@ -38,6 +38,6 @@ func (n *Node) mayHaveSuccessor(ctx context.Context) bool {
 		return !isFinal(err)
 	}
 	return slices.ContainsFunc(nodes, func(other wire.NodeView) bool {
-		return other.ID != n.cfg.ID && other.Status == wire.NodeReady && other.Alive
+		return other.ID != n.cfg.ID && other.Usable() && other.Alive
 	})
 }

@@ -31,6 +31,7 @@ type Node struct {
 	hub          *collective.Hub // accepts connections from the other workers in a training round
 	reports      *reports
 	renewNow     chan struct{} // signals that leases should be renewed immediately
+	registering  chan struct{} // semaphore held during a registration, so that the coordinator gets the newest health last
 	ready        chan struct{} // closed after the first registration
 	cancel       context.CancelCauseFunc
 	wg           sync.WaitGroup
@@ -82,7 +83,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		cfg: c, log: log, kernels: string(path), execDir: exec, hub: collective.NewHub(c.Listener, 0, log),
 		reports: newReports(c.API), renewNow: make(chan struct{}, 1), ready: make(chan struct{}),
 		cancel: cancel, leaseTerm: defaultLease, tasks: map[string]*runningTask{}, machine: machine.NewMeter(time.Second),
-		eraser: openCacheEraser(c.cacheDir()), process: newSession(),
+		eraser: openCacheEraser(c.cacheDir()), process: newSession(), registering: make(chan struct{}, 1),
 	}
 	n.cfg.Blobs = &retryingBlobs{blobs: c.Blobs, log: log}
 	if err := n.startGossip(ctx); err != nil {
@@ -97,6 +98,11 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		n.encryptOldCache(ctx)
 		n.checkArithmetic(ctx)
 		n.checkGPUs(ctx)
+		written := n.checkMachine(ctx, 0)
+		n.wg.Go(func() { n.watchHealth(ctx, written) })
+		for k := range n.cfg.GPUs {
+			n.wg.Go(func() { n.watchGPU(ctx, k) })
+		}
 		n.runSessions(ctx)
 	})
 	return n, nil
@@ -174,11 +180,21 @@ func newSession() string {
 // register registers the node, and tries again until it succeeds. It returns false if ctx ends
 // first.
 func (n *Node) register(ctx context.Context, session string) bool {
-	resources, withdrawn := n.offered()
+	select {
+	case n.registering <- struct{}{}:
+	case <-ctx.Done():
+		return false
+	}
+	defer func() { <-n.registering }()
+	resources, gpus, gpuFaults := n.offered()
+	fault := n.fault()
 	node := wire.Node{
 		ID: n.cfg.ID, Session: session, Role: wire.RoleWorker, Addr: n.cfg.Addr,
-		Resources: resources, GPUs: n.cfg.GPUs, Version: n.cfg.Version, Kernels: n.kernels, Exec: len(n.cfg.Exec) > 0,
-		Stages: stagekind.Versions(), Status: wire.NodeReady, Process: n.process, Fault: n.fault(),
+		Resources: resources, GPUs: gpus, Version: n.cfg.Version, Kernels: n.kernels, Exec: len(n.cfg.Exec) > 0,
+		Stages: stagekind.Versions(), Status: wire.NodeReady, Process: n.process,
+	}
+	if fault.Reason != "" {
+		node.Fault = &fault
 	}
 	var b backoff
 	for lastError := ""; ; {
@@ -189,8 +205,9 @@ func (n *Node) register(ctx context.Context, session string) bool {
 		if err == nil {
 			n.applyRegistration(reply)
 			n.mu.Lock()
-			n.session, n.gpus.reported = session, withdrawn
-			n.health.reported = node.Fault
+			n.session = session
+			n.gpus.reported = gpuFaults
+			n.health.reported = fault
 			n.mu.Unlock()
 			n.log.Info("registered", "version", n.cfg.Version, "session", session, "cores", node.Resources.Cores, "kernels", node.Kernels,
 				"gpus", len(node.GPUs))
@@ -206,13 +223,13 @@ func (n *Node) register(ctx context.Context, session string) bool {
 	}
 }
 
-// mustRegisterAgain reports whether the node has withdrawn a GPU, or the cluster's feature level has risen, since the
-// last registration. After an upgrade to a higher level, the coordinator may accept registration fields that it ignored
-// before.
+// mustRegisterAgain reports whether the health of the node or its GPUs has changed, or the cluster's feature level has
+// risen, since the last registration. After an upgrade to a higher level, the coordinator may accept registration fields
+// that it ignored before.
 func (n *Node) mustRegisterAgain(level int) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return level > n.featureLevel || n.gpus.withdrawn != n.gpus.reported || n.health.fault != n.health.reported
+	return level > n.featureLevel || n.gpus.suspended != n.gpus.reported || n.health.fault != n.health.reported
 }
 
 // applyRegistration stores the coordinator's reply to a registration.

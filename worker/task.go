@@ -53,8 +53,10 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) {
 	work, end := withStageTimeout(work, t.a.Stage)
 	defer end()
 	result, err := n.executeTask(work, t, log)
-	n.endGPUUse(base, t, err)
-	n.checkAfterFailure(base, err)
+	if t.gpu != nil {
+		n.recordGPUUse(*t.gpu, err)
+	}
+	n.checkAfterFailure(base, work, err)
 	if cause := context.Cause(base); cause != nil {
 		log.Info("task dropped", "reason", cause)
 		n.reports.forget(t.token())
@@ -69,6 +71,7 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) {
 	result.Task, result.Token = t.a.Task.ID, t.a.Task.Token
 	if err != nil {
 		result.Cause = causeOf(work, err)
+		result.Suspect = result.Cause == wire.CauseTask && mayHaveCaused(work, t, err)
 		result.Error = strings.ReplaceAll(err.Error(), "\n", "; ")
 		if _, recalled := errors.AsType[*train.RecalledError](err); result.Cause == wire.CauseDrain && !recalled {
 			result.Error = errDrained.Error()
@@ -107,6 +110,9 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 	}()
 	if err := context.Cause(ctx); err != nil {
 		return r, err
+	}
+	if f := n.fault(); f.Evidence == wire.EvidenceProof { // below wire.LevelWorkerHealth, such a worker still gets tasks
+		return r, fmt.Errorf("worker %s runs no tasks until it is restarted: %s", n.cfg.ID, f.Reason)
 	}
 	requests := startRoundRequester(ctx, n.cfg.API, t.token())
 	defer requests.stop()

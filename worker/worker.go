@@ -76,6 +76,8 @@ type Config struct {
 	// CheckArithmetic compares the worker's arithmetic with known answers. The worker calls it before it first registers,
 	// and after a task has failed. An error suspends the worker until it is restarted, unless ctx has ended. It may be nil.
 	CheckArithmetic func(ctx context.Context) error
+	// WriteDisk makes a small synchronous write in dir, to check the disk. It defaults to writing a temporary file.
+	WriteDisk func(ctx context.Context, dir string) error
 
 	// ListCoordinators returns the current coordinators. The worker calls it while no coordinator is in its gossip
 	// pool. If it is nil, the worker knows only the addresses from its last registration.
@@ -131,6 +133,9 @@ func (c *Config) validate() error {
 func (c *Config) fillDefaults() {
 	if c.OpenGPU == nil {
 		c.OpenGPU = cuda.Start
+	}
+	if c.WriteDisk == nil {
+		c.WriteDisk = writeTempFile
 	}
 	if c.GPUs == nil {
 		var err error

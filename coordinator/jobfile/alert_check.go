@@ -38,6 +38,10 @@ const (
 	//
 	// Check the worker's machine and log. Restart the worker, or run `cohort node drain WORKER`.
 	WhenWorkerLost = "worker-lost"
+	// WhenWorkerSuspended fires when a worker or one of its GPUs is suspended.
+	//
+	// Fix the cause that the alert names. See `cohort docs operations`.
+	WhenWorkerSuspended = "worker-suspended"
 	// WhenNoWorkers fires when no worker is ready, so that nothing can run.
 	//
 	// Check `cohort node list`. Start a worker, or return one to service with `cohort node undrain WORKER`.
@@ -135,7 +139,7 @@ func AlertConditions() []string {
 	return []string{
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
-		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt,
+		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt, WhenWorkerSuspended,
 	}
 }
 
@@ -152,6 +156,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenDrift, When: WhenDrift, Group: []string{"job"}},
 		{Name: WhenWaiting, When: WhenWaiting, For: "15m"},
 		{Name: WhenWorkerLost, When: WhenWorkerLost, For: "1m"},
+		{Name: WhenWorkerSuspended, When: WhenWorkerSuspended, Again: "24h"},
 		{Name: WhenNoWorkers, When: WhenNoWorkers, For: "1m", Again: "4h"},
 		{Name: WhenLate, When: WhenLate, Group: []string{"schedule"}},
 		{Name: WhenRolledBack, When: WhenRolledBack, Group: []string{"model"}},

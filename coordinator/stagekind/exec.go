@@ -4,4 +4,4 @@ package stagekind
 // file, not in "settings".
 const Exec Kind = "exec"
 
-var _ = define(Exec, Definition{Levels: []int{1}, Reusable: true, NeedsPermission: true, Listed: []string{"graph", "pipeline"}})
+var _ = define(Exec, Definition{Levels: []int{1}, FailsExternally: true, Reusable: true, NeedsPermission: true, Listed: []string{"graph", "pipeline"}})

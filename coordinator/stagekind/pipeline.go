@@ -138,7 +138,7 @@ var (
 		Outputs: contents{"dataset": ContentDataset, "folds": ContentFolds},
 	})
 	_ = define(Extract, Definition{
-		Levels: []int{1, 5, DataForms, LocalTimes, Courses, PlatformExports, StudentGroups, CheckedExports, JoinedAnswers}, Reusable: true,
+		Levels: []int{1, 5, DataForms, LocalTimes, Courses, PlatformExports, StudentGroups, CheckedExports, JoinedAnswers}, FailsExternally: true, Reusable: true,
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral, "base": ContentExtraction, "recorded": ContentExtraction,
 		},
@@ -215,7 +215,7 @@ var (
 		Memory:  Memory{Model: 10},
 	})
 	_ = define(Promote, Definition{
-		Levels: []int{1, GuardedPromotions, StudentGroups},
+		Levels: []int{1, GuardedPromotions, StudentGroups}, FailsExternally: true,
 		Inputs: contents{"manifest": ContentGeneral, "evaluation": ContentGeneral},
 	})
 	_ = define(Compare, Definition{

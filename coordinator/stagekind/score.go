@@ -20,7 +20,7 @@ var (
 		Inputs:  contents{"dataset": ContentDataset, "manifest": ContentGeneral, "weights": ContentLearned},
 		Outputs: scoreParts(),
 	})
-	_ = define(Export, Definition{Levels: []int{BatchScores, MasteryEvidence}, Inputs: contents{"dataset": ContentDataset}})
+	_ = define(Export, Definition{Levels: []int{BatchScores, MasteryEvidence}, FailsExternally: true, Inputs: contents{"dataset": ContentDataset}})
 )
 
 // ScorePart returns the name of the score stage's output for part k of the dataset. A part without scores has no output.

@@ -26,6 +26,9 @@ type Definition struct {
 	Apart bool
 	// NeedsPermission restricts the tasks to workers whose configuration file allows exec stages.
 	NeedsPermission bool
+	// FailsExternally marks tasks that depend on something outside the cluster's code, such as a database or a user's
+	// program. Their errors do not count against the worker.
+	FailsExternally bool
 	// Inputs and Outputs classify, by name, the files that tasks read and write. An unlisted input is classified by the
 	// stage that produced it. An unlisted output is ContentDerived.
 	Inputs, Outputs map[string]Content

@@ -7,7 +7,7 @@ const (
 )
 
 var (
-	_ = define(Noop, Definition{Levels: []int{1}, Listed: []string{"graph"}, Settings: func() Settings { return &NoopSettings{} }})
+	_ = define(Noop, Definition{Levels: []int{1}, FailsExternally: true, Listed: []string{"graph"}, Settings: func() Settings { return &NoopSettings{} }})
 	_ = define(Idle, Definition{Levels: []int{1}, Listed: []string{"graph"}, Service: true})
 )
 

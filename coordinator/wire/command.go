@@ -159,6 +159,7 @@ type TaskResult struct {
 	Token   uint64            `json:"token"`
 	Error   string            `json:"error,omitempty"`
 	Cause   Cause             `json:"cause,omitempty"`
+	Suspect bool              `json:"suspect,omitempty"` // the worker may have caused the error, so a success elsewhere counts against it
 	Outputs map[string]string `json:"outputs,omitempty"`
 	Result  json.RawMessage   `json:"result,omitempty"`
 	Dataset *Dataset          `json:"dataset,omitempty"` // the record that an import produced

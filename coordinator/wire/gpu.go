@@ -1,6 +1,9 @@
 package wire
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"slices"
+)
 
 // Minimum compute capabilities of NVIDIA GPUs.
 const (
@@ -32,4 +35,20 @@ func (n *Node) GPURuns(k int, s *Stage) bool {
 	}
 	c := n.GPUs[k].Capability
 	return c == 0 || c >= MinCapabilityBF16 || c >= s.MinCapability()
+}
+
+// GPUShare returns the percentage of the node's k-th GPU that a task of the stage is granted.
+func (n *Node) GPUShare(k int, s *Stage) int {
+	if k < len(n.GPUs) && n.GPUs[k].Exclusive {
+		return 100
+	}
+	return s.GPU
+}
+
+// NoGPU is the ordinal of a task's GPU if the task has none.
+const NoGPU = -1
+
+// First returns the ordinal of the first GPU with a positive percentage, or NoGPU.
+func (g GPUs) First() int {
+	return slices.IndexFunc(g[:], func(percent int) bool { return percent > 0 })
 }

@@ -1,5 +1,10 @@
 package wire
 
+import (
+	"fmt"
+	"strings"
+)
+
 // LevelWorkerHealth is the first feature level at which workers are suspended, and at which a task records where it has
 // failed.
 const LevelWorkerHealth = 23
@@ -44,9 +49,10 @@ type Health struct {
 	Suspension  *Suspension `json:"suspension,omitempty"`  // nil unless the worker is suspended
 	Suspensions int         `json:"suspensions,omitempty"` // number of recent suspensions; each doubles the pause
 	Returned    int64       `json:"returned_ms,omitempty"` // when the last suspension ended
-	// Strikes has the times at which tasks that had failed on the worker succeeded elsewhere. A task that succeeds on the
-	// worker clears it.
-	Strikes []int64 `json:"strikes_ms,omitempty"`
+	// Strikes counts the tasks that failed on the worker and then succeeded elsewhere, since a task last succeeded on the
+	// worker. Struck is the time of the last strike.
+	Strikes int   `json:"strikes,omitempty"`
+	Struck  int64 `json:"struck_ms,omitempty"`
 	// Interrupted lists the tasks that the worker held when it was lost. If a new process registers next, the worker has
 	// crashed while it ran these tasks.
 	Interrupted []string `json:"interrupted,omitempty"`
@@ -54,6 +60,43 @@ type Health struct {
 
 // Usable reports whether tasks may be placed on the node.
 func (n *Node) Usable() bool { return n.Status == NodeReady && n.Health.Suspension == nil }
+
+// DescribeSuspensions says why the worker or any of its GPUs is suspended. It returns "" if nothing is suspended, or if
+// the worker is down.
+func (n *Node) DescribeSuspensions() string {
+	if n.Status == NodeDown {
+		return ""
+	}
+	var all []string
+	if s := n.Health.Suspension; s != nil && s.Evidence == EvidenceProof {
+		all = append(all, fmt.Sprintf("worker %s is suspended until it is restarted: %s", n.ID, s.Reason))
+	} else if s != nil {
+		all = append(all, fmt.Sprintf("worker %s is suspended: %s", n.ID, s.Reason))
+	}
+	for k, g := range n.GPUs {
+		if g.Fault != "" {
+			all = append(all, fmt.Sprintf("GPU %d of worker %s is suspended: %s", k, n.ID, g.Fault))
+		}
+	}
+	return strings.Join(all, "; ")
+}
+
+// TaskFailure records where an attempt of a task failed.
+type TaskFailure struct {
+	Node    string `json:"node"`
+	GPU     int    `json:"gpu"` // ordinal of the task's GPU, or -1
+	At      int64  `json:"at_ms"`
+	Suspect bool   `json:"suspect,omitempty"` // the worker may have caused the failure
+	Crash   bool   `json:"crash,omitempty"`   // the worker's process ended during the attempt
+}
+
+// PastFailures returns the task's newest failures, oldest first. The caller must not modify them.
+func (k *Task) PastFailures() []TaskFailure {
+	if k.FailedOn == nil {
+		return nil
+	}
+	return *k.FailedOn
+}
 
 // SuspendNode suspends a worker on the evidence of other workers.
 type SuspendNode struct {

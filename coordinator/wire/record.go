@@ -140,6 +140,8 @@ type Task struct {
 	Recalled string `json:"recalled,omitempty"`
 	// Replaces is the id of the replica that this one will replace. It is cleared when that replica ends.
 	Replaces string `json:"replaces,omitempty"`
+	// FailedOn is nil below LevelWorkerHealth; see PastFailures. It is a pointer so that tasks stay comparable.
+	FailedOn *[]TaskFailure `json:"failed_on,omitempty"`
 	Meta
 }
 
@@ -236,6 +238,10 @@ type GPU struct {
 	// Capability is the CUDA compute capability, such as 8.6. It is 0 if unknown, and below feature level
 	// LevelSafeguards.
 	Capability float64 `json:"compute_capability,omitempty"`
+
+	// The following fields are empty below LevelWorkerHealth.
+	Exclusive bool   `json:"exclusive,omitempty"` // the GPU's compute mode allows only one process, so a task gets it whole
+	Fault     string `json:"fault,omitempty"`     // why the worker has suspended the GPU
 }
 
 // Dataset is an imported event log in the lake.

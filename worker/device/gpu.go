@@ -20,7 +20,7 @@ func GPUs() ([]wire.GPU, error) {
 	driver := driverVersion()
 	all := make([]wire.GPU, len(found))
 	for k, g := range found {
-		all[k] = wire.GPU{Name: g.Name, MemoryMB: g.Memory >> 20, Driver: driver, Capability: g.Capability}
+		all[k] = wire.GPU{Name: g.Name, MemoryMB: g.Memory >> 20, Driver: driver, Capability: g.Capability, Exclusive: g.Exclusive}
 	}
 	return all, nil
 }

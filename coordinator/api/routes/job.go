@@ -287,6 +287,9 @@ func (a *api) getJob(r *http.Request, v *state.View, on *state.Watch) (wire.JobV
 	if unreachable := a.unreachableWarning(v, j); unreachable != "" {
 		view.Warning = strings.TrimSuffix(unreachable+"; "+view.Warning, "; ")
 	}
+	if suspended := suspendedWarning(v, on, j); suspended != "" {
+		view.Warning = strings.TrimSuffix(suspended+"; "+view.Warning, "; ")
+	}
 	return view, nil
 }
 

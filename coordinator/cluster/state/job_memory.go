@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -74,9 +75,14 @@ func (v *View) datasetOf(s *wire.Stage) *wire.Dataset {
 // maxStagesBefore limits how many stages datasetOf walks back: train, shard, validate, extract.
 const maxStagesBefore = 4
 
-// tooLarge returns an explanation if every eligible worker has too little memory for the stage, even when idle. It
-// returns "" if some worker has enough memory, or if there is no eligible worker.
+// tooLarge returns an explanation if the workers cannot hold the stage even when they are idle, and otherwise "".
 func (v *View) tooLarge(w *Watch, s *wire.Stage) string {
+	return cmp.Or(v.tooLittleMemory(w, s), v.tooManyTasks(w, s))
+}
+
+// tooLittleMemory returns an explanation if every eligible worker has too little memory for the stage, even when idle. It
+// returns "" if some worker has enough memory, or if there is no eligible worker.
+func (v *View) tooLittleMemory(w *Watch, s *wire.Stage) string {
 	need := v.MemoryFor(s)
 	if need == 0 {
 		return ""
@@ -100,7 +106,7 @@ func (v *View) tooLarge(w *Watch, s *wire.Stage) string {
 		formatMemory(need), largest.ID, formatMemory(largest.Resources.MemoryMB))
 }
 
-// stageTooLarge returns an explanation for the first pending stage that is too large for every worker, or "" if there
+// stageTooLarge returns an explanation for the first pending stage that is too large for the workers, or "" if there
 // is none. This warns users long before the stage is ready to run.
 func (v *View) stageTooLarge(w *Watch, stages []*wire.Stage) string {
 	for _, s := range stages {

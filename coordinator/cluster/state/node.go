@@ -15,6 +15,7 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	}
 	old := t.node(n.ID)
 	if old != nil && old.Session != n.Session {
+		t.noteInterrupted(old)
 		t.releaseNode(n.ID, wire.CauseNode)
 	}
 	n.Status, n.Reason = wire.NodeReady, ""
@@ -33,29 +34,12 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	} else if old != nil && old.Session == n.Session && old.Status == wire.NodeDraining {
 		n.Status, n.Reason = old.Status, old.Reason
 	}
-	n.Health = wire.Health{}
 	if t.level() < wire.LevelWorkerHealth {
-		n.Process = ""
-		n.Fault = nil
-	} else if old != nil {
-		n.Health = t.healthAfterRegistration(t.node(n.ID), &n)
-	}
-	t.put(tableNodes, &n)
-	if n.Fault != nil {
-		_ = t.suspend(&n, *n.Fault) // fails only if the worker is already suspended
+		t.put(tableNodes, withoutHealth(n))
+	} else {
+		t.putWithHealth(n, t.node(n.ID))
 	}
 	return n.ID, nil
-}
-
-// healthAfterRegistration returns the health of a node that registers again as n. A restart ends a suspension for wrong
-// results.
-func (t *tx) healthAfterRegistration(old, n *wire.Node) wire.Health {
-	h := old.Health
-	h.Interrupted = nil
-	if h.Suspension != nil && h.Suspension.Evidence == wire.EvidenceProof && old.Process != n.Process {
-		t.endSuspension(&h)
-	}
-	return h
 }
 
 // nodeStatus sets a node's status. The tasks of a node that is down go back to pending.
@@ -69,7 +53,10 @@ func (t *tx) nodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
 	case c.CheckIndex != 0 && c.CheckIndex != n.ModifyIndex:
 		return "", refuseWith(wire.CodeConflict, "node %s has changed: its index is %d, not %d", n.ID, n.ModifyIndex, c.CheckIndex)
 	}
-	t.setNode(*n, func(n *wire.Node) { n.Status, n.Reason = c.Status, c.Reason })
+	if c.Status == wire.NodeDown {
+		t.noteInterrupted(n)
+	}
+	t.setNode(*t.node(n.ID), func(n *wire.Node) { n.Status, n.Reason = c.Status, c.Reason })
 	if c.Status == wire.NodeDown {
 		t.releaseNode(n.ID, wire.CauseNode)
 	}

@@ -11,7 +11,7 @@ const (
 	firstSuspension = 30_000
 	// MaxSuspension is the maximum pause before a suspended worker may return.
 	MaxSuspension = 32 * 60_000
-	// healthMemory is how long a strike counts, and how long a worker must stay healthy for its pause to be reset.
+	// healthMemory is how long a failure or a strike counts, and how long a worker must stay healthy for its pause to be reset.
 	healthMemory = 60 * 60_000
 )
 
@@ -57,12 +57,12 @@ func (t *tx) suspend(n *wire.Node, f wire.NodeFault) *wire.Error {
 	t.setNode(*n, func(n *wire.Node) {
 		h := &n.Health
 		if h.Suspension == nil {
-			if t.now-h.Returned > healthMemory {
+			if !t.isRecent(h.Returned) {
 				h.Suspensions = 0
 			}
 			h.Suspensions++
 		}
-		h.Strikes = nil
+		h.Strikes = 0
 		h.Suspension = &wire.Suspension{NodeFault: f, Since: t.now}
 		if f.Evidence != wire.EvidenceProof {
 			h.Suspension.Until = t.now + min(int64(firstSuspension)<<min(h.Suspensions-1, 10), MaxSuspension)

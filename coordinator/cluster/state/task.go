@@ -101,6 +101,11 @@ func Free(n *wire.Node, running []*wire.Task) wire.Resources {
 	for _, k := range running {
 		free = free.Less(k.Granted)
 	}
+	for k, g := range n.GPUs {
+		if g.Fault != "" && k < len(free.GPUs) {
+			free.GPUs[k] = 0 // not negative, although tasks may still run on a suspended GPU
+		}
+	}
 	return free
 }
 
@@ -150,12 +155,13 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	s := t.stage(k.Job, k.Stage)
 	switch {
 	case s.Kind == stagekind.Serve && ownFailure(c):
-		t.failReplica(k, s, c)
+		t.failReplica(t.recordFailure(k, failureOf(k, c)), s, c)
 	case c.Error == "" && s.Run != jobfile.Service:
 		if refused := t.recordModel(s, &c); refused != nil {
 			return "", refused
 		}
 		t.completeTask(k, s, c)
+		t.judgeSuccess(k, s)
 	case c.Error != "" && ownFailure(c):
 		t.failTask(k, s, c)
 	default:
@@ -206,7 +212,12 @@ func (t *tx) putDataset(d wire.Dataset) {
 // failTask counts a task's own failure against the stage's retries. The task is retried after a backoff, or fails
 // permanently.
 func (t *tx) failTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
+	failure := failureOf(k, c)
+	k = t.recordFailure(k, failure)
 	failures := k.Failures + 1
+	if c.Cause == wire.CauseTask && t.isWorkersFailure(s, failure) {
+		failures = k.Failures
+	}
 	if c.Cause != wire.CauseTask || failures > s.Retries {
 		t.setTask(*k, func(k *wire.Task) {
 			k.Status = wire.Failed
@@ -223,9 +234,10 @@ func (t *tx) failTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	t.returnToPending(k, s, c.Cause, c.Error)
 	t.setTask(*t.task(k.ID), func(k *wire.Task) {
 		k.Failures, k.Error = failures, c.Error
-		k.Pause = t.now + backoff(failures)
+		k.Pause = t.now + backoff(max(failures, 1))
 		k.Reason = fmt.Sprintf("failed %d of %d times, tried again after a pause: %s", failures, s.Retries+1, c.Error)
 	})
+	t.judgeMember(s, failure.Node)
 }
 
 // MaxPause is the maximum backoff before a task is retried, in milliseconds.

@@ -32,6 +32,7 @@ func findProblems(in Input) map[string][]problem {
 		checkOpenJob(in, j, add)
 	}
 	findLostWorkers(in, add)
+	findSuspendedWorkers(in, add)
 	findDeploymentFaults(in, add)
 	findLateBackup(in, add)
 	findLostBlobs(in, add)
@@ -152,7 +153,7 @@ func checkOpenJob(in Input, j *wire.Job, add func(string, problem)) {
 func findLostWorkers(in Input, add func(string, problem)) {
 	ready := 0
 	for _, n := range in.View.Nodes(nil) {
-		if n.Status == wire.NodeReady {
+		if n.Usable() {
 			ready++
 		}
 		if n.Status != wire.NodeDown || strings.HasPrefix(n.Reason, wire.ReasonLeft) {

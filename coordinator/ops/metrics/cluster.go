@@ -24,7 +24,7 @@ func (s *scrape) collectScheduler() {
 		status[n.Status]++
 		tasks := s.v.TasksOf(nil, n.ID)
 		placed += len(tasks)
-		if n.Status != wire.NodeReady {
+		if !n.Usable() {
 			continue
 		}
 		free += n.Resources.Cores

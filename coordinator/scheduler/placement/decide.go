@@ -152,7 +152,7 @@ func (p *planner) placeStage(s *wire.Stage) {
 	default:
 	}
 	for at, k := range pending {
-		o, ok := p.bestOffer(s, nil)
+		o, ok := p.bestRetryOffer(s, nil, k.PastFailures())
 		if !ok || p.placed >= maxPlacements {
 			p.postpone(s, len(pending)-at, 1)
 			return
@@ -176,8 +176,9 @@ func (p *planner) placeGang(s *wire.Stage, tasks []*wire.Task) {
 	before := make(map[string]wire.Resources, len(p.free))
 	maps.Copy(before, p.free)
 	placements := make([]wire.Placement, 0, len(tasks))
+	failed := failuresOf(tasks)
 	for _, k := range tasks {
-		o, ok := p.bestOffer(s, nil)
+		o, ok := p.bestRetryOffer(s, nil, failed)
 		if !ok {
 			p.free = before
 			p.placed -= len(placements)

@@ -10,6 +10,7 @@ import (
 type growingStage struct {
 	s       *wire.Stage
 	pending []*wire.Task
+	failed  failures
 	first   int // index of the stage's first placement in planner.batch
 	placed  int // number of the stage's placements in planner.batch
 }
@@ -24,16 +25,13 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 		held++
 	}
 	p.occupied[s.Job+"/"+s.Name] = occupied
-	g := growingStage{s: s, first: len(p.batch)}
+	g := growingStage{s: s, failed: failuresOf(p.v.Tasks(nil, s.Job, s.Name)), first: len(p.batch)}
 	free, working := maps.Clone(p.free), maps.Clone(occupied)
 	for _, k := range pending {
 		if held+g.placed >= s.Min {
 			break
 		}
-		o, ok := p.bestOffer(s, occupied)
-		if !ok {
-			o, ok = p.bestOffer(s, nil)
-		}
+		o, ok := p.memberOffer(s, occupied, g.failed)
 		if !ok {
 			p.free, p.batch, p.placed = free, p.batch[:g.first], p.placed-g.placed
 			p.occupied[s.Job+"/"+s.Name] = working
@@ -51,6 +49,20 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	p.growing = append(p.growing, g)
 }
 
+// memberOffer returns the best offer for a task that an elastic stage needs for its minimum. The task shares a node or
+// GPU with another task of the stage only if there is no other place, or if the stage has failed there repeatedly.
+func (p *planner) memberOffer(s *wire.Stage, occupied places, failed failures) (offer, bool) {
+	separate, ok := p.bestRetryOffer(s, occupied, failed)
+	if ok && separate.failures <= 1 {
+		return separate, true
+	}
+	shared, canShare := p.bestRetryOffer(s, nil, failed)
+	if !ok || shared.failures < separate.failures {
+		return shared, canShare
+	}
+	return separate, true
+}
+
 // growElastic gives each elastic stage, in job order, a task on every node and GPU that it does not use yet, up to the
 // stage's limit. It then grants the spare cores of the nodes to the newly assigned tasks.
 func (p *planner) growElastic() {
@@ -61,7 +73,7 @@ func (p *planner) growElastic() {
 			placed = append(placed, g.first+k)
 		}
 		for at, k := range g.pending {
-			o, ok := p.bestOffer(g.s, occupied)
+			o, ok := p.bestRetryOffer(g.s, occupied, g.failed)
 			if !ok || p.placed >= maxPlacements {
 				p.unplaced = append(p.unplaced, unplacedTasks{s: g.s, tasks: len(g.pending) - at, minTasks: 1, isGrowth: true, reserved: p.reservedGPUs})
 				break

@@ -39,7 +39,7 @@ type arrival struct {
 // addresses of the replicas that do not respond to the coordinators. next is the earliest time at which more work is
 // due, or 0.
 //
-// A replica moves if its node is draining, or if its node has at least two more replicas of the version than another
+// A replica moves if its node is draining or suspended, or has at least two more replicas of the version than another
 // node. If no replica of a version is reachable, a replacement starts immediately, because the leases of their nodes
 // may take seconds to expire.
 func MoveReplicas(v *state.View, now int64, unreachable map[string]bool, last Moves) (decisions []Decision, next int64, current Moves) {
@@ -122,10 +122,10 @@ func (m *mover) moveOf(s *wire.Stage, rollingOut bool) {
 }
 
 // endReplaced stops the old replica that task k replaces, once k has been serving for bothServe milliseconds. If the
-// old replica no longer responds, it is stopped as soon as k serves. If k itself is on a draining node, k is released
-// instead, so that it is placed again.
+// old replica no longer responds, it is stopped as soon as k serves. If k itself is on a draining or suspended node, k
+// is released instead, so that it is placed again.
 func (m *mover) endReplaced(k *wire.Task) {
-	if n, ok := m.v.Node(nil, k.Node); ok && k.Status == wire.Running && n.Status == wire.NodeDraining {
+	if n, ok := m.v.Node(nil, k.Node); ok && k.Status == wire.Running && !n.Usable() {
 		m.release(k)
 		return
 	}
@@ -149,11 +149,11 @@ func (m *mover) release(k *wire.Task) {
 	}})
 }
 
-// leaveDraining moves the first replica that is on a draining node and fits on another node. It reports whether it
-// moved a replica.
+// leaveDraining moves the first replica that is on a draining or suspended node and fits on another node. It reports
+// whether it moved a replica.
 func (m *mover) leaveDraining(s *wire.Stage, replicas []*wire.Task) bool {
 	for _, k := range replicas {
-		if n, ok := m.v.Node(nil, k.Node); ok && n.Status == wire.NodeDraining && m.move(s, k, nil) {
+		if n, ok := m.v.Node(nil, k.Node); ok && !n.Usable() && m.move(s, k, nil) {
 			return true
 		}
 	}

@@ -1,6 +1,8 @@
 package placement
 
 import (
+	"math"
+
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -32,13 +34,20 @@ type offer struct {
 	node    *wire.Node
 	granted wire.Resources
 	// gpuRank is higher for a GPU that suits the task better, and 0 if the offer has no GPU.
-	gpuRank int
+	gpuRank  int
+	failures int // number of the task's failures that count against the offer
 }
 
 // offerOf returns what a task of the stage would get from a node's free resources. The set taken holds the nodes and
 // GPUs that the task must avoid; a node in that set can still offer its other GPUs. ok is false if the task cannot run
 // on the node.
 func (p *planner) offerOf(s *wire.Stage, n *wire.Node, free wire.Resources, taken places) (o offer, ok bool) {
+	return p.retryOfferOf(s, n, free, taken, nil)
+}
+
+// retryOfferOf is like offerOf for a task that may have failed before. It chooses among the GPUs on which the task has
+// failed least often.
+func (p *planner) retryOfferOf(s *wire.Stage, n *wire.Node, free wire.Resources, taken places, failed failures) (o offer, ok bool) {
 	o = offer{node: n, granted: s.Resources}
 	if n.Resources.MemoryMB == 0 && s.Kind != stagekind.Exec {
 		o.granted.MemoryMB = 0 // the worker's memory is unknown, so the estimate cannot be checked
@@ -47,19 +56,33 @@ func (p *planner) offerOf(s *wire.Stage, n *wire.Node, free wire.Resources, take
 		return o, false
 	}
 	takenGPUs, isTaken := taken[n.ID]
+	fewest := math.MaxInt
 	for k, left := range free.GPUs {
-		if s.GPU > 0 && left >= s.GPU && !takenGPUs[k] && p.rankGPU(s, left) > o.gpuRank && n.GPURuns(k, s) {
-			o.granted.GPUs, o.gpuRank = wire.GPUs{}, p.rankGPU(s, left)
-			o.granted.GPUs[k] = s.GPU
+		if s.GPU == 0 || left < n.GPUShare(k, s) || takenGPUs[k] || !n.GPURuns(k, s) {
+			continue
+		}
+		count := failed.onGPU(n.ID, k)
+		if count < fewest || (count == fewest && p.rankGPU(s, left) > o.gpuRank) {
+			fewest = count
+			o.gpuRank = p.rankGPU(s, left)
+			o.granted.GPUs = wire.GPUs{}
+			o.granted.GPUs[k] = n.GPUShare(k, s)
 		}
 	}
-	return o, o.gpuRank > 0 || !isTaken && (s.GPU == 0 || s.OrCPU)
+	o.failures = failed.at(n.ID, o.granted.GPUs.First())
+	return o, o.gpuRank > 0 || (!isTaken && (s.GPU == 0 || s.OrCPU))
 }
 
 // bestOffer returns the offer that suits the stage's next task best. Among equal offers, the first node by ID wins.
 func (p *planner) bestOffer(s *wire.Stage, taken places) (best offer, found bool) {
+	return p.bestRetryOffer(s, taken, nil)
+}
+
+// bestRetryOffer is like bestOffer for a task that may have failed before.
+func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (best offer, found bool) {
 	for _, n := range p.nodes {
-		if o, ok := p.offerOf(s, n, p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID]), taken); ok && (!found || p.isBetter(s, o, best)) {
+		o, ok := p.retryOfferOf(s, n, p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID]), taken, failed)
+		if ok && (!found || p.isBetter(s, o, best)) {
 			best, found = o, true
 		}
 	}
@@ -67,12 +90,16 @@ func (p *planner) bestOffer(s *wire.Stage, taken places) (best offer, found bool
 }
 
 // isBetter reports whether one offer suits a stage's next task better than another. For replicas, the node with the
-// fewest replicas of the stage wins. After that, the better GPU wins, and then the node with more free cores.
+// fewest replicas of the stage wins. After that, the place with fewer failures of the task wins, then the better GPU,
+// and then the node with more free cores.
 func (p *planner) isBetter(s *wire.Stage, o, than offer) bool {
 	if stagekind.Of(s.Kind).Apart {
 		if on := p.countReplicas(s); on[o.node.ID] != on[than.node.ID] {
 			return on[o.node.ID] < on[than.node.ID]
 		}
+	}
+	if o.penalty(s) != than.penalty(s) {
+		return o.penalty(s) < than.penalty(s)
 	}
 	if o.gpuRank != than.gpuRank {
 		return o.gpuRank > than.gpuRank

@@ -3,7 +3,6 @@ package watch
 import (
 	"errors"
 	"net/http"
-	"slices"
 
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/jobfile"
@@ -30,9 +29,11 @@ func checkSettings(text string, level int) error {
 		return service.Invalid("%v", err)
 	}
 	written, _ := jobfile.ParseAlerts("alerts", []byte(text)) // valid, and without the default rules
-	isNew := func(r jobfile.AlertRule) bool { return r.When == jobfile.WhenFileCorrupt }
-	if level < wire.LevelFileAlerts && slices.ContainsFunc(written.Rules, isNew) {
-		return service.Conflict("a rule cannot watch %q until the cluster upgrade is finished: see \"cohort operator upgrade status\"", jobfile.WhenFileCorrupt)
+	levels := map[string]int{jobfile.WhenFileCorrupt: wire.LevelFileAlerts, jobfile.WhenWorkerSuspended: wire.LevelWorkerHealth}
+	for _, r := range written.Rules {
+		if level < levels[r.When] {
+			return service.Conflict("a rule cannot watch %q until the cluster upgrade is finished: see \"cohort operator upgrade status\"", r.When)
+		}
 	}
 	return nil
 }

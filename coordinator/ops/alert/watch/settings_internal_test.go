@@ -19,6 +19,7 @@ func TestCheckSettings_GatesANewCondition(t *testing.T) {
 	}{
 		{newRule, wire.LevelFileAlerts - 1, false},
 		{newRule, wire.LevelFileAlerts, true},
+		{"alerts: {rules: [{name: a, when: worker-suspended}]}", wire.LevelWorkerHealth - 1, false},
 		{defaultRules, wire.LevelFileAlerts - 1, true},
 	} {
 		if err := checkSettings(c.text, c.level); (err == nil) != c.accepted {

@@ -46,7 +46,7 @@ function Workers() {
               columns={[
                 {
                   head: 'State',
-                  cell: (n) => <State of={n.alive || n.status === 'down' ? n.status : 'unresponsive'} />,
+                  cell: (n) => <State of={stateOf(n)} />,
                 },
                 {
                   head: 'Worker',
@@ -54,7 +54,7 @@ function Workers() {
                   cell: (n) => (
                     <>
                       {n.id}
-                      <small>{n.reason || <Tasks of={n} />}</small>
+                      <small>{n.reason || suspensionOf(n) || <Tasks of={n} />}</small>
                     </>
                   ),
                 },
@@ -70,6 +70,19 @@ function Workers() {
       </Loaded>
     </section>
   )
+}
+
+function stateOf(n: Node): string {
+  if (n.status === 'down') return n.status
+  if (!n.alive) return 'unresponsive'
+  return n.status === 'ready' && n.health?.suspension ? 'suspended' : n.status
+}
+
+// suspensionOf says why a worker is suspended, or returns '' if it is not.
+function suspensionOf(n: Node): string {
+  const s = n.health?.suspension
+  if (!s) return ''
+  return `Suspended${s.evidence === 'proof' ? ' until it is restarted' : ''}: ${s.reason}`
 }
 
 // Tasks names the jobs whose tasks a worker runs.
@@ -144,7 +157,7 @@ function GPUs({ of: n }: { of: Node }) {
           label={
             n.resources.gpus?.[k]
               ? `${n.used.gpus?.[k] ?? 0} % of ${g.name}`
-              : `${g.name}, unavailable after a GPU error: restart the worker`
+              : `${g.name}, suspended: ${g.fault || 'see the log of the worker'}`
           }
         />
       ))}

@@ -19,6 +19,7 @@ const looks: Record<string, [tone: string, sign: string]> = {
   passed: ['good', '✓'],
   failed: ['bad', '✕'],
   firing: ['bad', '!'],
+  suspended: ['bad', '!'],
   down: ['bad', '✕'],
   missed: ['bad', '✕'],
   learning: ['still', '○'],

@@ -1,0 +1,55 @@
+package state
+
+import (
+	"slices"
+
+	"cohort/coordinator/wire"
+)
+
+// withoutHealth returns a node without the fields that coordinators below wire.LevelWorkerHealth would not store.
+func withoutHealth(n wire.Node) *wire.Node {
+	n.Process = ""
+	n.Fault = nil
+	n.Health = wire.Health{}
+	n.GPUs = slices.Clone(n.GPUs)
+	for k := range n.GPUs {
+		n.GPUs[k].Exclusive = false
+		n.GPUs[k].Fault = ""
+	}
+	return &n
+}
+
+// putWithHealth stores a registration together with the health from the node's old record, which is nil for a new node.
+// It suspends a worker that reports a fault. A restart ends a suspension, except a suspension on suspicion, because
+// restarts may be its very reason.
+func (t *tx) putWithHealth(n wire.Node, old *wire.Node) {
+	n.Health = wire.Health{}
+	if old != nil {
+		n.Health = old.Health
+		n.Health.Interrupted = nil
+	}
+	isRestart := old != nil && old.Process != n.Process
+	if s := n.Health.Suspension; isRestart && s != nil && s.Evidence != wire.EvidenceSuspicion {
+		t.endSuspension(&n.Health)
+	}
+	t.put(tableNodes, &n)
+	if n.Fault != nil {
+		_ = t.suspend(&n, *n.Fault) // fails only if the worker is already suspended
+	}
+	if isRestart {
+		t.recordCrash(n.ID, old.Health.Interrupted)
+	}
+}
+
+// noteInterrupted records the tasks that a worker is about to lose. A draining worker is expected to leave, so its tasks
+// are not recorded.
+func (t *tx) noteInterrupted(n *wire.Node) {
+	if t.level() < wire.LevelWorkerHealth || n.Status != wire.NodeReady {
+		return
+	}
+	var held []string
+	for _, k := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID) {
+		held = append(held, k.ID)
+	}
+	t.setNode(*n, func(n *wire.Node) { n.Health.Interrupted = held })
+}

@@ -1,0 +1,49 @@
+package state
+
+import (
+	"fmt"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// tooManyTasks returns an explanation if a stage must start more tasks together than the usable workers can hold, even
+// when they are idle. It returns "" if they have room, or if no worker can hold any task.
+func (v *View) tooManyTasks(w *Watch, s *wire.Stage) string {
+	need, key := s.Min, "train.workers.min"
+	if s.Run == jobfile.Gang {
+		need, key = s.Tasks, "its number of tasks"
+	}
+	if need <= 1 || s.Resources.Cores == 0 {
+		return ""
+	}
+	memory := v.MemoryFor(s)
+	room := 0
+	for _, n := range v.Nodes(w) {
+		if n.Usable() && n.Runs(s) {
+			room += tasksThatFit(n, s, memory)
+		}
+	}
+	if room == 0 || room >= need {
+		return ""
+	}
+	return fmt.Sprintf("needs %d tasks at once, but the workers have room for %d: start more workers, or lower %s", need, room, key)
+}
+
+// tasksThatFit returns how many tasks of a stage an idle worker can hold, if each needs the given memory in MB.
+func tasksThatFit(n *wire.Node, s *wire.Stage, memory int64) int {
+	fit := n.Resources.Cores / s.Resources.Cores
+	if memory > 0 && n.Resources.MemoryMB > 0 {
+		fit = min(fit, int(n.Resources.MemoryMB/memory))
+	}
+	if s.GPU == 0 || s.OrCPU {
+		return fit
+	}
+	onGPUs := 0
+	for k, offered := range n.Resources.GPUs {
+		if n.GPURuns(k, s) {
+			onGPUs += offered / n.GPUShare(k, s)
+		}
+	}
+	return min(fit, onGPUs)
+}
