@@ -93,12 +93,16 @@ type Memory struct {
 	student    cell
 	skills     []skillMemory        // in order of first answer
 	items      map[int64]itemMemory // see KeepItems
+	errors     studentErrors        // see Observe
 }
 
 // itemMemory is the state of an item's LSTM.
 type itemMemory struct {
 	last int // index of the last answer on the item
 	cell cell
+	// pending is true if cell does not include the last answer yet. Most items are never asked again, so Add leaves that
+	// step to the next question or answer on the item.
+	pending bool
 }
 
 // KeepItems makes m cache the state of each item that is asked, until ForgetItems is called. Otherwise that state is
@@ -130,7 +134,7 @@ type skillMemory struct {
 func (m *Memory) Clone() *Memory {
 	n := len(m.Answers)
 	return &Memory{
-		Answers: m.Answers[:n:n], generation: m.generation + 1, student: m.student,
+		Answers: m.Answers[:n:n], generation: m.generation + 1, student: m.student, errors: m.errors,
 		skills: append(make([]skillMemory, 0, len(m.skills)+1), m.skills...),
 	}
 }
@@ -245,8 +249,16 @@ func (l *Lane) Add(m *Memory, a Answer) {
 		m.skills = append(m.skills, skillMemory{a.Skill, n, l.step(m, skill, a, cell{})})
 	}
 	if of, kept := m.items[a.Item]; kept {
-		m.items[a.Item] = itemMemory{n, l.step(m, item, a, of.cell)}
+		m.items[a.Item] = itemMemory{last: n, cell: l.caughtUp(m, of).cell, pending: true}
 	}
+}
+
+// caughtUp returns an item's state with its pending answer, if it has one. The result must replace the cached state.
+func (l *Lane) caughtUp(m *Memory, of itemMemory) itemMemory {
+	if !of.pending {
+		return of
+	}
+	return itemMemory{last: of.last, cell: l.step(m, item, m.Answers[of.last], of.cell)}
 }
 
 // itemCell returns the state of an item's LSTM and the gap since the last answer on the item. It returns zero values if
@@ -254,10 +266,14 @@ func (l *Lane) Add(m *Memory, a Answer) {
 // few.
 func (l *Lane) itemCell(m *Memory, id int64) (c cell, ago int) {
 	of, kept := m.items[id]
+	if of.pending {
+		of = l.caughtUp(m, of)
+		m.items[id] = of
+	}
 	if !kept {
 		for k := range m.Answers {
 			if m.Answers[k].Item == id {
-				of = itemMemory{k, l.step(m, item, m.Answers[k], of.cell)}
+				of = itemMemory{last: k, cell: l.step(m, item, m.Answers[k], of.cell)}
 			}
 		}
 		if m.items != nil {
@@ -296,6 +312,12 @@ func (l *Lane) begin(room []float32, bySkill, byItem int, w waits) unsafe.Pointe
 
 // Ask returns the logit of the question q, ignoring q.Right. An item of 0 asks by skill alone.
 func (l *Lane) Ask(m *Memory, q Answer) float32 {
+	logit, _ := l.Predict(m, q)
+	return logit
+}
+
+// Predict is like Ask, and also returns the logit without the student's correction (see Memory.Observe).
+func (l *Lane) Predict(m *Memory, q Answer) (logit, uncorrected float32) {
 	t, h := l.t, l.p.e.shape.Hidden
 	in := l.joined.at(0)
 	clear(in)
@@ -320,10 +342,12 @@ func (l *Lane) Ask(m *Memory, q Answer) float32 {
 	t.multiply(1, l.joined, l.p.e.w.join, t.starts, l.a)
 	t.relu(l.a.at(0), l.keep)
 	z, forgotten := l.logit(l.a.at(0), w)
-	if forgotten != 0 {
-		z, _, _ = fade(z, l.floor(q), forgotten)
+	if forgotten == 0 {
+		return z + m.errors.correction, z
 	}
-	return z
+	floor := l.floor(q)
+	faded, _, _ := fade(z, floor, forgotten)
+	return correctFaded(faded, z, floor, m.errors.correction), faded
 }
 
 // floor returns the logit of a question for a new student.
@@ -402,10 +426,12 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	t.relu(l.heads.data[:p.Skills()*h], l.keep)
 	for s := range logits {
 		z, forgotten := l.logit(l.heads.at(s), l.asked[s])
-		if forgotten != 0 {
-			z, _, _ = fade(z, p.floors[s], forgotten)
+		if forgotten == 0 {
+			logits[s] = z + m.errors.correction
+			continue
 		}
-		logits[s] = z
+		faded, _, _ := fade(z, p.floors[s], forgotten)
+		logits[s] = correctFaded(faded, z, p.floors[s], m.errors.correction)
 	}
 }
 
