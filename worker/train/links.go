@@ -84,9 +84,9 @@ func (c *linkChecker) beginRound(r wire.Round, rank int) {
 	c.targets = linkTargets(r, r.Members[rank].Node)
 }
 
-// checkBeforeJoining probes a member of the round r, which the task on the given node is about to join. If the probe
-// times out, it runs a whole check, so that the leader can suspend this worker before it holds up the round. A probe that
-// fails quickly is ignored, because workers of the previous release reject probes.
+// checkBeforeJoining probes two members of the round r, which the task on the given node is about to join. If both
+// probes time out, it runs a whole check, so that the leader can suspend this worker before it holds up the round. A
+// probe that fails quickly is ignored, because workers of the previous release reject probes.
 func (c *linkChecker) checkBeforeJoining(ctx context.Context, r wire.Round, node string) {
 	r.Members = append(slices.Clone(r.Members), wire.Member{Node: node})
 	r.Witnesses = nil
@@ -94,12 +94,14 @@ func (c *linkChecker) checkBeforeJoining(ctx context.Context, r wire.Round, node
 	if len(targets) < 2 {
 		return // a single link cannot show which end is at fault
 	}
-	begin := time.Now()
-	err := c.probe(ctx, slices.Min(slices.Collect(maps.Values(targets))))
-	if err != nil && time.Since(begin) >= collective.ProbeTime {
-		c.checkTargets(ctx, targets)
-		sleep.For(ctx, linkInterval) // a request for a round would otherwise overtake the report
+	for _, addr := range targets {
+		begin := time.Now()
+		if c.probe(ctx, addr) == nil || time.Since(begin) < collective.ProbeTime {
+			return
+		}
 	}
+	c.checkTargets(ctx, targets)
+	sleep.For(ctx, linkInterval) // a request for a round would otherwise overtake the report
 }
 
 // linkTargets returns the addresses that a member on the given node probes, by node ID. These are the round's

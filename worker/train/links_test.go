@@ -92,3 +92,17 @@ func TestLinkChecker_ChecksBeforeJoiningOnlyAfterATimeout(t *testing.T) {
 		})
 	}
 }
+
+func TestLinkChecker_JoinsDespiteOneSickMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newLinkChecker(nil, func(p wire.Progress) { t.Errorf("got a check with the result %v, want none", p.Links) })
+		c.probe = func(_ context.Context, addr string) error {
+			if addr == "c:1" {
+				return nil
+			}
+			<-time.After(collective.ProbeTime)
+			return errors.New("no response")
+		}
+		c.checkBeforeJoining(t.Context(), roundOn("b", "c"), "a")
+	})
+}
