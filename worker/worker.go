@@ -73,6 +73,12 @@ type Config struct {
 	Gossip    *gossip.Config // must set Transport, or Bind and Port; nil disables gossip
 	Logger    *slog.Logger
 
+	// CheckArithmetic compares the worker's arithmetic with known answers. The worker calls it before it first registers,
+	// and after a task has failed. An error suspends the worker until it is restarted, unless ctx has ended. It may be nil.
+	CheckArithmetic func(ctx context.Context) error
+	// WriteDisk makes a small synchronous write in dir, to check the disk. It defaults to writing a temporary file.
+	WriteDisk func(ctx context.Context, dir string) error
+
 	// ListCoordinators returns the current coordinators. The worker calls it while no coordinator is in its gossip
 	// pool. If it is nil, the worker knows only the addresses from its last registration.
 	ListCoordinators func(ctx context.Context) ([]wire.Coordinator, error)
@@ -127,6 +133,9 @@ func (c *Config) validate() error {
 func (c *Config) fillDefaults() {
 	if c.OpenGPU == nil {
 		c.OpenGPU = cuda.Start
+	}
+	if c.WriteDisk == nil {
+		c.WriteDisk = writeTempFile
 	}
 	if c.GPUs == nil {
 		var err error

@@ -143,6 +143,8 @@ type Task struct {
 	Recalled string `json:"recalled,omitempty"`
 	// Replaces is the id of the replica that this one will replace. It is cleared when that replica ends.
 	Replaces string `json:"replaces,omitempty"`
+	// FailedOn is nil below LevelWorkerHealth; see PastFailures. It is a pointer so that tasks stay comparable.
+	FailedOn *[]TaskFailure `json:"failed_on,omitempty"`
 	Meta
 }
 
@@ -162,6 +164,9 @@ type Round struct {
 	Orderly bool `json:"orderly,omitempty"`
 	Count   int  `json:"count,omitempty"`  // rounds of the stage so far
 	Losses  int  `json:"losses,omitempty"` // members lost so far
+	// Witnesses lists other workers, if the members run on only two. When those two cannot reach each other, their links
+	// to the witnesses show which one is at fault. It is empty below feature level LevelLinkChecks.
+	Witnesses []Witness `json:"witnesses,omitempty"`
 	Meta
 }
 
@@ -223,6 +228,11 @@ type Node struct {
 	// Stages lists the code versions that the worker supports for each stage kind. It is empty below feature level
 	// LevelVersions. The worker is then assumed to support the versions that were current just before that level.
 	Stages map[stagekind.Kind][]int `json:"stages,omitempty"`
+
+	// The following fields are empty below LevelWorkerHealth.
+	Process string     `json:"process,omitempty"` // random ID of the worker's process, which can have several sessions
+	Fault   *NodeFault `json:"fault,omitempty"`   // why the worker's own checks fail; nil if they pass
+	Health  Health     `json:"health,omitzero"`   // ignored in a registration
 	Meta
 }
 
@@ -234,6 +244,10 @@ type GPU struct {
 	// Capability is the CUDA compute capability, such as 8.6. It is 0 if unknown, and below feature level
 	// LevelSafeguards.
 	Capability float64 `json:"compute_capability,omitempty"`
+
+	// The following fields are empty below LevelWorkerHealth.
+	Exclusive bool   `json:"exclusive,omitempty"` // the GPU's compute mode allows only one process, so a task gets it whole
+	Fault     string `json:"fault,omitempty"`     // why the worker has suspended the GPU
 }
 
 // Dataset is an imported event log in the lake.

@@ -15,6 +15,7 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	}
 	old := t.node(n.ID)
 	if old != nil && old.Session != n.Session {
+		t.noteInterrupted(old)
 		t.releaseNode(n.ID, wire.CauseNode)
 	}
 	n.Status, n.Reason = wire.NodeReady, ""
@@ -33,7 +34,11 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	} else if old != nil && old.Session == n.Session && old.Status == wire.NodeDraining {
 		n.Status, n.Reason = old.Status, old.Reason
 	}
-	t.put(tableNodes, &n)
+	if t.level() < wire.LevelWorkerHealth {
+		t.put(tableNodes, withoutHealth(n))
+	} else {
+		t.putWithHealth(n, t.node(n.ID))
+	}
 	return n.ID, nil
 }
 
@@ -48,7 +53,10 @@ func (t *tx) nodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
 	case c.CheckIndex != 0 && c.CheckIndex != n.ModifyIndex:
 		return "", refuseWith(wire.CodeConflict, "node %s has changed: its index is %d, not %d", n.ID, n.ModifyIndex, c.CheckIndex)
 	}
-	t.setNode(*n, func(n *wire.Node) { n.Status, n.Reason = c.Status, c.Reason })
+	if c.Status == wire.NodeDown {
+		t.noteInterrupted(n)
+	}
+	t.setNode(*t.node(n.ID), func(n *wire.Node) { n.Status, n.Reason = c.Status, c.Reason })
 	if c.Status == wire.NodeDown {
 		t.releaseNode(n.ID, wire.CauseNode)
 	}
@@ -57,11 +65,19 @@ func (t *tx) nodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
 
 // releaseNode sends all tasks that run on a node back to pending.
 func (t *tx) releaseNode(id string, cause wire.Cause) {
+	t.releaseTasksOf(id, cause, "", func(*wire.Stage) bool { return true })
+}
+
+// releaseTasksOf sends a node's tasks of the selected stages back to pending. text is added to their reasons.
+func (t *tx) releaseTasksOf(id string, cause wire.Cause, text string, selects func(*wire.Stage) bool) {
 	changed := stageSet{}
 	for _, k := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", id) {
-		if current := t.task(k.ID); current.Status == wire.Running && current.Node == id {
-			// The check above skips tasks that were already released together with another member of their gang.
-			t.returnToPending(current, t.stage(current.Job, current.Stage), cause, "")
+		current := t.task(k.ID)
+		if current.Status != wire.Running || current.Node != id {
+			continue // the task was released together with another member of its gang
+		}
+		if s := t.stage(k.Job, k.Stage); selects(s) {
+			t.returnToPending(current, s, cause, text)
 			changed.add(k)
 		}
 	}

@@ -28,6 +28,7 @@ type Config struct {
 	Live        placement.Live
 	Unreachable func() map[string]bool // returns the addresses of the replicas that do not respond to a gateway
 	Found       <-chan struct{}        // receives a value whenever a replica becomes unreachable
+	Slow        func() map[string]bool // returns the addresses of the replicas that are much slower than the others of their version
 }
 
 // Leader holds the state that a coordinator keeps in memory while it is the leader.
@@ -113,10 +114,12 @@ func (l *loop) decide(ctx context.Context, studies map[string]placement.Looked, 
 	}
 	for k, step := range []func(context.Context) time.Duration{
 		noWait(func() { l.expireLeases(ctx) }),
+		noWait(func() { l.resumeWorkers(ctx) }),
 		noWait(func() { l.raiseFeatureLevel(ctx) }),
 		noWait(func() { l.extendStudies(ctx, studies) }),
 		l.fireSchedules,
 		l.rollOutDeployments,
+		noWait(func() { l.judgeLinks(ctx, rounds) }),
 		noWait(func() { l.limitGrowth(ctx) }), // before formRounds, which makes the requests stale
 		func(ctx context.Context) time.Duration { return l.formRounds(ctx, rounds) },
 		l.moveReplicas,
@@ -153,7 +156,9 @@ func (l *loop) updateLeadership(ctx context.Context) bool {
 	leads, isNew := l.leader.begin(ctx)
 	if isNew {
 		l.leader.reset()
-		l.health, l.moves = nil, placement.Moves{}
+		l.leader.forgetLinks()
+		l.health = placement.Health{}
+		l.moves = placement.Moves{}
 		l.Log.Info("leads")
 	}
 	return leads
@@ -174,6 +179,13 @@ func (l *loop) expireLeases(ctx context.Context) {
 	}
 }
 
+// resumeWorkers proposes to end the suspensions that are over.
+func (l *loop) resumeWorkers(ctx context.Context) {
+	for _, d := range placement.ResumeWorkers(l.State.Read(), l.Now().UnixMilli()) {
+		l.Try(ctx, d.Number, d.Body)
+	}
+}
+
 // formRounds proposes the next rounds of elastic stages. It returns the time until the next call, or 0 if no call is
 // needed until the state changes or a new request arrives.
 func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Duration {
@@ -186,6 +198,14 @@ func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Dur
 		return 0
 	}
 	return time.Duration(max(next-now, 1)) * time.Millisecond
+}
+
+// judgeLinks proposes to suspend the workers whose links to other workers are cut or slow.
+func (l *loop) judgeLinks(ctx context.Context, failed placement.Rounds) {
+	v := l.State.Read()
+	for _, d := range placement.JudgeLinks(v, l.leader.currentLinks(v), failed, l.leader.now()) {
+		l.Try(ctx, d.Number, d.Body)
+	}
 }
 
 // limitGrowth proposes to shrink the elastic stages that do not gain from all their members, and to let the others grow.
