@@ -93,7 +93,7 @@ func compareTraining(kind string, s kernels.Shape, onGPU, onCPU dkt.Network) err
 
 // trainBriefly trains two steps with dropout, and returns the weights followed by the Adam moments.
 func trainBriefly(s kernels.Shape, n dkt.Network) ([]float32, error) {
-	p, seqs := kernels.InitParams(s, 1), checkSequences()
+	p, seqs := kernels.InitParams(s, 1), checkSequences(s)
 	m, v := make([]float32, len(p.Data)), make([]float32, len(p.Data))
 	for epoch := range uint32(2) {
 		if err := n.Begin(p, m, v, seqs); err != nil {
@@ -113,8 +113,8 @@ func trainBriefly(s kernels.Shape, n dkt.Network) ([]float32, error) {
 	return slices.Concat(p.Data, m, v), err
 }
 
-// checkSequences returns a few short sequences of different lengths.
-func checkSequences() []kernels.Sequence {
+// checkSequences returns a few short sequences of different lengths, for a model of shape s.
+func checkSequences(s kernels.Shape) []kernels.Sequence {
 	seqs := make([]kernels.Sequence, 3)
 	for k := range seqs {
 		q := kernels.Sequence{ID: uint32(k), Items: []int32{1}}
@@ -123,6 +123,13 @@ func checkSequences() []kernels.Sequence {
 			q.In = append(q.In, skill+checkSkills*right)
 			skill, right = (skill+t)%checkSkills, (t+int32(k))%2
 			q.Ask, q.Right, q.Items = append(q.Ask, skill), append(q.Right, uint8(right)), append(q.Items, 1+3*t%checkItems)
+		}
+		if s.Clocks != rekt.NoClock {
+			for t := range q.Items {
+				asked := int64(1000) << (3 * t) // in milliseconds: the pauses range from seconds to hours
+				q.Asked = append(q.Asked, asked)
+				q.Answered = append(q.Answered, asked+500)
+			}
 		}
 		seqs[k] = q
 	}
