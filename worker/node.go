@@ -19,6 +19,7 @@ import (
 	"cohort/dataplane/stream"
 	"cohort/dataplane/stream/fetch"
 	"cohort/worker/collective"
+	"cohort/worker/device"
 )
 
 // Node is a running worker.
@@ -83,6 +84,9 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		reports: newReports(c.API), renewNow: make(chan struct{}, 1), ready: make(chan struct{}),
 		cancel: cancel, leaseTerm: defaultLease, tasks: map[string]*runningTask{}, machine: machine.NewMeter(time.Second),
 		eraser: openCacheEraser(c.cacheDir()), process: newSession(),
+	}
+	if c.CheckArithmetic == nil {
+		n.cfg.CheckArithmetic = func(context.Context) error { return device.CheckCPU(path) }
 	}
 	n.cfg.Blobs = &retryingBlobs{blobs: c.Blobs, log: log}
 	if err := n.startGossip(ctx); err != nil {

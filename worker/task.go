@@ -69,6 +69,7 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) {
 	result.Task, result.Token = t.a.Task.ID, t.a.Task.Token
 	if err != nil {
 		result.Cause = causeOf(work, err)
+		result.DiscardState = train.DiscardsState(err)
 		result.Error = strings.ReplaceAll(err.Error(), "\n", "; ")
 		if _, recalled := errors.AsType[*train.RecalledError](err); result.Cause == wire.CauseDrain && !recalled {
 			result.Error = errDrained.Error()
@@ -114,6 +115,7 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 		Logger:   slog.New(n.reports.handler(t.token(), log.Handler())),
 		Progress: func(p wire.Progress) { n.reports.setProgress(t.token(), p) },
 		Version:  n.cfg.Version, Kernels: n.kernels, Dir: n.execDir, TempDir: n.cfg.DataDir, Exec: n.cfg.Exec, GPU: n.gpuOpener(ctx, t),
+		GPUs: n.cfg.GPUs, CheckKernels: n.checkKernels,
 		Blobs: n.cfg.Blobs, Shards: fetchedShards{n}, Stream: n.streamConn, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents,
 		Hub: n.hub, Dial: n.cfg.Dial, Timings: n.cfg.Timings, Updates: t.updates,
 		Registry: &registry{n, t}, RequestRound: requests.set,

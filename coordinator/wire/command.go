@@ -168,7 +168,14 @@ type TaskResult struct {
 	// version's number and signature.
 	Evaluation *Evaluation   `json:"evaluation,omitempty"`
 	Version    *ModelVersion `json:"version,omitempty"`
+	// DiscardState accompanies an error that shows wrong arithmetic in a training stage. The stage loses its checkpoints and
+	// epochs, and all its tasks restart.
+	DiscardState bool `json:"discard_state,omitempty"`
 }
+
+// LevelAudits is the first feature level at which the members of a training round compare their arithmetic, and a result can
+// set DiscardState. It raised the version of the train stage.
+const LevelAudits = 23
 
 // ReleaseTasks takes tasks away from their workers, for example after a lease has expired or during a drain. It skips a
 // task whose current token differs from the given token.

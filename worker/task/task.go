@@ -47,6 +47,10 @@ type Env struct {
 	Dir     string   // absolute path of the parent directory for the work directories of exec stages
 	TempDir string   // directory for events that do not fit in memory; empty means the system default
 	Exec    []string // allowlist of the programs that exec stages may run
+	// CheckKernels returns a *WrongArithmeticError unless the named CPU kernels compute the known answers. It may be nil.
+	CheckKernels func(path string) error
+	// GPUs describes the worker's GPUs, by ordinal.
+	GPUs []wire.GPU
 	// GPU opens a GPU. It adds the worker's kernel cache to the options.
 	GPU func(cuda.Options) (cuda.Device, error)
 

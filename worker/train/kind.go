@@ -60,11 +60,16 @@ func NewEngine(env task.Env, a wire.Assignment, shape kernels.Shape, m jobfile.M
 	})
 }
 
+// grantedGPU returns the ordinal of a task's GPU, or -1 if it has none.
+func grantedGPU(a wire.Assignment) int {
+	return slices.IndexFunc(a.Task.Granted.GPUs[:], func(percent int) bool { return percent > 0 })
+}
+
 // openGPUEngine calls newEngine with the task's GPU. It returns a nil engine if the task should use the CPU: either it
 // was granted no GPU, or the GPU failed to open and the stage allows a CPU fallback. module is passed as
 // cuda.Options.Module.
 func openGPUEngine(env task.Env, a wire.Assignment, module string, newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
-	ordinal := slices.IndexFunc(a.Task.Granted.GPUs[:], func(percent int) bool { return percent > 0 })
+	ordinal := grantedGPU(a)
 	if ordinal < 0 {
 		return nil, nil
 	}

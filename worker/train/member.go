@@ -60,7 +60,7 @@ func newMember(ctx context.Context, j *Job, a wire.Assignment, st *dkt.State) *m
 // error or a *RecalledError. A gang member also fails when another member is lost.
 func (m *member) train(ctx context.Context) (err error) {
 	defer func() {
-		m.saver.finish(err != nil && ctx.Err() == nil)
+		m.saver.finish(err != nil && ctx.Err() == nil && !DiscardsState(err))
 		m.monitor.reporter.finish()
 		m.closing.Wait()
 		m.j.rate, m.j.membership = m.monitor.rate(m.monitor.rateSince), m.monitor.membership()
@@ -142,7 +142,7 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 	var watching sync.WaitGroup
 	watching.Go(func() { cancelWhenReplaced(ctx, m.env.Updates, r.Number, m.stays.Load, cancel) })
 	defer func() {
-		if context.Cause(ctx) == errReplaced && err != nil { //nolint:errorlint // the cause is exactly this value
+		if context.Cause(ctx) == errReplaced && err != nil && !DiscardsState(err) { //nolint:errorlint // the cause is exactly this value
 			err = errReplaced
 		}
 		cancel(nil)
@@ -196,11 +196,21 @@ func (m *member) trainInRound(ctx context.Context, g *collective.Group, seat dkt
 	if seat.Size > 1 {
 		seat.Deal = b.partition
 	}
-	err := dkt.TrainNetwork(ctx, m.j.config, data, timedNetwork{m.j.engine, b, &m.monitor.pace}, seat, &steppedGroup{g, m.monitor, b}, m.st,
+	audits, err := m.startAudits(ctx, g, seat, r, b)
+	if err != nil {
+		return err
+	}
+	var network dkt.Network = m.j.engine
+	if audits != nil {
+		network = audits
+		seat.Deal = audits.partition
+	}
+	err = dkt.TrainNetwork(ctx, m.j.config, data, timedNetwork{network, b, &m.monitor.pace}, seat, &steppedGroup{g, m.monitor, b}, m.st,
 		m.monitor)
 	if err == nil && m.j.sharesFinish() {
 		m.j.questions, err = m.j.sumQuestions(ctx, m.st, seat, g)
 	}
+	err = m.endAudits(audits, err)
 	if err == nil {
 		err = agreeOnHash(ctx, g, seat, m.st.BestHash)
 	}

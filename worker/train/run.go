@@ -31,6 +31,7 @@ type Job struct {
 	cell       string // empty means lstm
 	data       *Corpus
 	engine     model.Engine
+	arithmetic arithmetic
 	rate       float64 // training answers per second
 	membership wire.Membership
 	version    int // code version of the stage
@@ -71,6 +72,11 @@ func Open(ctx context.Context, env task.Env, a wire.Assignment) (*Job, error) {
 
 // openJob is like Open, but takes the settings s instead of reading them from the stage.
 func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainSettings) (*Job, error) {
+	if env.CheckKernels != nil {
+		if err := env.CheckKernels(string(KernelPath(env, s.Train))); err != nil {
+			return nil, err
+		}
+	}
 	data, err := LoadCorpus(ctx, env, a.Stage.Inputs, s.Split, s.Window, s.Model)
 	if err != nil {
 		return nil, err
@@ -101,6 +107,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	return &Job{
 		env: env, config: config, cell: cellOf(s.Model), data: data, engine: e, version: a.Stage.CodeVersion(), mastered: s.Mastered,
 		threads: a.Task.Granted.Cores, path: cmp.Or(KernelPath(env, s.Train), vector.Best()),
+		arithmetic: arithmeticOf(env, a, config, s, e.Path()),
 	}, nil
 }
 

@@ -51,6 +51,9 @@ func CauseOf(err error) wire.Cause {
 	if err == nil {
 		return wire.CauseNone
 	}
+	if wrong, ok := errors.AsType[*ArithmeticError](err); ok {
+		return wrong.cause()
+	}
 	if _, ok := errors.AsType[*collective.PeerLostError](err); ok {
 		return wire.CausePeer
 	}

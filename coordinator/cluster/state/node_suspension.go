@@ -68,6 +68,9 @@ func (t *tx) suspend(n *wire.Node, f wire.NodeFault) *wire.Error {
 			h.Suspension.Until = t.now + min(int64(firstSuspension)<<min(h.Suspensions-1, 10), MaxSuspension)
 		}
 	})
+	if f.Evidence == wire.EvidenceProof {
+		t.discardTrainingOn(n.ID, "training restarts from scratch, because worker "+n.ID+" is suspended: "+f.Reason)
+	}
 	t.releaseTasksOf(n.ID, wire.CauseNode, "worker "+n.ID+" is suspended: "+f.Reason, func(s *wire.Stage) bool {
 		return mustLeave(s, f.Evidence)
 	})

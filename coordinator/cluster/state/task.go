@@ -147,6 +147,9 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	if refused != nil {
 		return "", refused
 	}
+	if c.DiscardState && c.Error != "" && t.level() >= wire.LevelAudits {
+		t.discardTraining(k, c.Error)
+	}
 	s := t.stage(k.Job, k.Stage)
 	switch {
 	case s.Kind == stagekind.Serve && ownFailure(c):

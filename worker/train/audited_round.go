@@ -1,0 +1,71 @@
+package train
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dkt"
+	"cohort/dkt/sequence"
+	"cohort/kernels/cuda"
+	"cohort/kernels/vector"
+	"cohort/worker/model"
+	"cohort/worker/task"
+)
+
+// arithmetic says which other computations must give the same bits as a task's engine.
+type arithmetic struct {
+	kind      int64                          // see auditor.kinds
+	reference func() (closingNetwork, error) // see auditor.reference
+}
+
+// arithmeticOf returns the arithmetic of a task whose engine has the given path. All engines compute the same bits, except in bf16
+// on GPUs.
+func arithmeticOf(env task.Env, a wire.Assignment, c dkt.Config, s wire.TrainSettings, path vector.Path) arithmetic {
+	if path == model.PathGPU && s.Train.Precision == string(cuda.BF16) {
+		return arithmetic{kind: gpuKind(env, a)}
+	}
+	a.Task.Granted.GPUs = wire.GPUs{}
+	s.Train.Kernels = string(vector.Portable)
+	return arithmetic{reference: func() (closingNetwork, error) { return NewEngine(env, a, c.Shape, s.Model, s.Train) }}
+}
+
+// gpuKind returns a digest of the model and the driver of a task's GPU. A GPU without a description is of a kind of its own.
+func gpuKind(env task.Env, a wire.Assignment) int64 {
+	description := a.Task.ID
+	if ordinal := grantedGPU(a); ordinal < len(env.GPUs) {
+		gpu := env.GPUs[ordinal]
+		description = fmt.Sprint(gpu.Name, gpu.MemoryMB, gpu.Capability, gpu.Driver)
+	}
+	digest := fnv.New64a()
+	digest.Write([]byte(description))
+	return int64(digest.Sum64())
+}
+
+// startAudits returns the auditor of a round, or nil if the round is not audited. Workers that do not audit can run only earlier
+// versions of the stage.
+func (m *member) startAudits(ctx context.Context, g dkt.Reducer, seat dkt.Member, r wire.Round, b *balancer) (*auditor, error) {
+	if seat.Size == 1 || vector.FloatSums || m.j.version < stagekind.VersionAt(stagekind.Train, wire.LevelAudits) {
+		return nil, nil
+	}
+	a := &auditor{Network: m.j.engine, seat: seat, balancer: b, sum: auditSum(ctx, g), reference: m.j.arithmetic.reference}
+	for _, peer := range r.Members {
+		a.nodes = append(a.nodes, peer.Node)
+	}
+	return a, a.open(m.j.arithmetic.kind, m.st.Params)
+}
+
+// endAudits runs the closing audit if all members have left the training loop together. err is the result of that loop. endAudits
+// returns err unless the audit fails.
+func (m *member) endAudits(a *auditor, err error) error {
+	if a == nil || (err != nil && !errors.Is(err, dkt.ErrTurn)) {
+		return err
+	}
+	if failure := a.close(m.st, m.j.config, m.j.data.Parts[sequence.Train].Seqs); failure != nil {
+		return failure
+	}
+	return err
+}

@@ -1,0 +1,147 @@
+package train
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/wire"
+	"cohort/dkt"
+	"cohort/worker/task"
+)
+
+// ArithmeticError ends a task that has evidence of wrong arithmetic. The stage's checkpoints and the states of all its tasks
+// may be affected, and must be discarded.
+type ArithmeticError struct {
+	faulty    bool // the task's own worker computed wrongly
+	undecided bool // the faulty worker is unknown, so a retry might use it again
+	text      string
+}
+
+func (e *ArithmeticError) Error() string { return e.text }
+
+// Unwrap returns a *task.WrongArithmeticError if the task's own worker is faulty, so that the worker suspends itself.
+func (e *ArithmeticError) Unwrap() error {
+	if !e.faulty {
+		return nil
+	}
+	return &task.WrongArithmeticError{Reason: "its gradients differ from those of two other computations"}
+}
+
+// cause returns the cause to report. A worker's fault does not count against the stage's retries.
+func (e *ArithmeticError) cause() wire.Cause {
+	if e.undecided {
+		return wire.CauseFatal
+	}
+	return wire.CausePeer
+}
+
+// DiscardsState reports whether a task's error requires its stage to restart from scratch.
+func DiscardsState(err error) bool {
+	_, ok := errors.AsType[*ArithmeticError](err)
+	return ok
+}
+
+// closingNetwork is a network that must be closed.
+type closingNetwork interface {
+	dkt.Network
+	Close() error
+}
+
+// vote is the digest that a member computed for a disputed share.
+type vote struct {
+	rank   int
+	digest int64
+}
+
+// resolve decides a mismatch between the owner of a share and the member that recomputed it. It returns an *ArithmeticError even
+// if the round breaks meanwhile, because the member must not carry its state into another round.
+func (a *auditor) resolve(owner, checker vote) *ArithmeticError {
+	mismatch := fmt.Sprintf("workers %s and %s computed different gradients for the same sequences", a.nodes[owner.rank], a.nodes[checker.rank])
+	further, err := a.collectVotes(owner.rank, checker.rank)
+	if err != nil {
+		return &ArithmeticError{text: fmt.Sprintf("%s, and the third computation was interrupted (%v), so training restarts from scratch", mismatch, err)}
+	}
+	faulty := outvoted(append(further, owner, checker))
+	if len(faulty) == 0 {
+		return &ArithmeticError{
+			undecided: true,
+			text:      mismatch + ", and no third computation could decide which is faulty: test both machines, or train on at least three workers",
+		}
+	}
+	var names []string
+	for _, rank := range faulty {
+		names = append(names, a.nodes[rank])
+	}
+	return &ArithmeticError{
+		faulty: slices.Contains(faulty, a.seat.Rank),
+		text:   fmt.Sprintf("%s, and a third computation showed that %s is wrong, so training restarts from scratch", mismatch, strings.Join(names, " and ")),
+	}
+}
+
+// collectVotes returns further results for the owner's share. They come from all other members of the owner's kind. If there is no
+// such member, the owner and the checker each compute the share with their reference engine.
+func (a *auditor) collectVotes(owner, checker int) ([]vote, error) {
+	var voters []int
+	for rank, kind := range a.kinds {
+		if kind == a.kinds[owner] && rank != owner && rank != checker {
+			voters = append(voters, rank)
+		}
+	}
+	compute := func() (shareResult, error) { return a.computeShare(a.Network, owner) }
+	if len(voters) == 0 && a.reference != nil {
+		voters = []int{owner, checker}
+		compute = func() (shareResult, error) { return a.computeReference(owner) }
+	}
+	var own shareResult
+	if slices.Contains(voters, a.seat.Rank) {
+		var err error
+		if own, err = compute(); err != nil {
+			return nil, err
+		}
+	}
+	all, err := a.gather(own.digest)
+	if err != nil {
+		return nil, err
+	}
+	votes := make([]vote, len(voters))
+	for k, rank := range voters {
+		votes[k] = vote{rank, all[0][rank]}
+	}
+	return votes, nil
+}
+
+// computeReference computes a rank's share with the reference engine.
+func (a *auditor) computeReference(rank int) (shareResult, error) {
+	if err := a.Settle(a.step.params, a.step.moment1, a.step.moment2); err != nil {
+		return shareResult{}, err
+	}
+	engine, err := a.reference()
+	if err != nil {
+		return shareResult{}, err
+	}
+	result, err := a.computeShare(engine, rank)
+	return result, errors.Join(err, engine.Close())
+}
+
+// outvoted returns the sorted ranks that have a vote against the majority. It returns nil unless more than half of the votes agree.
+func outvoted(votes []vote) (ranks []int) {
+	counts := map[int64]int{}
+	hasMajority := false
+	isMajority := func(digest int64) bool { return 2*counts[digest] > len(votes) }
+	for _, v := range votes {
+		counts[v.digest]++
+		hasMajority = hasMajority || isMajority(v.digest)
+	}
+	if !hasMajority {
+		return nil
+	}
+	for _, v := range votes {
+		if !isMajority(v.digest) {
+			ranks = append(ranks, v.rank)
+		}
+	}
+	slices.Sort(ranks)
+	return ranks
+}
