@@ -29,6 +29,8 @@ func (t *Trial) act(ctx context.Context, e Event, undo bool) error {
 			err = t.Start(id)
 		case Pause:
 			err = t.pause(id, undo)
+		case Flip:
+			err = t.flipOrRestart(id, undo)
 		case Cut, Reset, Slow:
 			t.link(e, id, undo)
 		default:
@@ -60,6 +62,17 @@ func (t *Trial) stopOrStart(id string, sig syscall.Signal, start bool) error {
 		return t.Signal(id, sig)
 	}
 	t.Wait(id)
+	return t.Start(id)
+}
+
+// flipOrRestart makes a worker compute wrongly. If restart is set, it instead repairs the worker by restarting it.
+func (t *Trial) flipOrRestart(id string, restart bool) error {
+	if !restart {
+		return t.flipBit(id)
+	}
+	if err := t.Signal(id, syscall.SIGKILL); err != nil {
+		return err
+	}
 	return t.Start(id)
 }
 

@@ -38,6 +38,14 @@ func Draw(seed uint64, workers int) Schedule {
 	return all
 }
 
+// DrawFlip returns a number of workers, and an event that makes one of them compute wrongly until the job ends. The event is not
+// combined with other faults, because audits miss a faulty worker that is lost before the next audit.
+func DrawFlip(seed uint64) (workers int, e Event) {
+	d := &drawer{Rand: rand.New(rand.NewPCG(seed, 1))}
+	workers = 3 + d.IntN(2)
+	return workers, Event{At: d.between(0, firstEvent), Kind: Flip, Nodes: []string{WorkerID(d.IntN(workers))}, For: time.Hour}
+}
+
 type drawer struct {
 	*rand.Rand
 	workers int

@@ -21,6 +21,7 @@ const (
 	Cut   Kind = "cut"   // traffic to and from the peers is dropped silently
 	Reset Kind = "reset" // connections to the peers are reset, and new ones are refused
 	Slow  Kind = "slow"  // traffic to and from the peers is delayed
+	Flip  Kind = "flip"  // a bit of the kernels flips in memory, then a restart
 )
 
 // Leader is a placeholder in Event.Nodes for the coordinator that is the leader when the event starts.
