@@ -26,8 +26,10 @@ type auditor struct {
 	sum func(v []int64) error
 	// reference opens the engine that decides between two members. It is nil if no other engine computes the same bits.
 	reference func() (closingNetwork, error)
-	nodes     []string // the members' workers, by rank
-	kinds     []int64  // by rank: members of one kind compute the same bits
+	// checkKernels runs the known-answer check of this member's CPU kernels.
+	checkKernels func() error
+	nodes        []string // the members' workers, by rank
+	kinds        []int64  // by rank: members of one kind compute the same bits
 
 	step       auditedStep
 	sinceAudit int // steps begun since the last audit

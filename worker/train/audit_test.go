@@ -137,6 +137,17 @@ func TestAudit_BlamesTheFaultyMember(t *testing.T) {
 	}
 }
 
+func TestAudit_PrefersKnownAnswersToAMajority(t *testing.T) {
+	t.Parallel()
+	errs := newAuditedRound(t, 3).runChanged(traintest.Settings(), func(rank int, m *member) {
+		if rank > 0 {
+			makeFaulty(m, 0)
+			m.j.env.CheckKernels = func(string) error { return &task.WrongArithmeticError{} }
+		}
+	})
+	checkVerdict(t, errs, wire.CausePeer, 1, 2)
+}
+
 func TestAudit_FailsTheJobWithoutAThirdComputation(t *testing.T) {
 	t.Parallel()
 	for name, isConsistent := range map[string]bool{"no reference engine": false, "the reference engine is faulty too": true} {

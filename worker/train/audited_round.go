@@ -45,6 +45,14 @@ func gpuKind(env task.Env, a wire.Assignment) int64 {
 	return int64(digest.Sum64())
 }
 
+// checkKernels compares the CPU kernels of a path with known answers, if the environment can.
+func checkKernels(env task.Env, path vector.Path) error {
+	if env.CheckKernels == nil {
+		return nil
+	}
+	return env.CheckKernels(string(path))
+}
+
 // startAudits returns the auditor of a round, or nil if the round is not audited. Workers that do not audit can run only earlier
 // versions of the stage.
 func (m *member) startAudits(ctx context.Context, g dkt.Reducer, seat dkt.Member, r wire.Round, b *balancer) (*auditor, error) {
@@ -52,6 +60,7 @@ func (m *member) startAudits(ctx context.Context, g dkt.Reducer, seat dkt.Member
 		return nil, nil
 	}
 	a := &auditor{Network: m.j.engine, seat: seat, balancer: b, sum: auditSum(ctx, g), reference: m.j.arithmetic.reference}
+	a.checkKernels = func() error { return checkKernels(m.j.env, m.j.path) }
 	for _, peer := range r.Members {
 		a.nodes = append(a.nodes, peer.Node)
 	}

@@ -72,10 +72,8 @@ func Open(ctx context.Context, env task.Env, a wire.Assignment) (*Job, error) {
 
 // openJob is like Open, but takes the settings s instead of reading them from the stage.
 func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainSettings) (*Job, error) {
-	if env.CheckKernels != nil {
-		if err := env.CheckKernels(string(KernelPath(env, s.Train))); err != nil {
-			return nil, err
-		}
+	if err := checkKernels(env, KernelPath(env, s.Train)); err != nil {
+		return nil, err
 	}
 	data, err := LoadCorpus(ctx, env, a.Stage.Inputs, s.Split, s.Window, s.Model)
 	if err != nil {

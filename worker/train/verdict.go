@@ -26,7 +26,7 @@ func (e *ArithmeticError) Unwrap() error {
 	if !e.faulty {
 		return nil
 	}
-	return &task.WrongArithmeticError{Reason: "its gradients differ from those of two other computations"}
+	return &task.WrongArithmeticError{Reason: "its gradients differed from another worker's, and a third computation confirmed the error"}
 }
 
 // cause returns the cause to report. A worker's fault does not count against the stage's retries.
@@ -59,11 +59,10 @@ type vote struct {
 // if the round breaks meanwhile, because the member must not carry its state into another round.
 func (a *auditor) resolve(owner, checker vote) *ArithmeticError {
 	mismatch := fmt.Sprintf("workers %s and %s computed different gradients for the same sequences", a.nodes[owner.rank], a.nodes[checker.rank])
-	further, err := a.collectVotes(owner.rank, checker.rank)
+	faulty, err := a.findFaulty(owner, checker)
 	if err != nil {
 		return &ArithmeticError{text: fmt.Sprintf("%s, and the third computation was interrupted (%v), so training restarts from scratch", mismatch, err)}
 	}
-	faulty := outvoted(append(further, owner, checker))
 	if len(faulty) == 0 {
 		return &ArithmeticError{
 			undecided: true,
@@ -78,6 +77,31 @@ func (a *auditor) resolve(owner, checker vote) *ArithmeticError {
 		faulty: slices.Contains(faulty, a.seat.Rank),
 		text:   fmt.Sprintf("%s, and a third computation showed that %s is wrong, so training restarts from scratch", mismatch, strings.Join(names, " and ")),
 	}
+}
+
+// findFaulty returns the ranks that fail their known-answer check. If all pass, it returns the ranks that a majority outvotes.
+func (a *auditor) findFaulty(owner, checker vote) (ranks []int, err error) {
+	failed := int64(0)
+	if a.checkKernels() != nil {
+		failed = 1
+	}
+	all, err := a.gather(failed)
+	if err != nil {
+		return nil, err
+	}
+	for rank, hasFailed := range all[0] {
+		if hasFailed != 0 {
+			ranks = append(ranks, rank)
+		}
+	}
+	if len(ranks) > 0 {
+		return ranks, nil
+	}
+	further, err := a.collectVotes(owner.rank, checker.rank)
+	if err != nil {
+		return nil, err
+	}
+	return outvoted(append(further, owner, checker)), nil
 }
 
 // collectVotes returns further results for the owner's share. They come from all other members of the owner's kind. If there is no
