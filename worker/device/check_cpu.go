@@ -95,6 +95,9 @@ func digestResults(s kernels.Shape, n dkt.Network) (string, error) {
 	text := make([]byte, 0, 4*len(results)+256)
 	for _, values := range append(logits, results) {
 		for _, v := range values {
+			if v == 0 {
+				v = 0 // the sign of a zero moment does not affect the weights
+			}
 			text = binary.LittleEndian.AppendUint32(text, math.Float32bits(v))
 		}
 	}
