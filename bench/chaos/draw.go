@@ -38,12 +38,11 @@ func Draw(seed uint64, workers int) Schedule {
 	return all
 }
 
-// DrawFlip returns a number of workers, and an event that makes one of them compute wrongly until the job ends. The event is not
+// DrawFlip returns an event that makes one of the workers compute wrongly until the job ends. The event is not
 // combined with other faults, because audits miss a faulty worker that is lost before the next audit.
-func DrawFlip(seed uint64) (workers int, e Event) {
+func DrawFlip(seed uint64, workers int) Event {
 	d := &drawer{Rand: rand.New(rand.NewPCG(seed, 1))}
-	workers = 3 + d.IntN(2)
-	return workers, Event{At: d.between(0, firstEvent), Kind: Flip, Nodes: []string{WorkerID(d.IntN(workers))}, For: time.Hour}
+	return Event{At: d.between(0, firstEvent), Kind: Flip, Nodes: []string{WorkerID(d.IntN(workers))}, For: time.Hour}
 }
 
 type drawer struct {

@@ -22,7 +22,8 @@ func TestFlip_KeepsTheHashAndSuspendsTheWorker(t *testing.T) {
 			l.open(t)
 			before := countSuspensions(t, l.trial)
 			model := Models()[1] // rekt, whose job is the shorter
-			workers, flip := DrawFlip(seed)
+			const workers = 3
+			flip := DrawFlip(seed, workers)
 			o := l.run(t, model, workers, Schedule{flip})
 			if o.Hash != model.Golden {
 				t.Errorf("got the hash %q, want %q; the job ended %s: %s", o.Hash, model.Golden, o.Status, o.Reason)
@@ -40,7 +41,7 @@ func TestFlip_KeepsTheHashAndSuspendsTheWorker(t *testing.T) {
 			if after[faulty] == before[faulty] && hasRestarted(t, l.trial, o.ID) {
 				t.Errorf("training restarted, but the faulty worker %s was not blamed", faulty)
 			}
-			t.Logf("%s was blamed: %v", faulty, after[faulty] > before[faulty])
+			t.Logf("%s was blamed %d times, in %d rounds", faulty, after[faulty]-before[faulty], o.Training.Rounds)
 		})
 	}
 }
