@@ -171,6 +171,8 @@ type TaskResult struct {
 	// DiscardState accompanies an error that shows wrong arithmetic in a training stage. The stage loses its checkpoints and
 	// epochs, and all its tasks restart.
 	DiscardState bool `json:"discard_state,omitempty"`
+	// Skip says why a Stage.Skippable stage has too little data. It is empty if the task has done its work.
+	Skip string `json:"skip,omitempty"`
 }
 
 // LevelAudits is the first feature level at which the members of a training round compare their arithmetic, and a result can
