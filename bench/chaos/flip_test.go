@@ -55,7 +55,7 @@ func countSuspensions(t *testing.T, trial *Trial) map[string]int {
 		if err != nil && !os.IsNotExist(err) {
 			t.Fatal(err)
 		}
-		counts[id] = strings.Count(string(text), "this worker computes wrong results")
+		counts[id] = strings.Count(string(text), `failed a check" worker=`+id+` reason="it computes wrong results`)
 	}
 	return counts
 }
