@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
+	"cohort/kernels"
 	"cohort/worker/task"
 )
 
@@ -141,9 +142,12 @@ func (n *Node) recordWrongArithmetic(reason string) {
 // task, so the attempt does not count against its retries.
 func (n *Node) checkAfterFailure(ctx, work context.Context, err error) {
 	wrong, isWrong := errors.AsType[*task.WrongArithmeticError](err)
+	_, isOverflow := errors.AsType[*kernels.NonFiniteError](err)
 	switch {
 	case isWrong:
 		n.recordWrongArithmetic(wrong.Reason)
+	case isOverflow: // fails the job, unless this worker's arithmetic is the cause
+		n.checkArithmetic(ctx)
 	case ctx.Err() == nil && err != nil && causeOf(work, err) == wire.CauseTask:
 		n.checkMachine(ctx, 1)
 		n.checkArithmetic(ctx)
