@@ -54,7 +54,7 @@ function Workers() {
                   cell: (n) => (
                     <>
                       {n.id}
-                      <small>{n.reason || suspensionOf(n) || <Tasks of={n} />}</small>
+                      <small>{n.reason || <Tasks of={n} />}</small>
                     </>
                   ),
                 },
@@ -68,6 +68,9 @@ function Workers() {
           )
         }
       </Loaded>
+      {nodes.value?.map((n) => (
+        <Suspension key={n.id} of={n} />
+      ))}
     </section>
   )
 }
@@ -78,11 +81,15 @@ function stateOf(n: Node): string {
   return n.status === 'ready' && n.health?.suspension ? 'suspended' : n.status
 }
 
-// suspensionOf says why a worker is suspended, or returns '' if it is not.
-function suspensionOf(n: Node): string {
+// Suspension says why a worker is suspended. The reason is too long for a cell of the table.
+function Suspension({ of: n }: { of: Node }) {
   const s = n.health?.suspension
-  if (!s) return ''
-  return `Suspended${s.evidence === 'proof' ? ' until it is restarted' : ''}: ${s.reason}`
+  if (!s || n.status === 'down') return null
+  return (
+    <p>
+      Worker {n.id} is suspended{s.evidence === 'proof' && ' until it is restarted'}: {s.reason}.
+    </p>
+  )
 }
 
 // Tasks names the jobs whose tasks a worker runs.
