@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,12 +28,12 @@ const (
 
 // ownHealth holds the result of the worker's own checks. The worker reports it by registering again.
 type ownHealth struct {
-	fault    wire.NodeFault // zero if the checks pass
-	reported wire.NodeFault // the fault that the coordinator knows about
+	fault    *wire.NodeFault // nil if the checks pass; replaced only when it changes
+	reported *wire.NodeFault // the fault that the coordinator knows about
 }
 
-// fault returns the reason why the worker's checks fail, or the zero value.
-func (n *Node) fault() wire.NodeFault {
+// fault returns the reason why the worker's checks fail, or nil.
+func (n *Node) fault() *wire.NodeFault {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.health.fault
@@ -40,19 +41,17 @@ func (n *Node) fault() wire.NodeFault {
 
 // setFault records the result of a check; an empty reason means success. Nothing replaces a proof of wrong arithmetic.
 func (n *Node) setFault(evidence wire.Evidence, reason string) {
-	var f wire.NodeFault
-	if reason != "" {
-		f = wire.NodeFault{Evidence: evidence, Reason: reason}
-	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if f == n.health.fault || n.health.fault.Evidence == wire.EvidenceProof {
+	old := cmp.Or(n.health.fault, &wire.NodeFault{})
+	if old.Reason == reason || old.Evidence == wire.EvidenceProof {
 		return
 	}
-	n.health.fault = f
 	if reason == "" {
+		n.health.fault = nil
 		n.log.Info("this worker passes its checks again")
 	} else {
+		n.health.fault = &wire.NodeFault{Evidence: evidence, Reason: reason}
 		n.log.Error("this worker has failed a check", "reason", reason)
 	}
 	n.renewSoon()
@@ -70,7 +69,7 @@ func (n *Node) watchHealth(ctx context.Context, last <-chan struct{}) {
 			continue // the disk is still stalled
 		}
 		isBusy := n.countWork() > 0
-		if isBusy || wasBusy || n.fault().Reason != "" || time.Since(checked) >= idleCheckEvery {
+		if isBusy || wasBusy || n.fault() != nil || time.Since(checked) >= idleCheckEvery {
 			checked = time.Now()
 			last = n.checkMachine(ctx, 0)
 		}

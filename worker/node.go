@@ -187,14 +187,10 @@ func (n *Node) register(ctx context.Context, session string) bool {
 	}
 	defer func() { <-n.registering }()
 	resources, gpus, gpuFaults := n.offered()
-	fault := n.fault()
 	node := wire.Node{
 		ID: n.cfg.ID, Session: session, Role: wire.RoleWorker, Addr: n.cfg.Addr,
 		Resources: resources, GPUs: gpus, Version: n.cfg.Version, Kernels: n.kernels, Exec: len(n.cfg.Exec) > 0,
-		Stages: stagekind.Versions(), Status: wire.NodeReady, Process: n.process,
-	}
-	if fault.Reason != "" {
-		node.Fault = &fault
+		Stages: stagekind.Versions(), Status: wire.NodeReady, Process: n.process, Fault: n.fault(),
 	}
 	var b backoff
 	for lastError := ""; ; {
@@ -207,7 +203,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 			n.mu.Lock()
 			n.session = session
 			n.gpus.reported = gpuFaults
-			n.health.reported = fault
+			n.health.reported = node.Fault
 			n.mu.Unlock()
 			n.log.Info("registered", "version", n.cfg.Version, "session", session, "cores", node.Resources.Cores, "kernels", node.Kernels,
 				"gpus", len(node.GPUs))

@@ -1,6 +1,8 @@
 package placement
 
 import (
+	"slices"
+
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 )
@@ -17,15 +19,17 @@ func Suspend(v *state.View, node string, f wire.NodeFault) (Decision, bool) {
 }
 
 // ResumeWorkers returns the decisions to end the suspensions whose pause is over, for the workers whose own checks pass.
-// now is the leader's clock in Unix milliseconds.
+// A suspicion ends early if no other worker is usable. now is the leader's clock in Unix milliseconds.
 func ResumeWorkers(v *state.View, now int64) (decisions []Decision) {
-	for _, n := range v.Nodes(nil) {
+	nodes := v.Nodes(nil)
+	for _, n := range nodes {
 		s := n.Health.Suspension
 		if s == nil || s.Evidence == wire.EvidenceProof || n.Fault != nil || n.Status == wire.NodeDown {
 			continue
 		}
 		clockWentBack := s.Until-now > state.MaxSuspension
-		if now >= s.Until || clockWentBack {
+		isNeeded := s.Evidence == wire.EvidenceSuspicion && n.Status == wire.NodeReady && !slices.ContainsFunc(nodes, (*wire.Node).Usable)
+		if now >= s.Until || clockWentBack || isNeeded {
 			decisions = append(decisions, Decision{wire.CmdResumeNode, wire.ResumeNode{Node: n.ID, CheckIndex: n.ModifyIndex}})
 		}
 	}

@@ -234,6 +234,8 @@ func TestSuspend_SparesTheLastWorkerOnSuspicion(t *testing.T) {
 	if want := [3]bool{true, false, true}; got != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
+	w.pass(1)
+	w.wantUsable("a", true) // because no other worker is left
 }
 
 func TestResumeWorkers_NeedsAGrowingPauseAndAPassedCheck(t *testing.T) {
