@@ -219,7 +219,7 @@ var (
 		Memory:  Memory{Model: 10},
 	})
 	_ = define(Promote, Definition{
-		Levels: []int{1, GuardedPromotions, StudentGroups}, FailsExternally: true,
+		Levels: []int{1, GuardedPromotions, StudentGroups, Starters}, FailsExternally: true,
 		Inputs: contents{"manifest": ContentGeneral, "evaluation": ContentGeneral},
 	})
 	_ = define(Compare, Definition{
