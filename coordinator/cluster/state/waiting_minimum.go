@@ -27,7 +27,7 @@ func (v *View) tooManyTasks(w *Watch, s *wire.Stage) string {
 	if room == 0 || room >= need {
 		return ""
 	}
-	return fmt.Sprintf("needs %d tasks at once, but the workers have room for %d: start more workers, or lower %s", need, room, key)
+	return fmt.Sprintf("waits for room for %d tasks at once, but the workers can hold only %d: start more workers, or lower %s", need, room, key)
 }
 
 // tasksThatFit returns how many tasks of a stage an idle worker can hold, if each needs the given memory in MB.
