@@ -73,7 +73,8 @@ func (x *extractor) readUntilFirstAttempts(ctx context.Context, readLog func(*ta
 	newest := int64(0)
 	x.history.Placed = func(read *dataplane.Event, at func() string) error {
 		e := *read
-		if newest = max(newest, e.Time); logged.covers(&e) {
+		newest = max(newest, e.Time)
+		if logged.covers(&e) {
 			x.history.Stats.Discard(coveredReason, at)
 			return nil
 		}
