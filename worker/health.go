@@ -124,9 +124,6 @@ func memoryFault(use machine.Use, known bool) string {
 
 // checkArithmetic runs the check of the worker's arithmetic, and records a failure.
 func (n *Node) checkArithmetic(ctx context.Context) {
-	if n.cfg.CheckArithmetic == nil {
-		return
-	}
 	if err := n.cfg.CheckArithmetic(ctx); err != nil && ctx.Err() == nil {
 		n.recordWrongArithmetic(err.Error())
 	}

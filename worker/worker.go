@@ -74,7 +74,8 @@ type Config struct {
 	Logger    *slog.Logger
 
 	// CheckArithmetic compares the worker's arithmetic with known answers. The worker calls it before it first registers,
-	// and after a task has failed. An error suspends the worker until it is restarted, unless ctx has ended. It may be nil.
+	// and after a task has failed. An error suspends the worker until it is restarted, unless ctx has ended.
+	// It defaults to device.CheckCPU.
 	CheckArithmetic func(ctx context.Context) error
 	// WriteDisk makes a small synchronous write in dir, to check the disk. It defaults to writing a temporary file.
 	WriteDisk func(ctx context.Context, dir string) error
