@@ -33,7 +33,7 @@ func (c *Client) SendAttempts(ctx context.Context, model, student string, attemp
 func (c *Client) SendAttemptsWith(ctx context.Context, model, student string, attempts []wire.Attempt, s wire.Selection) (r wire.AttemptsReply, err error) {
 	attempts = slices.Clone(attempts)
 	for k := range attempts {
-		attempts[k].Model, attempts[k].Course = "", "" // the coordinator sets these two fields
+		attempts[k] = withoutAnnotations(attempts[k])
 	}
 	_, err = c.do(ctx, http.MethodPost, studentsPath(student, "/attempts", model, s), wire.AppendAttempts{Attempts: attempts}, &r)
 	return r, err
@@ -46,13 +46,21 @@ func (c *Client) CorrectAttempt(ctx context.Context, model, student string, a wi
 
 // CorrectAttemptWith is like CorrectAttempt, but returns only the selected skills and fields.
 func (c *Client) CorrectAttemptWith(ctx context.Context, model, student string, a wire.Attempt, s wire.Selection) (r wire.AttemptsReply, err error) {
+	a = withoutAnnotations(a)
 	a.Seq = 0
 	a.Corrects = 0
 	a.Sent = 0
-	a.Model = ""
-	a.Course = ""
 	_, err = c.do(ctx, http.MethodPut, studentsPath(student, "/attempts/"+escapePath(a.ID), model, s), a, &r)
 	return r, err
+}
+
+// withoutAnnotations clears the fields that the coordinator adds to an attempt, so that a stored attempt can be sent again.
+func withoutAnnotations(a wire.Attempt) wire.Attempt {
+	a.Model = ""
+	a.Course = ""
+	a.Untimed = false
+	a.Amends = false
+	return a
 }
 
 // Gateway returns the gateway status of the responding coordinator.

@@ -108,7 +108,7 @@ func (n *Node) sendAttempts(ctx context.Context, student string, all []wire.Atte
 	ctx, cancel := context.WithTimeout(ctx, resendTimeout)
 	defer cancel()
 	api := n.ClientFor(addr)
-	if a := all[0]; a.Corrects != 0 {
+	if a := all[0]; rejoin.IsCorrection(&a) {
 		_, err := api.CorrectAttempt(ctx, a.Model, student, a)
 		return err
 	}

@@ -73,9 +73,12 @@ func (p *Plan) readState() (*state.View, error) {
 	return s.Read(), nil
 }
 
+// IsCorrection reports whether a stored attempt was sent as a correction, and must be resent as one.
+func IsCorrection(a *wire.Attempt) bool { return a.Corrects != 0 || a.Amends }
+
 // batchesByStudent splits attempts into batches of at most batchSize, each for one student and one model, and keeps
-// each student's order. A correction (an attempt with Corrects set) is a separate batch. Seq is reset to 0, because it
-// is a position in the provisional cluster's log.
+// each student's order. A correction is a separate batch. Seq is reset to 0, because it is a
+// position in the provisional cluster's log.
 func batchesByStudent(all []wire.Attempt) (batches [][]wire.Attempt) {
 	last := map[string]int{} // student → index of the student's last batch
 	for _, a := range all {
@@ -84,7 +87,7 @@ func batchesByStudent(all []wire.Attempt) (batches [][]wire.Attempt) {
 		}
 		a.Seq, a.Sent = 0, 0
 		k, ok := last[a.Student]
-		if !ok || len(batches[k]) == batchSize || a.Corrects != 0 || batches[k][0].Corrects != 0 || batches[k][0].Model != a.Model {
+		if !ok || len(batches[k]) == batchSize || IsCorrection(&a) || IsCorrection(&batches[k][0]) || batches[k][0].Model != a.Model {
 			k = len(batches)
 			last[a.Student] = k
 			batches = append(batches, nil)

@@ -211,3 +211,11 @@ func TestBatchesByStudent_SeparatesModels(t *testing.T) {
 		t.Errorf("got %+v, want one batch for each model", batches)
 	}
 }
+
+func TestBatchesByStudent_SeparatesCorrectionsOfExportedAnswers(t *testing.T) {
+	t.Parallel()
+	batches := batchesByStudent([]wire.Attempt{{Student: "ann"}, {Student: "ann", Amends: true}, {Student: "ann"}})
+	if len(batches) != 3 {
+		t.Errorf("got %d batches, want 3: %v", len(batches), batches)
+	}
+}
