@@ -123,8 +123,20 @@ def loaded_models_read_times_as_their_replicas():
                     assert ("time is ignored" in said) == (form in ("words", "a gap")), f"{case}: {said}"
 
 
+def loaded_models_read_submissions_as_their_replicas():
+    """Answers with the same value in the column together count as one submission, also beyond the first 1,000 answers."""
+    answers = pd.DataFrame(job["answers"])
+    position = answers.groupby("student").cumcount()
+    frame = answers.assign(together=position // 300)
+    url = f"{job['url']}/endpoints/algebra/invocations"
+    want = requests.post(url, frame.to_csv(), headers={"Content-Type": "text/csv"}).json()
+    got = mlflow.pyfunc.load_model("models:/algebra/1").predict(frame)
+    np.testing.assert_allclose(got, want["predictions"], rtol=0, atol=1e-5)
+
+
 trainings_are_runs()
 models_are_registered()
 models_predict_as_their_replicas()
 loaded_models_read_times_as_their_replicas()
+loaded_models_read_submissions_as_their_replicas()
 json.dump(mlflow.__version__, out)

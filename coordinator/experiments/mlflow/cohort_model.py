@@ -24,7 +24,7 @@ class Model:
         self.reads_names = any(i.name == "correct" for i in self.session.get_inputs() + self.session.get_overridable_initializers())
 
     def predict(self, answers, params=None):
-        """Takes a frame with a row for each answer: student, skill, correct, and optionally item, time, elapsed and order.
+        """Takes a frame with a row for each answer: student, skill, correct, and optionally item, time, elapsed, order and together.
 
         params may have at, the date of the next question, and zone, the time zone of at and of times without an offset.
         The rules are those of /invocations.
@@ -55,9 +55,9 @@ class Model:
     def after_names(self, rows, at):
         """Asks a model of kind rekt, in pieces: a call takes longer with the square of its length."""
         kept, state = ["state_names", "state_marks", "state_cells"], {}
-        for first in range(0, len(rows), 1000):
-            piece = rows.iloc[first : first + 1000]
+        for _, piece in rows.groupby((rows["moment"] - 1) // 1000):  # answers that were given together stay in one piece
             inputs = {"skill": names(piece["skill"]), "correct": piece["correct"].to_numpy("int64")}
+            inputs["together"] = piece["moment"].to_numpy("int64")
             if "item" in piece:
                 inputs["item"] = names(piece["item"])
             if "time" in piece:
@@ -97,7 +97,7 @@ def with_times(answers, zone):
     """Returns the columns that the model reads. time is in Unix microseconds, and NA where it is unreadable."""
     answers = answers.reset_index(drop=True)
     first = lambda *columns: next((answers[c] for c in columns if c in answers), None)  # noqa: E731
-    read, time = answers.filter(["student", "skill", "correct", "item"]), first("time", "time_us", "timestamp")
+    read, time = answers.filter(["student", "skill", "correct", "item", "together"]), first("time", "time_us", "timestamp")
     if time is None:
         return read
     elapsed = read_numbers(first("elapsed", "elapsed_ms"), "elapsed", read.index)
@@ -156,17 +156,35 @@ def in_order(rows, at):
     """Returns a student's rows in the order of their times, the time of the next question or None, and a warning or None."""
     if "time" in rows and rows["time"].isna().any():
         problem = "the column time is ignored and the rows are read in the given order, because a time is empty or unreadable: "
-        return rows.drop(columns="time"), None, problem + "use datetimes, Unix times, or ISO 8601 such as 2026-01-31T14:05:00Z"
+        return with_moments(rows.drop(columns="time")), None, problem + "use datetimes, Unix times, or ISO 8601 such as 2026-01-31T14:05:00Z"
     last = 0
     if "time" in rows:
         rows = rows.sort_values(["time", "order"], kind="stable")
         last = int(rows["time"].iloc[-1])
+    rows = with_moments(rows)
     if not CLOCK[0] <= last < CLOCK[1]:
         problem = None if at is None else "at is ignored, because the answers have no dates: add them in the column time"
         return rows.drop(columns="time", errors="ignore"), None, problem
     if at is not None and at // 10**6 < last // 10**6:
         return rows, last, "at is before the last answer, so the time of that answer is used: leave out the answers after at"
     return rows, None if at is None else max(at, last), None
+
+
+def with_moments(rows: pd.DataFrame) -> pd.DataFrame:
+    """Adds the column moment: the position, from 1, of the first answer that was given together with each answer.
+
+    As in dataplane.Moment, consecutive answers are compared by the column together, or by their times if either has no value there.
+    """
+    joins = np.zeros(len(rows), bool)
+    if "time" in rows:
+        times = rows["time"].to_numpy("int64")
+        joins[1:] = times[1:] == times[:-1]
+    if "together" in rows:
+        pages = names(rows["together"])
+        both_named = (pages[1:] != "") & (pages[:-1] != "")
+        joins[1:] = np.where(both_named, pages[1:] == pages[:-1], joins[1:])
+    starts = np.where(joins, 0, np.arange(1, len(rows) + 1))
+    return rows.assign(moment=np.maximum.accumulate(starts))
 
 
 def names(column):
