@@ -12,7 +12,7 @@ import (
 // knowKinds lists the path prefixes of the files that may refer to a specific kind of model.
 var knowKinds = []string{
 	"kernels/", "worker/model/", "coordinator/jobfile/model_", "dkt/onnx/", // the implementations of the kinds
-	"bench/", "cli/bench", "cli/demo", "worker/device/check.go", // code that measures, demonstrates or tests a specific kind
+	"bench/", "cli/bench", "cli/demo", "worker/device/check.go", "worker/device/check_cpu.go", // code that measures, demonstrates or tests a specific kind
 }
 
 func TestModelKinds_AreAskedAndNeverComparedByName(t *testing.T) {

@@ -33,6 +33,8 @@ type Description struct {
 
 	Times        bool // the model reads the pauses between answers
 	Simultaneous bool // the model predicts every answer of a group submitted together, not only the first
+	// CorrectsStudents means that new models of the kind are served with checkpoint.Model.CorrectsStudents.
+	CorrectsStudents bool
 	// Windows returns the number of consecutive windows, of the given length, across which the model keeps its state in
 	// validation, testing and serving. A nil function means one window.
 	Windows func(window int) int

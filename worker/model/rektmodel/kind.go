@@ -23,7 +23,10 @@ type Kind struct{}
 
 // Describe implements model.Kind.
 func (Kind) Describe() model.Description {
-	return model.Description{ModelKind: jobfile.ModelSpec{Kind: jobfile.ReKT}.Describe(), Times: true, Simultaneous: true, Windows: rekt.Windows}
+	return model.Description{
+		ModelKind: jobfile.ModelSpec{Kind: jobfile.ReKT}.Describe(),
+		Times:     true, Simultaneous: true, CorrectsStudents: true, Windows: rekt.Windows,
+	}
 }
 
 // Shape implements model.Kind.
