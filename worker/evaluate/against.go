@@ -70,13 +70,8 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 // useStarterAsBaseline replaces the baseline's logits with those of a starter that has learned from the training answers
 // only. The starter in production has also learned from the test answers. answers is the result of readAnswers.
 func (c *comparison) useStarterAsBaseline(answers *lake.Answers) {
-	skills := len(c.data.Skills)
-	training := c.data.Parts[sequence.Train].Plain(skills)
-	test := c.test.Plain(skills)
-	if c.data.ItemNames == nil && answers != nil {
-		addItems(c.data, answers, training, test)
-	}
-	c.paired.Baseline = starterLogits(training, test, skills)
+	sets := c.plainSets(answers)
+	c.paired.Baseline = starterLogits(sets.training, sets.test, len(c.data.Skills))
 }
 
 // skillMeanLogits returns the logits of the per-skill mean for the test answers.

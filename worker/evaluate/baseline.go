@@ -2,6 +2,7 @@ package evaluate
 
 import (
 	"fmt"
+	"sync"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -22,7 +23,11 @@ const (
 // baselines holds the metrics of three simple predictors, which ignore model.inputs. They are fitted on the model's
 // sequences, so they depend on its history length, but that changes their AUC by less than 0.001. The measure methods
 // may run concurrently, and do nothing unless the settings enable baselines.
-type baselines struct{ skillMean, logistic, starter metric.Binary }
+type baselines struct {
+	skillMean, logistic, starter metric.Binary
+
+	sets func() plainSets // computes its result once
+}
 
 // byName returns the metrics by baseline name, or nil if the settings do not enable baselines.
 func (b *baselines) byName(c *comparison) map[string]metric.Binary {
@@ -48,22 +53,48 @@ func (b *baselines) measureSkillMean(c *comparison) (err error) {
 	return nil
 }
 
-// measureLogistic fits and measures the logistic regression, and then the starter model on the same sequences. answers is
-// the result of readAnswers, and is needed only if the shards have no items.
-func (b *baselines) measureLogistic(c *comparison, answers *lake.Answers) (err error) {
+// plainSets holds the training and test sequences as the logistic regression and the starter model read them.
+type plainSets struct {
+	training, test *sequence.Set
+	items          int // number of items that have their own weight
+}
+
+// plainSets converts the sequences for the baselines. answers is the result of readAnswers, and is needed only if the shards
+// have no items.
+func (c *comparison) plainSets(answers *lake.Answers) plainSets {
+	skills := len(c.data.Skills)
+	sets := plainSets{training: c.data.Parts[sequence.Train].Plain(skills), test: c.test.Plain(skills), items: len(c.data.Items)}
+	if c.data.ItemNames == nil && answers != nil {
+		sets.items = addItems(c.data, answers, sets.training, sets.test)
+	}
+	return sets
+}
+
+// newBaselines returns baselines without metrics. answers is passed to plainSets.
+func newBaselines(c *comparison, answers *lake.Answers) *baselines {
+	return &baselines{sets: sync.OnceValue(func() plainSets { return c.plainSets(answers) })}
+}
+
+func (b *baselines) measureLogistic(c *comparison) (err error) {
 	if !c.s.Baselines {
 		return nil
 	}
 	c.env.Progress(wire.Progress{Message: "fitting the baselines"})
-	o := baseline.Options{Skills: len(c.data.Skills), Items: len(c.data.Items), Seed: c.s.Train.Seed}
-	learnt, test := c.data.Parts[sequence.Train].Plain(o.Skills), c.test.Plain(o.Skills)
-	if c.data.ItemNames == nil && answers != nil {
-		o.Items = addItems(c.data, answers, learnt, test)
-	}
-	if b.logistic, err = baseline.Regression(learnt, test, o); err != nil {
+	sets := b.sets()
+	o := baseline.Options{Skills: len(c.data.Skills), Items: sets.items, Seed: c.s.Train.Seed}
+	if b.logistic, err = baseline.Regression(sets.training, sets.test, o); err != nil {
 		return fmt.Errorf("logistic regression: %w", err)
 	}
-	if b.starter, err = metric.Compute(starterLogits(learnt, test, o.Skills), test.Right()); err != nil {
+	return nil
+}
+
+func (b *baselines) measureStarter(c *comparison) (err error) {
+	if !c.s.Baselines {
+		return nil
+	}
+	sets := b.sets()
+	logits := starterLogits(sets.training, sets.test, len(c.data.Skills))
+	if b.starter, err = metric.Compute(logits, sets.test.Right()); err != nil {
 		return fmt.Errorf("starter model: %w", err)
 	}
 	return nil

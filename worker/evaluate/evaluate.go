@@ -136,7 +136,7 @@ const maxEvaluationParts = 2
 func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.Answers, outputs map[string]string) error {
 	e, z, version := out.Evaluation, c.paired.Candidate, c.a.Stage.CodeVersion()
 	var first wire.Evaluation // separate from e, because measure appends to e.Segments concurrently
-	var b baselines
+	b := newBaselines(c, answers)
 	err := runParallel(ctx, min(c.a.Task.Granted.Cores, maxEvaluationParts),
 		func() (err error) {
 			out.Test, err = c.measure(e)
@@ -148,7 +148,8 @@ func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *la
 			}
 			return nil
 		},
-		func() error { return b.measureLogistic(c, answers) },
+		func() error { return b.measureLogistic(c) },
+		func() error { return b.measureStarter(c) },
 		func() (err error) {
 			if version >= predicted {
 				made := prediction{data: c.data, test: c.test, logits: z, answers: answers, withIDs: storesIDs(c.a.Stage)}

@@ -76,10 +76,11 @@ func Test(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResu
 		}
 	}
 	r.Outputs = map[string]string{}
-	var b baselines
+	b := newBaselines(c, made.answers)
 	err = runParallel(ctx, a.Task.Granted.Cores,
 		func() error { return out.addTest(c, z) },
-		func() error { return b.measureLogistic(c, made.answers) },
+		func() error { return b.measureLogistic(c) },
+		func() error { return b.measureStarter(c) },
 		func() (err error) {
 			if storesPredictions {
 				r.Outputs[outputPredictions], err = made.store(ctx, env.Blobs)
