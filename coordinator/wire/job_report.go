@@ -8,6 +8,8 @@ type JobReport struct {
 	// SkillsLeftOut counts the rest. It is absent before the test, and if the test predictions are not stored.
 	Skills        []TestedSkill `json:"skills,omitempty"`
 	SkillsLeftOut int           `json:"skills_left_out,omitempty"`
+	// SkillNames has the display names of the listed skills, from the job's data. It omits skills without a display name.
+	SkillNames map[string]string `json:"skill_names,omitempty"`
 }
 
 // DataCheck is the result of a check of a job's data.

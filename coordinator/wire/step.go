@@ -93,6 +93,8 @@ type StepReply struct {
 	// BeyondSkills lists the skills for which the pause since the last answer on the skill is longer than the training
 	// data supports.
 	BeyondSkills []string `json:"beyond_skills,omitempty"`
+	// Timeless means that the model ignores the times of answers. It is set only if the request had Planned set.
+	Timeless bool `json:"timeless,omitempty"`
 	// Recalled echoes StepRequest.Recall. It is absent if the replica's release does not support Recall.
 	Recalled uint64 `json:"recalled,omitempty"`
 	// Unknown counts the attempts whose skill the model does not know. They advance the position, but have no other

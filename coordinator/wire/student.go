@@ -44,6 +44,8 @@ type StudentView struct {
 	MasteredRight float64 `json:"mastered_right,omitempty"`
 	// Stuck lists the skills on which the student has many answers and shows no progress.
 	Stuck []string `json:"stuck,omitempty"`
+	// Progress is present if the request has the parameter progress=true, and a model responded.
+	Progress *StudentProgress `json:"progress,omitempty"`
 }
 
 // StudentAnswer is an answer that a student has given.
@@ -89,6 +91,8 @@ type StudentStanding struct {
 
 	BeyondSkills []string `json:"beyond_data_skills,omitempty"` // see StudentView
 	Stuck        []string `json:"stuck,omitempty"`              // see StudentView
+
+	Progress *StudentProgress `json:"progress,omitempty"` // see StudentView
 }
 
 // NextRequest asks for a student's next question. Exactly one of Skills and Items is required. If Target, At or

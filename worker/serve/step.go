@@ -104,7 +104,7 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 	}
 	full := reply{
 		Outcome: o, omitP: q.OmitP, omitMoves: q.Brief, recalled: q.Recall, learned: learned, uncorrected: q.Uncorrected,
-		overused: q.Overused, seed: q.Seed,
+		overused: q.Overused, seed: q.Seed, timeless: q.Planned && !r.model.readsPauses,
 	}
 	return r.model.appendStepReply(room, q.From+uint64(len(answers)), full, asked), http.StatusOK, nil
 }

@@ -16,6 +16,7 @@ type reply struct {
 	recalled    uint64
 	learned     uint64
 	uncorrected bool
+	timeless    bool
 	overused    string
 	seed        string
 }
@@ -65,6 +66,9 @@ func (m *served) appendShortFields(b []byte, o reply, questions []model.Answer) 
 		b = append(b, `,"beyond":true`...)
 	}
 	b = m.appendBeyondSkills(b, o.BeyondSkills)
+	if o.timeless {
+		b = append(b, `,"timeless":true`...)
+	}
 	if o.recalled > 0 {
 		b = strconv.AppendUint(append(b, `,"recalled":`...), o.recalled, 10)
 	}

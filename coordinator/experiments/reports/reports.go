@@ -65,7 +65,32 @@ func (s *reports) serveReport(r *http.Request) (wire.JobReport, error) {
 		return wire.JobReport{}, err
 	}
 	report.Skills, report.SkillsLeftOut = found.skills, found.skillsLeftOut
+	if report.SkillNames, err = s.readSkillNames(r.Context(), v, j, found.skills); err != nil {
+		return wire.JobReport{}, err
+	}
 	return report, nil
+}
+
+// readSkillNames returns the display names of the skills. It returns none if the job's extraction is no longer stored.
+func (s *reports) readSkillNames(ctx context.Context, v *state.View, j *wire.Job, skills []wire.TestedSkill) (map[string]string, error) {
+	names := map[string]string{}
+	hash := outputOf(v, j, "extraction", stagekind.Extract)
+	if len(skills) == 0 || hash == "" || v.IsErased(hash) || v.IsWrittenOff(hash) {
+		return names, nil
+	}
+	extraction, err := lake.ReadExtraction(ctx, s.Blobs, hash)
+	if errors.Is(err, lake.ErrNotFound) {
+		return names, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the skill names of job %s: %w", j.ID, err)
+	}
+	for _, tested := range skills {
+		if name := extraction.SkillName(tested.Skill); name != "" {
+			names[tested.Skill] = name
+		}
+	}
+	return names, nil
 }
 
 // outputOf returns the hash of a named output from the job's last stage of the given kind that has it. It ignores

@@ -15,6 +15,8 @@ type Student struct {
 	course  *Course
 	skills  []practised // sorted by key
 	answers uint64
+	// outcomes has bit k set if the answer k places before the last was correct, on any skill.
+	outcomes uint32
 
 	lastTime    int64  // of the last answer, in Unix milliseconds; 0 if unknown
 	last        string // key of the last answer's skill
@@ -76,6 +78,10 @@ func (s *Student) Add(q wire.Question, correct bool, at int64) {
 	skill.Add(tracing, s.course.easiness[value.ID(q.Item)], correct, s.lastTime)
 	skill.position = s.answers
 	s.answers++
+	s.outcomes <<= 1
+	if correct {
+		s.outcomes |= 1
+	}
 }
 
 func (s *Student) search(key string) (k int, found bool) {

@@ -35,6 +35,10 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	withProgress, err := wantsProgress(r, only)
+	if err != nil {
+		return err
+	}
 	students := q.Students
 	service.NoteStudents(r.Context(), students...)
 	var reply struct { // encodes as a wire.StandingsReply
@@ -62,6 +66,11 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 				s.Answers, s.Model, s.Next = a.seen.end(), &a.model, a.advice()
 				s.Beyond, s.BeyondSkills = a.Beyond, a.BeyondSkills
 				s.Stuck = a.stuck
+			}
+			if withProgress && step != nil {
+				if s.Progress, err = a.progress(); err != nil {
+					return err
+				}
 			}
 			reply.Students[k], err = step.addTo(s)
 			return err

@@ -48,7 +48,12 @@ func (c *choice) gatherEvidence(seen *timeline, shown map[string]wire.Mastery) e
 // isProven reports whether the student's own answers are enough for a skill to count as learned.
 func (c *choice) isProven(skill string) bool {
 	e := c.evidence[skill]
-	return e != nil && e.Answers >= mastery.MinAnswers && e.Sufficient()
+	return e != nil && provesMastery(e)
+}
+
+// provesMastery reports whether there are enough answers, and they are unlikely to be guesses.
+func provesMastery(e *mastery.Evidence) bool {
+	return e.Answers >= mastery.MinAnswers && e.Sufficient()
 }
 
 // wasLearned reports whether a skill satisfies a prerequisite. A skill that is due for review still satisfies it, so

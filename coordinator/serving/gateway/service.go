@@ -17,6 +17,7 @@ func (g *Gateway) Declare() service.Service {
 func (g *Gateway) routes() []route.Route {
 	skill := route.Param("skill", []string{}, "Return only this skill, and choose `next` among the given skills. Repeat the parameter for up to 1,000 skills. The default is all skills.")
 	fields := route.Param("fields", "", "Comma-separated optional fields to return: `p`, `next`, `mastery`. The default is all.")
+	progress := route.Param("progress", false, "Also return `progress`: the status and answer counts of each practised skill. It excludes `skill` and `fields`.")
 	return []route.Route{
 		route.Anywhere("/invocations", route.Operators|route.App, route.Raw(route.AnyJSON, route.AnyJSON, g.Score()),
 			"Get predictions for sequences of answers (MLflow scoring protocol; JSON or CSV)",
@@ -55,6 +56,7 @@ func (g *Gateway) routes() []route.Route {
 			route.Model,
 			route.Param("at", "", "Predict for this date, such as 2027-06-14, assuming no practice until then. The default is now."),
 			route.Param("zone", "", "Time zone of the `at` date, such as Europe/Berlin. The default is UTC."),
+			progress,
 			skill,
 			route.Param("fields", "", "Comma-separated optional fields to return: `p`, `next`, `mastery`, `history`. The default is all.")).With(route.ReadsStudents | route.Shared | route.Idempotent),
 		route.OnLeader("POST /v1/students/{student}/next", route.Operators|route.App, route.Raw(wire.NextRequest{}, wire.NextReply{}, g.instrument("/v1/students/next", g.chooseNext)),
@@ -66,6 +68,7 @@ func (g *Gateway) routes() []route.Route {
 			route.Model,
 			route.Param("at", "", "Alternative to the `at` field of the request body."),
 			route.Param("zone", "", "Alternative to the `zone` field of the request body."),
+			progress,
 			skill,
 			fields).With(route.ReadsStudents | route.Shared | route.Idempotent | route.ReadOnly),
 		route.OnLeader("POST /v1/attempts/seal", route.Worker, route.NoBody(g.sealAttempts),

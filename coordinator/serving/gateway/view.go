@@ -53,6 +53,10 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	withProgress, err := wantsProgress(r, only)
+	if err != nil {
+		return err
+	}
 	history, err := g.historyOf(r.Context(), g.resolveModel(r), student)
 	if err != nil {
 		return err
@@ -84,6 +88,11 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		reply.MasteredRight, reply.BeyondSkills = a.MasteredRight, a.BeyondSkills
 		reply.Stuck = a.stuck
 		setVersionHeaders(w, a.model.Name, a.model.Version)
+	}
+	if withProgress && why == nil {
+		if reply.Progress, err = a.progress(); err != nil {
+			return err
+		}
 	}
 	begin, end := page(a.seen)
 	answers, err := a.seen.answers(begin, end)

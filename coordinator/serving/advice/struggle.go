@@ -1,0 +1,44 @@
+package advice
+
+import (
+	"math/bits"
+
+	"cohort/coordinator/wire"
+)
+
+const (
+	// struggleAnswers is the number of latest answers, on any skill, that show whether a student struggles.
+	struggleAnswers = 20
+	// recoveryAnswers is the number of latest answers that end a struggle if most of them are correct.
+	recoveryAnswers = 8
+	// minStruggleSkills separates a struggle from being stuck on one skill.
+	minStruggleSkills = 2
+)
+
+// Struggle returns a description of the latest answers if most of them are wrong, on several skills. Otherwise it returns
+// nil. It finds a student who guesses, but has too few answers on each skill to be stuck.
+func (s *Student) Struggle() *wire.Struggle {
+	if s.answers < struggleAnswers {
+		return nil
+	}
+	correct := s.correctAmongLast(struggleAnswers)
+	isRecovering := 2*s.correctAmongLast(recoveryAnswers) > recoveryAnswers
+	if 2*correct >= struggleAnswers || isRecovering {
+		return nil
+	}
+	var skills []string
+	for k := range s.skills {
+		skill := &s.skills[k]
+		isRecent := skill.position >= s.answers-struggleAnswers
+		if isRecent && skill.known < maxStuck {
+			skills = append(skills, skill.key)
+		}
+	}
+	if len(skills) < minStruggleSkills {
+		return nil
+	}
+	return &wire.Struggle{Answers: struggleAnswers, Correct: correct, Skills: skills}
+}
+
+// correctAmongLast counts the correct answers among the last n answers. n must be less than 32.
+func (s *Student) correctAmongLast(n int) int { return bits.OnesCount32(s.outcomes & (1<<n - 1)) }

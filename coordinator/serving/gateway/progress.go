@@ -1,0 +1,103 @@
+package gateway
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+)
+
+// wantsProgress reads the query parameter progress. Progress is optional, because it takes a pass over all of the
+// student's answers.
+func wantsProgress(r *http.Request, only selection) (bool, error) {
+	text := r.URL.Query().Get("progress")
+	if text == "" {
+		return false, nil
+	}
+	wanted, err := strconv.ParseBool(text)
+	if err != nil {
+		return false, invalidRequest(`parameter "progress" is %.40q, but must be true or false`, text)
+	}
+	if wanted && (only.Fields != nil || len(only.Skills) > 0) {
+		return false, invalidRequest(`parameter "progress" needs the whole knowledge state: remove "skill" and "fields"`)
+	}
+	return wanted, nil
+}
+
+// progress summarises the student's practised skills. The request must have selected all skills and fields.
+func (a *modelAnswer) progress() (*wire.StudentProgress, error) {
+	masteries, err := bySkill[wire.Mastery](a.Mastery)
+	if err != nil {
+		return nil, err
+	}
+	p, err := bySkill[float64](a.P)
+	if err != nil {
+		return nil, err
+	}
+	answers, err := a.seen.answers(0, a.seen.end())
+	if err != nil {
+		return nil, err
+	}
+	names := slices.Sorted(maps.Keys(masteries))
+	if len(names) == 0 {
+		names = a.student.Practised()
+	}
+	result := &wire.StudentProgress{Skills: map[string]wire.SkillProgress{}, Struggle: a.student.Struggle(), Timeless: a.Timeless}
+	for k, tally := range tallySkills(names, answers) {
+		name := names[k]
+		result.Skills[name] = wire.SkillProgress{
+			Status:  tally.status(masteries[name], p[name], a.student.IsStuck(name)),
+			Answers: tally.Answers, Correct: tally.Correct, Streak: tally.streak, LastTime: tally.lastTime,
+		}
+	}
+	return result, nil
+}
+
+// skillTally counts a student's answers on one skill.
+type skillTally struct {
+	mastery.Evidence
+	streak   int   // see wire.SkillProgress
+	lastTime int64 // in Unix microseconds; 0 if unknown
+}
+
+// tallySkills returns a tally for each of the named skills.
+func tallySkills(names []string, answers []attempts.Answer) []skillTally {
+	skills := value.NewVocabulary(names)
+	tallies := make([]skillTally, len(names))
+	for k := range answers {
+		if at, ok := skills.Find(answers[k].Skill); ok {
+			tallies[at].add(&answers[k])
+		}
+	}
+	return tallies
+}
+
+func (t *skillTally) add(a *attempts.Answer) {
+	t.Add(a.Correct)
+	if a.Correct {
+		t.streak = max(t.streak, 0) + 1
+	} else {
+		t.streak = min(t.streak, 0) - 1
+	}
+	if value.Clock(a.Time) {
+		t.lastTime = a.Time
+	}
+}
+
+// status returns wire.SkillProgress.Status. m is zero if the model reports no mastery, and p is P(correct).
+func (t *skillTally) status(m wire.Mastery, p float64, isStuck bool) string {
+	switch {
+	case isStuck:
+		return wire.StatusStuck
+	case m.Status != "":
+		return m.Status
+	case p >= mastery.DefaultThreshold && provesMastery(&t.Evidence):
+		return wire.StatusLearned
+	}
+	return wire.StatusLearning
+}
