@@ -17,7 +17,8 @@ func (p *program) modelCommand() *cli.Command {
 	return &cli.Command{
 		Name: "model", Usage: "manage model versions in the model registry", HideHelp: true,
 		Subcommands: []*cli.Command{
-			p.modelListCommand(), p.modelShowCommand(), p.modelHistoryCommand(), p.modelItemsCommand(), p.modelLiveCommand(), p.modelDiffCommand(),
+			p.modelListCommand(), p.modelShowCommand(), p.modelHistoryCommand(), p.modelItemsCommand(), p.modelResolveCommand(),
+			p.modelLiveCommand(), p.modelDiffCommand(),
 			p.modelPromoteCommand(), p.modelRollbackCommand(), p.modelVerifyCommand(), p.modelReproduceCommand(), p.modelExportCommand(),
 			p.modelScoreCommand(), p.modelNoteCommand(), p.modelAliasCommand(), p.modelDeleteCommand(),
 		},

@@ -19,3 +19,15 @@ func (c *Client) Items(ctx context.Context, model string, limit int) (r wire.Ite
 	_, err = c.do(ctx, http.MethodGet, "/v1/items?"+q.Encode(), nil, &r)
 	return r, err
 }
+
+// ResolveItem resolves a finding of the item report.
+func (c *Client) ResolveItem(ctx context.Context, q wire.ResolveItemRequest) (r wire.ItemResolution, err error) {
+	_, err = c.do(ctx, http.MethodPost, "/v1/items/resolutions", q, &r)
+	return r, err
+}
+
+// UndoResolution deletes a resolution. Answers that it excluded count again.
+func (c *Client) UndoResolution(ctx context.Context, id string) error {
+	_, err := c.do(ctx, http.MethodPost, "/v1/items/resolutions/"+escapePath(id)+"/delete", nil, &wire.SubmitReply{})
+	return err
+}

@@ -35,6 +35,7 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.at("schedule", "applies only to kinds pipeline, train, score and graph, but this job is of kind import")
 	}
 	d.checkSchedule(s.Schedule)
+	d.checkExclusions(s)
 	switch s.Kind {
 	case "pipeline":
 		d.checkPipeline(s)

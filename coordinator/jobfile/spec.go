@@ -86,6 +86,9 @@ type DataSpec struct {
 	// attempt log has the columns `student`, `item`, `skill`, `correct`, `id`, `together` and `model`. If the log continues a
 	// file, name the file's columns: filters on its student, item and skill also apply to the log.
 	Filter []FilterSpec `yaml:"filter,omitempty" json:"filter,omitempty"`
+	// Exclude lists questions whose answer key was wrong, such as `[{item: q17, until: 2027-03-01}]`. A pipeline or a scoring
+	// job leaves out the earlier answers to them. Each run adds the exclusions of `cohort model resolve` to this list.
+	Exclude []ExcludeSpec `yaml:"exclude,omitempty" json:"exclude,omitempty"`
 	// MultiSkill specifies how an answer with several skills is imported: `combine` (as one combined skill), `repeat`
 	// (once per skill) or `first` (with its first skill only).
 	MultiSkill string `yaml:"multi_skill" json:"multi_skill"`

@@ -100,6 +100,9 @@ const (
 
 	CmdSuspendNode Number = 200
 	CmdResumeNode  Number = 201
+
+	CmdResolveItem    Number = 210
+	CmdUndoResolution Number = 211
 )
 
 // command is the metadata of a command.
@@ -196,6 +199,9 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 
 	CmdSuspendNode: {LevelWorkerHealth, "suspend_node", ""},
 	CmdResumeNode:  {LevelWorkerHealth, "resume_node", ""},
+
+	CmdResolveItem:    {LevelResolutions, "resolve_item", "${resolution.model} ${resolution.item} ${resolution.verdict} ${resolution.until}"},
+	CmdUndoResolution: {LevelResolutions, "undo_resolution", "$model $item $id"},
 }
 
 // Level returns the feature level that introduced the command, or math.MaxInt if the command is unknown.

@@ -71,6 +71,8 @@ type LiveItem struct {
 	Correction float64     `json:"correction"`    // the correction that the model currently adds to the question's logit
 	New        bool        `json:"new,omitempty"` // the question does not occur in the training data
 	Report     *ItemReport `json:"report,omitempty"`
+	// Resolution is the newest decision about the question that is still in effect.
+	Resolution *ItemResolution `json:"resolution,omitempty"`
 }
 
 // ItemReport has the statistics of each student's first answer to an item. Intervals have a confidence level of 95 %.

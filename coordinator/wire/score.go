@@ -16,6 +16,8 @@ type ScoreSettings struct {
 	At       int64    `json:"at_ms"`
 	// Attempts is set if the dataset was read from the attempt log. It specifies the course that was read.
 	Attempts *CourseSettings `json:"attempts,omitempty"`
+	// Exclude maps item IDs to a time in microseconds. Earlier answers to these items are excluded.
+	Exclude map[string]int64 `json:"exclude,omitempty"`
 	// Selected is the model version to use. It is chosen when the stage becomes ready, so that all tasks use the same
 	// version. It is nil if no version with weights exists.
 	Selected *ServeSettings `json:"selected,omitempty"`

@@ -122,6 +122,8 @@ type ValidateSettings struct {
 	Columns jobfile.Columns      `json:"columns"`        // tells the checks which optional fields the source has
 	From    int64                `json:"from,omitempty"` // earlier events are excluded; in microseconds, 0 for no limit
 	To      int64                `json:"to,omitempty"`   // events at or after this time are excluded; in microseconds, 0 for no limit
+	// Exclude maps item IDs to a time in microseconds. Earlier answers to these items are excluded.
+	Exclude map[string]int64 `json:"exclude,omitempty"`
 }
 
 // FeaturesSettings are the settings of a features stage, which computes feature tables from a dataset.

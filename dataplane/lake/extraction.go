@@ -49,8 +49,19 @@ type Extraction struct {
 	// JoinsByIdentity is true if an exported file and the attempt log were joined by the identity of their answers. Below
 	// feature level 23, a student's first attempt ended the student's exported answers.
 	JoinsByIdentity bool `json:"joins_by_identity,omitempty"`
+	// LastNumber is the highest sequence number of an exported file without dates that attempts follow. See AnswerTime.
+	LastNumber *int64 `json:"last_number,omitempty"`
 	// TimeZone is the zone in which dates without a time of day were read. It is empty for UTC, and below feature level 23.
 	TimeZone string `json:"time_zone,omitempty"`
+}
+
+// AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a
+// file without dates, because its event has a sequence number.
+func (e *Extraction) AnswerTime(eventTime int64) int64 {
+	if e.LastNumber == nil || eventTime <= *e.LastNumber {
+		return eventTime
+	}
+	return (eventTime - *e.LastNumber) * 1000
 }
 
 // SkillName returns the display name of a skill or of a combination of skills, or "" if it has none.

@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/exclusion"
 	"cohort/dataplane/format/scores"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/value"
@@ -30,6 +31,9 @@ type partScorer struct {
 	part   int
 	erased dataplane.Forgotten
 	header scores.Header
+
+	excluded   exclusion.Set
+	extraction *lake.Extraction // converts times for excluded
 
 	out      *scores.Writer
 	events   []dataplane.Event   // the current student's events
@@ -59,7 +63,9 @@ func (p *partScorer) addEvent(ctx context.Context, e *dataplane.Event) error {
 		p.endStudent()
 	}
 	// Skip answers after the scoring time. If the times are only sequence numbers, keep all answers.
-	if p.read++; !value.Clock(e.Time) || e.Time/1000 <= p.header.At {
+	isInTime := !value.Clock(e.Time) || e.Time/1000 <= p.header.At
+	p.read++
+	if isInTime && !p.excluded.Covers(e.Item, p.extraction.AnswerTime(e.Time)) {
 		p.events = append(p.events, *e)
 	}
 	if len(p.batch) < batchStudents && p.answers < batchAnswers {

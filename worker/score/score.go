@@ -54,6 +54,13 @@ func runScore(ctx context.Context, env task.Env, a wire.Assignment, erased datap
 		env: env, scorer: scorer, data: data, part: a.Task.Index, erased: erased,
 		header: scores.Header{Model: set.Model, Version: set.Selected.Version, At: set.At, Mask: data.Mask},
 	}
+	p.excluded = set.Exclude
+	p.extraction = &lake.Extraction{}
+	if hash := a.Stage.Inputs["extraction"]; hash != "" {
+		if p.extraction, err = lake.ReadExtraction(ctx, env.Blobs, hash); err != nil {
+			return r, err
+		}
+	}
 	if a.Stage.CodeVersion() < stagekind.VersionAt(stagekind.Score, stagekind.MasteryEvidence) {
 		p.header.Format = scores.FormatWithoutStatus
 	} else {

@@ -53,6 +53,9 @@ func (x *extractor) readAndJoin(ctx context.Context, readLog func(*table.Reader)
 		return err
 	}
 	j.isNumbered = x.history.Stats.Rows > 0 && !value.Clock(j.lastTime)
+	if j.isNumbered {
+		x.made.LastNumber = new(j.lastTime)
+	}
 
 	logged := lake.NewEvents()
 	logged.SpillTo(x.env.TempDir)

@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/exclusion"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/support/reword"
@@ -26,6 +27,7 @@ type validated struct {
 	Events      int64  `json:"events"`
 	Quarantined int64  `json:"quarantined"`
 	Rejected    int64  `json:"rejected"`
+	Excluded    int64  `json:"excluded,omitempty"` // events on questions that had a wrong answer key
 	Dataset     string `json:"dataset,omitempty"`
 }
 
@@ -40,6 +42,7 @@ type validator struct {
 	extraction *lake.Extraction // the extraction to check
 	check      *quality.Check
 	bounds     quality.Bounds    // the time range of the events that this run may use
+	excluded   int64             // number of events within the bounds that data.exclude covers
 	out        map[string]string // the task's outputs
 }
 
@@ -74,7 +77,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	}
 	found := validated{
 		OK: report.OK, Failure: report.Failure, Events: report.Events, Quarantined: report.QuarantinedEvents(),
-		Rejected: v.extraction.Rejected,
+		Rejected: v.extraction.Rejected, Excluded: v.excluded,
 	}
 	if report.OK {
 		if r.Dataset, err = v.writeAccepted(ctx, report); err != nil {
@@ -134,14 +137,19 @@ func (v *validator) visitRejects(ctx context.Context, visit func(lake.Reject) er
 	return nil
 }
 
-// visitEvents calls visit for each event within the bounds of the run.
+// visitEvents calls visit for each event within the bounds of the run that is not excluded.
 func (v *validator) visitEvents(ctx context.Context, message string, visit func(dataplane.Event) error) error {
 	n := int64(0)
+	v.excluded = 0
 	return lake.ReadEvents(ctx, v.env.Blobs, v.extraction.Dataset, func(e dataplane.Event) error {
 		if n++; n%reportRows == 0 {
 			v.env.Progress(wire.Progress{Message: message, Done: n, Total: max(n, v.extraction.Kept)})
 		}
 		if v.bounds.Outside(&e) {
+			return nil
+		}
+		if exclusion.Set(v.s.Exclude).Covers(e.Item, v.extraction.AnswerTime(e.Time)) {
+			v.excluded++
 			return nil
 		}
 		return visit(e)
@@ -167,6 +175,9 @@ func (v *validator) checkEvents(ctx context.Context) (*quality.Report, *quality.
 	for line := range strings.SplitSeq(strings.TrimRight(text.String(), "\n"), "\n") {
 		lines = append(lines, line)
 	}
+	if v.excluded > 0 {
+		lines = append(lines, fmt.Sprintf("data.exclude: left out %d events on questions that had a wrong answer key", v.excluded))
+	}
 	v.env.Progress(wire.Progress{Message: "checked", Done: report.Events, Total: report.Events, Lines: lines})
 	return report, profile, nil
 }
@@ -191,8 +202,8 @@ func (v *validator) storeReport(ctx context.Context, report *quality.Report, pro
 	return nil
 }
 
-// writeAccepted writes the dataset without the quarantined and out-of-bounds events. If nothing is quarantined and the
-// run has no bounds, it outputs the extracted dataset and returns nil.
+// writeAccepted writes the dataset without the quarantined, excluded and out-of-bounds events. If nothing is quarantined or
+// excluded and the run has no bounds, it outputs the extracted dataset and returns nil.
 func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (*wire.Dataset, error) {
 	quarantined := report.QuarantinedEvents()
 	if quarantined+v.extraction.Rejected > 0 {
@@ -200,7 +211,7 @@ func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (
 			return nil, err
 		}
 	}
-	if quarantined == 0 && v.s.To == 0 && v.s.From == 0 {
+	if quarantined == 0 && v.excluded == 0 && v.s.To == 0 && v.s.From == 0 {
 		v.out["dataset"] = v.extraction.Dataset
 		return nil, nil //nolint:nilnil // the coordinator has a record of the dataset already
 	}

@@ -77,7 +77,7 @@ func (a *api) jobRoutes() []route.Route {
 // results.
 func (a *api) runNow() (placement.Run, error) {
 	v := a.State.Read()
-	return placement.Run{At: a.Now().UnixMilli(), Level: v.Level()}, service.CheckStarted(v)
+	return placement.Run{At: a.Now().UnixMilli(), Level: v.Level(), State: v}, service.CheckStarted(v)
 }
 
 // parseAndExpand returns the specification and the stages of a new job's file.

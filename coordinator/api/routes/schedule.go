@@ -156,7 +156,9 @@ func (a *api) triggerSchedule(r *http.Request) (wire.TriggerReply, error) {
 		return wire.TriggerReply{}, err
 	}
 	c := wire.TriggerSchedule{Schedule: s.Name, At: a.Now().UnixMilli()}
-	if c.Job, c.Stages, err = placement.RunOf(s, wire.Firing{At: c.At, By: wire.ByTrigger}, a.State.Read().Level()); err != nil {
+	v := a.State.Read()
+	run := placement.Run{Level: v.Level(), State: v}
+	if c.Job, c.Stages, err = placement.RunOf(s, wire.Firing{At: c.At, By: wire.ByTrigger}, run); err != nil {
 		return wire.TriggerReply{}, service.Invalid("%v", err)
 	}
 	out, err := a.propose(r, wire.CmdTriggerSchedule, c)

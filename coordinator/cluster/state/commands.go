@@ -90,6 +90,9 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 
 	wire.CmdRecordDownload: applyBody((*tx).recordDownload),
 
+	wire.CmdResolveItem:    applyBody((*tx).resolveItem),
+	wire.CmdUndoResolution: applyBody((*tx).undoResolution),
+
 	wire.CmdSuspendNode: applyBody((*tx).suspendNode),
 	wire.CmdResumeNode:  applyBody((*tx).resumeNode),
 }

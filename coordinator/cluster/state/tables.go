@@ -60,6 +60,8 @@ const (
 
 	tableExports = "exports"
 
+	tableResolutions = "item_resolutions"
+
 	tableWaits  = "waits"       // derived from the stages, so not in snapshots
 	tablePacked = "packed_jobs" // snapshots store the packed records in their original tables
 )
@@ -150,6 +152,8 @@ func tables() []table {
 		newTable[wire.ErasureLookup](tableLookups, newIndex("id", true, func(l *wire.ErasureLookup) []byte { return textKey(l.ID) })),
 		newTable[irregularSegment](tableIrregular, newIndex("id", true, func(s *irregularSegment) []byte { return numberKey(s.First) })),
 		newTable[exportRecord](tableExports, newIndex("id", true, exportKey)),
+		newTable[wire.CourseResolutions](tableResolutions,
+			newIndex("id", true, func(c *wire.CourseResolutions) []byte { return textKey(c.Course, c.Model) })),
 	}
 }
 

@@ -132,6 +132,17 @@ func (t Tracer) originOfValidated(ctx context.Context, s *wire.Stage) (*wire.Dat
 	if settings.From != 0 || settings.To != 0 {
 		o.Source += ", within the run's source.from and source.to"
 	}
+	var result struct {
+		Validation struct {
+			Excluded int64 `json:"excluded"`
+		} `json:"validation"`
+	}
+	if err := decodeResult(s, &result); err != nil {
+		return nil, err
+	}
+	if n := result.Validation.Excluded; n > 0 {
+		o.LeftOut = append(o.LeftOut, wire.LeftOut{Count: n, What: "event", Reason: "the answer key was wrong (data.exclude)"})
+	}
 	quarantined, err := t.quarantinedBy(ctx, s)
 	for _, q := range quarantined {
 		if q.Events > 0 {

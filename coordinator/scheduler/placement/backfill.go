@@ -56,7 +56,7 @@ func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 	if c.Job, c.Stages, err = expandAt(wire.Job{
 		ID: b.ID + "-" + cron.Stamp(c.At), Name: b.Schedule, Kind: b.Kind, Priority: b.Priority,
 		Spec: b.Spec, SpecHash: b.SpecHash, At: c.At, Schedule: b.Schedule,
-	}, Run{At: c.At, Backfill: true, Level: v.Level()}); err != nil {
+	}, Run{At: c.At, Backfill: true, Level: v.Level(), State: v}); err != nil {
 		c.Error = err.Error()
 	}
 	return c, true

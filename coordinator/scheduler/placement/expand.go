@@ -11,6 +11,7 @@ import (
 	"maps"
 	"strings"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -21,6 +22,8 @@ type Run struct {
 	At       int64 // the logical time of the run, in Unix milliseconds
 	Backfill bool  // the run is for a past time, so it neither reuses earlier runs' results nor provides results to later runs
 	Level    int   // the cluster's feature level, which determines the versions of stages; 0 means 1
+	// State has the resolved wrong keys, which Submit adds to the job file. It may be nil.
+	State *state.View
 }
 
 // Expand returns the stages of a job in topological order. It rejects a job that is too large. Only the leader calls

@@ -44,6 +44,7 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		{len(spec.Data.Filter) > 0, stagekind.CheckedExports, "data.filter requires"},
 		{spec.HasHistory(), stagekind.CheckedExports, "data.events together with source.kind attempts requires"},
 		{spec.Register.Starter, stagekind.Starters, "register.starter requires"},
+		{len(spec.Data.Exclude) > 0, wire.LevelResolutions, "data.exclude requires"},
 		{spec.Scores(), stagekind.BatchScores, `the key "score" requires`},
 	} {
 		if feature.used && level < feature.level {

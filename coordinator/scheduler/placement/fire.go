@@ -41,7 +41,7 @@ func Due(v *state.View, now int64) (decisions []Decision, next int64) {
 		}
 		if d, ok := fireDue(s, run, now); ok {
 			decisions = append(decisions, d)
-		} else if d, ok := startWaiting(s, run, v.Level()); ok {
+		} else if d, ok := startWaiting(v, s, run); ok {
 			decisions = append(decisions, d)
 		}
 	}
@@ -199,7 +199,7 @@ func countKeptFirings(s *wire.Schedule) int {
 }
 
 // startWaiting returns the command that starts the first waiting run, if that run may start now.
-func startWaiting(s *wire.Schedule, run *wire.Job, level int) (Decision, bool) {
+func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (Decision, bool) {
 	if len(s.Waiting) == 0 {
 		return Decision{}, false
 	}
@@ -217,23 +217,24 @@ func startWaiting(s *wire.Schedule, run *wire.Job, level int) (Decision, bool) {
 		c.Stop = run.ID
 	}
 	var err error
-	if c.Job, c.Stages, err = RunOf(s, f, level); err != nil {
+	if c.Job, c.Stages, err = RunOf(s, f, Run{Level: v.Level(), State: v}); err != nil {
 		c.Error = err.Error()
 	}
 	return Decision{wire.CmdStartRun, c}, true
 }
 
 // RunOf returns the job and the stages of a scheduled run. The job ID consists of the schedule's name and the scheduled
-// time, so that a run cannot start twice. level is the feature level that determines the versions of the stages.
-func RunOf(s *wire.Schedule, f wire.Firing, level int) (wire.Job, []wire.Stage, error) {
+// time, so that a run cannot start twice. The time of f replaces run.At.
+func RunOf(s *wire.Schedule, f wire.Firing, run Run) (wire.Job, []wire.Stage, error) {
 	prefix := ""
 	if f.By == wire.ByTrigger {
 		prefix = "t"
 	}
+	run.At = f.At
 	return expandAt(wire.Job{
 		ID: s.Name + "-" + prefix + cron.Stamp(f.At), Name: s.Name, Kind: s.Kind, Priority: s.Priority,
 		Spec: s.Spec, SpecHash: s.SpecHash, At: f.At, Schedule: s.Name,
-	}, Run{At: f.At, Level: level})
+	}, run)
 }
 
 // expandAt parses the job's file and returns the job with its stages.

@@ -398,7 +398,7 @@ func TestSchedulesHoldTheirPromises(t *testing.T) {
 				c.must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Paused: !s.Paused, Next: map[bool]int64{true: line.Next(max(c.now, s.Last))}[s.Paused]})
 			case "trigger":
 				q := wire.TriggerSchedule{Schedule: "s", At: c.now}
-				q.Job, q.Stages, _ = placement.RunOf(s, wire.Firing{At: c.now, By: wire.ByTrigger}, wire.FeatureLevel)
+				q.Job, q.Stages, _ = placement.RunOf(s, wire.Firing{At: c.now, By: wire.ByTrigger}, placement.Run{Level: wire.FeatureLevel})
 				c.apply(wire.CmdTriggerSchedule, q)
 			case "put":
 				put()

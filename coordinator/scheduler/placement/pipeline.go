@@ -124,6 +124,7 @@ func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 		set.Columns.ID = "" // events from the history file need no IDs, so the column is not validated
 	}
 	setMovingBounds(&set, spec, run)
+	set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
 	s := wire.Stage{
 		Name: "validate", Kind: stagekind.Validate, Line: "validate/" + spec.Name,
 		Inputs: map[string]string{"extraction": "extract/extraction"}, Settings: b.settings(set),

@@ -53,8 +53,15 @@ func (b *builder) addScoring(spec jobfile.Spec, run Run, data string, after ...s
 		at, err := jobfile.ParseBound(spec.Score.At)
 		set.At, b.err = at.UnixMilli(), errors.Join(b.err, err)
 	}
+	scored := map[string]string{dataset: data}
+	if spec.Kind == "score" { // a pipeline scores its validated dataset, which lacks the excluded answers
+		set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
+	}
+	if set.Exclude != nil && spec.HasHistory() {
+		scored[extraction] = "extract/" + extraction // has the times of attempts that follow a file without dates
+	}
 	b.addAfter(wire.Stage{
-		Name: jobfile.ScoreStage, Kind: stagekind.Score, Tasks: dataplane.Parts, Inputs: map[string]string{dataset: data}, Settings: b.settings(set),
+		Name: jobfile.ScoreStage, Kind: stagekind.Score, Tasks: dataplane.Parts, Inputs: scored, Settings: b.settings(set),
 	}, after...)
 	inputs := map[string]string{dataset: data}
 	for k := range dataplane.Parts {

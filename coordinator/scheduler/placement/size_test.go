@@ -44,7 +44,7 @@ func TestExpand_LimitsJobSize(t *testing.T) {
 			t.Fatalf("%.300v", err)
 		}
 		_, submitted := placement.Expand(spec, placement.Run{Level: wire.LevelSafeguards})
-		_, _, scheduled := placement.RunOf(&wire.Schedule{Name: spec.Name, Spec: k.text}, wire.Firing{}, wire.LevelSafeguards)
+		_, _, scheduled := placement.RunOf(&wire.Schedule{Name: spec.Name, Spec: k.text}, wire.Firing{}, placement.Run{Level: wire.LevelSafeguards})
 		for _, err := range []error{submitted, scheduled} {
 			if (err != nil) != (k.exceeds != "") || err != nil && !strings.Contains(err.Error(), k.exceeds) {
 				t.Errorf("%s: got %v, want the exceeded limit %q", name, err, k.exceeds)

@@ -30,8 +30,8 @@ func Submit(text string, run Run) (Submission, error) {
 	if err != nil {
 		return Submission{}, err
 	}
-	s := Submission{Spec: spec.WithRulesOf(run.Level), Text: text}
-	if !slices.Equal(s.Spec.NamedRules(), spec.NamedRules()) {
+	s := Submission{Spec: withExclusions(spec.WithRulesOf(run.Level), run.State), Text: text}
+	if !slices.Equal(s.Spec.NamedRules(), spec.NamedRules()) || len(s.Spec.Data.Exclude) > len(spec.Data.Exclude) {
 		if s.Text, err = s.Spec.Text(); err != nil {
 			return Submission{}, err
 		}

@@ -101,7 +101,7 @@ func TestSubmit_RejectsRulesBeforeTheirFeatureLevel(t *testing.T) {
 }
 
 func TestRunOf_GivesAScheduledRunTheCurrentRules(t *testing.T) {
-	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: rektFile}, wire.Firing{At: 1}, stagekind.ReliablePredictions)
+	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: rektFile}, wire.Firing{At: 1}, placement.Run{Level: stagekind.ReliablePredictions})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -419,7 +419,7 @@ func yearOf(t *testing.T, seed uint64) {
 		{at: moment(t, "2026-09-09 12:00"), do: each(func(name string) {
 			s, trigger := c.schedule(name), wire.TriggerSchedule{Schedule: name, At: moment(t, "2026-09-09 12:00")}
 			var err error
-			if trigger.Job, trigger.Stages, err = placement.RunOf(s, wire.Firing{At: trigger.At, By: wire.ByTrigger}, wire.FeatureLevel); err != nil {
+			if trigger.Job, trigger.Stages, err = placement.RunOf(s, wire.Firing{At: trigger.At, By: wire.ByTrigger}, placement.Run{Level: wire.FeatureLevel}); err != nil {
 				t.Fatal(err)
 			}
 			c.must(wire.CmdTriggerSchedule, trigger)

@@ -64,6 +64,14 @@ func (s *Scope) Policy() *advice.Course {
 	return s.policy
 }
 
+// Owner returns the model and the course of the scope. Either may be empty.
+func (s *Scope) Owner() (model, course string) {
+	if s == nil {
+		return "", ""
+	}
+	return s.model, s.Course
+}
+
 func (s *Scope) course() string {
 	if s == nil {
 		return ""

@@ -93,6 +93,7 @@ type Gateway struct {
 	shadows      shadows
 	served       *servedPredictions
 	traced       *tracedCache
+	excluder     excluder
 	scheduled    scheduledModels
 }
 
@@ -102,7 +103,7 @@ func New(c Config) *Gateway {
 	g := &Gateway{
 		Config: c, meters: meters{all: map[version]*meter{}}, reports: reports{all: map[string]report{}}, metrics: newMetrics(), maxAnswer: maxAnswer,
 		suspects: newSuspects(), shadows: shadows{queue: make(chan shadowRequest, shadowQueue), byModel: map[string]*comparison{}},
-		served: newServedPredictions(), traced: newTracedCache(),
+		served: newServedPredictions(), traced: newTracedCache(), excluder: newExcluder(),
 		transport: &http.Transport{
 			DialContext: c.Dial, MaxConnsPerHost: replicaConns, MaxIdleConnsPerHost: replicaConns, IdleConnTimeout: idleTime,
 			WriteBufferSize: connBuffer, ReadBufferSize: connBuffer, DisableCompression: true,

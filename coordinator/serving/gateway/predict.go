@@ -27,7 +27,7 @@ const maxFirstAttempts = 1000
 func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.Recorded, only selection, reply *wire.AttemptsReply) (*stepReply, error) {
 	from := func(t *timeline) uint64 {
 		if t.End-t.From > maxFirstAttempts {
-			return t.end() - 1
+			return t.end() - min(t.end(), 1)
 		}
 		return t.joined.FirstPositionFrom(t.From)
 	}

@@ -27,7 +27,8 @@ type trial struct {
 type shadowRequest struct {
 	trial
 	history *attempts.Recorded
-	seqs    []uint64
+	fresh   []uint64 // Seqs of the new answers that the candidate sees
+	seqs    []uint64 // the part of fresh that it has predicted
 	correct []bool
 	served  []float64 // the candidate's predictions, as the application received them
 }
@@ -79,8 +80,8 @@ func (g *Gateway) queueShadow(a *modelAnswer) {
 	if !wanted {
 		return
 	}
-	q := shadowRequest{trial: t, history: a.seen.Recorded}
-	for _, seq := range a.seen.FreshSeqs() {
+	q := shadowRequest{trial: t, history: a.seen.Recorded, fresh: a.seen.FreshSeqs()}
+	for _, seq := range q.fresh {
 		attempt, err := a.seen.PlaceOf(seq)
 		place := a.seen.joined.PositionOf(attempt)
 		if p := a.Before.value(place - a.from); err == nil && place >= a.from && p >= 0 {
@@ -146,7 +147,7 @@ func (g *Gateway) replay(ctx context.Context, q shadowRequest, version int) ([]f
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Equal(seen.FreshSeqs(), q.history.FreshSeqs()) {
+	if !slices.Equal(seen.FreshSeqs(), q.fresh) {
 		return nil, errors.New("the versions read different courses")
 	}
 	a, places, err := g.askVersion(ctx, q.model, version, seen, q.seqs, questions{brief: true, masteries: []string{}})

@@ -11,7 +11,7 @@ import (
 )
 
 // timeline is a student's history as one model version sees it: the attempts, joined with the answers from the version's
-// training data. The position (or place) of an answer is its zero-based index in the timeline.
+// training data, without the excluded answers. The position (or place) of an answer is its zero-based index in the timeline.
 type timeline struct {
 	*attempts.Recorded
 	joined history.Joined
@@ -24,19 +24,18 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 		return nil, err
 	}
 	t := &timeline{Recorded: recorded}
-	if g.TrainingData == nil {
-		return t, nil
+	if g.TrainingData != nil {
+		p, err := g.TrainingData.Find(ctx, model, version, recorded.Student)
+		if err != nil {
+			return t, err
+		}
+		joined, err := p.Join(recorded)
+		if err != nil {
+			return t, err
+		}
+		t.joined = *joined
 	}
-	p, err := g.TrainingData.Find(ctx, model, version, recorded.Student)
-	if err != nil {
-		return t, err
-	}
-	joined, err := p.Join(recorded)
-	if err != nil {
-		return t, err
-	}
-	t.joined = *joined
-	return t, nil
+	return t, g.excluder.apply(g.State.Read(), version, t)
 }
 
 // expectedTimeline returns the timeline of the version that a student is routed to. It is used when no replica
@@ -55,7 +54,7 @@ func (g *Gateway) expectedTimeline(ctx context.Context, name string, recorded *a
 }
 
 // end returns the number of answers in the timeline.
-func (t *timeline) end() uint64 { return t.joined.FromData() + t.End }
+func (t *timeline) end() uint64 { return t.joined.PositionOf(t.End) }
 
 // answers returns the answers at the positions [from, to).
 func (t *timeline) answers(from, to uint64) ([]attempts.Answer, error) {
@@ -64,8 +63,9 @@ func (t *timeline) answers(from, to uint64) ([]attempts.Answer, error) {
 	if to <= size {
 		return head[from:to], nil
 	}
-	fromData := t.joined.FromData()
-	rest, err := t.Answers(max(from, size)-fromData, to-fromData)
+	first, _ := t.joined.AttemptAt(max(from, size))
+	end, _ := t.joined.AttemptAt(to)
+	rest, err := t.Answers(first, end)
 	if err != nil || from >= size {
 		return rest, err
 	}

@@ -22,7 +22,8 @@ func (g *Gateway) learnedBy(model string, version int) string {
 
 // PredictedBefore returns the prediction that a version makes just before each of the given attempts, without its
 // per-item corrections. seqs identifies the attempts, which must be part of history; there must be at least one.
-// If a replica must be asked, the request does not count in the live statistics, and has a low priority.
+// An excluded attempt has no prediction. If a replica must be asked, the request does not count in the live statistics, and
+// has a low priority.
 func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Prediction, error) {
 	seen, err := g.timelineOf(ctx, name, version, history)
 	if err != nil {
@@ -31,6 +32,23 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 	if seen.Scope().Key() != history.Scope().Key() {
 		return nil, fmt.Errorf("the student's history was loaded for a different course or model than %s@%d; the model's manifest may be unreadable", name, version)
 	}
+	all := slices.Repeat([]attempts.Prediction{{P: -1}}, len(seqs))
+	counting, indexes, err := seen.countingSeqs(seqs)
+	if err != nil || len(counting) == 0 {
+		return all, err
+	}
+	before, err := g.predictedBefore(ctx, name, version, seen, counting)
+	if err != nil {
+		return nil, err
+	}
+	for k, index := range indexes {
+		all[index] = before[k]
+	}
+	return all, nil
+}
+
+// predictedBefore implements PredictedBefore for attempts that are not excluded.
+func (g *Gateway) predictedBefore(ctx context.Context, name string, version int, seen *timeline, seqs []uint64) ([]attempts.Prediction, error) {
 	places, err := seen.placesOf(seqs)
 	if err != nil {
 		return nil, err
@@ -147,18 +165,27 @@ func (t *timeline) placesOf(seqs []uint64) (places []uint64, err error) {
 	return places, nil
 }
 
-// AnswersOf returns a student's answers as a version sees them, and the indexes in that list of the attempts with the
-// given Seqs.
+// AnswersOf returns a student's answers as a version sees them, and the index in that list of each attempt with one of the
+// given Seqs. Excluded attempts have no index.
 func (g *Gateway) AnswersOf(
 	ctx context.Context, name string, version int, history *attempts.Recorded, seqs []uint64,
-) (answers []attempts.Answer, places []uint64, err error) {
+) (answers []attempts.Answer, indexes map[uint64]uint64, err error) {
 	seen, err := g.timelineOf(ctx, name, version, history)
 	if err != nil {
 		return nil, nil, err
 	}
-	if places, err = seen.placesOf(seqs); err != nil {
+	counting, _, err := seen.countingSeqs(seqs)
+	if err != nil {
 		return nil, nil, err
 	}
+	places, err := seen.placesOf(counting)
+	if err != nil {
+		return nil, nil, err
+	}
+	indexes = make(map[uint64]uint64, len(counting))
+	for k, seq := range counting {
+		indexes[seq] = places[k]
+	}
 	answers, err = seen.answers(0, seen.end())
-	return answers, places, err
+	return answers, indexes, err
 }

@@ -17,6 +17,7 @@ type Joined struct {
 
 	positions []uint64          // of the attempts in Head, by their place in the attempt log's history
 	places    map[uint64]uint64 // the inverse of positions
+	omitted   map[uint64]bool   // places of the attempts that Without has left out; each has the position of the next answer
 }
 
 // placeAttempt appends the attempt with the given place to Head.
@@ -24,24 +25,28 @@ func (j *Joined) placeAttempt(place int, a attempts.Answer) {
 	if j.places == nil {
 		j.places = map[uint64]uint64{}
 	}
-	if missing := place + 1 - len(j.positions); missing > 0 {
-		j.positions = append(j.positions, make([]uint64, missing)...)
-	}
-	position := uint64(len(j.Head))
-	j.positions[place] = position
-	j.places[position] = uint64(place)
+	j.places[j.setPosition(place)] = uint64(place)
 	j.Head = append(j.Head, a)
 }
 
+// setPosition gives the attempt with the given place the position after Head, and returns that position.
+func (j *Joined) setPosition(place int) uint64 {
+	if missing := place + 1 - len(j.positions); missing > 0 {
+		j.positions = append(j.positions, make([]uint64, missing)...)
+	}
+	j.positions[place] = uint64(len(j.Head))
+	return j.positions[place]
+}
+
 // FromData returns the number of answers that come from the dataset.
-func (j *Joined) FromData() uint64 { return uint64(len(j.Head) - len(j.positions)) }
+func (j *Joined) FromData() uint64 { return uint64(len(j.Head) - len(j.places)) }
 
 // PositionOf returns the position of the attempt with the given place. It also accepts the place after the last attempt.
 func (j *Joined) PositionOf(place uint64) uint64 {
 	if place < uint64(len(j.positions)) {
 		return j.positions[place]
 	}
-	return j.FromData() + place
+	return uint64(len(j.Head)) + place - uint64(len(j.positions))
 }
 
 // FirstPositionFrom returns the lowest position of the attempts from the given place on.
@@ -55,7 +60,7 @@ func (j *Joined) FirstPositionFrom(place uint64) uint64 {
 // AttemptAt returns the place of the attempt at a position. ok is false if the answer there comes from the dataset.
 func (j *Joined) AttemptAt(position uint64) (place uint64, ok bool) {
 	if position >= uint64(len(j.Head)) {
-		return position - j.FromData(), true
+		return position - uint64(len(j.Head)) + uint64(len(j.positions)), true
 	}
 	place, ok = j.places[position]
 	return place, ok

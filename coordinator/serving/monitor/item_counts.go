@@ -104,9 +104,13 @@ func (s *Service) rateAnswers(ctx context.Context, of *wire.QuestionSums, items 
 		history[k] = itemreport.Answer{Item: answers[k].Item, Skill: answers[k].Skill, Correct: answers[k].Correct}
 	}
 	abilities := items.Abilities(history)
-	for k, place := range places {
+	for k, seq := range seqs {
+		place, counts := places[seq]
+		if !counts {
+			continue
+		}
 		ability, first := abilities[int(place)]
-		counted[k].rated = &ratedAnswer{history[place], seqs[k], answers[place].Time / 1000, first, ability}
+		counted[k].rated = &ratedAnswer{history[place], seq, answers[place].Time / 1000, first, ability}
 	}
 	return nil
 }

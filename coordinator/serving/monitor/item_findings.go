@@ -74,11 +74,11 @@ func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
 		if err != nil {
 			continue
 		}
-		findings, err := s.findingsOf(ctx, v, served)
+		report, err := s.resolvedReportOf(ctx, v, served)
 		if err != nil {
 			found[d.Model] = s.reports.wrongKeys[d.Model]
 		}
-		for _, f := range findings[:min(len(findings), maxAlerts)] {
+		for _, f := range report.findings[:min(len(report.findings), maxAlerts)] {
 			if f.Finding == wire.ItemWrongKey {
 				found[d.Model] = append(found[d.Model], f.Item)
 			}

@@ -37,20 +37,20 @@ func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error)
 	if reply.Model, err = reportedVersion(v, cmp.Or(r.Header.Get(wire.HeaderModel), r.URL.Query().Get("model"))); err != nil {
 		return reply, err
 	}
-	findings, err := s.findingsOf(r.Context(), v, reply.Model)
+	report, err := s.resolvedReportOf(r.Context(), v, reply.Model)
 	switch {
 	case errors.Is(err, errReportPending):
 		reply.Note = err.Error()
 	case err != nil:
 		return reply, err
-	case len(findings) == 0:
+	case len(report.findings) == 0:
 		reply.Note = whyNoReport(v, reply.Model)
 	}
 	live, err := s.liveItems(r.Context(), v, &reply.Model)
 	if err != nil {
 		return reply, err
 	}
-	reply.Items = joinItems(findings, live)
+	reply.Items = report.annotate(joinItems(report.findings, live))
 	reply.Total, reply.Items = len(reply.Items), reply.Items[:min(limit, len(reply.Items))]
 	return reply, nil
 }

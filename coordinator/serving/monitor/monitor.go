@@ -48,9 +48,9 @@ type Config struct {
 	PredictedBefore func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Prediction, error)
 	// PredictedForNewcomer returns a version's predictions for a student without answers, without per-item corrections.
 	PredictedForNewcomer func(ctx context.Context, model string, version int, questions []wire.Question) ([]float64, error)
-	// AnswersOf returns a student's answers as a version sees them, and the indexes in that list of the attempts with
-	// the given Seqs.
-	AnswersOf func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Answer, []uint64, error)
+	// AnswersOf returns a student's answers as a version sees them, and the index in that list of each attempt with
+	// one of the given Seqs that is not excluded.
+	AnswersOf func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Answer, map[uint64]uint64, error)
 }
 
 // Service maintains and serves the live statistics and item reports of deployed models.
@@ -101,6 +101,9 @@ func (s *Service) Declare() service.Service {
 				"Get the item report of a model, or of a version if the model is given as NAME@VERSION. Items with findings come first",
 				route.Model,
 				route.Limit).With(route.ReadsStudents | route.Shared | route.Idempotent),
+			route.OnLeader("POST /v1/items/resolutions", route.Operators, route.JSON(s.resolveItem),
+				"Resolve a finding of the item report: dismiss it, or exclude the answers that were given while the key was wrong"),
+			route.OnLeader("POST /v1/items/resolutions/{id}/delete", route.Operators, route.NoBody(s.undoResolution), "Undo a resolution"),
 			route.OnLeader("GET /v1/skills", route.Readers|route.Teacher|route.App, route.NoBody(s.serveSkills),
 				"Get the display names of a model's skills", route.Model).With(route.Shared),
 			route.OnLeader("GET /v1/models/{model}/live", route.Readers, route.NoBody(s.serveLive),

@@ -168,6 +168,20 @@ class ItemReport(TypedDict, total=False):
     by_ability: list[dict[str, float]]
 
 
+class ItemResolution(TypedDict, total=False):
+    """An operator's decision about a question. ``verdict`` is ``sound`` or ``wrong_key``."""
+
+    id: str
+    model: str
+    course: str
+    item: str
+    verdict: str
+    until: str
+    reason: str
+    by: str
+    time_ms: int
+
+
 class LiveItem(TypedDict, total=False):
     """A question. All fields but ``report`` cover the answers since the model was deployed."""
 
@@ -179,3 +193,4 @@ class LiveItem(TypedDict, total=False):
     correction: float
     new: bool
     report: ItemReport
+    resolution: ItemResolution

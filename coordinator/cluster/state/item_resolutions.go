@@ -1,0 +1,138 @@
+package state
+
+import (
+	"slices"
+	"strconv"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+)
+
+// resolutionsOwner returns the empty record to which a resolution belongs.
+func resolutionsOwner(r *wire.ItemResolution) wire.CourseResolutions {
+	if r.Course != "" {
+		return wire.CourseResolutions{Course: r.Course}
+	}
+	return wire.CourseResolutions{Model: r.Model}
+}
+
+// resolveItem adds a resolution. A dismissal replaces an earlier dismissal of the same item. Exclusions accumulate, so that
+// undoing the newest exclusion restores the previous exclusion.
+func (t *tx) resolveItem(c wire.ResolveItem) (string, *wire.Error) {
+	r := c.Resolution
+	if r.Item == "" || r.Model == "" {
+		return "", refuseWith(wire.CodeInvalid, "a resolution needs a model and an item")
+	}
+	r.ID = strconv.FormatUint(t.index, 10)
+	r.By = t.actor
+	r.Time = t.now
+	next := resolutionsOwner(&r)
+	if had := firstRecord[wire.CourseResolutions](t.Txn, tableResolutions, "id", next.Course, next.Model); had != nil {
+		next.Resolutions = slices.Clone(had.Resolutions)
+	}
+	next.Resolutions = slices.DeleteFunc(next.Resolutions, func(old wire.ItemResolution) bool {
+		return r.Verdict == wire.VerdictSound && old.Verdict == wire.VerdictSound && value.ID(old.Item) == value.ID(r.Item)
+	})
+	if len(next.Resolutions) >= wire.MaxResolutions {
+		return "", refuseWith(wire.CodeConflict, "the course of model %s has %d resolutions, which is the maximum: undo those that are no longer needed",
+			r.Model, wire.MaxResolutions)
+	}
+	next.Resolutions = append(next.Resolutions, r)
+	t.put(tableResolutions, &next)
+	t.resetSumsFor(&r)
+	return r.ID, nil
+}
+
+// undoResolution deletes a resolution.
+func (t *tx) undoResolution(c wire.UndoResolution) (string, *wire.Error) {
+	had, k := (&View{txn: t.Txn}).findResolution(c.ID)
+	if had == nil {
+		return "", refuseWith(wire.CodeNotFound, "no resolution has the id %q", c.ID)
+	}
+	next := *had
+	next.Resolutions = slices.Delete(slices.Clone(had.Resolutions), k, k+1)
+	if len(next.Resolutions) == 0 {
+		must(0, t.Delete(tableResolutions, had))
+	} else {
+		t.put(tableResolutions, &next)
+	}
+	t.resetSumsFor(&had.Resolutions[k])
+	return c.ID, nil
+}
+
+// resetSumsFor resets the item sums of the versions whose answers a resolution excludes. The sums of all items must be
+// recomputed, because an excluded answer has affected the predictions of the student's later answers.
+func (t *tx) resetSumsFor(r *wire.ItemResolution) {
+	if r.Verdict != wire.VerdictWrongKey {
+		return
+	}
+	for _, q := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
+		applies := q.Model == r.Model
+		if r.Course != "" {
+			v := t.version(q.Model, q.Version)
+			applies = v != nil && v.Course == r.Course
+		}
+		if applies {
+			t.resetSums(q)
+		}
+	}
+}
+
+// findResolution returns the record that holds a resolution, and the resolution's index in it. The record is nil if there is
+// no such resolution.
+func (v *View) findResolution(id string) (*wire.CourseResolutions, int) {
+	for c := range eachRecord[wire.CourseResolutions](v, tableResolutions, "id") {
+		if k := slices.IndexFunc(c.Resolutions, func(r wire.ItemResolution) bool { return r.ID == id }); k >= 0 {
+			return c, k
+		}
+	}
+	return nil, 0
+}
+
+// Resolution returns the resolution with an ID.
+func (v *View) Resolution(id string) (r wire.ItemResolution, ok bool) {
+	c, k := v.findResolution(id)
+	if c == nil {
+		return r, false
+	}
+	return c.Resolutions[k], true
+}
+
+// Resolutions holds the resolutions that apply to a model in a course. Its records are immutable, so equal values have the same
+// resolutions. The zero value has none.
+type Resolutions struct {
+	ofModel  *wire.CourseResolutions // made while the model had no course
+	ofCourse *wire.CourseResolutions
+}
+
+// Resolutions returns the resolutions that apply to a model. course may be empty.
+func (v *View) Resolutions(model, course string) (r Resolutions) {
+	if model != "" {
+		r.ofModel = firstRecord[wire.CourseResolutions](v.txn, tableResolutions, "id", "", model)
+	}
+	if course != "" {
+		r.ofCourse = firstRecord[wire.CourseResolutions](v.txn, tableResolutions, "id", course, "")
+	}
+	return r
+}
+
+// List returns the resolutions: first those of the model and then those of the course, each oldest first.
+func (r Resolutions) List() (all []wire.ItemResolution) {
+	for _, c := range []*wire.CourseResolutions{r.ofModel, r.ofCourse} {
+		if c != nil {
+			all = append(all, c.Resolutions...)
+		}
+	}
+	return all
+}
+
+// Exclusions returns the wrong keys in the form of a job file.
+func (r Resolutions) Exclusions() (all []jobfile.ExcludeSpec) {
+	for _, one := range r.List() {
+		if one.Verdict == wire.VerdictWrongKey {
+			all = append(all, jobfile.ExcludeSpec{Item: one.Item, Until: one.Until})
+		}
+	}
+	return all
+}

@@ -1,0 +1,168 @@
+package gateway
+
+import (
+	"maps"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/history"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/exclusion"
+	"cohort/dataplane/support/lru"
+	"cohort/dataplane/table/value"
+)
+
+// Capacities of the caches of an excluder.
+const (
+	cachedExclusions = 100_000
+	filteredBytes    = 128 << 20
+)
+
+// excluder removes the answers to questions with a wrong key from timelines. It filters after the join with the training data,
+// as a pipeline does, so that an excluded attempt still replaces its exported copy.
+type excluder struct {
+	sets     *lru.Cache[state.Resolutions, exclusion.Set]
+	filtered *lru.Cache[filteredKey, filtered] // lets a request examine only the new answers
+}
+
+type filteredKey struct {
+	resolutions state.Resolutions
+	version     int
+	scope       string
+	state       string // the stateKey of the unfiltered timeline
+}
+
+// filtered is the result of examining the first answers of a timeline. It is immutable.
+type filtered struct {
+	examined uint64
+	last     attempts.Answer // the last examined answer
+	omitted  []uint64        // positions of the excluded answers
+	joined   *history.Joined // nil if no answer is excluded
+}
+
+func newExcluder() excluder {
+	return excluder{
+		sets: lru.New(cachedExclusions, func(_ state.Resolutions, s exclusion.Set) int64 { return int64(wire.MaxResolutions + len(s)) }),
+		filtered: lru.New(filteredBytes, func(k filteredKey, f filtered) int64 {
+			const bytesPerAnswer = 160
+			size := 400 + len(k.state)
+			if f.joined != nil {
+				size += bytesPerAnswer * len(f.joined.Head)
+			}
+			return int64(size)
+		}),
+	}
+}
+
+// setOf returns the exclusions among the resolutions.
+func (x excluder) setOf(r state.Resolutions) exclusion.Set {
+	if r == (state.Resolutions{}) {
+		return nil
+	}
+	set := x.sets.Get(r)
+	if set == nil {
+		set = exclusion.Set{}
+		maps.Copy(set, jobfile.ExclusionSet(r.Exclusions()))
+		x.sets.Put(r, set)
+	}
+	return set
+}
+
+// apply removes the excluded answers from the timeline of a version.
+func (x excluder) apply(v *state.View, version int, t *timeline) error {
+	resolutions := v.Resolutions(t.Scope().Owner())
+	set := x.setOf(resolutions)
+	if len(set) == 0 || t.end() == 0 {
+		return nil
+	}
+	key := filteredKey{resolutions, version, t.Scope().Key(), t.stateKey()}
+	cached := x.filtered.Get(key)
+	result, err := filterTimeline(t, set, cached)
+	if err != nil {
+		return err
+	}
+	if result.examined > cached.examined {
+		x.filtered.Put(key, result)
+	}
+	if result.joined != nil {
+		t.joined = *result.joined
+	}
+	return nil
+}
+
+// filterTimeline examines the answers of an unfiltered timeline that follow those of an earlier result. It starts from scratch if
+// that result does not describe a prefix of the timeline.
+func filterTimeline(t *timeline, set exclusion.Set, earlier filtered) (filtered, error) {
+	end := t.end()
+	if earlier.examined > end {
+		earlier = filtered{}
+	}
+	from := earlier.examined - min(earlier.examined, 1)
+	answers, err := t.answers(from, end)
+	if err != nil {
+		return filtered{}, err
+	}
+	if earlier.examined > 0 && answers[0] != earlier.last {
+		return filterTimeline(t, set, filtered{})
+	}
+	result := filtered{examined: end, last: answers[len(answers)-1], omitted: slices.Clip(earlier.omitted), joined: earlier.joined}
+	for position := earlier.examined; position < end; position++ {
+		isExcluded, err := t.isExcluded(set, position, &answers[position-from])
+		if err != nil {
+			return filtered{}, err
+		}
+		if isExcluded {
+			result.omitted = append(result.omitted, position)
+		}
+	}
+	if len(result.omitted) == len(earlier.omitted) {
+		return result, nil
+	}
+	if answers, err = t.answers(0, end); err != nil {
+		return filtered{}, err
+	}
+	result.joined = t.joined.Without(answers, result.omitted)
+	return result, nil
+}
+
+// isExcluded reports whether the answer at a position of an unfiltered timeline is excluded.
+func (t *timeline) isExcluded(set exclusion.Set, position uint64, a *attempts.Answer) (bool, error) {
+	if !set.Covers(a.Item, a.Time) {
+		return false, nil
+	}
+	place, isAttempt := t.joined.AttemptAt(position)
+	if !isAttempt || value.Clock(a.Time) {
+		return true, nil
+	}
+	// Training data without dates gives its attempts sequence numbers, but the log has their times.
+	logged, err := t.Answers(place, place+1)
+	if err != nil {
+		return false, err
+	}
+	return set.Covers(a.Item, logged[0].Time), nil
+}
+
+// countingSeqs returns the Seqs of the attempts that are not excluded from the timeline, and their indexes in seqs.
+func (t *timeline) countingSeqs(seqs []uint64) (counting []uint64, indexes []int, err error) {
+	for k, seq := range seqs {
+		place, err := t.PlaceOf(seq)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !t.joined.IsOmitted(place) {
+			counting = append(counting, seq)
+			indexes = append(indexes, k)
+		}
+	}
+	return counting, indexes, nil
+}
+
+// FreshSeqs is like attempts.Recorded.FreshSeqs, but omits the attempts that are excluded.
+func (t *timeline) FreshSeqs() []uint64 {
+	return slices.DeleteFunc(t.Recorded.FreshSeqs(), func(seq uint64) bool {
+		place, err := t.PlaceOf(seq)
+		return err == nil && t.joined.IsOmitted(place)
+	})
+}

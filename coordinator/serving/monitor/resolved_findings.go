@@ -1,0 +1,144 @@
+package monitor
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/itemreport"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+)
+
+func courseOf(v *state.View, m wire.ServedModel) string {
+	if version, ok := v.Version(nil, m.Name, m.Version); ok {
+		return version.Course
+	}
+	return ""
+}
+
+// resolutionsOf returns the resolutions that apply to a version, oldest first.
+func resolutionsOf(v *state.View, m wire.ServedModel) []wire.ItemResolution {
+	return v.Resolutions(m.Name, courseOf(v, m)).List()
+}
+
+// resolvedReport is a version's item report after the resolutions.
+type resolvedReport struct {
+	findings []*itemreport.Finding           // open findings come first
+	newest   map[string]*wire.ItemResolution // the newest resolution in effect, by value.ID of the item
+}
+
+// resolvedReportOf returns the item report of a version without the findings that are resolved. If it returns an error, the
+// result still has the exclusions.
+func (s *Service) resolvedReportOf(ctx context.Context, v *state.View, m wire.ServedModel) (resolvedReport, error) {
+	findings, err := s.findingsOf(ctx, v, m)
+	return applyResolutions(findings, resolutionsOf(v, m), runTimeOf(v, m)), err
+}
+
+// runTimeOf returns the time of the run that read a version's training data, in Unix milliseconds.
+func runTimeOf(v *state.View, m wire.ServedModel) int64 {
+	version, ok := v.Version(nil, m.Name, m.Version)
+	if !ok {
+		return 0
+	}
+	job, ok := v.Job(nil, version.Job)
+	if !ok {
+		return 0
+	}
+	return job.At
+}
+
+// applyResolutions clears the findings that the resolutions settle. It does not change its arguments.
+func applyResolutions(findings []*itemreport.Finding, resolutions []wire.ItemResolution, runTime int64) resolvedReport {
+	if len(resolutions) == 0 {
+		return resolvedReport{findings: findings}
+	}
+	report := resolvedReport{findings: slices.Clone(findings), newest: map[string]*wire.ItemResolution{}}
+	indexes := make(map[string]int, len(findings))
+	for k, f := range findings {
+		indexes[value.ID(f.Item)] = k
+	}
+	for n := range resolutions {
+		r := &resolutions[n]
+		id := value.ID(r.Item)
+		k, isReported := indexes[id]
+		isSettled := isReported && settles(r, &findings[k].ItemReport, runTime)
+		if isSettled {
+			report.findings[k] = withoutFinding(findings[k])
+		}
+		if isSettled || r.Verdict == wire.VerdictWrongKey {
+			report.newest[id] = r
+		}
+	}
+	var open, others []*itemreport.Finding
+	for _, f := range report.findings {
+		if f.Finding != "" {
+			open = append(open, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	report.findings = slices.Concat(open, others)
+	return report
+}
+
+// settles reports whether a resolution accounts for an item's current finding.
+func settles(r *wire.ItemResolution, now *wire.ItemReport, runTime int64) bool {
+	if r.Dismissed != nil {
+		return !hasEvidenceChanged(r.Dismissed, now)
+	}
+	// A later run has excluded the answers, so its findings are new. In an earlier run, only a key that broke again is new.
+	hasBrokenAgain := now.Finding == wire.ItemWrongKey && now.Since > r.Until
+	return runTime < r.Time && !hasBrokenAgain
+}
+
+// hasEvidenceChanged reports whether the fraction of correct answers has left the confidence interval of the dismissed finding,
+// or whether the item has another finding that is at least as urgent.
+func hasEvidenceChanged(then *wire.DismissedFinding, now *wire.ItemReport) bool {
+	if now.Finding == "" {
+		return false
+	}
+	hasMoved := now.Correct.Value < then.Correct.Low || now.Correct.Value > then.Correct.High
+	isWeaker := urgency(now.Finding) < urgency(then.Finding)
+	return hasMoved || (now.Finding != then.Finding && !isWeaker)
+}
+
+func urgency(finding string) int {
+	return slices.Index([]string{wire.ItemSuspect, wire.ItemWrongKey}, finding)
+}
+
+func withoutFinding(f *itemreport.Finding) *itemreport.Finding {
+	cleared := *f
+	cleared.Finding = ""
+	cleared.Text = ""
+	cleared.Since = ""
+	return &cleared
+}
+
+// annotate adds the resolutions to the items, and moves the resolved items behind those with a finding. An item whose answers
+// are all excluded is listed too, so that its resolution can be undone.
+func (r resolvedReport) annotate(items []wire.LiveItem) []wire.LiveItem {
+	if len(r.newest) == 0 {
+		return items
+	}
+	unlisted := maps.Clone(r.newest)
+	var open, resolved, others []wire.LiveItem
+	for _, item := range items {
+		id := value.ID(item.Item)
+		item.Resolution = r.newest[id]
+		delete(unlisted, id)
+		switch {
+		case item.Report != nil && item.Report.Finding != "":
+			open = append(open, item)
+		case item.Resolution != nil:
+			resolved = append(resolved, item)
+		default:
+			others = append(others, item)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(unlisted)) {
+		resolved = append(resolved, wire.LiveItem{Item: unlisted[id].Item, Resolution: unlisted[id]})
+	}
+	return slices.Concat(open, resolved, others)
+}
