@@ -25,10 +25,10 @@ async function freePort(): Promise<number> {
   }
 }
 
-function alertsOf(port: number): string {
+function alertsOf(port: number, moreRules: string[]): string {
   return `alerts:
   receivers: [{name: hook, kind: webhook, url: "http://127.0.0.1:${port}/"}]
-  rules: [{name: broken, when: job-failed, group: [job], to: [hook]}]
+  rules: [{name: broken, when: job-failed, group: [job], to: [hook]}${moreRules.map((r) => `, ${r}`).join('')}]
 `
 }
 
@@ -42,13 +42,13 @@ export class Cluster {
   ) {}
 
   // dev starts a development cluster with workers and no authentication, and a webhook for its alerts.
-  static async dev(workers = 2): Promise<Cluster> {
+  static async dev(workers = 2, moreRules: string[] = []): Promise<Cluster> {
     const receiver = createHTTPServer((_, reply) => reply.end()).listen(0, '127.0.0.1')
     await new Promise((done) => receiver.once('listening', done))
     const folder = mkdtempSync(join(tmpdir(), 'cohort-page-'))
     const address = `127.0.0.1:${await freePort()}`
     const file = join(folder, 'alerts.yaml')
-    writeFileSync(file, alertsOf((receiver.address() as AddressInfo).port))
+    writeFileSync(file, alertsOf((receiver.address() as AddressInfo).port, moreRules))
     const flags = ['dev', '--http', address, '--data-dir', join(folder, 'data'), '--alerts', file]
     flags.push('--workers', String(workers))
     const cluster = await Cluster.start(folder, `http://${address}`, flags)

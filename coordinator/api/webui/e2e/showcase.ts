@@ -50,14 +50,13 @@ export const searchJob = version(
   'register: {model: tuned}\ntune: {trials: 2, epochs: 1, sampler: grid, space: {train.lr: {values: [0.001, 0.01]}}}',
 )
 
-// runGrid trains 20 runs with the same name and returns their IDs. Runs with a low learning rate learn
+// runGrid trains up to 20 runs with the same name and returns their IDs. Runs with a low learning rate learn
 // little.
-export function runGrid(cluster: Cluster, name: string): string[] {
-  const ids = [0.0001, 0.0005, 0.002, 0.005, 0.01].flatMap((lr) =>
-    [8, 16, 24, 32].map((batch) =>
-      cluster.submit(train(name, `epochs: 4, patience: 0, lr: ${lr}, batch: ${batch}`)),
-    ),
+export function runGrid(cluster: Cluster, name: string, runs = 20): string[] {
+  const grid = [0.0001, 0.0005, 0.002, 0.005, 0.01].flatMap((lr) =>
+    [8, 16, 24, 32].map((batch) => `epochs: 4, patience: 0, lr: ${lr}, batch: ${batch}`),
   )
+  const ids = grid.slice(0, runs).map((settings) => cluster.submit(train(name, settings)))
   for (const id of ids) cluster.run('job', 'wait', id)
   return ids
 }
@@ -169,9 +168,9 @@ export function keepAnswering(cluster: Cluster): () => Promise<void> {
 }
 
 // fillCluster adds all the showcase data to a cluster. It returns the ID of a job that keeps training.
-export async function fillCluster(cluster: Cluster): Promise<string> {
+export async function fillCluster(cluster: Cluster, runs?: number): Promise<string> {
   deployCanary(cluster)
-  runGrid(cluster, 'rates')
+  runGrid(cluster, 'rates', runs)
   cluster.run('job', 'star', 'rates')
   cluster.run('job', 'note', 'rates', 'for the spring term')
   refuseWeekly(cluster)

@@ -42,30 +42,26 @@ async function readStudent(id: string, query = '') {
 
 const heatmap = () => page.getByRole('table', { name: 'Students by skill' })
 
-test('a teacher finds the weakest skill of a class, and who is weakest in it', async () => {
+test('a teacher finds the hardest skill of a class, and who is weakest in it', async () => {
   const skill = topics[hardest] ?? ''
   await show('class', 'Class')
   const pasted = `\uFEFF${ids.slice(0, 20).join('\r\n')}\n${ids.slice(18).join(';\t')}, Amara\n`
   await page.getByLabel('Student IDs').fill(pasted)
   await page.getByRole('button', { name: 'Show class' }).click()
-  await page.getByRole('heading', { name: `The weakest skill is ${skill}` }).waitFor()
+  const hardestSkills = page.getByRole('table', { name: 'Hardest skills' }).getByRole('rowheader')
+  expect(await hardestSkills.first().innerText()).toBe(skill)
   await page.getByText('24 students · 8 skills').waitFor()
   await page.getByText('No answers from 1 ID: Amara.').waitFor()
   await expectAccessible(page)
 
-  const chances = await Promise.all(
-    ids.map(async (id) => {
-      const { p, mastery } = await readStudent(id)
-      return mastery[skill] ? p[skill] : 1
-    }),
-  )
-  const least = Math.min(...chances)
   await heatmap().getByRole('button', { name: skill }).click()
-  const first = heatmap().getByRole('row').nth(2)
-  await expect.poll(() => first.getByRole('cell').nth(1).innerText()).toBe((100 * least).toFixed())
-  await first.getByRole('link').click()
-  await awaitScreen(page, `Student ${ids[chances.indexOf(least)]}`)
-  await page.getByRole('heading', { name: new RegExp(`to practise now.*${skill}`) }).waitFor()
+  await page.getByText(`Sorted by ${skill}`).waitFor()
+  const first = heatmap().getByRole('link').first()
+  const id = await first.innerText()
+  expect((await readStudent(id)).stuck).toContain(skill)
+  await first.click()
+  await awaitScreen(page, `Student ${id}`)
+  await page.getByRole('heading', { name: new RegExp(`^Needs help with.*${skill}`) }).waitFor()
 })
 
 test('a class has a forecast for the day of a test', async () => {
@@ -76,15 +72,18 @@ test('a class has a forecast for the day of a test', async () => {
   await page.getByText('Uncertain estimates for amara').waitFor()
   const { p, mastery } = await readStudent('amara', `?${new URLSearchParams({ at, zone })}`)
   const least = Math.min(...Object.keys(mastery).map((skill) => p[skill]))
-  await page.getByText(`Its average chance is ${(100 * least).toFixed()} %`).waitFor()
+  await page.getByLabel('Show chances').check()
+  await heatmap()
+    .getByText(`${(100 * least).toFixed()} %`)
+    .first()
+    .waitFor()
   await expectAccessible(page)
 })
 
-test("a class has today's chances, and its links keep the date", async () => {
+test("a class has today's statuses, and its links keep the date", async () => {
   const today = new Date().toLocaleDateString('sv')
   await show(`${classHash(['amara'])}&at=${today}`, 'Class')
-  await page.getByRole('heading', { name: 'The weakest skill today is' }).waitFor()
-  await page.getByRole('heading', { name: 'Chance of a correct answer by student' }).waitFor()
+  await page.getByRole('heading', { name: 'Status by student' }).waitFor()
   await expect.poll(() => heatmap().getByRole('link').getAttribute('href')).toContain(`at=${today}`)
 })
 
@@ -106,7 +105,7 @@ test('a link shows a class that is larger than one request, on a phone', async (
   await page.setViewportSize({ width: 1280, height: 800 })
 })
 
-test('a student has the whole history, and skills to repeat before a date', async () => {
+test('a student has the whole history, and a forecast for a date', async () => {
   await sendClass(cluster, { skills: topics, ids: ['zoe'], answers: 2_500 })
   await show('students/zoe', 'Student zoe')
   await page.getByText('Full history: 2,500 answers').waitFor()
@@ -118,12 +117,11 @@ test('a student has the whole history, and skills to repeat before a date', asyn
   const skill = topics.toSorted((a, b) => p[a] - p[b])[0] ?? ''
   const keys = date.replace(/(\d+)-(\d+)-(\d+)/, '$2$3$1') // typing the year passes through past dates
   await page.getByLabel('Forecast date').pressSequentially(keys, { delay: 20 })
-  const first = page.getByRole('table', { name: 'Skills to review' }).getByRole('row').nth(1)
-  await expect.poll(() => first.getByRole('rowheader').innerText()).toBe(skill)
+  const row = page.getByRole('table', { name: 'Skills' }).getByRole('row').filter({ hasText: skill })
   await expect
-    .poll(() => first.getByRole('cell').last().innerText())
-    .toBe(`${(100 * p[skill]).toFixed()} %\nuncertain`)
-  await page.getByText('This estimate is uncertain').waitFor()
+    .poll(() => row.getByRole('cell').last().innerText())
+    .toBe(`${(100 * p[skill]).toFixed()} % uncertain`)
+  await page.getByText('The chances are uncertain').waitFor()
   await expectAccessible(page)
 })
 
@@ -162,7 +160,7 @@ test('where several models answer, a teacher chooses one', async () => {
   await expect.poll(() => page.getByLabel('Model').count()).toBe(0)
   train('dkt', 6, 'register: {model: classic, promote: true}\ndeploy: {replicas: 1}')
   await page.getByLabel('Model').selectOption('classic')
-  await page.getByRole('heading', { name: 'Chance of a correct answer by student' }).waitFor()
+  await page.getByRole('heading', { name: 'Status by student' }).waitFor()
   await heatmap().getByRole('link', { name: 'amara' }).click()
   await page.getByRole('link', { name: 'classic@1' }).waitFor()
   await page.getByRole('img', { name: /Chance before each answer/ }).waitFor()
@@ -172,7 +170,7 @@ test('where several models answer, a teacher chooses one', async () => {
 
 test('the item report has a table and a plot', async () => {
   await show('items?model=maths', 'Questions')
-  const first = page.getByRole('table', { name: 'Questions' }).getByRole('button').nth(1)
+  const first = page.getByRole('table', { name: 'Questions' }).locator('th button').nth(1)
   const item = await first.innerText()
   await first.click()
   await page.getByRole('img', { name: new RegExp(`^Question ${item}.*ability`) }).waitFor()

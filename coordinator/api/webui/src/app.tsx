@@ -2,6 +2,7 @@ import type { FunctionComponent } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useLive, useOnce } from './lib/live'
 import { link, type Route, useRoute } from './lib/route'
+import { matchRoute, type RoutePattern } from './lib/routes'
 import { may, PersonProvider, useSession } from './lib/session'
 import { forgetToken, hasToken } from './lib/token'
 import type { Alert, Coordinator, Role, WhoAmI } from './lib/types'
@@ -22,7 +23,7 @@ import { Serving } from './screens/serving'
 import { StudentScreen } from './screens/student'
 
 interface Screen {
-  name: string
+  name: RoutePattern
   title: string
   needs: Role
   show: FunctionComponent<{ route: Route }>
@@ -94,7 +95,8 @@ function Page({ who }: { who: WhoAmI }) {
   const route = useRoute()
   const main = useRef<HTMLElement>(null)
   const seen = screens.filter((s) => may(who, s.needs))
-  const screen = seen.find((s) => s.name === (route.parts[0] ?? seen[0]?.name))
+  const exists = route.parts.length === 0 || matchRoute(route.parts) !== undefined
+  const screen = exists ? seen.find((s) => s.name === (route.parts[0] ?? seen[0]?.name)) : undefined
   const at = route.parts.slice(0, 2).join('/')
   useEffect(() => {
     document.title = `${route.parts[1] ?? screen?.title ?? 'Page not found'} · cohort`

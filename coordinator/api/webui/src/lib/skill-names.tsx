@@ -23,6 +23,11 @@ export function useServedModels(): string[] {
 
 // useSkillName returns a function that gives a skill's display name, or else its ID.
 export function useSkillName(): (skill: string) => string {
-  const names = useContext(Names)?.names ?? {}
+  return namerOf(useContext(Names)?.names)
+}
+
+// namerOf returns a function that looks up a skill's display name, and falls back to its ID.
+export function namerOf(known: Record<string, string> | null | undefined): (skill: string) => string {
+  const names = known ?? {}
   return (skill) => (Object.hasOwn(names, skill) && names[skill]) || skill
 }

@@ -67,6 +67,15 @@ export type Value = string | number | boolean | null | Value[] | { [key: string]
 export type Job = Omit<Schemas['JobView'], 'result'> & { result: JobResult }
 export type Comparison = { runs: ComparedRun[]; settings: { key: string; values: Value[] }[] }
 
+export interface MasteryResult {
+  right: number // the target
+  from: number[] | null // the thresholds; 0 means none
+  test_students: number
+  test_answers: number
+  test_correct: number
+  warning?: string
+}
+
 export interface JobResult {
   kind?: string
   test?: Measures
@@ -82,7 +91,7 @@ export interface JobResult {
     warnings?: string[]
   }
   evaluation?: Evaluation
-  mastered?: { warning?: string }
+  mastered?: MasteryResult
   warnings?: string[] // from the test and scoring stages
   changed_settings?: string[] // only if the model is no better than the logistic regression
   model?: string

@@ -45,6 +45,7 @@ export function Alerts() {
                           <a href={link(['jobs', a.labels.run])}>Job {a.labels.run}</a>,{' '}
                         </>
                       )}
+                      <QuestionsLink alert={a} />
                       {a.rule}, started {fromNow(a.since_ms, now)}
                       {a.ended_ms ? `, resolved ${fromNow(a.ended_ms, now)}` : ''}
                       {a.by && `, acknowledged by ${a.by}${a.note ? `: ${a.note}` : ''}`}
@@ -60,6 +61,19 @@ export function Alerts() {
       </Loaded>
       <Silences />
     </section>
+  )
+}
+
+// QuestionsLink links an alert about wrong answer keys to the Questions screen. Only the text identifies such
+// an alert, because a rule can have any name.
+function QuestionsLink({ alert: a }: { alert: Alert }) {
+  const teacher = useMay('teacher')
+  const model = a.labels?.model
+  if (!teacher || !model || !a.text.includes('wrong answer key')) return null
+  return (
+    <>
+      <a href={link(['items'], { model })}>Questions of {model}</a>,{' '}
+    </>
   )
 }
 

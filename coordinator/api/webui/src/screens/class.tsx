@@ -1,32 +1,29 @@
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { ApiError } from '../lib/api'
 import {
+  type ClassGrid,
   cleanIds,
-  due,
-  enoughAnswers,
   formatIds,
   gridOf,
   needingHelp,
   parseIds,
   readStandings,
-  type Standing,
-  type Summary,
-  weakBelow,
 } from '../lib/class'
-import { count, percent, plural } from '../lib/format'
+import { count, plural } from '../lib/format'
 import type { Live } from '../lib/live'
+import { due, enoughAnswers, type Standing, withStatus } from '../lib/progress'
 import { link, type Route } from '../lib/route'
-import { useSkillName, WithSkillNames } from '../lib/skill-names'
+import { WithSkillNames } from '../lib/skill-names'
 import { Hint, Loaded } from '../ui/hint'
-import { type Column, Table } from '../ui/table'
-import { Heatmap, StudentLink } from './class-heatmap'
+import { Heatmap } from './class-heatmap'
+import { DueForReview, HardestSkills, NeedsHelp } from './class-lists'
 import {
   DateChoice,
   EstimatedBy,
   futureDay,
+  listOf,
   ModelChoice,
   noAnswersMeans,
-  Share,
   today,
 } from './student-parts'
 
@@ -39,6 +36,7 @@ export function ClassScreen({ route }: { route: Route }) {
   const list = formatIds(ids)
   const [editing, setEditing] = useState(false)
   const [looks, setLooks] = useState(0)
+  const [hasForecast, setHasForecast] = useState(false)
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
     const typed = parseIds(String(new FormData(event.currentTarget as HTMLFormElement).get('ids')))
@@ -55,7 +53,7 @@ export function ClassScreen({ route }: { route: Route }) {
         {ids.length > 0 && (
           <div class="actions filter">
             <ModelChoice model={model} />
-            <DateChoice date={date} />
+            {(hasForecast || date) && <DateChoice date={date} />}
             <button type="button" aria-expanded={editing} onClick={() => setEditing(!editing)}>
               Edit student list
             </button>
@@ -77,7 +75,13 @@ export function ClassScreen({ route }: { route: Route }) {
         </form>
       )}
       {ids.length > 0 ? (
-        <Standings key={`${looks} ${model} ${at} ${list}`} ids={ids} model={model} at={at} />
+        <Standings
+          key={`${looks} ${model} ${at} ${list}`}
+          ids={ids}
+          model={model}
+          at={at}
+          loaded={(grid) => setHasForecast(!grid.isTimeless)}
+        />
       ) : (
         <Hint title="Paste a column of student IDs from your spreadsheet">
           This page shows which skills to teach again and which students need help. Bookmark it to save the
@@ -88,93 +92,79 @@ export function ClassScreen({ route }: { route: Route }) {
   )
 }
 
+interface StandingsProps {
+  ids: string[]
+  model: string
+  at: string
+  loaded: (grid: ClassGrid) => void
+}
+
 // Every lookup is recorded in the audit trail, so Standings reloads only at the user's request.
-function Standings({ ids, model, at }: { ids: string[]; model: string; at: string }) {
-  const [read, setRead] = useState<Live<Standing[]>>({})
+function Standings({ ids, model, at, loaded }: StandingsProps) {
+  const [read, setRead] = useState<Live<{ all: Standing[]; grid: ClassGrid }>>({})
   useEffect(() => {
-    readStandings(ids, model, futureDay(at) && at).then(
-      (value) => setRead({ value }),
-      (error: ApiError) => setRead({ error }),
-    )
+    const show = (all: Standing[]) => {
+      const grid = gridOf(all)
+      setRead({ value: { all, grid } })
+      loaded(grid)
+    }
+    readStandings(ids, model, futureDay(at) && at).then(show, (error: ApiError) => setRead({ error }))
   }, [])
-  return <Loaded live={read}>{(all) => <Overview all={all} model={model} at={at} />}</Loaded>
+  return <Loaded live={read}>{(value) => <Overview {...value} model={model} at={at} />}</Loaded>
 }
 
-// few is the maximum number of names in a sentence or a short list.
-const few = 5
-
-const below = `below ${percent(weakBelow).replace(' ', '\u00A0')}`
-
-function listOf(names: string[]): string {
-  const more = names.length - few
-  return more > 1 ? `${names.slice(0, few).join(', ')} and ${count(more)} more` : names.join(', ')
+interface OverviewProps {
+  all: Standing[]
+  grid: ClassGrid
+  model: string
+  at: string
 }
 
-// weakOf says how many of a student's skills, or of a skill's students, are weak.
-function weakOf(s: Summary, noun: string): string {
-  return `${count(s.weak.length)} of ${plural(s.shares.size, noun)} ${below}`
-}
-
-// Reviews lists the students whose learned skills are now due for review, for example after a holiday.
-function Reviews({ all }: { all: Standing[] }) {
-  const students = all.filter((s) => Object.values(s.mastery ?? {}).some((m) => m.status === due))
-  if (students.length === 0) return null
+// Overview shows a class today, or on a later date.
+function Overview({ all, grid, model, at }: OverviewProps) {
+  if (grid.students.length === 0) return <Notes all={all} />
+  const day = grid.isTimeless ? '' : futureDay(at)
+  const needy = needingHelp(grid)
+  const returning = grid.students.filter((s) => withStatus(s.skills, due).length > 0)
+  const total = plural(grid.students.length, 'student')
   return (
-    <p class="note wait">
-      <strong>Due for review:</strong> {listOf(students.map((s) => s.student))}. Their chances on skills that
-      they had learned have fallen during a break.
-    </p>
+    <>
+      <section class={needy.length > 0 ? 'takeaway help' : 'takeaway'}>
+        <h2>
+          {needy.length === 0
+            ? 'No student needs help'
+            : `${count(needy.length)} of ${total} ${needy.length === 1 ? 'needs' : 'need'} help: `}
+          <strong>{listOf(needy.map((s) => s.student))}</strong>
+        </h2>
+        {returning.length > 0 && (
+          <p>
+            {plural(returning.length, 'student')} {returning.length === 1 ? 'has' : 'have'} skills that are{' '}
+            {due}.
+          </p>
+        )}
+        {day && <p>This is a forecast for {day}. It assumes no practice before that date.</p>}
+        <p class="dim">
+          {total} · {plural(grid.skills.length, 'skill')}
+          <EstimatedBy models={all.map((s) => (s.answers > 0 ? s.model : null))} />
+        </p>
+      </section>
+      <Notes all={all} />
+      <NeedsHelp students={needy} model={model} at={at} />
+      <DueForReview students={returning} model={model} at={at} />
+      <Heatmap grid={grid} model={model} at={at} />
+      <HardestSkills skills={grid.skills} />
+    </>
   )
 }
 
-// Overview shows the chances of a class today, or on a later date.
-function Overview({ all, model, at }: { all: Standing[]; model: string; at: string }) {
-  const grid = useMemo(() => gridOf(all), [all])
-  const nameOf = useSkillName()
-  const day = futureDay(at)
+// Notes names the students whose state is missing or uncertain.
+function Notes({ all }: { all: Standing[] }) {
   const beginners = all.filter((s) => s.answers > 0 && s.answers < enoughAnswers).map((s) => s.student)
   const unknown = all.filter((s) => s.answers === 0).map((s) => s.student)
   const failed = all.filter((s) => s.answers > 0 && !s.model)
   const guessed = all.filter((s) => s.beyond_data).map((s) => s.student)
-  const weakest = grid.skills[0]
-  const shortList = (title: string, rows: Summary[], head: string, name: Column<Summary>['cell']) => (
-    <section>
-      <h2>{title}</h2>
-      {rows.length === 0 ? (
-        <p class="dim">None so far.</p>
-      ) : (
-        <Table
-          caption={title}
-          id={(s) => s.name}
-          rows={rows.slice(0, few)}
-          columns={[
-            { head, main: true, cell: name },
-            { head: 'Average chance', num: true, cell: (s) => <Share of={s.mean} /> },
-          ]}
-        />
-      )}
-    </section>
-  )
   return (
     <>
-      {weakest && (
-        <section class="takeaway">
-          <h2>
-            The weakest skill {at && (day ? `on ${day} ` : 'today ')}is{' '}
-            <strong>{nameOf(weakest.name)}</strong>
-          </h2>
-          <p>
-            Its average chance is {percent(weakest.mean)}, with {weakOf(weakest, 'student')}
-            {weakest.weak.length > 0 && `: ${listOf(weakest.weak)}`}.
-            {day && ' This forecast assumes no practice before that date.'}
-          </p>
-          <p class="dim">
-            {plural(grid.students.length, 'student')} · {plural(grid.skills.length, 'skill')}
-            <EstimatedBy models={all.map((s) => (s.answers > 0 ? s.model : null))} />
-          </p>
-        </section>
-      )}
-      <Reviews all={all} />
       {unknown.length > 0 && (
         <p class="note wait">
           <strong>No answers from {plural(unknown.length, 'ID')}:</strong> {unknown.join(', ')}.{' '}
@@ -197,25 +187,6 @@ function Overview({ all, model, at }: { all: Standing[]; model: string; at: stri
         <p class="fault" role="alert">
           No estimate for {listOf(failed.map((s) => s.student))}: {failed[0]?.why}
         </p>
-      )}
-      {weakest && (
-        <>
-          <div class="halves">
-            {shortList('Weakest skills', grid.skills, 'Skill', (s) => (
-              <>
-                {nameOf(s.name)}
-                <small>{weakOf(s, 'student')}</small>
-              </>
-            ))}
-            {shortList('Students who need the most help', needingHelp(grid, all), 'Student', (s) => (
-              <>
-                <StudentLink id={s.name} model={model} at={at} />
-                <small>{weakOf(s, 'skill')}</small>
-              </>
-            ))}
-          </div>
-          <Heatmap grid={grid} model={model} at={at} />
-        </>
       )}
     </>
   )

@@ -118,6 +118,7 @@ const meanings: Record<string, string> = {
   student: 'the student who answered (IDs are masked)',
   item: 'the question',
   skill: 'the skill that the question tests',
+  skill_name: 'the display name of the skill',
   correct: 'whether the answer is correct',
   'correct.equals': 'the correct answer',
   time: 'timestamp or sequence number',

@@ -7,6 +7,7 @@ import { useOnce } from '../lib/live'
 import { link } from '../lib/route'
 import { save } from '../lib/save'
 import { useMay } from '../lib/session'
+import { namerOf } from '../lib/skill-names'
 import type { EvaluationReport, Job, JobResult } from '../lib/types'
 import { Act } from '../ui/act'
 import { Scroll } from '../ui/scroll'
@@ -90,8 +91,10 @@ export function Groups({ result: r }: { result: JobResult }) {
 }
 
 // TestedSkills shows the model's test metrics for each skill.
-export function TestedSkills({ report: { skills, skills_left_out: leftOut } }: { report: JobReport }) {
+export function TestedSkills({ report }: { report: JobReport }) {
+  const { skills, skills_left_out: leftOut } = report
   if (!skills) return null
+  const nameOf = namerOf(report.skill_names)
   const column = (
     head: string,
     value: (s: TestedSkill) => number | undefined,
@@ -114,7 +117,7 @@ export function TestedSkills({ report: { skills, skills_left_out: leftOut } }: {
           id={(s) => s.skill}
           rows={skills}
           columns={[
-            { head: 'Skill', main: true, cell: (s) => s.skill, sort: (s) => s.skill },
+            { head: 'Skill', main: true, cell: (s) => nameOf(s.skill), sort: (s) => nameOf(s.skill) },
             column(
               'AUC',
               (s) => s.auc,

@@ -17,6 +17,7 @@ import { Members, Stages } from './job-stages'
 import { Trials } from './job-trials'
 import { Warnings } from './job-warnings'
 import { EditMarks, Star } from './marks'
+import { MasteryTarget } from './mastery-target'
 import { StageGraph } from './stage-graph'
 import { StudentGroupTables } from './student-groups'
 
@@ -117,6 +118,7 @@ function Overview({ job }: { job: Job }) {
   return (
     <>
       <Result job={job} />
+      <MasteryTarget result={job.result} />
       <div class="halves">
         <div class="column">
           <section>

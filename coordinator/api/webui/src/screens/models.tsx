@@ -1,14 +1,15 @@
 import { path, write } from '../lib/api'
 import { decimal, fromNow, moment } from '../lib/format'
-import { useLive, useNow } from '../lib/live'
+import { useLive, useNow, useOnce } from '../lib/live'
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
-import type { Deployment, Model, ModelView, Version } from '../lib/types'
+import type { Deployment, Job, Model, ModelView, Version } from '../lib/types'
 import { Ask } from '../ui/ask'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { rollbackOf } from './deploy-actions'
+import { MasteryTarget } from './mastery-target'
 import { History } from './model-history'
 import { Promote } from './promote'
 import { VersionScreen } from './version'
@@ -145,11 +146,17 @@ function ModelScreen({ name }: { name: string }) {
                 : []),
             ]}
           />
+          <ProductionTarget version={m.list.find((v) => v.version === m.production)} />
           <History model={m.name} />
         </>
       )}
     </Loaded>
   )
+}
+
+function ProductionTarget({ version: v }: { version: Version | undefined }) {
+  const job = useOnce<Job>(v?.job && !v.starter ? path('jobs', v.job) : undefined).value
+  return v && job ? <MasteryTarget result={job.result} of={`version ${v.version}`} /> : null
 }
 
 function RollBack({ model: m }: { model: ModelView }) {

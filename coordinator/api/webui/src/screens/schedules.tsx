@@ -74,7 +74,7 @@ function Upcoming({ schedule: s }: { schedule: Schedule }) {
       <p>
         Next run <strong>{fromNow(s.next_ms, now)}</strong>{' '}
         <span class="dim">
-          <code>{s.when.cron}</code>, time zone {zone}
+          (cron <code>{s.when.cron}</code>, time zone {zone})
         </span>
       </p>
       <ol class="times" aria-label={`Next runs of ${s.name}`}>

@@ -22,7 +22,7 @@ export function gainOf(s: SkillMeasures): number | undefined {
 
 // sortSkills returns the skills whose name contains `text`, in the given order. When sorting by AUC or gain,
 // skills without an AUC come last.
-export function sortSkills(skills: SkillMeasures[], text: string, order: Order): SkillMeasures[] {
+export function sortSkills<T extends SkillMeasures>(skills: T[], text: string, order: Order): T[] {
   const wanted = text.trim().toLowerCase()
   const rank = {
     answers: (s: SkillMeasures) => -s.answers,
@@ -39,14 +39,16 @@ interface Props {
   skills: SkillMeasures[]
   leftOut: number
   names: [candidate: string, baseline: string]
+  nameOf: (skill: string) => string
 }
 
 // SkillTable shows how well both models predict the answers to each skill.
-export function SkillTable({ skills, leftOut, names }: Props) {
+export function SkillTable({ skills, leftOut, names, nameOf }: Props) {
   const [text, setText] = useState('')
   const [order, setOrder] = useState<Order>('answers')
   const [all, setAll] = useState(false)
-  const found = sortSkills(skills, text, order)
+  const named = skills.map((s) => ({ ...s, id: s.skill, skill: nameOf(s.skill) }))
+  const found = sortSkills(named, text, order)
   const shown = all ? found : found.slice(0, few)
   return (
     <section>
@@ -71,7 +73,7 @@ export function SkillTable({ skills, leftOut, names }: Props) {
       )}
       <Table
         caption="Both models by skill"
-        id={(s) => s.skill}
+        id={(s) => s.id}
         rows={shown}
         columns={[
           { head: 'Skill', main: true, cell: (s) => s.skill },

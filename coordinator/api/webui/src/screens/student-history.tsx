@@ -1,5 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
 import { moment, percent, plural } from '../lib/format'
+import type { Skill } from '../lib/progress'
 import { useSkillName } from '../lib/skill-names'
 import { sortRows } from '../lib/sort'
 import type { Student } from '../lib/types'
@@ -7,21 +8,30 @@ import { Curve } from '../ui/curve'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { calendarDay, FirstRows } from './student-parts'
-import type { Skill } from './student-skills'
 
 type Answer = Student['history'][number]
 
 // stepsOf returns a skill's chance before each answer, oldest first. Each value is repeated until the next
-// answer on that skill.
-export function stepsOf(answers: Answer[], skill: string): (number | null)[] {
+// answer on that skill. The last value is the current chance, so the chart's legend agrees with the table.
+export function stepsOf(answers: Answer[], skill: Pick<Skill, 'name' | 'p'>): (number | null)[] {
   let last: number | null = null
-  return answers.map((h) => {
-    if (h.skill === skill) last = h.p ?? last
+  const before = answers.map((h) => {
+    if (h.skill === skill.name) last = h.p ?? last
     return last
   })
+  return [...before, skill.p ?? null]
 }
 
 const mostLines = 3
+
+// firstDateMs is the start of 1990. An earlier time only gives the order of the answers.
+const firstDateMs = Date.UTC(1990, 0)
+
+// timeOf returns the time of an answer in milliseconds, or 0 if it has none.
+function timeOf(h: Answer): number {
+  const ms = h.time_us / 1_000
+  return ms >= firstDateMs ? ms : 0
+}
 
 // History shows a student's answers as a chart and a list, optionally filtered by skill.
 export function History({ student: s, skills }: { student: Student; skills: Skill[] }) {
@@ -29,10 +39,12 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
   const nameOf = useSkillName()
   const answers = useMemo(() => s.history.filter((h) => !chosen || h.skill === chosen), [s, chosen])
   const old = answers.toReversed()
-  const drawn = chosen ? [chosen] : skills.slice(0, mostLines).map((k) => k.name)
-  const days = new Set(
-    [old[0], answers[0]].flatMap((h) => (h?.time_us ? calendarDay(h.time_us / 1_000) : [])),
-  )
+  const drawn = chosen ? skills.filter((k) => k.name === chosen) : skills.slice(0, mostLines)
+  const x = old.map((h, k) => (chosen ? k : h.at) + 1)
+  const next = (x.at(-1) ?? 0) + 1
+  const practised = new Set([...skills.map((k) => k.name), ...s.history.map((h) => h.skill)])
+  const times = old.map(timeOf).filter(Boolean)
+  const days = new Set([...times.slice(0, 1), ...times.slice(-1)].map(calendarDay))
   return (
     <section>
       <div class="title">
@@ -41,9 +53,9 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
           Skill
           <select value={chosen} onChange={(e) => setChosen(e.currentTarget.value)}>
             <option value="">All skills</option>
-            {sortRows(skills, (k) => nameOf(k.name), false).map((k) => (
-              <option key={k.name} value={k.name}>
-                {nameOf(k.name)}
+            {sortRows([...practised], nameOf, false).map((skill) => (
+              <option key={skill} value={skill}>
+                {nameOf(skill)}
               </option>
             ))}
           </select>
@@ -53,16 +65,17 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
         {s.older ? 'Most recent' : 'Full history:'} {plural(answers.length, 'answer')}
         {days.size > 0 && `, ${[...days].join(' to ')}`}
       </p>
-      {s.model && old.length > 1 && (
+      {drawn.length > 0 && old.length > 1 && (
         <Curve
-          title={`Chance before each answer${chosen ? '' : ', in the weakest skills'}`}
-          x={old.map((h, k) => (chosen ? k : h.at) + 1)}
+          title={`Chance before each answer, and now${chosen ? '' : ', in the most urgent skills'}`}
+          x={[...x, next]}
+          xText={(at) => (at === next ? 'now' : String(at))}
           xLabel="Answer"
           yLabel="Chance"
           steps
           shares
           lines={drawn.map((skill, k) => ({
-            label: nameOf(skill),
+            label: nameOf(skill.name),
             dashed: k === 1,
             points: stepsOf(old, skill),
           }))}
@@ -77,6 +90,7 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
 
 function Answers({ answers }: { answers: Answer[] }) {
   const nameOf = useSkillName()
+  const time = { head: 'Time', num: true, wide: true, cell: (h: Answer) => moment(timeOf(h)) }
   return (
     <Table
       caption="Answers, newest first"
@@ -100,7 +114,7 @@ function Answers({ answers }: { answers: Answer[] }) {
           ),
         },
         { head: 'Chance before', num: true, cell: (h) => percent(h.p) },
-        { head: 'Time', num: true, wide: true, cell: (h) => moment((h.time_us ?? 0) / 1_000) },
+        ...(answers.some(timeOf) ? [time] : []),
       ]}
     />
   )

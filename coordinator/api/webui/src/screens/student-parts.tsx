@@ -2,16 +2,33 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { levelOf } from '../lib/class'
 import { count, moment, percent } from '../lib/format'
+import {
+  due,
+  learned,
+  learning,
+  type Progress,
+  recencyOf,
+  rightOf,
+  type Skill,
+  stuck,
+  withStatus,
+} from '../lib/progress'
 import { link, setQuery } from '../lib/route'
 import { useMay } from '../lib/session'
-import { useServedModels } from '../lib/skill-names'
+import { useServedModels, useSkillName } from '../lib/skill-names'
 import type { Student } from '../lib/types'
-import { Bar } from '../ui/bar'
 
+export const statusMeans = {
+  [stuck]: 'At least half of the last 10 answers are wrong, and they show no progress.',
+  [due]: 'The skill was learned, but the student has probably forgotten some of it during a break.',
+  [learning]: 'The answers do not yet confirm that the skill is learned.',
+  [learned]: 'The recent answers are too good to be guesses, and the model expects that to last.',
+}
 export const chanceMeans =
-  "The model's estimate that the next answer on the skill is correct. It weighs the student's answers on this and related skills, how hard the skill is, and the time since the last practice."
+  "The model's estimate that the next answer is correct. It also depends on other skills and on how hard the skill is, so it can be high after few correct answers."
+export const longRunMeans =
+  'A skill is learned only after a long run of correct answers, because the training data does not support the target accuracy.'
 export const guessMeans = 'The training data has too few answers after such a long break.'
 export const noAnswersMeans =
   'The student may be new, or may have answers only in another course. Otherwise, check the spelling: IDs are case-sensitive.'
@@ -78,24 +95,47 @@ export function EstimatedBy({ models }: { models: Student['model'][] }) {
   )
 }
 
-const tones = { weak: 'bad', fair: 'fair', strong: 'good' }
-
-// Share shows a chance, in the colour of its level.
-export function Share({ of }: { of: number | undefined }) {
-  return of === undefined ? <>–</> : <Bar share={of} label={percent(of)} tone={tones[levelOf(of)]} />
+// Chance shows a skill's chance, and marks it if it is uncertain.
+export function Chance({ of: k }: { of: Skill | undefined }) {
+  return (
+    <span class="dim" title={k?.isUncertain ? guessMeans : undefined}>
+      {percent(k?.p)}
+      {k?.isUncertain && <em> uncertain</em>}
+    </span>
+  )
 }
 
-// Chance shows a chance, and marks it if it is only a guess.
-export function Chance({ of, guess }: { of: number | undefined; guess: boolean }) {
+// fewNames is the number of names to which a long list is shortened.
+const fewNames = 4
+
+export function listOf(names: string[], separator = ', '): string {
+  const more = names.length - fewNames
+  if (more <= 1) return names.join(separator)
+  return `${names.slice(0, fewNames).join(separator)} and ${count(more)} more`
+}
+
+// HelpReasons says with which skills a student needs help, and why.
+export function HelpReasons({ of: { helpWith, struggle } }: { of: Progress }) {
+  const nameOf = useSkillName()
+  const stuckOn = withStatus(helpWith, stuck)
+  const shown = stuckOn.length > fewNames + 1 ? stuckOn.slice(0, fewNames) : stuckOn
+  const struggling = helpWith.filter((k) => struggle?.skills?.includes(k.name)).map((k) => nameOf(k.name))
   return (
-    <>
-      <Share of={of} />
-      {guess && of !== undefined && (
-        <span class="guess" title={guessMeans}>
-          uncertain
-        </span>
+    <ul class="help-reasons">
+      {struggle && (
+        <li>
+          Only {struggle.correct} of the last {struggle.answers} answers are correct, across{' '}
+          <strong>{listOf(struggling, '; ')}</strong>. The student may be guessing.
+        </li>
       )}
-    </>
+      {shown.map((k) => (
+        <li key={k.name}>
+          Stuck on <strong>{nameOf(k.name)}</strong>:{' '}
+          {[`${rightOf(k)} correct`, recencyOf(k)].filter(Boolean).join(' · ')}
+        </li>
+      ))}
+      {shown.length < stuckOn.length && <li>Stuck on {count(stuckOn.length - shown.length)} more skills</li>}
+    </ul>
   )
 }
 

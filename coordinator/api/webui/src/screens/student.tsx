@@ -3,14 +3,15 @@ import { path } from '../lib/api'
 import { attemptCommand } from '../lib/command'
 import { plural } from '../lib/format'
 import { useOnce } from '../lib/live'
+import { progressOf } from '../lib/progress'
 import { link, type Route } from '../lib/route'
 import { WithSkillNames } from '../lib/skill-names'
 import type { Student } from '../lib/types'
 import { Hint, Loaded } from '../ui/hint'
 import { History } from './student-history'
-import { ModelChoice, noAnswersMeans } from './student-parts'
-import { Repeat } from './student-repeat'
-import { Skills, skillsOf } from './student-skills'
+import { DateChoice, futureDay, ModelChoice, noAnswersMeans } from './student-parts'
+import { Skills } from './student-skills'
+import { Summary } from './student-summary'
 
 // StudentScreen shows one student. The user must type the ID, because lists contain only masked IDs.
 export function StudentScreen({ route }: { route: Route }) {
@@ -61,7 +62,8 @@ const mostAnswers = 20_000
 // Every lookup is recorded in the audit trail, so One reloads only at the user's request. The server must
 // recompute a long history, so the recent answers are shown until the full history arrives.
 function One({ id, model, date }: { id: string; model: string; date: string }) {
-  const pathOf = (limit: number) => `${path('students', id)}?${new URLSearchParams({ model })}&limit=${limit}`
+  const pathOf = (limit: number) =>
+    `${path('students', id)}?${new URLSearchParams({ model, progress: 'true' })}&limit=${limit}`
   const recent = useOnce<Student>(pathOf(recentAnswers))
   const whole = useOnce<Student>(recent.value?.older ? pathOf(mostAnswers) : undefined).value
   return (
@@ -82,21 +84,38 @@ function One({ id, model, date }: { id: string; model: string; date: string }) {
   )
 }
 
+// Known shows a student's state today, or its forecast for a date. `path` is the student's API path, with a query.
 function Known({ student: s, path, date }: { student: Student; path: string; date: string }) {
-  const skills = useMemo(() => skillsOf(s), [s])
+  const today = useMemo(() => progressOf(s).skills, [s])
+  const hasForecast = Boolean(s.model) && !s.progress?.timeless
+  const day = hasForecast ? futureDay(date) : ''
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
+  const forecast = useOnce<Student>(day ? `${path}&${new URLSearchParams({ at: date, zone })}` : undefined)
+  const show = (then: Student) => {
+    if (!then.model) {
+      return (
+        <p class="note">
+          {plural(then.answers, 'answer')}, but no estimate: {then.why || 'no model is serving'}
+        </p>
+      )
+    }
+    const progress = progressOf(then)
+    return (
+      <>
+        <Summary student={then} progress={progress} day={day} />
+        <Skills student={s} today={today} skills={progress.skills} day={day} />
+      </>
+    )
+  }
   return (
     <>
-      {s.model ? (
-        <>
-          <Repeat student={s} skills={skills} path={path} date={date} />
-          <Skills student={s} skills={skills} />
-        </>
-      ) : (
-        <p class="note">
-          {plural(s.answers, 'answer')}, but no estimate: {s.why || 'no model is serving'}
-        </p>
+      {hasForecast && (
+        <div class="filter">
+          <DateChoice date={date} />
+        </div>
       )}
-      <History student={s} skills={skills} />
+      <Loaded live={day ? forecast : { value: s }}>{show}</Loaded>
+      <History student={s} skills={today} />
     </>
   )
 }

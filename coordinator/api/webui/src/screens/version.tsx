@@ -1,7 +1,9 @@
 import { path } from '../lib/api'
+import type { JobReport } from '../lib/findings'
 import { useLive, useOnce } from '../lib/live'
 import { link } from '../lib/route'
-import type { Evaluation, EvaluationReport, Job, VersionView } from '../lib/types'
+import { namerOf } from '../lib/skill-names'
+import type { Evaluation, EvaluationReport, Job, SkillNames, VersionView } from '../lib/types'
 import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { AnswerGroupTables } from './answer-groups'
@@ -9,6 +11,7 @@ import { Calibration } from './calibration'
 import { Warnings } from './job-warnings'
 import { Lineage } from './lineage'
 import { LiveAnswers } from './live-answers'
+import { MasteryTarget } from './mastery-target'
 import { MeasureTable } from './measures'
 import { OverlapNote } from './overlap'
 import { Verdict } from './promote'
@@ -100,13 +103,18 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
           ]}
         />
       </section>
-      <Curves version={v} names={names} />
+      {job && <MasteryTarget result={job.result} />}
+      <Curves version={v} job={e.job} names={names} />
     </>
   )
 }
 
 // Curves loads the full evaluation report and shows its plots and tables.
-function Curves({ version: v, names }: { version: VersionView; names: [string, string] }) {
+function Curves({ version: v, job, names }: { version: VersionView; job: string; names: [string, string] }) {
+  // A deployed model has the newest names. The job has names even if the model is not deployed.
+  const newest = useOnce<SkillNames>(`/v1/skills?${new URLSearchParams({ model: v.model })}`).value?.names
+  const trained = useOnce<JobReport>(path('jobs', job, 'report')).value?.skill_names
+  const nameOf = namerOf({ ...trained, ...newest })
   const report = useOnce<EvaluationReport>(path('models', v.model, 'versions', v.version, 'evaluation'))
   return (
     <Loaded live={report}>
@@ -118,7 +126,7 @@ function Curves({ version: v, names }: { version: VersionView; names: [string, s
           </div>
           <StudentGroupTables groups={student_groups} />
           {groups && <AnswerGroupTables groups={groups} title="Performance by group" of="Test answers" />}
-          {skills && <SkillTable skills={skills} leftOut={leftOut ?? 0} names={names} />}
+          {skills && <SkillTable skills={skills} leftOut={leftOut ?? 0} names={names} nameOf={nameOf} />}
         </>
       )}
     </Loaded>

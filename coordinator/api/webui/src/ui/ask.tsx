@@ -5,7 +5,7 @@ export interface Field {
   label: string
   value?: string | undefined
   choices?: [value: string, label: string][]
-  type?: 'date' | 'number' | 'password'
+  type?: 'date' | 'datetime-local' | 'number' | 'password'
   limits?: { min?: string | number; max?: string | number }
   optional?: boolean
 }

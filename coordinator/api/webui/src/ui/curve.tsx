@@ -19,6 +19,7 @@ interface Props {
   height?: number
   legend?: boolean
   xLabel?: string
+  xText?: (x: number) => string // formats x in the legend and the tooltip
   yLabel?: string // omit it if the title already names the values
   days?: boolean // x counts days since 1970
   marks?: number[] // values of x that get a vertical line, such as those where a metric is NaN
@@ -95,7 +96,8 @@ function options(props: { current: Props }, width: number): uPlot.Options {
   const p = props.current
   const xLabel = p.xLabel ?? (p.days ? 'Day' : 'Epoch')
   const dayOf = (x: number) => dayNames.format(x * 86_400_000)
-  const place = (x: number) => (p.days ? dayOf(x) : `${xLabel.toLowerCase()} ${x}`)
+  const place = (x: number) =>
+    p.days ? dayOf(x) : `${xLabel.toLowerCase()} ${props.current.xText?.(x) ?? x}`
   const text = (v: number, digits: number) => p.text?.(v) ?? (p.shares ? percent(v) : v.toFixed(digits))
   const axis = {
     stroke: styleOf('--dim'),
@@ -136,6 +138,9 @@ function options(props: { current: Props }, width: number): uPlot.Options {
     series: [
       {
         label: xLabel,
+        ...(p.xText && {
+          value: (_: uPlot, x: number | null) => (x === null ? '–' : (props.current.xText?.(x) ?? x)),
+        }),
         ...(p.days && { value: (_: uPlot, x: number | null) => (x === null ? '–' : dayOf(x)) }),
       },
       ...p.lines.map((l, k) => ({

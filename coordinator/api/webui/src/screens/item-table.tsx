@@ -1,0 +1,84 @@
+import { count, decimal, percent } from '../lib/format'
+import { useSkillName } from '../lib/skill-names'
+import type { Schemas } from '../lib/types'
+import { State } from '../ui/state'
+import { Table } from '../ui/table'
+import { type Resolution, Resolve, verdictOf } from './item-resolution'
+
+export type Item = Schemas['ItemReport'] & {
+  item: string
+  reason?: string
+  resolution: Resolution | undefined
+}
+
+const findingNames: Record<string, string> = {
+  wrong_key: 'key probably wrong',
+  worth_checking: 'worth checking',
+  easier: 'became easier',
+  harder: 'became harder',
+  no_discrimination: 'does not discriminate',
+}
+
+const logits = (value: number) => decimal(value, 1).replace('-0.0', '0.0')
+
+function Estimate({ of, text }: { of: Schemas['Estimate']; text: (value: number) => string }) {
+  return (
+    <div>
+      {text(of.value)}{' '}
+      <small class="interval">
+        ({text(of.low)} to {text(of.high)})
+      </small>
+    </div>
+  )
+}
+
+interface Props {
+  items: Item[]
+  chosen: string | undefined
+  choose: (item: string) => void
+  model: string
+  mayResolve: boolean
+  changed: () => void
+}
+
+export function ItemTable({ items, chosen, choose, model, mayResolve, changed }: Props) {
+  const nameOf = useSkillName()
+  const question = (i: Item) => (
+    <>
+      <button type="button" class="quiet" onClick={() => choose(i.item)}>
+        {i.item}
+      </button>
+      <small>{nameOf(i.skill)}</small>
+    </>
+  )
+  const finding = (i: Item) => (
+    <div class="finding">
+      {i.finding && (
+        <State
+          of={i.finding === 'wrong_key' ? 'failed' : 'warned'}
+          text={findingNames[i.finding] ?? i.finding}
+        />
+      )}
+      <p>{i.finding ? i.reason || i.text : 'None'}</p>
+      {i.resolution && <p class="dim">Resolved: {verdictOf(i.resolution)}</p>}
+      {mayResolve && i.finding && <Resolve model={model} item={i.item} hasFinding changed={changed} />}
+    </div>
+  )
+  return (
+    <Table
+      caption="Questions"
+      cards
+      id={(i) => i.item}
+      marked={chosen}
+      rows={items}
+      columns={[
+        { head: 'Question', main: true, cell: question },
+        { head: 'Finding', cell: finding },
+        { head: 'Students', num: true, cell: (i) => count(i.students) },
+        { head: 'Correct', num: true, cell: (i) => <Estimate of={i.correct} text={percent} /> },
+        { head: 'Difficulty', num: true, cell: (i) => <Estimate of={i.difficulty} text={logits} /> },
+        { head: 'Discrimination', num: true, cell: (i) => <Estimate of={i.discrimination} text={logits} /> },
+      ]}
+    />
+  )
+}
