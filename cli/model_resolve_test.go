@@ -60,7 +60,8 @@ type brokenCourse struct {
 
 func newBrokenCourse(t *testing.T, hasDates bool) *brokenCourse {
 	t.Helper()
-	c := &brokenCourse{scoringCluster: &scoringCluster{t: t, at: "2026-01-01"}, hasDates: hasDates}
+	future := time.Now().Add(72 * time.Hour).UTC().Format(time.DateOnly)
+	c := &brokenCourse{scoringCluster: &scoringCluster{t: t, at: future}, hasDates: hasDates}
 	random := rand.New(rand.NewPCG(1, 2))
 	for k := range 200 {
 		c.exported = append(c.exported, drawAnswers(random, fmt.Sprint("e", k), time.Date(2025, time.March, 1+k%20, 0, 0, 0, 0, time.UTC)))
@@ -299,6 +300,9 @@ func TestModelResolve_RunsRecordTheirExclusions(t *testing.T) {
 	reproduce(t, c.cluster.URL(), "tutor@2", 0, "")
 	reproduce(t, c.cluster.URL(), "tutor@1", 0, "")
 
+	for _, model := range []string{"tutor", "other", "clean"} {
+		c.run("deploy", "stop", model) // a certificate waits for the replicas of old versions
+	}
 	c.run("student", "forget", "e0")
 	var certificate outcome
 	until(t, "a certificate", func() bool {
