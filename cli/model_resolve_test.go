@@ -320,7 +320,7 @@ func TestModelResolve_RunsRecordTheirExclusions(t *testing.T) {
 	if hashOf(t, broken) == clean {
 		t.Error("the wrong key has not changed the weights, so the test shows nothing")
 	}
-	trail := c.run("operator", "audit", "list", "-o", "json").out
+	trail := c.run("audit", "tail", "-o", "json").out
 	for _, action := range []string{"resolve_item", "undo_resolution"} {
 		if !strings.Contains(trail, action) {
 			t.Errorf("the audit trail lacks %s", action)

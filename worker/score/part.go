@@ -33,7 +33,7 @@ type partScorer struct {
 	header scores.Header
 
 	excluded   exclusion.Set
-	extraction *lake.Extraction // converts times for excluded
+	extraction lake.Extraction // converts times for excluded
 
 	out      *scores.Writer
 	events   []dataplane.Event   // the current student's events

@@ -55,11 +55,12 @@ func runScore(ctx context.Context, env task.Env, a wire.Assignment, erased datap
 		header: scores.Header{Model: set.Model, Version: set.Selected.Version, At: set.At, Mask: data.Mask},
 	}
 	p.excluded = set.Exclude
-	p.extraction = &lake.Extraction{}
 	if hash := a.Stage.Inputs["extraction"]; hash != "" {
-		if p.extraction, err = lake.ReadExtraction(ctx, env.Blobs, hash); err != nil {
+		extraction, err := lake.ReadExtraction(ctx, env.Blobs, hash)
+		if err != nil {
 			return r, err
 		}
+		p.extraction = *extraction
 	}
 	if a.Stage.CodeVersion() < stagekind.VersionAt(stagekind.Score, stagekind.MasteryEvidence) {
 		p.header.Format = scores.FormatWithoutStatus

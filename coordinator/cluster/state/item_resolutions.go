@@ -17,7 +17,7 @@ func resolutionsOwner(r *wire.ItemResolution) wire.CourseResolutions {
 	return wire.CourseResolutions{Model: r.Model}
 }
 
-// resolveItem adds a resolution. A dismissal replaces an earlier dismissal of the same item. Exclusions accumulate, so that
+// resolveItem adds a resolution of a finding in the item report. A dismissal replaces an earlier dismissal of the same item. Exclusions accumulate, so that
 // undoing the newest exclusion restores the previous exclusion.
 func (t *tx) resolveItem(c wire.ResolveItem) (string, *wire.Error) {
 	r := c.Resolution
@@ -44,7 +44,7 @@ func (t *tx) resolveItem(c wire.ResolveItem) (string, *wire.Error) {
 	return r.ID, nil
 }
 
-// undoResolution deletes a resolution.
+// undoResolution deletes a resolution of a finding in the item report.
 func (t *tx) undoResolution(c wire.UndoResolution) (string, *wire.Error) {
 	had, k := (&View{txn: t.Txn}).findResolution(c.ID)
 	if had == nil {
