@@ -320,12 +320,10 @@ func TestModelResolve_RunsRecordTheirExclusions(t *testing.T) {
 	if hashOf(t, broken) == clean {
 		t.Error("the wrong key has not changed the weights, so the test shows nothing")
 	}
-	trail := c.run("audit", "tail", "-o", "json").out
-	for _, action := range []string{"resolve_item", "undo_resolution"} {
-		if !strings.Contains(trail, action) {
-			t.Errorf("the audit trail lacks %s", action)
-		}
-	}
+	until(t, "the audit records", func() bool {
+		trail := c.run("audit", "tail", "--since", "1h", "-o", "json").out
+		return strings.Contains(trail, "resolve_item") && strings.Contains(trail, "undo_resolution")
+	})
 }
 
 func TestModelResolve_ExportWithoutDatesLosesAllItsAnswers(t *testing.T) {
