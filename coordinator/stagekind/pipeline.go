@@ -131,13 +131,17 @@ const CheckedExports = 22
 // identity of their answers. It raised the version of the extract stage.
 const JoinedAnswers = 23
 
+// CheckedGuesses is the first feature level at which imports and extractions use the whole identity of students and answers,
+// and check a detected mapping against the data.
+const CheckedGuesses = 23
+
 // Curricula is the first feature level at which a model's manifest has a curriculum. It raised the version of the register
 // stage.
 const Curricula = 23
 
 var (
 	_ = define(Import, Definition{
-		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports, StudentGroups, CheckedExports},
+		Levels:  []int{1, 5, DataForms, LocalTimes, PlatformExports, StudentGroups, CheckedExports, CheckedGuesses},
 		Inputs:  contents{"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral},
 		Outputs: contents{"dataset": ContentDataset, "folds": ContentFolds},
 	})

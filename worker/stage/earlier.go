@@ -16,14 +16,7 @@ import (
 // an earlier extraction uses the earlier version. Rows that were already read may be gone from the source, so their
 // events and masked student IDs must stay unchanged. Names and the order of answers always follow the current rules.
 func (x *extractor) resolveRules(ctx context.Context) error {
-	switch version := x.a.Stage.CodeVersion(); {
-	case version >= checkedRules:
-		x.made.Rules = checkedRules
-	case version >= exportRules:
-		x.made.Rules = exportRules
-	case !x.unplaced:
-		x.made.Rules = min(version, timeRules) // all code versions from timeRules until just before exportRules convert rows identically
-	}
+	x.made.Rules = newestRules(x.a.Stage.CodeVersion())
 	if x.a.Stage.CodeVersion() >= joinRules {
 		x.made.JoinsByIdentity = x.hasHistory()
 		x.made.TimeZone = x.s.Columns.TimeZone
@@ -41,6 +34,22 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 	}
 	x.mask.AsWritten, x.rules = x.made.MasksAsWritten(), readingRules(stagekind.Extract, x.made.Rules)
 	return nil
+}
+
+// newestRules returns the first version of the extract stage that converts rows as the given version does. It returns 0 for the
+// versions before orderedRules.
+func newestRules(version int) int {
+	switch {
+	case version >= identityRules:
+		return identityRules
+	case version >= checkedRules:
+		return checkedRules
+	case version >= exportRules:
+		return exportRules
+	case version >= orderedRules:
+		return min(version, timeRules)
+	}
+	return 0
 }
 
 // addEarlierEvent copies an event from the previous extraction's dataset, unless its student is erased. It normalizes

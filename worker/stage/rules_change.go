@@ -33,6 +33,7 @@ type rulesCheck struct {
 	env    task.Env
 	a      wire.Assignment
 	s      wire.ExtractSettings
+	newest int // the rules by which a new extraction reads rows
 	result *wire.TaskResult
 	made   *lake.Extraction // the manifest of the extraction that result refers to
 }
@@ -43,14 +44,14 @@ func runExtractAndCompareRules(ctx context.Context, env task.Env, a wire.Assignm
 	if err != nil || r.Skip != "" || a.Stage.CodeVersion() < checkedRules || a.Stage.Inputs["recorded"] != "" {
 		return r, err
 	}
-	c := &rulesCheck{env: env, a: a, result: &r}
+	c := &rulesCheck{env: env, a: a, newest: newestRules(a.Stage.CodeVersion()), result: &r}
 	if c.s, err = settingsOf[wire.ExtractSettings](a.Stage); err != nil {
 		return r, err
 	}
 	if c.made, err = lake.ReadExtraction(ctx, env.Blobs, r.Outputs["extraction"]); err != nil {
 		return r, err
 	}
-	if c.made.Rules < checkedRules {
+	if c.made.Rules < c.newest {
 		err = c.checkContinued(ctx)
 	} else {
 		err = c.checkPrevious(ctx)
@@ -72,7 +73,7 @@ func (c *rulesCheck) checkPrevious(ctx context.Context) error {
 		return nil
 	}
 	previous, err := lake.ReadExtraction(ctx, c.env.Blobs, c.a.Previous)
-	if errors.Is(err, lake.ErrNotFound) || err == nil && previous.Rules >= checkedRules {
+	if errors.Is(err, lake.ErrNotFound) || err == nil && previous.Rules >= c.newest {
 		return nil
 	}
 	if err != nil {
@@ -94,10 +95,11 @@ func (c *rulesCheck) checkContinued(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	e, isFirst := c.made, base.ComparedRules < checkedRules
-	e.ComparedRules, e.Outdated = checkedRules, base.Outdated
+	e := c.made
+	e.ComparedRules = c.newest
+	e.Outdated = base.Outdated
 	if !e.Outdated && c.mayDiffer() {
-		if e.Outdated, err = c.compareRules(ctx, isFirst); err != nil {
+		if e.Outdated, err = c.compareRules(ctx, base.ComparedRules < c.newest); err != nil {
 			// The dataset itself is complete, so only warn. The next run compares the whole source.
 			c.env.Logger.Warn("cannot compare the reading rules", "error", err)
 			e.ComparedRules = 0
@@ -106,10 +108,11 @@ func (c *rulesCheck) checkContinued(ctx context.Context) error {
 	if c.result.Outputs["extraction"], err = lake.WriteExtraction(ctx, c.env.Blobs, e); err != nil {
 		return fmt.Errorf("write extraction: %w", err)
 	}
+	hasIgnoredJoins := max(base.Rules, base.ComparedRules) < checkedRules
 	switch p := c.s.Source.Postgres; {
 	case e.Outdated:
 		return c.warn(outdatedRulesWarning)
-	case isFirst && p.Mode != settings.PostgresFull && strings.Contains(strings.ToLower(p.Query), "join"):
+	case hasIgnoredJoins && p.Mode != settings.PostgresFull && strings.Contains(strings.ToLower(p.Query), "join"):
 		return c.warn(uncheckedJoinWarning)
 	}
 	return nil
@@ -129,7 +132,7 @@ func (c *rulesCheck) compareRules(ctx context.Context, whole bool) (differ bool,
 			return false, err
 		}
 	}
-	current, err := c.dryRun(ctx, checkedRules, &plan)
+	current, err := c.dryRun(ctx, c.newest, &plan)
 	if err != nil {
 		return false, err
 	}

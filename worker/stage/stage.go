@@ -51,6 +51,9 @@ const checkedRules = 8
 // joinRules is the first version of the extract stage that joins a history file with the attempt log by identity.
 const joinRules = 9
 
+// identityRules is the first version of the extract stage that reads rows by schema.IdentityRules.
+const identityRules = 9
+
 // readingRules returns the rules by which a version of the import or extract stage reads rows.
 func readingRules(kind stagekind.Kind, version int) schema.Rules {
 	levels := stagekind.Of(kind).Levels

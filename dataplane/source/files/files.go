@@ -132,7 +132,7 @@ func (l *Source) hasEarlierRules() bool { return l.rules().Before(schema.ExportR
 // rules returns the version of the rules by which files are selected.
 func (l *Source) rules() schema.Rules {
 	if l.Mapper == nil {
-		return schema.CheckedRules
+		return schema.IdentityRules
 	}
 	return l.Mapper.Rules
 }

@@ -6,11 +6,12 @@ type Rules int
 
 // The versions of the rules. Each includes the changes of the earlier versions.
 const (
-	FirstRules   Rules = 1  // CSV with commas and a header in the first row, and plain values
-	FormRules    Rules = 7  // adds other formats, separators, encodings, date formats and words for answers
-	TimeRules    Rules = 10 // adds month names in other languages; typed times without a zone use the job's zone
-	ExportRules  Rules = 18 // corrects the reading of inputs that earlier rules accepted but misread
-	CheckedRules Rules = 22 // resolves rows that change the meaning of other rows, and rejects tables with deleted rows
+	FirstRules    Rules = 1  // CSV with commas and a header in the first row, and plain values
+	FormRules     Rules = 7  // adds other formats, separators, encodings, date formats and words for answers
+	TimeRules     Rules = 10 // adds month names in other languages; typed times without a zone use the job's zone
+	ExportRules   Rules = 18 // corrects the reading of inputs that earlier rules accepted but misread
+	CheckedRules  Rules = 22 // resolves rows that change the meaning of other rows, and rejects tables with deleted rows
+	IdentityRules Rules = 23 // uses the whole identity of students and answers, and applies settings before punctuation
 )
 
 // Before reports whether the rules are older than a version.
