@@ -2,6 +2,7 @@ package jobfile
 
 import (
 	"strings"
+	"unicode"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -15,18 +16,42 @@ func (d *decoder) applyOverrides(root *yaml.Node) {
 			d.addFault(line, "expected key=value, such as train.epochs=2")
 			continue
 		}
-		var doc yaml.Node
-		if err := yaml.Unmarshal([]byte(value), &doc); err != nil {
+		leaf, err := parseOverride(path, value)
+		if err != nil {
 			d.addFault(line, "value is not YAML: %s", strings.ReplaceAll(err.Error(), "\n", " "))
 			continue
-		}
-		leaf := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str"}
-		if len(doc.Content) == 1 {
-			leaf = doc.Content[0]
 		}
 		setLines(leaf, line, 0)
 		putNode(root, strings.Split(path, "."), leaf, line)
 	}
+}
+
+// parseOverride parses the value of an override as YAML. It takes the value as plain text if YAML would discard some of it,
+// because nobody writes a comment, an anchor or an empty block on a command line.
+func parseOverride(path, value string) (*yaml.Node, error) {
+	text := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: value}
+	if isPunctuation(value) && (value != "~" || strings.HasSuffix(path, "separator")) { // elsewhere, ~ is null
+		return text, nil
+	}
+	var doc yaml.Node
+	if err := yaml.Unmarshal([]byte(value), &doc); err != nil {
+		return nil, err //nolint:wrapcheck // the caller names the override
+	}
+	if len(doc.Content) != 1 {
+		return text, nil
+	}
+	leaf := doc.Content[0]
+	isQuoted := leaf.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0
+	if leaf.Kind == yaml.ScalarNode && !isQuoted && (leaf.Value == "" || leaf.LineComment != "") {
+		return text, nil
+	}
+	return leaf, nil
+}
+
+// isPunctuation reports whether a value has no letter or digit, and does not begin a quoted text, a list or a mapping.
+func isPunctuation(value string) bool {
+	hasWord := strings.ContainsFunc(value, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) })
+	return !hasWord && strings.IndexAny(strings.TrimSpace(value), `"'[{`) != 0
 }
 
 // setLines sets the line number of n and of its descendants, down to a depth of 100, so that errors point to the
