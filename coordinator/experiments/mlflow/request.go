@@ -90,6 +90,9 @@ func decodeBody(r *http.Request, into any) error {
 	if err != nil || len(text) == 0 {
 		return err //nolint:wrapcheck // the error is already suitable as a response
 	}
+	if err := checkListLengths(text); err != nil {
+		return err
+	}
 	if err = json.Unmarshal(text, into); err == nil {
 		return nil
 	}
