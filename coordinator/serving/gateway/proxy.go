@@ -50,15 +50,25 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 	ctx, cancel, timeout := withTimeouts(r.Context(), len(body))
 	defer cancel()
 	c := replicaRequest{method: r.Method, uri: r.URL.RequestURI(), header: forwardedHeader(r.Header), body: body, timeout: timeout}
+	version := g.askedVersion(r)
 	m, err := g.find(g.resolveModel(r))
+	if err == nil && version != 0 {
+		err = m.checkServes(version)
+	}
 	if err != nil {
 		g.writeFault(w, err)
 		return nil
 	}
 	number := g.requestCount.Add(1)
+	order := func(m *model) []*replica {
+		if version != 0 {
+			m = m.ofVersion(version)
+		}
+		return m.byLoad(number)
+	}
 	s := replicaSearch{
 		g:          g,
-		candidates: func() []*replica { return g.candidates(m.name, func(m *model) []*replica { return m.byLoad(number) }) },
+		candidates: func() []*replica { return g.candidates(m.name, order) },
 		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
 			return func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, r, c) }, nil
 		},
@@ -123,6 +133,8 @@ func (g *Gateway) writeFault(w http.ResponseWriter, err error) {
 	switch {
 	case is && refused.Code == wire.CodeNotFound:
 		writeError(w, http.StatusNotFound, "RESOURCE_DOES_NOT_EXIST", refused.Message)
+	case is && refused.Code == wire.CodeConflict:
+		writeError(w, http.StatusConflict, "INVALID_STATE", refused.Message)
 	case is:
 		writeError(w, http.StatusBadRequest, "BAD_REQUEST", err.Error())
 	case errors.Is(err, errBatchTimeout):
