@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/jobfile"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/text/unicode/norm"
 )
 
 func (p *program) dataImportCommand() *cli.Command {
@@ -87,15 +88,20 @@ func (p *program) printDataSection(s jobfile.DataSpec) error {
 	return nil
 }
 
-// nameOf derives a valid job name from a file name.
+// nameOf derives a valid job name from a file name. It keeps the base letters of accented letters.
 func nameOf(path string) string {
 	base, _, _ := strings.Cut(filepath.Base(path), ".")
-	name := strings.Trim(strings.Map(func(r rune) rune {
-		if r < 128 && (unicode.IsLetter(r) || unicode.IsDigit(r) || r == '_') {
+	spelled := strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "Ae", "œ", "oe", "Œ", "Oe", "ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "Đ", "D", "ı", "i")
+	name := strings.Map(func(r rune) rune {
+		switch {
+		case unicode.Is(unicode.Mn, r):
+			return -1
+		case r <= unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r) || r == '_'):
 			return r
 		}
 		return '-'
-	}, base), "-_")
+	}, norm.NFKD.String(spelled.Replace(base)))
+	name = strings.Trim(name, "-_")
 	return cmp.Or(name[:min(len(name), 64)], "events")
 }
 

@@ -35,41 +35,49 @@ type importPreview struct {
 	Dataset datasetResult         `json:"dataset"`
 }
 
-// previewImport runs the import stage in this process, so that it reports exactly what a worker would report.
-func (p *program) previewImport(ctx context.Context, spec jobfile.Spec) error {
-	if jobfile.Stored(spec.Data.Events) {
-		return usagef("--preview needs a local file or directory, but %s is stored in the cluster", spec.Data.Events)
-	}
-	data, files := spec.Data, localFiles{}
+// importLocally runs the import stage in this process, so that it reports exactly what a worker would report. It stores nothing.
+func importLocally(ctx context.Context, spec jobfile.Spec) (preview importPreview, err error) {
+	preview = importPreview{Layout: spec.Data.Layout, Columns: spec.Data.Columns}
+	files := localFiles{}
 	defer files.close()
 	spec.Mask.Key = "" // only workers have the mask key, and it does not affect the preview
 	if err := resolveFiles(ctx, &spec, "", func(path string, pack bool) (string, error) { return files.add(ctx, path, pack) }); err != nil {
-		return err
+		return preview, err
 	}
 	run := placement.Run{At: time.Now().UnixMilli(), Level: wire.FeatureLevel}
 	stages, err := placement.Expand(spec, run)
 	if err != nil {
-		return err
+		return preview, err
 	}
 	stages[0].Code = stagekind.VersionAt(stagekind.Import, run.Level)
 	env := task.Env{Blobs: files, Progress: func(wire.Progress) {}, Logger: slog.New(slog.DiscardHandler)}
 	result, first, err := stage.PreviewImport(ctx, env, wire.Assignment{Stage: stages[0], At: run.At, Level: run.Level}, previewAnswers)
 	if err != nil {
-		return err
+		return preview, err
 	}
-	preview := importPreview{Layout: data.Layout, Columns: data.Columns, First: first}
-	if err := json.Unmarshal(result.Result, &preview); err != nil {
+	preview.First = first
+	err = json.Unmarshal(result.Result, &preview)
+	return preview, err
+}
+
+// previewImport prints what an import would make of a log.
+func (p *program) previewImport(ctx context.Context, spec jobfile.Spec) error {
+	if jobfile.Stored(spec.Data.Events) {
+		return usagef("--preview needs a local file or directory, but %s is stored in the cluster", spec.Data.Events)
+	}
+	preview, err := importLocally(ctx, spec)
+	if err != nil {
 		return err
 	}
 	if p.format == "json" {
 		return p.printJSON(preview)
 	}
-	if err := p.printAnswers(first); err != nil {
+	if err := p.printAnswers(preview.First); err != nil {
 		return err
 	}
 	p.printImported(preview.Dataset)
 	p.printLeftOut(preview.Dataset.LeftOut, preview.Dataset.Warnings)
-	if err := p.printDataSection(data); err != nil {
+	if err := p.printDataSection(spec.Data); err != nil {
 		return err
 	}
 	p.talk("Nothing was stored. To import the data, repeat the command without --preview.")

@@ -1,11 +1,16 @@
 package cli
 
 import (
+	"context"
+	"os"
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/jobfile"
 )
 
 // printJobForFile prints a job template whose data section reads the file given by --from.
@@ -27,6 +32,9 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	if err != nil {
 		return err
 	}
+	if err := p.warnOfImport(c.Context, spec); err != nil {
+		return err
+	}
 	data, err := spec.Data.Section()
 	if err != nil {
 		return err
@@ -44,6 +52,28 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 		).Replace(text)
 	}
 	p.printf("%s", text)
+	return nil
+}
+
+// warnOfImport imports a local log without storing it, and prints the import's messages on stderr. A failed import is only a
+// warning, because the printed job file is where the user corrects the mapping.
+func (p *program) warnOfImport(ctx context.Context, spec jobfile.Spec) error {
+	p.talkWarnings(spec.Warnings(time.Now()))
+	if info, err := os.Stat(spec.Data.Events); err != nil || (!info.IsDir() && !info.Mode().IsRegular()) {
+		return nil //nolint:nilerr // the log is stored in the cluster, or is a pipe that can be read only once
+	}
+	preview, err := importLocally(ctx, spec)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if err != nil {
+		p.talk("warning: the import would fail: %v", err)
+		return nil
+	}
+	for _, l := range preview.Dataset.LeftOut {
+		p.talk("%s", describeLeftOut(l))
+	}
+	p.talkWarnings(preview.Dataset.Warnings)
 	return nil
 }
 

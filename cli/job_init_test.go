@@ -40,3 +40,17 @@ func TestJobInit_PipelineShowsCourseGroupsAndMastered(t *testing.T) {
 		t.Errorf("got %+v, %v; want a course, groups, a mastery target and a model that is not named dkt", s, err)
 	}
 }
+
+func TestJobInit_NamesTheJobAndPrintsTheImportsWarnings(t *testing.T) {
+	t.Parallel()
+	log := write(t, "Übung größe.csv", "student,skill,correct,time\nann,add,1,1\nann,,1,2\nann,add,0,3\n")
+	o := cohort(t, "", unreachable, "job", "init", "--from", log, "--set", "data.filter=[{column: skill, drop: [mul]}]")
+	if s, err := jobfile.ParseSpec("job.yaml", []byte(o.out)); err != nil || s.Name != "Ubung-grosse" {
+		t.Errorf("got the name %q and error %v, want Ubung-grosse", s.Name, err)
+	}
+	o.expect(t, 0, "left out: 1 row")
+	o.expect(t, 0, "warning: no row has")
+
+	unreadable := write(t, "log.csv", "student,skill,correct,time\nann,add,perhaps,1\n")
+	cohort(t, "", unreachable, "job", "init", "--from", unreadable).expect(t, 0, "the import would fail")
+}

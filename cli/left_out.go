@@ -56,13 +56,17 @@ func (p *program) printImported(d datasetResult) {
 
 func (p *program) printLeftOut(leftOut []wire.LeftOut, warnings []string) {
 	for _, l := range leftOut {
-		at := ""
-		if l.At != "" {
-			at = " (" + l.At + ")"
-		}
-		p.printf("left out: %s, %s%s\n", plural(int(l.Count), l.What), l.Reason, at)
+		p.printf("%s\n", describeLeftOut(l))
 	}
 	for _, w := range warnings {
 		p.printf("warning: %s\n", w)
 	}
+}
+
+func describeLeftOut(l wire.LeftOut) string {
+	text := "left out: " + plural(int(l.Count), l.What) + ", " + l.Reason
+	if l.At != "" {
+		text += " (" + l.At + ")"
+	}
+	return text
 }
