@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -35,6 +36,12 @@ type Source interface {
 	Read(ctx context.Context, plan json.RawMessage, r *table.Reader) error
 	// Close closes the source's connections.
 	Close() error
+}
+
+// A PauseChecker is a Source that can lose changes if it is not read often enough.
+type PauseChecker interface {
+	// WarnOfPause returns warnings about what the source may have lost in the given time since the previous read.
+	WarnOfPause(ctx context.Context, pause time.Duration) []string
 }
 
 // Cluster has the parts of the cluster that a source may read from.

@@ -14,11 +14,11 @@ import (
 type rowFilter struct {
 	column  string
 	field   schema.Field
-	values  map[string]bool // normalised by filterValue
-	keep    bool            // keep the listed values instead of dropping them
-	merged  bool            // if true, values are compared by value.Spelling, because data.columns.merge_spellings lists the field
-	matched bool            // a row had a listed value
-	reason  string          // reported for rows that the filter drops
+	listed  []string         // the values as the job file spells them
+	matched map[string]*bool // for each listed value, normalised by filterValue: whether a row had it
+	keep    bool             // keep the listed values instead of dropping them
+	merged  bool             // if true, values are compared by value.Spelling, because data.columns.merge_spellings lists the field
+	reason  string           // reported for rows that the filter drops
 }
 
 // SetFilters sets the filters of data.filter. Call it before the first row. A filter on a mapped column tests the value
@@ -27,15 +27,15 @@ type rowFilter struct {
 func (m *Mapper) SetFilters(filters []settings.Filter) {
 	m.filters = nil
 	for k, s := range filters[:min(len(filters), settings.MaxFilters)] {
-		f := rowFilter{column: s.Column, values: map[string]bool{}, keep: len(s.Keep) > 0, reason: s.Column + " is excluded by data.filter"}
+		f := rowFilter{column: s.Column, listed: slices.Concat(s.Keep, s.Drop), matched: map[string]*bool{}, keep: len(s.Keep) > 0, reason: s.Column + " is excluded by data.filter"}
 		if f.field = schema.Field(slices.Index(m.names[:schema.FieldKey], s.Column)); f.field < 0 {
 			f.field = schema.FieldFilter + schema.Field(k)
 			m.names[f.field] = s.Column
 		}
 		f.merged = f.field == schema.FieldSkill && slices.Contains(m.c.MergeSpellings, settings.MergeSkill) ||
 			f.field == schema.FieldItem && slices.Contains(m.c.MergeSpellings, settings.MergeItem)
-		for _, text := range slices.Concat(s.Keep, s.Drop) {
-			f.values[f.filterValue(text)] = true
+		for _, text := range f.listed {
+			f.matched[f.filterValue(text)] = new(false)
 		}
 		m.filters = append(m.filters, f)
 	}
@@ -54,9 +54,14 @@ func (f *rowFilter) filterValue(text string) string {
 
 // isListed reports whether a filter lists the value of a cell.
 func (m *Mapper) isListed(f *rowFilter, cell string) bool {
-	listed := f.values[f.filterValue(cell)] || f.values[""] && m.IsMissing(strings.TrimSpace(cell))
-	f.matched = f.matched || listed
-	return listed
+	matched := f.matched[f.filterValue(cell)]
+	if matched == nil && f.matched[""] != nil && m.IsMissing(strings.TrimSpace(cell)) {
+		matched = f.matched[""]
+	}
+	if matched != nil {
+		*matched = true
+	}
+	return matched != nil
 }
 
 // filterCells applies the filters on columns other than the skill. It returns the reason for dropping the row, or "".
@@ -70,30 +75,47 @@ func (m *Mapper) filterCells(v *schema.Values) (reason string) {
 }
 
 // filterSkills applies the filters on the skill. It returns the reason for dropping the current row, or "".
-func (m *Mapper) filterSkills() string {
+func (m *Mapper) filterSkills() (reason string) {
 	for k := range m.filters {
-		if f := &m.filters[k]; f.field == schema.FieldSkill && m.hasListedSkill(f) != f.keep {
-			return f.reason
+		f := &m.filters[k]
+		if f.field == schema.FieldSkill && m.hasListedSkill(f) != f.keep && reason == "" {
+			reason = f.reason
 		}
 	}
-	return ""
+	return reason
 }
 
-func (m *Mapper) hasListedSkill(f *rowFilter) bool {
-	isListed := func(skill string) bool { return m.isListed(f, skill) }
+// hasListedSkill tests every skill of the current row, so that the filter records all its matches.
+func (m *Mapper) hasListedSkill(f *rowFilter) (found bool) {
 	if len(m.skills) == 0 {
-		return isListed("")
+		return m.isListed(f, "")
 	}
-	return slices.ContainsFunc(m.skills, isListed) ||
-		m.CombinedSkills && slices.ContainsFunc(strings.Split(m.skills[0], dataplane.SkillsBetween), isListed)
-}
-
-// UnmatchedFilters returns the columns of the filters whose values occurred in no row.
-func (m *Mapper) UnmatchedFilters() (columns []string) {
-	for _, f := range m.filters {
-		if !f.matched {
-			columns = append(columns, f.column)
+	for _, skill := range m.skills {
+		found = m.isListed(f, skill) || found
+	}
+	if m.CombinedSkills {
+		for skill := range strings.SplitSeq(m.skills[0], dataplane.SkillsBetween) {
+			found = m.isListed(f, skill) || found
 		}
 	}
-	return columns
+	return found
+}
+
+// UnmatchedFilter describes the values of a filter that occurred in no row.
+type UnmatchedFilter struct {
+	Column     string
+	Field      schema.Field
+	Values     []string // in the order of the job file
+	MatchedAny bool     // another value of the filter occurred
+}
+
+// UnmatchedFilters returns the filters that list a value which occurred in no row.
+func (m *Mapper) UnmatchedFilters() (all []UnmatchedFilter) {
+	for _, f := range m.filters {
+		values := slices.DeleteFunc(slices.Clone(f.listed), func(text string) bool { return *f.matched[f.filterValue(text)] })
+		if len(values) > 0 {
+			all = append(all, UnmatchedFilter{Column: f.column, Field: f.field, Values: values, MatchedAny: len(values) < len(f.listed)})
+		}
+	}
+	return all
 }

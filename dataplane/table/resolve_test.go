@@ -166,8 +166,8 @@ func TestFilter_KeepsAndDropsValues(t *testing.T) {
 		if d := r.Stats.Dropped; len(d) != 2 || d[0].Rows != 1 || d[1].Rows != 1 {
 			t.Errorf("got %+v, want one row for each of two filters", d)
 		}
-		if got := r.UnmatchedFilters(); !slices.Equal(got, []string{"item"}) {
-			t.Errorf("got unmatched filters %q, want item", got)
+		if got := r.UnmatchedFilters(); len(got) != 1 || !slices.Equal(got[0].Values, []string{"absent"}) {
+			t.Errorf("got unmatched filters %+v, want the item absent", got)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -31,16 +32,17 @@ type extracted struct {
 // attempts of a task read the same rows.
 type extractor struct {
 	importer
-	a       wire.Assignment
-	source  jobfile.SourceSpec
-	course  dataplane.CourseFilter
-	events  *lake.Events
-	rejects []lake.Reject
-	read    *table.Reader
-	history *table.Reader // reads the history file, which holds answers from before the attempt log; nil if there is none
-	joiner  historyJoiner
-	made    lake.Extraction
-	earlier struct { // the last student that addEarlierEvent saw, and whether that student is erased
+	a        wire.Assignment
+	source   jobfile.SourceSpec
+	course   dataplane.CourseFilter
+	events   *lake.Events
+	rejects  []lake.Reject
+	read     *table.Reader
+	history  *table.Reader // reads the history file, which holds answers from before the attempt log; nil if there is none
+	joiner   historyJoiner
+	made     lake.Extraction
+	warnings []string // from the source
+	earlier  struct { // the last student that addEarlierEvent saw, and whether that student is erased
 		student   string
 		forgotten bool
 	}
@@ -173,8 +175,12 @@ func (x *extractor) readAll(ctx context.Context) error {
 		return err
 	}
 	if plan.Base != "" {
-		if err := x.continueFrom(ctx, plan.Base); err != nil {
+		lastRead, err := x.continueFrom(ctx, plan.Base)
+		if err != nil {
 			return err
+		}
+		if s, ok := src.(source.PauseChecker); ok {
+			x.warnings = s.WarnOfPause(ctx, time.UnixMilli(plan.At).Sub(lastRead))
 		}
 	}
 	x.env.Progress(wire.Progress{Message: "reading " + x.name()})
@@ -273,23 +279,23 @@ func (x *extractor) makePlan(ctx context.Context, src source.Source) (hash strin
 	return lake.WritePlan(ctx, x.env.Blobs, p)
 }
 
-// continueFrom adds the events and counts of an earlier extraction.
-func (x *extractor) continueFrom(ctx context.Context, base string) error {
+// continueFrom adds the events and counts of an earlier extraction, and returns the time of its run.
+func (x *extractor) continueFrom(ctx context.Context, base string) (lastRead time.Time, err error) {
 	b, err := lake.ReadExtraction(ctx, x.env.Blobs, base)
 	if err != nil {
-		return err
+		return lastRead, err
 	}
 	m, err := lake.ReadManifest(ctx, x.env.Blobs, b.Dataset)
 	if err != nil {
-		return err
+		return lastRead, err
 	}
 	if m.Mask != x.mask.Fingerprint() {
-		return inputf("mask key %s differs from the key used when the source was last read: to read the whole source again, set fresh: true", cmp.Or(x.s.MaskKey, "(none)"))
+		return lastRead, inputf("mask key %s differs from the key used when the source was last read: to read the whole source again, set fresh: true", cmp.Or(x.s.MaskKey, "(none)"))
 	}
 	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
 	x.made.Rows, x.made.Kept, x.made.Rejected = b.Rows, b.Kept, b.Rejected
 	x.made.Dropped, x.made.Rejects, x.made.SkillNames = b.Dropped, b.Rejects, b.SkillNames
-	return lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(b.Written, b.Dataset), x.addEarlierEvent)
+	return time.UnixMilli(b.At), lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(b.Written, b.Dataset), x.addEarlierEvent)
 }
 
 // finish writes the dataset, the rejected rows and the extraction's manifest, and sets the task's
@@ -334,7 +340,7 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 		imported: imported{
 			ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows, Dropped: read.Dropped, ReadAs: surveyed.Forms(),
 			LeftOut:  append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
-			Warnings: slices.Concat(x.checkPlausibility(surveyed, x.events, m), x.warnOfRowSelection(), warnOfTombstones(e.Dropped), x.warnOfOverlap()),
+			Warnings: slices.Concat(x.checkPlausibility(surveyed, x.events, m), x.warnOfRowSelection(), warnOfTombstones(e.Dropped), x.warnOfOverlap(), x.warnings),
 		},
 		Read: read.Rows, Rejected: e.Rejected,
 	})

@@ -117,7 +117,7 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 		env.Logger.Warn(w) //nolint:sloglint // the result has the same text
 	}
 	warnings = append(warnings, i.checkPlausibility(read, events, m)...)
-	warnings = append(warnings, warnOfUnmatchedFilters(read)...)
+	warnings = append(warnings, warnOfUnmatchedFilters(read, nil)...)
 	r.Outputs["dataset"] = id
 	r.Dataset = &wire.Dataset{
 		ID: id, Name: s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask,

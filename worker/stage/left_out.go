@@ -33,9 +33,9 @@ func omittedRows(dropped []lake.Count, rejected int64, first *lake.Reject) (all 
 		all = append(all, wire.LeftOut{Count: d.Rows, What: leftRow, Reason: d.Reason, At: d.At})
 	}
 	if rejected > 0 {
-		omitted := wire.LeftOut{Count: rejected, What: leftRow, Reason: "no events"}
+		omitted := wire.LeftOut{Count: rejected, What: leftRow, Reason: "invalid"}
 		if first != nil {
-			omitted.At, omitted.Reason = first.Place(), "no events, the first because "+first.Reason
+			omitted.At, omitted.Reason = first.Place(), "invalid; in the first such row, "+first.Reason
 		}
 		all = append(all, omitted)
 	}

@@ -2,18 +2,68 @@ package stage
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/schema"
 )
 
-// warnOfUnmatchedFilters returns a warning for each filter whose values occurred in no row. In JSON and Avro sources, a
-// misspelled column name is a likely cause.
-func warnOfUnmatchedFilters(read *table.Reader) (warnings []string) {
-	for _, column := range read.UnmatchedFilters() {
-		warnings = append(warnings, fmt.Sprintf("no row has a value that data.filter lists for column %q: check the column and the values", column))
+// warnOfUnmatchedFilters returns a warning for each filter with values that occurred in no row. In JSON and Avro sources, a
+// misspelled column name is a likely cause. attempts is the reader of the attempt log that continues a file, or nil.
+func warnOfUnmatchedFilters(read, attempts *table.Reader) (warnings []string) {
+	for _, f := range read.UnmatchedFilters() {
+		if attempts != nil {
+			f = withoutAttemptMatches(f, attempts)
+		}
+		if f.MatchedAny {
+			f.Values = slices.DeleteFunc(f.Values, func(text string) bool { return text == "" }) // a log need not have missing values
+		}
+		switch {
+		case len(f.Values) == 0:
+		case !f.MatchedAny:
+			warnings = append(warnings, fmt.Sprintf("no row has a value that data.filter lists for column %q: check the column and the values", f.Column))
+		case f.Field == schema.FieldStudent: // a warning must not name students
+			warnings = append(warnings, fmt.Sprintf("no row has %d of the students that data.filter lists for column %q: check their spelling",
+				len(f.Values), f.Column))
+		default:
+			warnings = append(warnings, fmt.Sprintf("no row has %s, which data.filter lists for column %q: check the spelling, including upper and lower case",
+				quoteFirst(f.Values), f.Column))
+		}
 	}
 	return warnings
+}
+
+// withoutAttemptMatches removes the values that have matched an attempt.
+func withoutAttemptMatches(f table.UnmatchedFilter, attempts *table.Reader) table.UnmatchedFilter {
+	if !slices.Contains([]schema.Field{schema.FieldStudent, schema.FieldItem, schema.FieldSkill}, f.Field) {
+		return f
+	}
+	var unmatched []string
+	for _, other := range attempts.UnmatchedFilters() {
+		if other.Field == f.Field {
+			unmatched = append(unmatched, other.Values...)
+		}
+	}
+	before := len(f.Values)
+	f.Values = slices.DeleteFunc(f.Values, func(text string) bool { return !slices.Contains(unmatched, text) })
+	f.MatchedAny = f.MatchedAny || len(f.Values) < before
+	return f
+}
+
+// quoteFirst quotes the first few values, and counts the others.
+func quoteFirst(values []string) string {
+	const shown = 3
+	var quoted []string
+	for _, text := range values[:min(len(values), shown)] {
+		quoted = append(quoted, strconv.Quote(text))
+	}
+	if len(values) > shown {
+		quoted = append(quoted, fmt.Sprintf("%d other values", len(values)-shown))
+	}
+	return strings.Join(quoted, " or ")
 }
 
 // warnOfRowSelection returns warnings about filters that matched no row of a full read. If the source is read in
@@ -21,10 +71,10 @@ func warnOfUnmatchedFilters(read *table.Reader) (warnings []string) {
 func (x *extractor) warnOfRowSelection() (warnings []string) {
 	const fix = "to read the whole source, set fresh: true"
 	if x.history != nil {
-		return nil // each run reads everything, and a filter may match only the history file or only the attempt log
+		return warnOfUnmatchedFilters(x.history, x.read) // each run reads everything
 	}
 	if x.made.Base == "" {
-		warnings = warnOfUnmatchedFilters(x.read)
+		warnings = warnOfUnmatchedFilters(x.read, nil)
 	}
 	if x.source.Kind == "" || x.source.Postgres.Mode == settings.PostgresFull {
 		return warnings

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
@@ -32,6 +34,7 @@ type topicSeries struct {
 	broker     *kafkatest.Broker
 	settings   json.RawMessage
 	sent       int
+	at         int64  // time of the next run
 	last, plan string // extraction and plan of the last run
 }
 
@@ -62,7 +65,7 @@ func (p *topicSeries) extract(schemaID byte, code int, fresh bool) []string {
 	p.t.Helper()
 	p.sent++
 	p.broker.Send(p.t, "a", 0, fmt.Sprintf("\x00\x00\x00\x00%c"+`{"user":"u","problem":"p","skill":"s","correct":1,"time":%d}`, schemaID, 1_700_000_000_000+p.sent*60_000))
-	a := wire.Assignment{Previous: p.last, Stage: wire.Stage{Kind: stagekind.Extract, Settings: p.settings, Code: code}}
+	a := wire.Assignment{At: p.at, Previous: p.last, Stage: wire.Stage{Kind: stagekind.Extract, Settings: p.settings, Code: code}}
 	if !fresh {
 		a.Last, a.Stage.Inputs = p.plan, map[string]string{"base": p.last}
 	}
@@ -119,5 +122,27 @@ func TestExtract_WarnsOfTombstones(t *testing.T) {
 		if !slices.ContainsFunc(got, func(w string) bool { return strings.Contains(w, "tombstones") }) {
 			t.Errorf("increment %d: got warnings %q, want a warning of tombstones", k, got)
 		}
+	}
+}
+
+func TestExtract_WarnsIfCompactionMayHaveRemovedTombstones(t *testing.T) {
+	t.Parallel()
+	p := newTopicSeries(t)
+	warnsAfter := func(pause time.Duration) bool {
+		p.at += pause.Milliseconds()
+		return strings.Contains(strings.Join(p.extract(plainSchema, identityRules, false), " "), "delete.retention.ms")
+	}
+	if warnsAfter(0) || warnsAfter(72*time.Hour) {
+		t.Error("got a warning for a topic that is not compacted")
+	}
+	changes := []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact,delete")}, {Name: "delete.retention.ms", Value: new("3600000")}}
+	if _, err := p.broker.Admin.AlterTopicConfigs(t.Context(), changes, "a"); err != nil {
+		t.Fatal(err)
+	}
+	if warnsAfter(59 * time.Minute) {
+		t.Error("got a warning after a pause within the retention")
+	}
+	if !warnsAfter(61 * time.Minute) {
+		t.Error("got no warning after a pause beyond the retention")
 	}
 }
