@@ -89,22 +89,13 @@ const writeTime = 10_000
 // identifies the author.
 const actor = 'browser'
 
-// write sends a POST. If `token` is set, it replaces the user's token for this request.
-export function write<T>(path: string, body: unknown = {}, token = ''): Promise<T> {
-  return change<T>('POST', path, body, token)
-}
-
-// remove sends a DELETE.
-export function remove<T>(path: string): Promise<T> {
-  return change<T>('DELETE', path, undefined, '')
-}
-
-// change sends a request with a unique request ID, so retries are idempotent.
-async function change<T>(method: string, path: string, body: unknown, token: string): Promise<T> {
+// write sends a POST with a unique request ID, so retries are idempotent. If `token` is set, it replaces the
+// user's token for this request.
+export async function write<T>(path: string, body: unknown = {}, token = ''): Promise<T> {
   const until = Date.now() + writeTime
   const init = {
-    method,
-    body: body === undefined ? null : JSON.stringify(body),
+    method: 'POST',
+    body: JSON.stringify(body),
     headers: {
       'Content-Type': 'application/json',
       'Cohort-Request-Id': randomText(),

@@ -1,6 +1,6 @@
 // Resolving a finding of the item report, and undoing that.
 
-import { path, remove, write } from '../lib/api'
+import { path, write } from '../lib/api'
 import { moment } from '../lib/format'
 import type { Schemas } from '../lib/types'
 import { Act } from '../ui/act'
@@ -86,7 +86,10 @@ interface ResolvedProps {
 export function Resolved({ all, mayUndo, changed }: ResolvedProps) {
   if (all.length === 0) return null
   const undo = (r: Resolution) => (
-    <Act label={`Undo ${r.item}`} run={() => remove(path('items', 'resolutions', r.id)).then(changed)}>
+    <Act
+      label={`Undo ${r.item}`}
+      run={() => write(path('items', 'resolutions', r.id, 'delete')).then(changed)}
+    >
       Undo
     </Act>
   )
@@ -95,7 +98,7 @@ export function Resolved({ all, mayUndo, changed }: ResolvedProps) {
       <p>{verdictOf(r)}</p>
       {r.reason && <p class="dim">Reason: {r.reason}</p>}
       <p class="dim">
-        Resolved by {r.by} at {moment(r.time_ms)}
+        Resolved {r.by && `by ${r.by} `}at {moment(r.time_ms)}
       </p>
     </div>
   )
