@@ -80,10 +80,22 @@ func (p *program) printItems(r wire.ItemsReply) error {
 	if err := p.printTable("ITEM | STUDENTS | CORRECT | DIFFICULTY | DISCRIMINATION | LIVE ANSWERS | DEVIATION | FINDING", rows); err != nil {
 		return err
 	}
+	p.printReasons(r.Items)
 	if r.Total > len(rows) {
 		p.talk("%d of %s; use --limit or -o csv for more", len(rows), plural(r.Total, "question"))
 	}
 	return nil
+}
+
+// printReasons prints the reason for each finding. The reasons are too long for a column of the table.
+func (p *program) printReasons(items []wire.LiveItem) {
+	separator := "\n"
+	for _, i := range items {
+		if i.Report != nil && i.Report.Reason != "" {
+			p.printf("%s%s: %s\n", separator, oneLine(i.Item), oneLine(i.Report.Reason))
+			separator = ""
+		}
+	}
 }
 
 func withMargin(e wire.Estimate) string {
@@ -93,7 +105,7 @@ func withMargin(e wire.Estimate) string {
 func (p *program) writeItemsCSV(items []wire.LiveItem) error {
 	header := strings.Fields(`item live_answers live_right expected deviation correction new skill answers students
 		correct correct_low correct_high difficulty difficulty_low difficulty_high discrimination discrimination_low discrimination_high
-		wrong_key finding since`)
+		wrong_key finding since reason`)
 	out := spreadsheet.NewWriter(p.out)
 	_ = out.Write(header) // Flush returns the error
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', 4, 64) }
@@ -104,7 +116,7 @@ func (p *program) writeItemsCSV(items []wire.LiveItem) error {
 			for _, e := range []wire.Estimate{x.Correct, x.Difficulty, x.Discrimination} {
 				row = append(row, number(e.Value), number(e.Low), number(e.High))
 			}
-			row = append(row, number(x.WrongKey), x.Finding, x.Since)
+			row = append(row, number(x.WrongKey), x.Finding, x.Since, x.Reason)
 		}
 		_ = out.Write(append(row, make([]string, len(header)-len(row))...))
 	}

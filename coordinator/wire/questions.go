@@ -87,8 +87,10 @@ type ItemReport struct {
 	// WrongKey is the probability that the item's answer key is wrong; 0 for an item with too few students.
 	WrongKey float64 `json:"wrong_key"`
 	// Finding is "wrong_key", "worth_checking", "easier", "harder" or "no_discrimination"; absent if there is none.
-	Finding   string         `json:"finding,omitempty"`
-	Text      string         `json:"text,omitempty"`  // the finding in plain words
+	Finding string `json:"finding,omitempty"`
+	Text    string `json:"text,omitempty"` // the finding in plain words
+	// Reason explains the finding in plain sentences, with the figures before and after any change. Its wording may change.
+	Reason    string         `json:"reason,omitempty"`
 	Since     string         `json:"since,omitempty"` // the approximate date on which the item became easier or harder, such as 2027-06-14
 	ByAbility []AbilityGroup `json:"by_ability,omitempty"`
 }

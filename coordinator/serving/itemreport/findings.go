@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -76,16 +75,23 @@ func describeItems(sources ...*Counts) (all []*Finding) {
 	return all
 }
 
-// report replaces the finding on an item. A higher rank is more urgent.
-func (f *Finding) report(kind string, rank int, score float64, since *period) {
-	f.Finding, f.rank, f.score, f.Since = kind, rank, score, ""
+// report replaces the finding on an item. A higher rank is more urgent. from is the first period after a change, or 0 if
+// nothing changed.
+func (f *Finding) report(kind string, rank int, score float64, from int) {
+	f.Finding = kind
+	f.rank = rank
+	f.score = score
+	f.Reason = explainFinding(kind, f.periods, from)
 	f.Text = map[string]string{
 		wire.ItemWrongKey: "probably a wrong answer key", wire.ItemSuspect: "worth checking",
 		wire.ItemEasier: "has become much easier", wire.ItemHarder: "has become much harder",
 		wire.ItemFlat: "does not distinguish strong from weak students",
 	}[kind]
-	if since != nil && since.Day != 0 {
-		f.Since = time.Unix(int64(since.Day)*24*3600, 0).UTC().Format(time.DateOnly)
+	f.Since = ""
+	if from > 0 {
+		f.Since = f.periods[from].date()
+	}
+	if f.Since != "" {
 		f.Text += " since " + f.Since
 	}
 }
@@ -94,15 +100,12 @@ func findWrongKeys(items []*Finding) {
 	test := newKeyTest(easinessRange(items))
 	for _, f := range items {
 		logOdds, from := test.wrongKey(f.periods, f.changes)
-		var since *period
-		if from > 0 {
-			since = &f.periods[from]
-		}
-		switch f.WrongKey = sigmoid(logOdds); {
+		f.WrongKey = sigmoid(logOdds)
+		switch {
 		case f.WrongKey >= probable:
-			f.report(wire.ItemWrongKey, 4, logOdds, since)
+			f.report(wire.ItemWrongKey, 4, logOdds, from)
 		case f.WrongKey >= worthChecking:
-			f.report(wire.ItemSuspect, 3, logOdds, since)
+			f.report(wire.ItemSuspect, 3, logOdds, from)
 		}
 	}
 }
@@ -149,7 +152,7 @@ func findFlatItems(items []*Finding) {
 		}
 	}
 	for _, k := range selectSignificant(p) {
-		items[k].report(wire.ItemFlat, 1, -p[k], nil)
+		items[k].report(wire.ItemFlat, 1, -p[k], 0)
 	}
 }
 
@@ -169,7 +172,7 @@ func findChanges(items []*Finding) {
 		if changes[k].value > 0 {
 			kind = wire.ItemEasier
 		}
-		items[k].report(kind, 2, -p[k], &items[k].periods[changes[k].from])
+		items[k].report(kind, 2, -p[k], changes[k].from)
 	}
 }
 

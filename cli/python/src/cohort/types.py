@@ -164,6 +164,7 @@ class ItemReport(TypedDict, total=False):
     wrong_key: float  # the probability that the answer key is wrong
     finding: str
     text: str  # the finding in plain words
+    reason: str  # the evidence for the finding, in sentences with figures
     since: str
     by_ability: list[dict[str, float]]
 

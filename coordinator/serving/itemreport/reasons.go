@@ -1,0 +1,95 @@
+package itemreport
+
+import (
+	"fmt"
+	"time"
+
+	"cohort/coordinator/wire"
+)
+
+// group counts the first answers of some students.
+type group struct{ students, correct float64 }
+
+func (g group) fraction() float64 { return g.correct / g.students }
+
+// describe returns a phrase such as "3 of 40 students (8 %)". format places the number of students in its noun phrase.
+func (g group) describe(format string) string {
+	text := fmt.Sprintf("%.0f of "+format, g.correct, g.students)
+	if g.correct == 0 || g.correct == g.students {
+		return text
+	}
+	return fmt.Sprintf("%s (%.0f %%)", text, min(max(100*g.fraction(), 1), 99))
+}
+
+// everyone returns the group of all students.
+func (t *table) everyone() group {
+	students, correct := t.total()
+	return group{students, correct}
+}
+
+// quarter returns at least a quarter of the students, taken bin by bin from the bin first in the direction step.
+func (t *table) quarter(first, step int) (g group) {
+	students, _ := t.total()
+	for bin := first; g.students < students/4; bin += step {
+		g.students += t[bin].students
+		g.correct += t[bin].correct
+	}
+	return g
+}
+
+// explainFinding returns the reason for a finding. from is the first period after a change, or 0 if nothing changed.
+func explainFinding(kind string, periods []period, from int) string {
+	before := tableOf(periods[:from])
+	after := tableOf(periods[from:])
+	if from == 0 {
+		return explainAnswers(&after) + "."
+	}
+	earlier, later := "At first", "Later"
+	if date := periods[from].date(); date != "" {
+		earlier, later = "Before "+date, "Since then"
+	}
+	text := fmt.Sprintf("%s, %s answered correctly. %s, ", earlier, before.everyone().describe("%.0f students"), later)
+	if kind == wire.ItemEasier || kind == wire.ItemHarder {
+		return text + after.everyone().describe("%.0f students") + " did. The students' ability does not explain this."
+	}
+	return text + explainAnswers(&after) + "."
+}
+
+// explainAnswers returns a clause that says how many students answered correctly, and compares strong with weak students.
+func explainAnswers(t *table) string {
+	all := t.everyone()
+	weakest := t.quarter(0, 1)
+	strongest := t.quarter(bins-1, -1)
+	text := all.describe("%.0f students") + " answered correctly"
+	// If few students pass, that fact is the evidence, and the comparison would rest on a handful of answers.
+	fewPass := all.fraction() < 0.1 || (all.fraction() < 0.25 && strongest.fraction() > weakest.fraction())
+	switch {
+	case weakest.students+strongest.students > all.students: // the abilities are too similar to form two groups
+		return text
+	case all.correct == 0:
+		return fmt.Sprintf("%s, not even the %.0f strongest", text, strongest.students)
+	case fewPass && strongest.correct == 0:
+		return fmt.Sprintf("%s, but none of the %.0f strongest did", text, strongest.students)
+	case fewPass:
+		return text + ", including only " + strongest.describe("the %.0f strongest")
+	}
+	comparison := "did little better"
+	switch {
+	case strongest.fraction() < weakest.fraction():
+		comparison = "did worse"
+	case strongest.fraction() == weakest.fraction():
+		comparison = "did no better"
+	case strongest.fraction() > weakest.fraction()+0.25:
+		comparison = "did better"
+	}
+	return fmt.Sprintf("%s, and strong students %s than weak students: %s against %s",
+		text, comparison, strongest.describe("the %.0f strongest"), weakest.describe("the %.0f weakest"))
+}
+
+// date returns the date of the period's first answer, such as 2027-06-14, or "" if it is unknown.
+func (p *period) date() string {
+	if p.Day == 0 {
+		return ""
+	}
+	return time.Unix(int64(p.Day)*24*3600, 0).UTC().Format(time.DateOnly)
+}
