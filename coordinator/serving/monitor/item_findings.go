@@ -65,7 +65,6 @@ func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedMo
 // WrongKeys returns the items that probably have a wrong answer key, for each model with traffic. While the report of a new
 // version is not available, the model keeps its previous result, so that an alert does not end and fire again.
 func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
-	const maxAlerts = 50 // per model
 	s.reports.mu.Lock()
 	defer s.reports.mu.Unlock()
 	v, found := s.State.Read(), map[string][]string{}
@@ -78,7 +77,7 @@ func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
 		if err != nil {
 			found[d.Model] = s.reports.wrongKeys[d.Model]
 		}
-		for _, f := range findings[:min(len(findings), maxAlerts)] {
+		for _, f := range findings {
 			if f.Finding == wire.ItemWrongKey {
 				found[d.Model] = append(found[d.Model], f.Item)
 			}
