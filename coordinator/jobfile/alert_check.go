@@ -64,9 +64,9 @@ const (
 	//
 	// No immediate action is needed. Find the cause with `cohort deploy status MODEL` before you deploy the next version.
 	WhenRolledBack = "model-rolled-back"
-	// WhenWrongKey fires when a question probably has a wrong answer key, in a model that is serving.
+	// WhenWrongKey fires when questions probably have a wrong answer key, in a model that is serving.
 	//
-	// Run `cohort model items NAME`, and check the question. See `cohort docs items`.
+	// Check each question, then run `cohort model resolve NAME ITEM` with `--wrong-key` or `--sound`. See `cohort docs items`.
 	WhenWrongKey = "wrong-key"
 	// WhenDegraded fires when a model has too few replicas.
 	//

@@ -56,6 +56,7 @@ type problem struct {
 	labels map[string]string
 	text   string
 	todo   string // what the operator should do
+	item   string // the item with a wrong answer key, if any; summarizeWrongKeys then supplies text and todo
 	since  int64  // start time in Unix milliseconds; if 0, the time at which the problem was first seen is used
 }
 
@@ -204,6 +205,7 @@ const maxDescribed = 5
 func describeProblems(problems []problem) string {
 	sorted := slices.Clone(problems)
 	slices.SortFunc(sorted, func(a, b problem) int { return cmp.Compare(a.key, b.key) })
+	sorted = summarizeWrongKeys(sorted)
 	var texts []string
 	for _, f := range sorted[:min(maxDescribed, len(sorted))] {
 		texts = append(texts, f.text)

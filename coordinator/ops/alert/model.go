@@ -33,11 +33,7 @@ func findDeploymentFaults(in Input, add func(string, problem)) {
 			})
 		}
 		for _, item := range in.Facts.WrongKeys[d.Model] {
-			add(jobfile.WhenWrongKey, problem{
-				key: d.Model + "/" + item, labels: labels,
-				text: fmt.Sprintf("item %s of model %s probably has a wrong answer key", shortenLine(item), d.Model),
-				todo: fmt.Sprintf("See the evidence with \"cohort model items %s\", and the repair with \"cohort docs items\"", d.Model),
-			})
+			add(jobfile.WhenWrongKey, problem{key: d.Model + "/" + item, labels: labels, item: item})
 		}
 		if text := degradedVersion(d, v.Replicas(d.Model)); text != "" {
 			add(jobfile.WhenDegraded, problem{
