@@ -32,6 +32,9 @@ type Mapper struct {
 	Lookup *Lookup
 	// CombinedSkills means that the skills of an answer arrive joined by dataplane.CombineSkills.
 	CombinedSkills bool
+	// FirstSkillNames gives each skill the display name of its first row instead of its newest answer, as extractions
+	// below feature level 23 do.
+	FirstSkillNames bool
 
 	names      [schema.NumFields]string // column names; empty for unmapped fields
 	builtIns   [schema.NumFields]string // like the names field, but only for fields that are mapped to $file or $row
@@ -45,8 +48,8 @@ type Mapper struct {
 	markers    schema.Values                       // missing-value markers in the last row
 	digits     bool                                // the current rows contain only digits; see expectDigits
 	groups     groupCells
-	skillNames map[string]string // display names by skill; see SkillNames
-	unskilled  []string          // markers such as NA that were read as a missing skill; see ExplainUnskilled
+	skillNames map[string]*skillName // keyed by the value.ID of the skill; see SkillNames
+	unskilled  []string              // markers such as NA that were read as a missing skill; see ExplainUnskilled
 
 	filters   []rowFilter
 	voided    *voidedStatements  // nil if no statement is voided
@@ -203,7 +206,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, left string, fault
 	if len(m.c.Groups) > 0 {
 		e.Groups = m.groupsOf(v)
 	}
-	m.noteSkillNames(v[schema.FieldSkillName])
+	m.noteSkillNames(v[schema.FieldSkillName], positionOf(e))
 	return e, "", nil
 }
 

@@ -122,7 +122,11 @@ func (r *Reader) takePlain(from int) (int, error) {
 	e.Elapsed, e.Order = rowsOf(p.elapsed, from, n), rowsOf(p.order, from, n)
 	for k, name := range rowsOf(p.cells[schema.FieldSkillName], from, n) {
 		r.skills = append(r.skills[:0], e.Skill[k])
-		r.noteSkillNames(name)
+		at := position{time: e.Time[k]}
+		if e.Order != nil {
+			at.order = e.Order[k]
+		}
+		r.noteSkillNames(name, at)
 	}
 	r.Stats.Rows, r.Stats.Kept = r.Stats.Rows+int64(n), r.Stats.Kept+int64(n)
 	r.survey.countAnswers(e.Number, r.mask.Len())

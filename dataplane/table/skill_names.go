@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"cohort/dataplane"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table/value"
 )
@@ -11,18 +12,34 @@ import (
 // maxSkillName is the maximum length of a display name in bytes. Longer names are truncated.
 const maxSkillName = 200
 
-// noteSkillNames records the display names in the row that Event converted last. Each skill keeps its first name. A row
-// with several skills is ignored unless it has one name per skill.
-func (m *Mapper) noteSkillNames(text string) {
-	if text == "" || len(m.skills) == 1 && m.skillNames[value.ID(m.skills[0])] != "" {
+// position is the place of an answer in time. order separates answers that have the same time.
+type position struct{ time, order int64 }
+
+func positionOf(e *dataplane.Event) position { return position{e.Time, e.Order} }
+
+func (p position) before(o position) bool {
+	return p.time < o.time || (p.time == o.time && p.order < o.order)
+}
+
+// skillName is the display name in a skill's newest answer.
+type skillName struct {
+	name string // empty if the answer belongs to an earlier extraction; see NoteEarlierAnswer
+	at   position
+}
+
+// noteSkillNames records the display names in the row that Event converted last. A row with several skills is ignored
+// unless it has one name per skill.
+func (m *Mapper) noteSkillNames(text string, at position) {
+	if text == "" {
 		return
 	}
-	names := []string{text}
-	if len(m.skills) > 1 {
-		names = m.splitNames(text)
+	if len(m.skills) == 1 {
+		m.nameSkill(m.skills[0], text, at)
+		return
 	}
+	names := m.splitNames(text)
 	for k := 0; k < len(names) && len(names) == len(m.skills); k++ {
-		m.nameSkill(m.skills[k], names[k])
+		m.nameSkill(m.skills[k], names[k], at)
 	}
 }
 
@@ -36,25 +53,84 @@ func (m *Mapper) splitNames(text string) []string {
 	return m.skills
 }
 
-func (m *Mapper) nameSkill(skill, name string) {
-	skill, name = value.ID(skill), strings.TrimSpace(name)
-	name = strings.ToValidUTF8(name[:min(len(name), maxSkillName)], "")
-	if m.skillNames[skill] != "" || m.IsMissing(name) {
+// nameSkill records the name that an answer gives to a skill, unless a newer answer has named the skill. Among answers at
+// the same position, the name that sorts last wins, so that the order of the rows does not matter.
+func (m *Mapper) nameSkill(skill, text string, at position) {
+	known := m.nameOf(skill)
+	if known != nil && (m.FirstSkillNames || at.before(known.at)) {
 		return
 	}
-	if m.skillNames == nil {
-		m.skillNames = map[string]string{}
+	if known != nil && text == known.name {
+		known.at = at
+		return
 	}
-	m.skillNames[strings.Clone(skill)] = strings.Clone(name)
+	name := m.cleanSkillName(text)
+	switch {
+	case name == "":
+	case known == nil:
+		m.addSkillName(skill, &skillName{strings.Clone(name), at})
+	case name == known.name:
+		known.at = at
+	case at != known.at || name > known.name:
+		*known = skillName{strings.Clone(name), at}
+	}
 }
 
-// SkillNames returns the display names seen so far, keyed by the value.ID of the skill.
-func (m *Mapper) SkillNames() map[string]string {
-	for _, named := range m.Lookup.skillNames() {
-		if slices.Contains(m.c.MergeSpellings, settings.MergeSkill) {
-			named.skill = m.spellingOf(named.skill)
-		}
-		m.nameSkill(named.skill, named.name)
+// nameOf returns what is known about a skill's name, or nil.
+func (m *Mapper) nameOf(skill string) *skillName {
+	if known := m.skillNames[skill]; known != nil { // most skills are already spelled as their ID
+		return known
 	}
-	return m.skillNames
+	return m.skillNames[value.ID(skill)]
+}
+
+func (m *Mapper) addSkillName(skill string, name *skillName) {
+	if m.skillNames == nil {
+		m.skillNames = map[string]*skillName{}
+	}
+	m.skillNames[strings.Clone(value.ID(skill))] = name
+}
+
+// cleanSkillName returns the display name in a cell, or "" if the name is missing.
+func (m *Mapper) cleanSkillName(text string) string {
+	name := strings.TrimSpace(text)
+	name = strings.ToValidUTF8(name[:min(len(name), maxSkillName)], "")
+	if m.IsMissing(name) {
+		return ""
+	}
+	return name
+}
+
+// NoteEarlierAnswer records an answer of an earlier extraction that has already named the answer's skill. Older answers
+// that arrive late then do not rename the skill. Call it before the first row.
+func (m *Mapper) NoteEarlierAnswer(e *dataplane.Event) {
+	at := positionOf(e)
+	switch known := m.nameOf(e.Skill); {
+	case m.FirstSkillNames:
+	case known == nil:
+		m.addSkillName(e.Skill, &skillName{at: at})
+	case known.at.before(at):
+		known.at = at
+	}
+}
+
+// SkillNames returns the display name in each skill's newest answer, keyed by the value.ID of the skill. The look-up file
+// names the remaining skills.
+func (m *Mapper) SkillNames() map[string]string {
+	names := map[string]string{}
+	for skill, known := range m.skillNames {
+		if known.name != "" {
+			names[skill] = known.name
+		}
+	}
+	for _, row := range m.Lookup.skillNames() {
+		if slices.Contains(m.c.MergeSpellings, settings.MergeSkill) {
+			row.skill = m.spellingOf(row.skill)
+		}
+		skill := value.ID(row.skill)
+		if name := m.cleanSkillName(row.name); name != "" && names[skill] == "" {
+			names[skill] = name
+		}
+	}
+	return names
 }

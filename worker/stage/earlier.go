@@ -28,6 +28,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		x.made.JoinsByIdentity = x.hasHistory()
 		x.made.TimeZone = x.s.Columns.TimeZone
 	}
+	x.firstSkillNames = x.a.Stage.CodeVersion() < joinRules
 	for _, earlier := range []string{x.in["base"], x.in["recorded"]} {
 		if earlier == "" {
 			continue
@@ -61,5 +62,8 @@ func (x *extractor) addEarlierEvent(e dataplane.Event) error {
 		e.Item = ""
 	}
 	e.Item = value.Name(e.Item)
+	if len(x.made.SkillNames) > 0 && x.made.SkillNames[value.ID(e.Skill)] != "" {
+		x.read.NoteEarlierAnswer(&e)
+	}
 	return x.events.Add(e)
 }

@@ -53,6 +53,8 @@ type importer struct {
 
 	fixedColumns bool // true if the source is the attempt log, whose column mapping is fixed and needs no warnings
 
+	firstSkillNames bool // see table.Mapper.FirstSkillNames
+
 	times *quality.TimeCheck // detects implausible event times; see readEvents
 	wrong []wire.LeftOut     // counts of the events that were dropped for implausible times
 }

@@ -153,6 +153,7 @@ func (i *importer) isUncorrected() bool {
 // setForms configures a reader's rules, encoding, layout, filters and lookup table.
 func (i *importer) setForms(ctx context.Context, to *table.Reader) (err error) {
 	to.Rules, to.Encoding, to.Sequences = i.rules, i.s.Encoding, i.s.Layout == jobfile.Sequences
+	to.FirstSkillNames = i.firstSkillNames
 	to.SetFilters(i.s.Filter)
 	if hash := i.in["lookup"]; hash != "" {
 		i.env.Progress(wire.Progress{Message: "reading " + i.s.Lookup.FileName})

@@ -48,7 +48,8 @@ const exportRules = 6
 // checkedRules is the first version of the extract stage that reads rows by schema.CheckedRules.
 const checkedRules = 8
 
-// joinRules is the first version of the extract stage that joins a history file with the attempt log by identity.
+// joinRules is the first version of the extract stage that joins a history file with the attempt log by identity, and
+// that gives a renamed skill its newest name.
 const joinRules = 9
 
 // readingRules returns the rules by which a version of the import or extract stage reads rows.
