@@ -3,11 +3,14 @@
 package accuracy
 
 import (
+	"cmp"
 	"compress/gzip"
 	"encoding/csv"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -69,58 +72,110 @@ func plantKeys(data *lake.Answers, items map[string]bool, change func(correct bo
 	return &changed
 }
 
-// findingCounts counts the item report's findings by kind, separately for items whose answer key was changed and for
-// the other items. The map key "all" holds the number of items.
-type findingCounts struct{ changed, unchanged map[string]float64 }
+// keyKinds are the kinds of question whose wrong keys are planted.
+var keyKinds = []string{"two options", "four options", "typed"}
 
-func (c findingCounts) add(all []*itemreport.Finding, planted map[string]bool) {
-	for _, f := range all {
-		counts := c.unchanged
-		if planted[f.Item] {
-			counts = c.changed
+// sizeRange selects items by their number of students.
+type sizeRange struct{ from, to int64 }
+
+func (r sizeRange) has(f *itemreport.Finding) bool { return r.from <= f.Students && f.Students <= r.to }
+
+// itemsOf returns the sorted names of a log's items in the range.
+func (r sizeRange) itemsOf(data *lake.Answers) (items []string) {
+	for _, f := range itemreport.Analyze(itemreport.Count(data), nil) {
+		if r.has(f) {
+			items = append(items, f.Item)
 		}
-		if f.Students >= 50 {
-			counts[f.Finding]++
-			counts["all"]++
+	}
+	slices.Sort(items)
+	return items
+}
+
+// findingCounts counts items by their finding.
+type findingCounts map[string]int
+
+// fraction returns the fraction of the items that have one of the findings.
+func (c findingCounts) fraction(findings ...string) float64 {
+	found, all := 0, 0
+	for finding, n := range c {
+		all += n
+		if slices.Contains(findings, finding) {
+			found += n
+		}
+	}
+	return float64(found) / float64(all)
+}
+
+// plantAndAnalyze changes the keys of 1 % of the items in a size range, once for each of ten seeds. It counts the findings
+// on the items in that range. kind is an index of keyKinds.
+func plantAndAnalyze(data *lake.Answers, size sizeRange, kind int, firstSeed uint64) (changed, unchanged findingCounts) {
+	candidates := size.itemsOf(data)
+	changed, unchanged = findingCounts{}, findingCounts{}
+	for run := range uint64(10) {
+		random := rand.New(rand.NewPCG(firstSeed+run, uint64(kind)))
+		planted := map[string]bool{}
+		for _, at := range random.Perm(len(candidates))[:max(len(candidates)/100, 1)] {
+			planted[candidates[at]] = true
+		}
+		log := plantKeys(data, planted, func(correct bool) bool {
+			return [...]bool{!correct, !correct && random.IntN(3) == 0, random.IntN(100) == 0}[kind]
+		})
+		for _, f := range itemreport.Analyze(itemreport.Count(log), nil) {
+			if planted[f.Item] {
+				changed[f.Finding]++
+			} else if size.has(f) {
+				unchanged[f.Finding]++
+			}
+		}
+	}
+	return changed, unchanged
+}
+
+// measureAlerts plants each kind of wrong key. It returns the fractions of the planted keys that raise the alert and that
+// are listed, by kind, and checks the findings on the unchanged items. COHORT_SEED sets the first of the ten seeds.
+func measureAlerts(t *testing.T, name string, size sizeRange, maxSuspects float64) (alerted, listed [3]float64) {
+	t.Helper()
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("COHORT_SEED"), "0"), 10, 64)
+	noError(t, err)
+	t.Logf("COHORT_SEED=%d", seed)
+	data := readRealAnswers(t, name)
+	for k, kind := range keyKinds {
+		changed, unchanged := plantAndAnalyze(data, size, k, seed)
+		alerted[k] = changed.fraction(wire.ItemWrongKey)
+		listed[k] = changed.fraction(wire.ItemWrongKey, wire.ItemSuspect)
+		falseAlerts := unchanged.fraction(wire.ItemWrongKey)
+		suspects := unchanged.fraction(wire.ItemSuspect)
+		t.Logf("%s, %s: of the planted keys, %.3f raise the alert and %.3f are listed; of the unchanged items, %.4f raise it and %.4f are worth checking",
+			name, kind, alerted[k], listed[k], falseAlerts, suspects)
+		if falseAlerts > 0.003 || suspects > maxSuspects {
+			t.Errorf("%s, %s: want at most 0.003 and %.2f of the unchanged items", name, kind, maxSuspects)
+		}
+	}
+	t.Logf("%s: %.3f of all planted keys raise the alert", name, meanOfKinds(alerted))
+	return alerted, listed
+}
+
+// meanOfKinds pools the kinds, which have equally many planted keys.
+func meanOfKinds(f [3]float64) float64 { return (f[0] + f[1] + f[2]) / 3 }
+
+func TestItemReport_FindsPlantedKeys(t *testing.T) {
+	for name, minListed := range map[string][3]float64{"assist2009": {0.9, 0.65, 0.9}, "assist2017": {0.9, 0.9, 0.9}, "algebra2005": {0.9, 0.65, 0.9}} {
+		alerted, listed := measureAlerts(t, name, sizeRange{50, math.MaxInt64}, 0.02)
+		if got := meanOfKinds(alerted); got < 0.5 {
+			t.Errorf("%s: %.3f of the planted keys raise the alert, want at least half", name, got)
+		}
+		for k, kind := range keyKinds {
+			if listed[k] < minListed[k] {
+				t.Errorf("%s, %s: %.3f of the planted keys are listed, want %.2f", name, kind, listed[k], minListed[k])
+			}
 		}
 	}
 }
 
-func (c findingCounts) precision(finding string) float64 {
-	return c.changed[finding] / (c.changed[finding] + c.unchanged[finding])
-}
-
-// The test changes the answer keys of 1 % of the items that have at least 50 students. It repeats this with ten seeds.
-func TestItemReport_FindsPlantedKeys(t *testing.T) {
-	for name, recall := range map[string][3]float64{"assist2009": {0.9, 0.65, 0.9}, "assist2017": {0.9, 0.9, 0.9}, "algebra2005": {0.9, 0.65, 0.9}} {
-		data := readRealAnswers(t, name)
-		var popular []string
-		for _, f := range itemreport.Analyze(itemreport.Count(data), nil) {
-			if f.Students >= 50 {
-				popular = append(popular, f.Item)
-			}
-		}
-		slices.Sort(popular)
-		for k, kind := range []string{"two options", "four options", "typed"} {
-			c := findingCounts{map[string]float64{}, map[string]float64{}}
-			for seed := range uint64(10) {
-				random, planted := rand.New(rand.NewPCG(seed, uint64(k))), map[string]bool{}
-				for _, at := range random.Perm(len(popular))[:max(len(popular)/100, 1)] {
-					planted[popular[at]] = true
-				}
-				c.add(itemreport.Analyze(itemreport.Count(plantKeys(data, planted, func(correct bool) bool {
-					return [...]bool{!correct, !correct && random.IntN(3) == 0, random.IntN(100) == 0}[k]
-				})), nil), planted)
-			}
-			found := (c.changed[wire.ItemWrongKey] + c.changed[wire.ItemSuspect]) / c.changed["all"]
-			probable, suspect := c.unchanged[wire.ItemWrongKey]/c.unchanged["all"], c.unchanged[wire.ItemSuspect]/c.unchanged["all"]
-			t.Logf("%s, %s: %.3f reported, %.3f as probable; of unchanged items %.4f probable, %.4f worth checking, %.4f flat; precision %.2f and %.2f",
-				name, kind, found, c.changed[wire.ItemWrongKey]/c.changed["all"], probable, suspect, c.unchanged[wire.ItemFlat]/c.unchanged["all"],
-				c.precision(wire.ItemWrongKey), c.precision(wire.ItemSuspect))
-			if found < recall[k] || probable > 0.005 || suspect > 0.02 {
-				t.Errorf("want %.2f reported, and at most 0.005 and 0.02 of the unchanged items", recall[k])
-			}
-		}
+// Few students give little evidence, so this test limits the false alerts and only reports the rest.
+func TestItemReport_RarelyBlamesItemsWithFewStudents(t *testing.T) {
+	for _, name := range []string{"assist2009", "assist2017", "algebra2005"} {
+		measureAlerts(t, name, sizeRange{itemreport.MinStudents, 49}, 0.05)
 	}
 }
 

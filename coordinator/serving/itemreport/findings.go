@@ -14,7 +14,7 @@ const (
 	MinStudents = 20
 	// The minimum probability of a wrong key for the finding "probably a wrong answer key", and for the finding "worth
 	// checking".
-	probable, worthChecking = 0.95, 0.07
+	probable, worthChecking = 0.8, 0.07
 	// falseDiscoveries is the expected fraction of false findings about discrimination and about changes.
 	falseDiscoveries = 0.05
 	// An item is reported as not distinguishing strong from weak students if its estimated slope is below lowSlope/2,
@@ -97,12 +97,17 @@ func (f *Finding) report(kind string, rank int, score float64, from int) {
 }
 
 func findWrongKeys(items []*Finding) {
-	test := newKeyTest(easinessRange(items))
+	curves := newKeyTest()
+	prior := newEasinessPrior(items)
+	tests := map[string]*keyTest{}
+	for skill, center := range prior.centers {
+		tests[skill] = curves.withPrior(center, prior.spread)
+	}
 	for _, f := range items {
-		logOdds, from := test.wrongKey(f.periods, f.changes)
+		logOdds, from := tests[f.Skill].wrongKey(f.periods, f.changes)
 		f.WrongKey = sigmoid(logOdds)
 		switch {
-		case f.WrongKey >= probable:
+		case f.WrongKey >= probable || nobodyPasses(f.periods[from:]):
 			f.report(wire.ItemWrongKey, 4, logOdds, from)
 		case f.WrongKey >= worthChecking:
 			f.report(wire.ItemSuspect, 3, logOdds, from)
@@ -110,20 +115,13 @@ func findWrongKeys(items []*Finding) {
 	}
 }
 
-// easinessRange returns the center and the spread of the items' easiness. It uses quantiles, so that broken items do
-// not widen the spread.
-func easinessRange(items []*Finding) (center, spread float64) {
-	const minItems, defaultSpread = 10, 1.5
-	if len(items) < minItems {
-		return 0.5, defaultSpread
-	}
-	all := make([]float64, len(items))
-	for k, f := range items {
-		all[k] = -f.Difficulty.Value
-	}
-	slices.Sort(all)
-	spread = (all[len(all)*9/10] - all[len(all)/10]) / 2.56 // the 10th and 90th percentiles of a normal distribution are 2.56 standard deviations apart
-	return all[len(all)/2], max(spread, 0.8) * (1 + minItems/float64(2*len(all)))
+// nobodyPasses reports whether many students have answered, and none of them correctly. In a catalogue with very hard items,
+// the key test cannot tell such an item from a sound one, but a teacher must look at it in either case.
+func nobodyPasses(periods []period) bool {
+	const minStudents = 50
+	t := tableOf(periods)
+	students, correct := t.total()
+	return students >= minStudents && correct == 0
 }
 
 // selectSignificant returns the indexes of the p-values that are significant under the procedure of Benjamini and Hochberg

@@ -17,7 +17,7 @@ const (
 
 // slopePrior has the slopes of sound items, with their prior probabilities.
 var slopePrior = [...]struct{ slope, p float64 }{ //nolint:gochecknoglobals // a constant table
-	{0, 0.03}, {0.3, 0.07}, {0.6, 0.2}, {0.9, 0.3}, {1.2, 0.22}, {1.6, 0.13}, {2.2, 0.05},
+	{0, 0.01}, {0.3, 0.05}, {0.6, 0.2}, {0.9, 0.36}, {1.2, 0.25}, {1.6, 0.11}, {2.2, 0.02},
 }
 
 // curve holds the log probabilities of a correct and of a wrong answer in each ability bin.
@@ -70,26 +70,40 @@ type keyTest struct {
 	typed []curve // curves for free-text items, whose answers almost never match a wrong key
 }
 
-// newKeyTest returns a keyTest for a set of items whose easiness has the given center and spread.
-func newKeyTest(center, spread float64) *keyTest {
-	const outliers, wider = 0.05, 1.7 // the prior is a mixture: 5 % of the items come from a distribution that is 1.7 times as wide
-	var density [easinessPoints]float64
-	total := 0.0
-	for k := range density {
-		z := (minEasiness + float64(k)*easinessStep - center) / spread
-		density[k] = (1-outliers)*math.Exp(-z*z/2) + outliers/wider*math.Exp(-z*z/(2*wider*wider))
-		total += density[k]
-	}
+// newKeyTest returns a keyTest without a prior; see withPrior.
+func newKeyTest() *keyTest {
 	t := &keyTest{typed: []curve{newCurve(func(float64) float64 { return 0.001 }), newCurve(func(float64) float64 { return 0.015 })}}
-	for k, d := range density {
+	for k := range easinessPoints {
 		for _, s := range slopePrior {
-			knows := func(ability float64) float64 { return sigmoid(minEasiness + float64(k)*easinessStep + s.slope*ability) }
-			t.logPrior, t.sound = append(t.logPrior, math.Log(d/total*s.p)), append(t.sound, newCurve(knows))
+			knows := func(ability float64) float64 { return sigmoid(easinessAt(k) + s.slope*ability) }
+			t.sound = append(t.sound, newCurve(knows))
 			t.twoOptions = append(t.twoOptions, newCurve(func(ability float64) float64 { return 1 - knows(ability) }))
 			t.fourOptions = append(t.fourOptions, newCurve(func(ability float64) float64 { return (1 - knows(ability)) / 3 }))
 		}
 	}
 	return t
+}
+
+func easinessAt(point int) float64 { return minEasiness + float64(point)*easinessStep }
+
+// withPrior returns a copy of the test for items whose easiness has the given center and spread.
+func (k *keyTest) withPrior(center, spread float64) *keyTest {
+	const outliers, wider = 0.05, 1.7 // the prior is a mixture: 5 % of the items come from a distribution that is 1.7 times as wide
+	var density [easinessPoints]float64
+	total := 0.0
+	for point := range density {
+		z := (easinessAt(point) - center) / spread
+		density[point] = (1-outliers)*math.Exp(-z*z/2) + outliers/wider*math.Exp(-z*z/(2*wider*wider))
+		total += density[point]
+	}
+	test := *k
+	test.logPrior = make([]float64, 0, len(k.sound))
+	for _, d := range density {
+		for _, s := range slopePrior {
+			test.logPrior = append(test.logPrior, math.Log(d/total*s.p))
+		}
+	}
+	return &test
 }
 
 // ifWrong returns the log probability of a table if the key is wrong. weights has the log probability of each

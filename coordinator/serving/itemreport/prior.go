@@ -1,0 +1,72 @@
+package itemreport
+
+import (
+	"math"
+	"slices"
+)
+
+// easinessPrior describes the easiness of a catalogue's sound items, in logits. It is estimated from quantiles, so that
+// broken items do not distort it.
+type easinessPrior struct {
+	centers map[string]float64 // by skill
+	spread  float64            // standard deviation around a skill's center
+}
+
+func newEasinessPrior(items []*Finding) easinessPrior {
+	const minItems, defaultCenter, defaultSpread = 10, 0.5, 1.5
+	if len(items) < minItems {
+		prior := easinessPrior{centers: map[string]float64{}, spread: defaultSpread}
+		for _, f := range items {
+			prior.centers[f.Skill] = defaultCenter
+		}
+		return prior
+	}
+	centers := skillCenters(items)
+	spread := spreadAround(centers, items)
+	uncertainty := 1 + minItems/float64(2*len(items)) // the spread of a small catalogue may be underestimated
+	return easinessPrior{centers: centers, spread: spread * uncertainty}
+}
+
+// skillCenters returns each skill's median easiness, shrunk towards the median of the catalogue.
+func skillCenters(items []*Finding) map[string]float64 {
+	// A skill's median and the catalogue's median have the same weight if the skill has this many other items.
+	const priorItems = 5
+	// A center is at most this many logits below the catalogue's. Otherwise a skill in which most keys are wrong would
+	// merely look hard.
+	const maxDrop = 1.0
+	var all []float64
+	bySkill := map[string][]float64{}
+	for _, f := range items {
+		all = append(all, -f.Difficulty.Value)
+		bySkill[f.Skill] = append(bySkill[f.Skill], -f.Difficulty.Value)
+	}
+	center := quantile(all, 0.5)
+	centers := map[string]float64{}
+	for skill, values := range bySkill {
+		others := float64(len(values) - 1)
+		offset := (quantile(values, 0.5) - center) * others / (others + priorItems)
+		centers[skill] = center + max(offset, -maxDrop)
+	}
+	return centers
+}
+
+// spreadAround returns the standard deviation of the items' easiness around their skills' centers, without the part that
+// sampling error explains.
+func spreadAround(centers map[string]float64, items []*Finding) float64 {
+	const deciles = 2.56 // the distance from the 10th to the 90th percentile of a normal distribution, in standard deviations
+	const minSpread = 0.8
+	var residuals, errs []float64
+	for _, f := range items {
+		residuals = append(residuals, -f.Difficulty.Value-centers[f.Skill])
+		errs = append(errs, (f.Difficulty.High-f.Difficulty.Value)/z95)
+	}
+	observed := (quantile(residuals, 0.9) - quantile(residuals, 0.1)) / deciles
+	noise := quantile(errs, 0.5)
+	return math.Sqrt(max(observed*observed-noise*noise, minSpread*minSpread))
+}
+
+// quantile sorts values, which must not be empty, and returns the quantile q. Of two middle values, the median is the larger.
+func quantile(values []float64, q float64) float64 {
+	slices.Sort(values)
+	return values[int(q*float64(len(values)))]
+}
