@@ -113,6 +113,7 @@ func withoutFinding(f *itemreport.Finding) *itemreport.Finding {
 	cleared.Finding = ""
 	cleared.Text = ""
 	cleared.Since = ""
+	cleared.Reason = ""
 	return &cleared
 }
 
