@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -15,7 +14,7 @@ const (
 	MinStudents = 20
 	// The minimum probability of a wrong key for the finding "probably a wrong answer key", and for the finding "worth
 	// checking".
-	probable, worthChecking = 0.95, 0.07
+	probable, worthChecking = 0.8, 0.07
 	// falseDiscoveries is the expected fraction of false findings about discrimination and about changes.
 	falseDiscoveries = 0.05
 	// An item is reported as not distinguishing strong from weak students if its estimated slope is below lowSlope/2,
@@ -76,51 +75,53 @@ func describeItems(sources ...*Counts) (all []*Finding) {
 	return all
 }
 
-// report replaces the finding on an item. A higher rank is more urgent.
-func (f *Finding) report(kind string, rank int, score float64, since *period) {
-	f.Finding, f.rank, f.score, f.Since = kind, rank, score, ""
+// report replaces the finding on an item. A higher rank is more urgent. from is the first period after a change, or 0 if
+// nothing changed.
+func (f *Finding) report(kind string, rank int, score float64, from int) {
+	f.Finding = kind
+	f.rank = rank
+	f.score = score
+	f.Reason = explainFinding(kind, f.periods, from)
 	f.Text = map[string]string{
 		wire.ItemWrongKey: "probably a wrong answer key", wire.ItemSuspect: "worth checking",
 		wire.ItemEasier: "has become much easier", wire.ItemHarder: "has become much harder",
 		wire.ItemFlat: "does not distinguish strong from weak students",
 	}[kind]
-	if since != nil && since.Day != 0 {
-		f.Since = time.Unix(int64(since.Day)*24*3600, 0).UTC().Format(time.DateOnly)
+	f.Since = ""
+	if from > 0 {
+		f.Since = f.periods[from].date()
+	}
+	if f.Since != "" {
 		f.Text += " since " + f.Since
 	}
 }
 
 func findWrongKeys(items []*Finding) {
-	test := newKeyTest(easinessRange(items))
+	curves := newKeyTest()
+	prior := newEasinessPrior(items)
+	tests := map[string]*keyTest{}
+	for skill, center := range prior.centers {
+		tests[skill] = curves.withPrior(center, prior.spread)
+	}
 	for _, f := range items {
-		logOdds, from := test.wrongKey(f.periods, f.changes)
-		var since *period
-		if from > 0 {
-			since = &f.periods[from]
-		}
-		switch f.WrongKey = sigmoid(logOdds); {
-		case f.WrongKey >= probable:
-			f.report(wire.ItemWrongKey, 4, logOdds, since)
+		logOdds, from := tests[f.Skill].wrongKey(f.periods, f.changes)
+		f.WrongKey = sigmoid(logOdds)
+		switch {
+		case f.WrongKey >= probable || nobodyPasses(f.periods[from:]):
+			f.report(wire.ItemWrongKey, 4, logOdds, from)
 		case f.WrongKey >= worthChecking:
-			f.report(wire.ItemSuspect, 3, logOdds, since)
+			f.report(wire.ItemSuspect, 3, logOdds, from)
 		}
 	}
 }
 
-// easinessRange returns the center and the spread of the items' easiness. It uses quantiles, so that broken items do
-// not widen the spread.
-func easinessRange(items []*Finding) (center, spread float64) {
-	const minItems, defaultSpread = 10, 1.5
-	if len(items) < minItems {
-		return 0.5, defaultSpread
-	}
-	all := make([]float64, len(items))
-	for k, f := range items {
-		all[k] = -f.Difficulty.Value
-	}
-	slices.Sort(all)
-	spread = (all[len(all)*9/10] - all[len(all)/10]) / 2.56 // the 10th and 90th percentiles of a normal distribution are 2.56 standard deviations apart
-	return all[len(all)/2], max(spread, 0.8) * (1 + minItems/float64(2*len(all)))
+// nobodyPasses reports whether many students have answered, and none of them correctly. In a catalogue with very hard items,
+// the key test cannot tell such an item from a sound one, but a teacher must look at it in either case.
+func nobodyPasses(periods []period) bool {
+	const minStudents = 50
+	t := tableOf(periods)
+	students, correct := t.total()
+	return students >= minStudents && correct == 0
 }
 
 // selectSignificant returns the indexes of the p-values that are significant under the procedure of Benjamini and Hochberg
@@ -149,7 +150,7 @@ func findFlatItems(items []*Finding) {
 		}
 	}
 	for _, k := range selectSignificant(p) {
-		items[k].report(wire.ItemFlat, 1, -p[k], nil)
+		items[k].report(wire.ItemFlat, 1, -p[k], 0)
 	}
 }
 
@@ -169,7 +170,7 @@ func findChanges(items []*Finding) {
 		if changes[k].value > 0 {
 			kind = wire.ItemEasier
 		}
-		items[k].report(kind, 2, -p[k], &items[k].periods[changes[k].from])
+		items[k].report(kind, 2, -p[k], changes[k].from)
 	}
 }
 
