@@ -76,7 +76,7 @@ test.each([
   await expect.poll(legend).toEqual(['now', ...chances])
 
   const suggested = await page.getByText('Suggested next').locator('strong').innerText()
-  if (/^(Needs help|Due)/.test(await headline())) expect(await headline()).toContain(suggested)
+  if (!(await headline()).startsWith('All')) expect(await headline()).toContain(suggested)
   for (const width of widths) {
     await page.setViewportSize({ width, height: 900 })
     await expect.poll(() => findLayoutErrors(page)).toEqual([])

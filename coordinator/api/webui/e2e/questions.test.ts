@@ -65,7 +65,7 @@ test('a finding has its reason', async () => {
   const { report } = await readBroken()
   await show()
   const row = questions().getByRole('row').filter({ hasText: broken })
-  expect(await row.locator('.finding p').innerText()).toBe(report.reason ?? report.text)
+  expect(await row.locator('.finding p').innerText()).toBe(report.reason)
   await expectReadable()
 })
 

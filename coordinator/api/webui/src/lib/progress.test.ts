@@ -37,7 +37,8 @@ test('the suggested skill fits the headline', () => {
   const isBack = progressOf(standing('b', { add: [due, 5, 6], halve: [due, 8, 8] }))
   expect(['halve', 'new'].map((next) => suggestionOf(isBack, next))).toEqual(['halve', 'add'])
   const isLearning = progressOf(standing('c', { add: ['learned', 6, 6], carry: ['learning', 3, 3] }))
-  expect(['new', 'add'].map((next) => suggestionOf(isLearning, next))).toEqual(['new', 'carry'])
+  expect(['new', 'add'].map((next) => suggestionOf(isLearning, next))).toEqual(['carry', 'carry'])
+  expect(suggestionOf(progressOf(standing('d', { add: ['learned', 6, 6] })), 'new')).toBe('new')
 })
 
 test('only stuck and struggling students need help', () => {

@@ -121,8 +121,7 @@ export function focusOf(p: Progress): Focus {
 // policy interleaves other skills with an urgent skill, so its choice counts only if it fits the headline.
 export function suggestionOf(p: Progress, next: string | undefined): string | undefined {
   const focus = focusOf(p)
-  const isNew = next !== undefined && !p.skills.some((k) => k.name === next)
-  const fits = focus.skills.some((k) => k.name === next) || (focus.kind === 'practice' && isNew)
+  const fits = focus.skills.some((k) => k.name === next)
   return fits ? next : (focus.skills[0]?.name ?? next)
 }
 

@@ -72,7 +72,8 @@ export function Heatmap({ grid, model, at }: { grid: ClassGrid; model: string; a
         </label>
       </div>
       <p class="dim">
-        7/9 means 7 correct answers of 9. Select a skill to sort by it.
+        7/9 means 7 correct answers of 9. The status depends most on the latest answers. Select a skill to
+        sort by it.
         {grid.needsLongRun && ` ${longRunMeans}`}
         {withChance && ` The percentage is the chance. ${chanceMeans}`}
         {withChance && hasUncertain && ` A question mark means uncertain. ${guessMeans}`}

@@ -7,7 +7,6 @@ import { type Resolution, Resolve, verdictOf } from './item-resolution'
 
 export type Item = Schemas['ItemReport'] & {
   item: string
-  reason?: string
   resolution: Resolution | undefined
 }
 

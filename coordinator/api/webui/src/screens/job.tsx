@@ -151,7 +151,7 @@ function File({ text }: { text: string }) {
         <Copy text={text} />
       </div>
       <Scroll label="Job file">
-        <pre>{text}</pre>
+        <pre class="whole">{text}</pre>
       </Scroll>
     </section>
   )

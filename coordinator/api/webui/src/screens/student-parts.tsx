@@ -23,7 +23,7 @@ export const statusMeans = {
   [stuck]: 'At least half of the last 10 answers are wrong, and they show no progress.',
   [due]: 'The skill was learned, but the student has probably forgotten some of it during a break.',
   [learning]: 'The answers do not yet confirm that the skill is learned.',
-  [learned]: 'The recent answers are too good to be guesses, and the model expects that to last.',
+  [learned]: 'The recent answers are too good to be guesses.',
 }
 export const chanceMeans =
   "The model's estimate that the next answer is correct. It also depends on other skills and on how hard the skill is, so it can be high after few correct answers."

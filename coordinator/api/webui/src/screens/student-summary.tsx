@@ -41,7 +41,7 @@ export function Summary({ student: s, progress, day }: Props) {
       <p>
         {day && `On ${day}, assuming no practice before then. `}
         Of {plural(progress.skills.length, 'practised skill')}: {tallyOf(progress.skills)}.
-        {focus.kind === 'review' && ' The student had learned these skills, and may have forgotten some.'}
+        {focus.kind === 'review' && ' The student may have forgotten the skills that are due.'}
         {s.answers < enoughAnswers &&
           ` With only ${plural(s.answers, 'answer')}, it is too early to say whether the student is ${stuck}.`}
         {s.beyond_data && ` The chances are uncertain. ${guessMeans}`}
