@@ -71,6 +71,7 @@ func TestTheManualsExamplesRun(t *testing.T) {
 	first := func(list string) string {
 		return strings.Fields(cohort(t, "", nil, list, "list", "-q", "--addr", url).out + " none")[0]
 	}
+	item := strings.Fields(cohort(t, "", nil, "model", "items", "dkt", "-q", "--addr", url).out + " none")[0]
 	ran := 0
 	for _, p := range docs.Pages() {
 		for _, line := range examplesOf(p.Text) {
@@ -87,6 +88,7 @@ func TestTheManualsExamplesRun(t *testing.T) {
 				curl(t, p.Name, line)
 				continue
 			}
+			line = strings.Replace(line, "resolve algebra q17", "resolve dkt "+item, 1)
 			line, output, _ := strings.Cut(line, " > ")
 			words := strings.Fields(strings.NewReplacer("riiid train.csv", "riiid "+presetSamples+"/riiid/train.csv", "log.csv", events, "score algebra", "score dkt", "items algebra", "items dkt", "scores.parquet", folder+"/scores.parquet", "answers.csv", folder+"/answers.csv", "/mnt/backup/cohort/", folder+"/backup/", "train.yaml", folder+"/train.yaml", "JOB", first("job"), "revoke ID", "revoke "+first("token")).Replace(line))[1:]
 			o := cohort(t, "", []string{"COHORT_ADDR=" + url}, words...)
