@@ -34,8 +34,11 @@ test('the suggested skill fits the headline', () => {
   const isStuck = progressOf(mixed)
   expect(focusOf(isStuck).kind).toBe('help')
   expect(suggestionOf(isStuck, 'new')).toBe('divide')
-  const isBack = progressOf(standing('b', { add: [due, 5, 6], halve: [due, 8, 8] }))
-  expect(['halve', 'new'].map((next) => suggestionOf(isBack, next))).toEqual(['halve', 'add'])
+  const back = standing('b', { add: [due, 5, 6], halve: [due, 8, 8] })
+  for (const [next, want] of Object.entries({ halve: 'halve', new: 'add' })) {
+    const isBack = progressOf({ ...back, next: { skill: next, p: 0.7 } })
+    expect([suggestionOf(isBack, next), isBack.skills[0]?.name]).toEqual([want, want])
+  }
   const isLearning = progressOf(standing('c', { add: ['learned', 6, 6], carry: ['learning', 3, 3] }))
   expect(['new', 'add'].map((next) => suggestionOf(isLearning, next))).toEqual(['carry', 'carry'])
   expect(suggestionOf(progressOf(standing('d', { add: ['learned', 6, 6] })), 'new')).toBe('new')

@@ -28,6 +28,9 @@ export const learned = 'learned'
 // statuses lists the statuses, the most urgent first.
 export const statuses = [stuck, due, learning, learned]
 
+// strugglesText is shown instead of "learning" for a skill on which the student needs help.
+export const strugglesText = 'learning, needs help'
+
 // With fewer answers than this, a student cannot be stuck.
 export const enoughAnswers = 10
 
@@ -77,11 +80,14 @@ export function progressOf(s: Standing): Progress {
     p: chances.get(name),
     isUncertain: Boolean(s.beyond_data || s.beyond_data_skills?.includes(name)),
   }))
-  skills.sort(byUrgency)
   const struggle = s.progress?.struggle
   const strugglesWith = (k: Skill) => k.status === learning && struggle?.skills?.includes(k.name)
-  const helpWith = skills.filter((k) => k.status === stuck || strugglesWith(k))
-  return { student: s.student, skills, struggle, helpWith }
+  const needsHelp = (k: Skill) => Boolean(k.status === stuck || strugglesWith(k))
+  // Among equally urgent skills, the policy's choice comes first, so that the suggested skill leads the table.
+  const groupOf = (k: Skill) => statuses.indexOf(k.status) + (needsHelp(k) ? 0 : statuses.length)
+  const isNext = (k: Skill) => Number(k.name === s.next?.skill)
+  skills.sort((a, b) => groupOf(a) - groupOf(b) || isNext(b) - isNext(a) || byUrgency(a, b))
+  return { student: s.student, skills, struggle, helpWith: skills.filter(needsHelp) }
 }
 
 // needsLongRun reports whether the model has a mastery target that no threshold fits.
@@ -118,11 +124,9 @@ export function focusOf(p: Progress): Focus {
 }
 
 // suggestionOf returns the skill to work on next. `next` is the policy's choice for the next question. The
-// policy interleaves other skills with an urgent skill, so its choice counts only if it fits the headline.
+// policy interleaves other skills with an urgent skill, so its choice counts only if no skill is more urgent.
 export function suggestionOf(p: Progress, next: string | undefined): string | undefined {
-  const focus = focusOf(p)
-  const fits = focus.skills.some((k) => k.name === next)
-  return fits ? next : (focus.skills[0]?.name ?? next)
+  return focusOf(p).skills[0]?.name ?? next
 }
 
 export function rightOf(k: Pick<Skill, 'right' | 'answers'>): string {

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { ClassGrid, ClassStudent } from '../lib/class'
 import { percent } from '../lib/format'
-import { byUrgency, due, learning, rightOf, statuses } from '../lib/progress'
+import { byUrgency, due, learning, rightOf, statuses, strugglesText } from '../lib/progress'
 import { link } from '../lib/route'
 import { useSkillName } from '../lib/skill-names'
 import { Scroll } from '../ui/scroll'
@@ -13,17 +13,16 @@ export function StudentLink({ id, model, at }: { id: string; model: string; at: 
   return <a href={link(['students', id], { ...(model && { model }), ...(at && { at }) })}>{id}</a>
 }
 
-const strugglesText = 'learning, needs help'
-
 // cell is a plain function rather than a component for speed, because a class has thousands of cells.
 function cell(student: ClassStudent, skill: string, withChance: boolean) {
   const k = student.bySkill.get(skill)
   if (!k) return <td />
   const [tone, sign] = look(k.status)
   const isStruggle = k.status === learning && student.helpWith.includes(k)
+  const status = isStruggle ? strugglesText : k.status
   return (
-    <td class={isStruggle ? `${tone} struggle` : tone} title={`${k.status}: ${rightOf(k)} correct`}>
-      <span role="img" aria-label={isStruggle ? strugglesText : k.status}>
+    <td class={isStruggle ? `${tone} struggle` : tone} title={`${status}: ${rightOf(k)} correct`}>
+      <span role="img" aria-label={status}>
         {sign}
       </span>{' '}
       {k.right}/{k.answers}

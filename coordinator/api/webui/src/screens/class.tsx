@@ -179,8 +179,8 @@ function Notes({ all }: { all: Standing[] }) {
       )}
       {guessed.length > 0 && (
         <p class="note wait">
-          <strong>Uncertain estimates for {listOf(guessed)}:</strong> the training data has too few breaks as
-          long as theirs.
+          <strong>Uncertain estimates for {listOf(guessed)}:</strong> the model has seen too few students
+          return after such a long break.
         </p>
       )}
       {failed.length > 0 && (

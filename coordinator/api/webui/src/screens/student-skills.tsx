@@ -1,5 +1,15 @@
 import { plural } from '../lib/format'
-import { due, learned, learning, needsLongRun, recencyOf, rightOf, type Skill, stuck } from '../lib/progress'
+import {
+  due,
+  learned,
+  learning,
+  needsLongRun,
+  recencyOf,
+  rightOf,
+  type Skill,
+  strugglesText,
+  stuck,
+} from '../lib/progress'
 import { useSkillName } from '../lib/skill-names'
 import type { Student } from '../lib/types'
 import { State } from '../ui/state'
@@ -18,11 +28,12 @@ interface Props {
   student: Student // today's state
   today: Skill[]
   skills: Skill[] // on the date of the forecast, or else today
+  helpWith: Skill[]
   day: string // the date of the forecast; empty for today
 }
 
 // Skills lists the status of each practised skill, with the answers that it is based on.
-export function Skills({ student: s, today, skills, day }: Props) {
+export function Skills({ student: s, today, skills, helpWith, day }: Props) {
   const nameOf = useSkillName()
   const todayOf = new Map(today.map((k) => [k.name, k]))
   const name = (k: Skill) => (
@@ -31,9 +42,15 @@ export function Skills({ student: s, today, skills, day }: Props) {
       <small>{recencyOf(k)}</small>
     </>
   )
+  const status = (k: Skill) =>
+    k.status === learning && helpWith.includes(k) ? (
+      <State of={stuck} text={strugglesText} />
+    ) : (
+      <State of={k.status} />
+    )
   const columns: Column<Skill>[] = [
     { head: 'Skill', main: true, cell: name },
-    { head: day ? `Status on ${day}` : 'Status', cell: (k) => <State of={k.status} /> },
+    { head: day ? `Status on ${day}` : 'Status', cell: status },
     { head: 'Correct answers', num: true, cell: (k) => <strong>{rightOf(k)}</strong> },
     { head: 'Chance now', num: true, cell: (k) => <Chance of={todayOf.get(k.name)} /> },
   ]

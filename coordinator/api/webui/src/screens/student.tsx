@@ -103,7 +103,7 @@ function Known({ student: s, path, date }: { student: Student; path: string; dat
     return (
       <>
         <Summary student={then} progress={progress} day={day} />
-        <Skills student={s} today={today} skills={progress.skills} day={day} />
+        <Skills student={s} today={today} skills={progress.skills} helpWith={progress.helpWith} day={day} />
       </>
     )
   }
