@@ -51,6 +51,7 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 		return s, err
 	}
 	s.Columns = detect.GuessOtherColumns(header, func(columns *jobfile.Columns) { setColumns(c, columns) })
+	refineActivityColumns(c, path, header, &s.Columns)
 	isMatrix := c.IsSet("student") && s.Columns.Correct.Column == "" && detect.WideHint(header) != ""
 	if wide, ok := detect.GuessWide(header); ok || isMatrix || slices.Contains(c.StringSlice("set"), "data.layout="+jobfile.Wide) {
 		s.Layout, s.Columns = jobfile.Wide, wide

@@ -44,7 +44,7 @@ func (p *program) reviewColumns(c *cli.Context, s *jobfile.DataSpec) {
 	if activity == "" {
 		return
 	}
-	if kinds := sampleValues(c.Context, log, activity, s.Columns.Correct.Column); len(kinds) > 1 {
+	if kinds := activityKinds(c, log, activity, s.Columns.Correct.Column); len(kinds) > 1 {
 		p.talk("warning: rows with a result have several values of %s, such as %s; if some of these rows are not answers, such as the result of a whole quiz, drop them with data.filter in a job file",
 			activity, quoteAll(kinds))
 	}

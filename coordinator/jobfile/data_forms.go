@@ -10,6 +10,7 @@ import (
 
 	"cohort/dataplane/format/csv"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 )
 
@@ -39,6 +40,13 @@ func (s *DataSpec) HasNames() bool {
 func (s *DataSpec) HasEpoch() bool {
 	unit, ok := value.ParseTimeUnit(s.Columns.TimeUnit)
 	return ok && unit.Scale != s.Columns.TimeUnit
+}
+
+// HasAlternatives reports whether a column has the form "a || b", which requires the feature level stagekind.CheckedGuesses.
+func (s *DataSpec) HasAlternatives() bool {
+	names := schema.NamesOf(s.Columns)
+	return slices.ContainsFunc(names[:], schema.HasAlternatives) ||
+		slices.ContainsFunc(s.Filter, func(f settings.Filter) bool { return schema.HasAlternatives(f.Column) })
 }
 
 // HasForms reports whether the section uses a setting that requires the feature level stagekind.DataForms.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 
+	"cohort/dataplane/table/schema"
+
 	"cohort/dataplane/settings"
 )
 
@@ -30,9 +32,10 @@ func (d *decoder) checkGroups(c Columns) {
 // revealsStudent reports whether the group columns include every column of the student ID. A part of a composite ID, such
 // as the school in "school + number", is a valid group.
 func revealsStudent(c Columns) bool {
-	grouped := comparableNames(strings.Join(c.Groups, " + "))
-	return len(c.Groups) > 0 && c.Student != "" &&
-		!slices.ContainsFunc(comparableNames(c.Student), func(name string) bool { return !slices.Contains(grouped, name) })
+	grouped := comparableNames(strings.Join(schema.OperandNames(c.Groups...), " + "))
+	return len(c.Groups) > 0 && slices.ContainsFunc(schema.Alternatives(c.Student), func(student string) bool {
+		return !slices.ContainsFunc(comparableNames(student), func(name string) bool { return !slices.Contains(grouped, name) })
+	})
 }
 
 // comparableNames splits a column expression such as "school + number" into names. It lowercases them and removes

@@ -53,6 +53,8 @@ type Extraction struct {
 	LastNumber *int64 `json:"last_number,omitempty"`
 	// TimeZone is the zone in which dates without a time of day were read. It is empty for UTC, and below feature level 23.
 	TimeZone string `json:"time_zone,omitempty"`
+	// Sites has hashes of up to two sites (homePage) of the xAPI accounts that were read, if the student IDs omit the site.
+	Sites []string `json:"sites,omitempty"`
 }
 
 // AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a

@@ -69,12 +69,21 @@ func (m *Masker) Last() int { return int(m.last) }
 // ID returns the unmasked ID with the given number. The result must not be stored or displayed.
 func (m *Masker) ID(number int) string { return m.seen.Text(uint32(number)) }
 
+// IsErased reports whether the student with the given unmasked ID has been erased.
+func (m *Masker) IsErased(student string) bool {
+	if m.Forgotten == nil {
+		return false
+	}
+	id := m.formOf(student)
+	return m.Forgotten.Has(student) || (id != student && m.Forgotten.Has(id))
+}
+
 // compute masks an ID without using the cache.
 func (m *Masker) compute(student string) string {
-	id := m.formOf(student)
-	if m.Forgotten != nil && (m.Forgotten.Has(student) || id != student && m.Forgotten.Has(id)) {
+	if m.IsErased(student) {
 		return ""
 	}
+	id := m.formOf(student)
 	if m.mac == nil {
 		m.mac = hmac.New(sha256.New, m.key)
 	}

@@ -77,6 +77,9 @@ func (m *Mapper) parseAnswer(v *schema.Values) (right bool, left string, fault *
 	if reason := unscoredReason(text); reason != "" {
 		return false, reason, nil
 	}
+	if m.isPenalty(text) {
+		return false, "", nil
+	}
 	if share, _ := new(detect.Question).Share(text); share != text && share != "" && m.c.Correct.Right == "" && m.c.Correct.Threshold <= 1 {
 		return m.parseGrade(share, "") // the text is a score such as "1 / 2"
 	}

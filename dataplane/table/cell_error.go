@@ -56,9 +56,9 @@ func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 // mayNameStudent reports whether a cell is in the student column, contains the id of the row's student, equals the id of
 // another student, or looks like an email address.
 func (m *Mapper) mayNameStudent(f schema.Field, v *schema.Values) bool {
-	studentColumns := strings.Split(m.names[schema.FieldStudent], " + ")
+	studentColumns := schema.OperandNames(m.names[schema.FieldStudent])
 	if f == schema.FieldStudent || strings.Contains(v[f], "@") ||
-		slices.ContainsFunc(strings.Split(m.names[f], " + "), func(name string) bool { return slices.Contains(studentColumns, name) }) {
+		slices.ContainsFunc(schema.OperandNames(m.names[f]), func(name string) bool { return slices.Contains(studentColumns, name) }) {
 		return true
 	}
 	cell := strings.ToLower(v[f])

@@ -55,6 +55,8 @@ type Mapper struct {
 	voided    *voidedStatements  // nil if no statement is voided
 	attempts  *droppedAttempts   // nil if no attempt is dropped
 	revisions *filteredRevisions // nil unless a filter drops a record of an answer that has revisions
+	accounts  *accounts          // nil unless the students are xAPI accounts
+	parents   bool               // the rows include parent statements that must be dropped; see parentReason
 
 	forms    []string // descriptions of the detected file formats
 	timeUnit string   // detected unit of the most recent numeric timestamp, such as "ms"
@@ -70,6 +72,7 @@ type Mapper struct {
 	sample     *timeSample             // cached result of sampleTimes
 	decimals   [schema.NumFields]*bool // cached results of isDecimal; nil until known
 	columnScan schema.ColumnScan       // nil if the columns cannot be reread
+	maxScore   *float64                // cached result of largestScore; nil until known
 	inFile     bool                    // the rows come from a file
 	semicolons bool                    // fields are separated by semicolons, which suggests decimal commas
 }
@@ -103,6 +106,7 @@ func (m *Mapper) beginColumns(scan schema.ColumnScan, semicolons bool) {
 	m.facts = [schema.NumFields]*columnFacts{}
 	m.decimals = [schema.NumFields]*bool{}
 	m.serials, m.sample = nil, nil
+	m.maxScore = nil
 }
 
 // addForm records the description of a detected file format.
@@ -158,7 +162,7 @@ func (m *Mapper) fault(f schema.Field, format string, args ...any) *schema.Fault
 // the second result is the reason. If the row is not a valid event, the third result is the reason.
 func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, left string, fault *schema.Fault) {
 	e, m.event = &m.event, dataplane.Event{}
-	if m.filters != nil || m.voided != nil || m.attempts != nil {
+	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
 		if left = m.selectRow(v); left != "" {
 			return e, left, nil
 		}
@@ -406,5 +410,5 @@ func (m *Mapper) FileNames() [schema.NumFields]string {
 			names[f] = ""
 		}
 	}
-	return names
+	return withOptionalStatementColumns(names)
 }

@@ -31,7 +31,7 @@ func (r *Reader) takesColumns() bool {
 	c, names := &r.c, &r.names
 	return r.EmitColumns != nil && r.Reject == nil && r.Rows == nil && r.Answer == nil && r.visit == nil &&
 		!r.Rules.Before(schema.TimeRules) && !r.Sequences && r.Lookup == nil && r.bounds == Bounds{} &&
-		r.filters == nil && r.voided == nil && r.attempts == nil && r.revisions == nil &&
+		r.filters == nil && r.voided == nil && r.attempts == nil && r.revisions == nil && r.accounts == nil && !r.parents &&
 		c.Missing == nil && c.SkillSeparator == "" && len(c.MergeSpellings)+len(c.Groups) == 0 &&
 		names[schema.FieldStudent] != "" && names[schema.FieldSkill] != "" && names[schema.FieldCorrect] != "" && names[schema.FieldTime] != "" &&
 		names[schema.FieldKey]+names[schema.FieldUpdated]+names[schema.FieldTogether] == ""

@@ -19,7 +19,8 @@ func (r *Reader) Resolve(read func(*Reader) error) error {
 	if r.Rules.Before(schema.CheckedRules) {
 		return read(r)
 	}
-	if err := r.findVoided(read); err != nil {
+	defer r.clearStatementColumns()
+	if err := r.surveyStatements(read); err != nil {
 		return err
 	}
 	var err error
@@ -58,16 +59,22 @@ func (m *Mapper) selectRow(v *schema.Values) string {
 	if reason := m.voided.reason(v[schema.FieldStatement]); reason != "" {
 		return reason
 	}
+	if m.parents && isParent(v) {
+		return parentReason
+	}
 	return m.filterCells(v)
 }
 
-// dependentReason returns why the current row is dropped together with another row of its answer, or "".
+// dependentReason returns why the current row is dropped together with another row of its answer, or because its student
+// was erased under another ID. Otherwise it returns "".
 func (m *Mapper) dependentReason(v *schema.Values) string {
 	switch {
 	case m.attempts != nil && m.followsDroppedAttempt(v):
 		return laterAttemptReason
 	case m.revisions != nil && m.precedesFilteredRevision(v):
 		return filteredRevisionReason
+	case m.accounts != nil && m.accounts.add(v[schema.FieldStudent], v[schema.FieldSite]):
+		return dataplane.ForgottenReason
 	}
 	return ""
 }

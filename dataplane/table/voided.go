@@ -1,12 +1,9 @@
 package table
 
 import (
-	"errors"
 	"regexp"
 	"strings"
 
-	"cohort/dataplane"
-	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table/schema"
 )
@@ -70,38 +67,6 @@ func statementColumns(c settings.Columns) (_ settings.Columns, ok bool) {
 		}
 	}
 	return c, false
-}
-
-// errNoVerbs ends the search for voiding statements in a log that has no verbs.
-var errNoVerbs = errors.New("the rows have no verb")
-
-// findVoided finds the statements that void others, if the log has the columns of xAPI.
-func (r *Reader) findVoided(read func(*Reader) error) error {
-	const sampleRows = 1000
-	c, ok := statementColumns(r.c)
-	if !ok {
-		return nil
-	}
-	found := &voidedStatements{targets: map[string]bool{}, voiding: map[string]bool{}}
-	early := r.earlyReader(c, func(_ *Mapper, v *schema.Values) {
-		found.add(v[schema.FieldID], v[schema.FieldStudent], v[schema.FieldItem])
-	})
-	early.FixedColumns = true
-	early.Reject = func(lake.Reject) error {
-		if s := &early.Stats; s.Rows == sampleRows && s.Rejected == s.Rows {
-			return errNoVerbs
-		}
-		return nil
-	}
-	err := read(early)
-	// The table may lack these columns. Any other error in the input occurs again when the answers are read.
-	if _, isInput := errors.AsType[*dataplane.InputError](err); err != nil && !isInput && !errors.Is(err, errNoVerbs) {
-		return err
-	}
-	if len(found.targets) > 0 {
-		r.voided, r.names[schema.FieldStatement] = found, c.ID
-	}
-	return nil
 }
 
 // UnreadVoided returns the number of voided statements that were not among the rows that the last call to Resolve read.

@@ -20,6 +20,9 @@ func (m *Mapper) readTime(text string, order timeparse.DateOrder) (int64, timepa
 	if name == "" {
 		return timeparse.Read(text, order, m.zone, false)
 	}
+	if timeparse.IsKolibriTime(text) && !m.Rules.Before(schema.IdentityRules) {
+		return timeparse.Read(rest, order, time.UTC, false)
+	}
 	if zone := timeparse.NamedLocation(name); zone != nil {
 		return timeparse.Read(rest, order, zone, false)
 	}

@@ -295,6 +295,7 @@ func (x *extractor) continueFrom(ctx context.Context, base string) (lastRead tim
 	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
 	x.made.Rows, x.made.Kept, x.made.Rejected = b.Rows, b.Kept, b.Rejected
 	x.made.Dropped, x.made.Rejects, x.made.SkillNames = b.Dropped, b.Rejects, b.SkillNames
+	x.made.Sites = b.Sites
 	return time.UnixMilli(b.At), lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(b.Written, b.Dataset), x.addEarlierEvent)
 }
 
@@ -330,6 +331,7 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	} else {
 		maps.Copy(e.SkillNames, names)
 	}
+	x.recordSites(surveyed)
 	lake.RedactExtraction(x.redactor, e)
 	r.Outputs["dataset"] = id
 	if r.Outputs["extraction"], err = lake.WriteExtraction(ctx, x.env.Blobs, e); err != nil {

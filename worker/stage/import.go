@@ -120,6 +120,7 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	}
 	warnings = append(warnings, i.checkPlausibility(read, events, m)...)
 	warnings = append(warnings, warnOfUnmatchedFilters(read, nil)...)
+	warnings = append(warnings, warnOfSharedAccounts(read)...)
 	r.Outputs["dataset"] = id
 	r.Dataset = &wire.Dataset{
 		ID: id, Name: s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask,

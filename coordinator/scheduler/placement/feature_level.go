@@ -45,6 +45,7 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		{spec.HasHistory(), stagekind.CheckedExports, "data.events together with source.kind attempts requires"},
 		{spec.Register.Starter, stagekind.Starters, "register.starter requires"},
 		{len(spec.Data.Exclude) > 0, wire.LevelResolutions, "data.exclude requires"},
+		{spec.Data.HasAlternatives(), stagekind.CheckedGuesses, `"||" in a column name requires`},
 		{spec.Scores(), stagekind.BatchScores, `the key "score" requires`},
 	} {
 		if feature.used && level < feature.level {

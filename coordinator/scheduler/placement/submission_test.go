@@ -150,3 +150,13 @@ func TestSubmit_AcceptsMergeSpellingsAfterTheUpgrade(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestSubmit_AlternativeColumnsRequireAFeatureLevel(t *testing.T) {
+	file := "name: j\nkind: import\ndata: {events: 'sha256:" + strings.Repeat("a", 64) + "', columns: {student: a || b}}\n"
+	if _, err := placement.Submit(file, placement.Run{Level: stagekind.CheckedGuesses - 1}); err == nil {
+		t.Error("|| was accepted before the upgrade was finished")
+	}
+	if _, err := placement.Submit(file, placement.Run{Level: stagekind.CheckedGuesses}); err != nil {
+		t.Error(err)
+	}
+}

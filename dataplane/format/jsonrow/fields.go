@@ -27,6 +27,17 @@ type Fields struct {
 	// HasKey is called when an object lacks a required column. It reports whether other objects have the column, in
 	// which case the value is treated as missing. If HasKey is nil, every object must have all required columns.
 	HasKey func(schema.Field) bool
+
+	lenient [schema.NumFields]bool // see SetLenient
+}
+
+// SetLenient selects the fields whose value is empty if the key is missing, or if it holds an object or a list. Call it
+// before Values.
+func (x *Fields) SetLenient(fields [schema.NumFields]bool) {
+	x.lenient = fields
+	if x.Payload != nil {
+		x.Payload.lenient = fields
+	}
 }
 
 // paths tracks how far each column name has been matched while the parser descends into nested objects. An entry is the
@@ -85,6 +96,10 @@ func (p *parser) checkFields() *schema.Fault {
 	for f, name := range p.x.names[:p.x.used] {
 		switch {
 		case name == "":
+		case p.x.lenient[f]:
+			if p.composite[f] {
+				p.out[f] = ""
+			}
 		case p.composite[f]:
 			return p.explainObject(CompositeFault(schema.Field(f), name))
 		case p.depth[f] == 0 && !schema.IsOptional(schema.Field(f)) && (p.x.HasKey == nil || !p.x.HasKey(schema.Field(f))):

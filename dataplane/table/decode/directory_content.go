@@ -125,7 +125,7 @@ func (m *member) isJSONLog(sample []byte) bool {
 	slices.Sort(keys)
 	names := m.file.ownNames(m.reader.names)
 	for field, name := range names {
-		names[field] = lastKey(name)
+		names[field] = lastKeys(name)
 	}
 	return m.isLog(slices.Compact(keys), names)
 }

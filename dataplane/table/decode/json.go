@@ -37,7 +37,7 @@ func (f *File) decodeJSON(s *sender, text *bufio.Reader) (err error) {
 	if err := f.checkHeaderEncoding(file.shape.keys, s.names); err != nil {
 		return err
 	}
-	objects := file.shape.objects(text)
+	objects := f.withoutCommentLines(file.shape.objects(text))
 	switch {
 	case f.header != nil && len(file.shape.keys) > 0:
 		return f.tellHeader(file.shape.keys)
@@ -49,7 +49,7 @@ func (f *File) decodeJSON(s *sender, text *bufio.Reader) (err error) {
 
 // decodeObjects sends a row for each object.
 func (f *File) decodeObjects(s *sender, objects jsonObjects) (err error) {
-	columns, w, header := &jsonColumns{file: f}, newBatchBuilder(s, f), f.shape.keys
+	columns, w, header := &jsonColumns{file: f, names: s.names}, newBatchBuilder(s, f), f.shape.keys
 	if f.Rules.Before(schema.ExportRules) {
 		header = append(slices.Clone(header), s.names[:]...) // before schema.ExportRules, "a + b" is a single key instead of an expression
 	}
@@ -79,6 +79,7 @@ func (f *File) decodeObjects(s *sender, objects jsonObjects) (err error) {
 // field, so an expression such as "a + b" needs two passes over each object.
 type jsonColumns struct {
 	file   *File
+	names  [schema.NumFields]string // the column expressions
 	passes []jsonPass
 	cells  []jsonCell // for each column, the pass and field that hold its value
 }
@@ -87,6 +88,8 @@ type jsonPass struct {
 	names  [schema.NumFields]string
 	fields *jsonrow.Fields
 	values schema.Values
+
+	lenient [schema.NumFields]bool // see jsonrow.Fields.SetLenient
 }
 
 type jsonCell struct {
@@ -102,11 +105,16 @@ func (c *jsonColumns) locate(field schema.Field, name string) ([]int, error) {
 	if k := detect.MatchColumn(name, shape.keys); k >= 0 {
 		name = shape.keys[k]
 	}
+	isAlternative := c.file.hasAlternatives(c.names[field], shape.keys)
+	if isAlternative {
+		field = c.freeField(field)
+	}
 	pass := slices.IndexFunc(c.passes, func(p jsonPass) bool { return p.names[field] == "" })
 	if pass < 0 {
 		pass, c.passes = len(c.passes), append(c.passes, jsonPass{})
 	}
 	c.passes[pass].names[field] = name
+	c.passes[pass].lenient[field] = isAlternative
 	c.cells = append(c.cells, jsonCell{pass, field})
 	return []int{len(c.cells) - 1}, nil
 }
@@ -115,6 +123,7 @@ func (c *jsonColumns) locate(field schema.Field, name string) ([]int, error) {
 func (c *jsonColumns) prepare(ctx context.Context) {
 	for k := range c.passes {
 		c.passes[k].fields = c.file.jsonFields(ctx, c.passes[k].names)
+		c.passes[k].fields.SetLenient(c.passes[k].lenient)
 	}
 }
 
@@ -178,7 +187,12 @@ type keySample struct {
 	wanted [schema.NumFields]string
 	all    []string
 	left   int // number of objects still to sample
+
+	skipped int // number of sampled objects that did not count, because they are not answers
 }
+
+// maxSkippedRecords limits keySample.skipped.
+const maxSkippedRecords = 2000
 
 func (f *File) newKeySample(s *sender) *keySample {
 	k := &keySample{file: f, wanted: jsonrow.WithoutPayload(f.ownNames(s.names)), left: 100}
@@ -193,10 +207,16 @@ func (k *keySample) add(object []byte) bool {
 	if _, payload, ok := jsonrow.CutEnvelope(string(object)); ok && !k.file.Rules.Before(schema.TimeRules) {
 		object = []byte(payload)
 	}
-	for _, key := range keysOf(object) {
+	keys := keysOf(object)
+	for _, key := range keys {
 		if !slices.Contains(k.all, key) {
 			k.all = append(k.all, key)
 		}
+	}
+	// A log of all activity may begin with many records that lack the keys of an answer.
+	if k.file.header != nil && k.skipped < maxSkippedRecords && detect.IsUngradedActivity(keys) {
+		k.skipped++
+		return true
 	}
 	k.left--
 	return k.left > 0 && (k.file.header != nil || schema.IsWide(k.wanted) || !detect.HasNames(k.all, k.wanted))

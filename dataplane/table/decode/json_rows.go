@@ -174,7 +174,9 @@ func (f *File) readText(ctx context.Context, read func(*bufio.Reader) error) err
 		return err
 	}
 	text, _ := f.toUTF8(in)
-	return read(bufio.NewReaderSize(text, dataplane.MaxLine))
+	buffered := bufio.NewReaderSize(text, dataplane.MaxLine)
+	f.skipJSONComments(buffered)
+	return read(buffered)
 }
 
 // listSurvey describes the lists in the first object of a JSON file.

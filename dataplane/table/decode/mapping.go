@@ -30,6 +30,8 @@ type expression struct {
 	separator  string // joins the values of the operands
 	mayBeEmpty bool   // if set, joining empty operands gives "" instead of only separators
 	listed     bool   // the value has one element per answer, as in the "sequences" layout
+
+	alternatives [][]operand // replaces operands in an expression such as "a || b"
 }
 
 // operandKind says where the value of an operand comes from.
@@ -60,6 +62,12 @@ func (f *File) bind(header []string, names [schema.NumFields]string, locate loca
 	for _, field := range schema.NamedFields(names) {
 		e := expression{field: field, cell: -1, separator: separatorOf(field), listed: f.sequences && schema.IsListed(field) && !schema.IsBuiltIn(names[field])}
 		e.mayBeEmpty = field == schema.FieldCorrect && !f.Rules.Before(schema.CheckedRules)
+		if f.hasAlternatives(names[field], header) && !wide {
+			if err := m.bindAlternatives(f, e, names[field], partitions, locate); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		for _, name := range splitExpression(names[field], header) {
 			if o, ok := f.virtualOperand(name, partitions); ok {
 				if wide && o.kind == fromRowNumber && isPerRow(field) && !f.Rules.Before(schema.CheckedRules) {
@@ -97,7 +105,7 @@ func isPerRow(field schema.Field) bool {
 // splitExpression returns the column names in an expression. It does not split the name of an existing column that
 // contains " + ".
 func splitExpression(text string, header []string) []string {
-	names := schema.OperandNames(text)
+	names := strings.Split(text, schema.JoinOperator)
 	if !slices.ContainsFunc(names, schema.IsVirtual) && detect.MatchColumn(text, header) >= 0 {
 		return []string{text}
 	}
@@ -159,6 +167,10 @@ func (m *mapping) cellsPerRow() int {
 func (f *File) ownNames(names [schema.NumFields]string) [schema.NumFields]string {
 	partitions := f.partitionsOutside(nil)
 	for field, name := range names {
+		if schema.HasAlternatives(name) {
+			names[field] = requiredExpression(name)
+			continue
+		}
 		names[field] = strings.Join(slices.DeleteFunc(schema.OperandNames(name), func(name string) bool {
 			return schema.IsBuiltIn(name) || !schema.IsWideName(name) && detect.MatchColumn(name, partitions.names) >= 0
 		}), schema.JoinOperator)

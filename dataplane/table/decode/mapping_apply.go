@@ -31,6 +31,10 @@ func (m *mapping) apply(b *Batch) {
 
 // compute evaluates the expression for each row of a batch, and stores the values in out.
 func (e *expression) compute(b *Batch, out []string) {
+	if e.alternatives != nil {
+		e.computeAlternatives(b, out)
+		return
+	}
 	values := make([]string, len(e.operands))
 	for row := range out {
 		for k := range e.operands {

@@ -24,6 +24,7 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	file.guess = &encodingGuess{encoding: encoding}
 	f = &file
 	text := s.textBuffer(decoded)
+	f.skipJSONComments(text)
 	if !f.Rules.Before(schema.FormRules) && startsJSON(text) {
 		if err := f.checkJSON(text); err != nil {
 			return err

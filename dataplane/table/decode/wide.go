@@ -40,6 +40,7 @@ func (f *File) questionsOf(header []string, names [schema.NumFields]string, at [
 	}
 	for k := range all {
 		all[k].NoPoints = all[k].NoPoints && !f.Rules.Before(schema.ExportRules)
+		all[k].Penalties = !f.Rules.Before(schema.IdentityRules)
 	}
 	return all, err
 }

@@ -16,8 +16,8 @@ import (
 // xapiColumns returns the columns of xAPI statements. ok is false for any other header.
 func xapiColumns(header []string) (c settings.Columns, ok bool) {
 	// An xAPI actor has exactly one of these identifiers. Choose the identifier that comes first in the header, which
-	// is the one that the first statement uses.
-	identifiers := []string{"actor.mbox", "actor.account.name", "actor.mbox_sha1sum", "actor.openid"}
+	// is the one that the first statement uses. ActivitySurvey adds the identifiers of other statements.
+	identifiers := agentIdentifiers()
 	student := slices.IndexFunc(header, func(name string) bool { return slices.Contains(identifiers, name) })
 	if student < 0 || !slices.Contains(header, "verb.id") || !slices.Contains(header, "object.id") {
 		return c, false

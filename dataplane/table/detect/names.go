@@ -31,6 +31,9 @@ func ArePositions(names [schema.NumFields]string) bool {
 // HasNames reports whether a row contains every column name that the mapping uses.
 func HasNames(row []string, names [schema.NumFields]string) bool {
 	for _, name := range names {
+		if hasAlternative(row, name) {
+			continue
+		}
 		for part := range strings.SplitSeq(name, schema.JoinOperator) {
 			if part != "" && !schema.IsVirtual(part) && MatchColumn(name, row) < 0 && MatchColumn(part, row) < 0 {
 				return false

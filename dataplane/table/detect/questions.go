@@ -8,6 +8,9 @@ import (
 
 // Question describes the columns of one question in a wide table.
 type Question struct {
+	// Penalties makes Share write negative points together with their maximum.
+	Penalties bool
+
 	Name      string
 	Score     int     // index of the score column
 	Response  int     // index of the column with the student's response; 0 if there is none

@@ -36,7 +36,18 @@ func (q *Question) Share(text string) (share string, answered bool) {
 	if v, ok := ParsePoints(points); ok && maxPoints > 0 {
 		return strconv.FormatFloat(v/maxPoints, 'f', -1, 64), true
 	}
+	if v, ok := ParsePenalty(points); ok && q.Penalties && maxPoints > 1 && v <= maxPoints {
+		return strings.TrimSpace(points) + " / " + strconv.FormatFloat(maxPoints, 'f', -1, 64), true // the maximum shows that −1 is not padding
+	}
 	return text, true
+}
+
+// ParsePenalty parses a negative number, and returns its magnitude.
+func ParsePenalty(text string) (float64, bool) {
+	text = strings.Replace(strings.TrimSpace(text), "\u2212", "-", 1)
+	magnitude, isNegative := strings.CutPrefix(text, "-")
+	v, ok := ParsePoints(magnitude)
+	return v, isNegative && ok
 }
 
 // CutScore splits a score such as "1.00 / 2", which Google Forms writes, into the points and their maximum.

@@ -34,7 +34,9 @@ func IsVirtual(name string) bool { return IsBuiltIn(name) || IsWideName(name) }
 func OperandNames(expressions ...string) (names []string) {
 	for _, e := range expressions {
 		if e != "" {
-			names = append(names, strings.Split(e, JoinOperator)...)
+			for _, alternative := range Alternatives(e) {
+				names = append(names, strings.Split(alternative, JoinOperator)...)
+			}
 		}
 	}
 	return names

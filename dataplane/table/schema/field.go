@@ -28,7 +28,10 @@ const (
 	FieldSkillName = FieldGroup + settings.MaxGroups   // optional
 	FieldFilter    = FieldSkillName + 1                // the first of settings.MaxFilters columns that only filters read; optional
 	FieldStatement = FieldFilter + settings.MaxFilters // the ID of an xAPI statement; optional
-	NumFields      = FieldStatement + 1
+
+	FieldObjectType = FieldStatement + 1  // the objectType of an xAPI statement's object; optional
+	FieldSite       = FieldObjectType + 1 // the homePage of an xAPI account; optional
+	NumFields       = FieldSite + 1
 )
 
 // Values holds the values of a row as text, indexed by Field. Sources with typed values write whole numbers in decimal,
@@ -54,6 +57,7 @@ func FieldKeys() [NumFields]string {
 		"columns.correct.equals", "columns.updated", "columns.together",
 		"columns.groups[0]", "columns.groups[1]", "columns.groups[2]", "columns.groups[3]", "columns.skill_name",
 		"filter[0]", "filter[1]", "filter[2]", "filter[3]", "the IDs of voided xAPI statements",
+		"the object types of xAPI statements", "the sites of xAPI accounts",
 	}
 }
 
@@ -90,7 +94,7 @@ func IsListed(f Field) bool {
 	switch f {
 	case FieldItem, FieldSkill, FieldCorrect, FieldTime, FieldElapsed, FieldKey, FieldTogether:
 		return true
-	case FieldStudent, FieldID, FieldOrder, FieldUpdated, FieldGroup, FieldSkillName, FieldFilter, FieldStatement, NumFields:
+	case FieldStudent, FieldID, FieldOrder, FieldUpdated, FieldGroup, FieldSkillName, FieldFilter, FieldStatement, FieldObjectType, FieldSite, NumFields:
 	}
 	return false
 }

@@ -65,6 +65,16 @@ func CutZoneName(text string) (rest, name string) {
 	return strings.TrimSpace(text[:len(text)-len(name)]) + year, name
 }
 
+// kolibriTime matches the format of Kolibri's DateTimeTzField, with or without the microseconds.
+var kolibriTime = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d+)?\([A-Z][\w/+:-]*\)$`)
+
+// IsKolibriTime reports whether a time has the form 2026-03-02 09:00:00.000000(Africa/Nairobi). Kolibri stores such times in
+// UTC, and uses the zone only for display. In contrast, people write a space before the zone of a local time, and Java
+// writes an offset and square brackets.
+func IsKolibriTime(text string) bool {
+	return strings.HasSuffix(text, ")") && kolibriTime.MatchString(text)
+}
+
 // Resolve converts a wall-clock time in microseconds to Unix time. The offset comes from the abbreviation and not from
 // the rules of zone, so it also disambiguates the repeated hour at the end of daylight saving time.
 func (a zoneAbbreviation) Resolve(name string, wall int64, zone *time.Location) (int64, Fault) {

@@ -1,0 +1,119 @@
+package table
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"cohort/dataplane/mask"
+	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/schema"
+	"cohort/dataplane/table/value"
+)
+
+// An xAPI account is a site (homePage) and a name (xAPI 1.0.3, part two, section 2.4.2.4). A student's ID is either the
+// name or "site / name". Only the mapping decides between the two forms, so an ID never changes when a second site appears.
+
+// accountName matches the column of an account's name. Its group is the path to the account, with the final separator.
+var accountName = regexp.MustCompile(`^(.*actor[._]account[._])name$`)
+
+// accounts checks the xAPI accounts of the answers.
+type accounts struct {
+	mask        *mask.Masker
+	nameColumn  string
+	siteColumn  string
+	includeSite bool // the student IDs have the form "site / name"
+	matchErased bool // an erasure applies to both forms of an ID
+
+	erased    map[account]bool  // every account that was seen, and whether it is erased under the other form of its ID
+	firstSite map[string]string // keyed by the name
+	shared    map[string]bool   // names that occur at several sites
+	sites     []string          // the first maxSites distinct sites
+}
+
+// account holds a student's ID and the homePage of the statement, which may be empty.
+type account struct{ student, site string }
+
+// maxSites is enough to know whether the site varies.
+const maxSites = 2
+
+// prepareAccounts starts checking accounts if the student column is an account's name. It returns the column of the site if
+// the mapping omits it, and otherwise "".
+func (m *Mapper) prepareAccounts() (siteColumn string) {
+	operands := schema.OperandNames(m.c.Student)
+	k := slices.IndexFunc(operands, accountName.MatchString)
+	if k < 0 {
+		return ""
+	}
+	if m.accounts == nil {
+		site := accountName.FindStringSubmatch(operands[k])[1] + "homePage"
+		m.accounts = &accounts{
+			mask: m.mask, nameColumn: operands[k], siteColumn: site,
+			includeSite: detect.MatchColumn(site, operands) >= 0, matchErased: !m.Rules.Before(schema.IdentityRules),
+			erased: map[account]bool{}, firstSite: map[string]string{}, shared: map[string]bool{},
+		}
+	}
+	if m.accounts.includeSite {
+		return ""
+	}
+	return m.accounts.siteColumn
+}
+
+// add records the account of an answer, and reports whether its student was erased under the other form of the ID.
+func (a *accounts) add(student, site string) (isErased bool) {
+	if isErased, ok := a.erased[account{student, site}]; ok {
+		return isErased
+	}
+	student, site = strings.Clone(student), strings.Clone(site)
+	isErased = a.matchErased && slices.ContainsFunc(a.otherIDs(student, site), a.mask.IsErased)
+	a.erased[account{student, site}] = isErased
+	if !isErased && !value.Missing(site) {
+		a.addSite(student, detect.NormalSite(site))
+	}
+	return isErased
+}
+
+// otherIDs returns the IDs that other mappings give to a student.
+func (a *accounts) otherIDs(student, site string) []string {
+	if site != "" {
+		return []string{site + schema.NameSeparator + student, student + schema.NameSeparator + site}
+	}
+	before, after, isJoined := strings.Cut(student, schema.NameSeparator)
+	if !a.includeSite || !isJoined {
+		return nil
+	}
+	return []string{before, after, after + schema.NameSeparator + before} // the mapping may name the two columns in either order
+}
+
+func (a *accounts) addSite(name, site string) {
+	if len(a.sites) < maxSites && !slices.Contains(a.sites, site) {
+		a.sites = append(a.sites, site)
+	}
+	first, isKnown := a.firstSite[name]
+	switch {
+	case !isKnown:
+		a.firstSite[name] = site
+	case first != site:
+		a.shared[name] = true
+	}
+}
+
+// AccountFindings describes the xAPI accounts that were read by a mapping that omits their site.
+type AccountFindings struct {
+	Sites       []string // up to two distinct sites
+	SharedNames int      // number of names that occur at several sites
+	SiteColumn  string
+	Student     string // the student expression with the site added
+}
+
+// Accounts returns the findings about xAPI accounts. They are empty if the students are not accounts, or if their IDs include the site.
+func (m *Mapper) Accounts() AccountFindings {
+	a := m.accounts
+	if a == nil || a.includeSite {
+		return AccountFindings{}
+	}
+	return AccountFindings{
+		Sites: a.sites, SharedNames: len(a.shared), SiteColumn: a.siteColumn,
+		Student: strings.Replace(m.c.Student, a.nameColumn, a.siteColumn+schema.JoinOperator+a.nameColumn, 1),
+	}
+}
