@@ -119,3 +119,11 @@ func TestDataImport_WarnsIfAMappingMergesSites(t *testing.T) {
 		t.Errorf("got %+v, want 1 student and the setting that adds the site", o)
 	}
 }
+
+func TestDataImport_RejectsAGroupThatIsOneOfTheIdentifiers(t *testing.T) {
+	t.Parallel()
+	log := write(t, "log.json", answerLines(`"mbox":"mailto:s1@example.org"`, 1)+answerLines(accountOf("https://east.example.org", "5"), 1))
+	if o := cohort(t, "", unreachable, "data", "import", "--preview", "--groups", "actor.mbox", log); o.code == 0 || !strings.Contains(o.err, "unmasked") {
+		t.Errorf("got %+v, want an error, because groups are stored unmasked", o)
+	}
+}

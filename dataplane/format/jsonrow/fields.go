@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math/bits"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"cohort/dataplane"
@@ -40,17 +40,27 @@ func (x *Fields) SetLenient(fields [schema.NumFields]bool) {
 	}
 }
 
-// paths tracks how far each column name has been matched while the parser descends into nested objects. An entry is the
-// number of bytes of the name that the enclosing keys have matched, or −1 if the column cannot occur at this level.
-type paths [schema.NumFields]int32
+// paths tracks which column names still match while the parser descends into nested objects.
+type paths struct {
+	fields  fieldSet // the columns that can occur at this level
+	matched int      // number of bytes of their names that the enclosing keys have matched
+}
+
+// fieldSet has a bit for each schema.Field.
+type fieldSet uint64
+
+// first returns the lowest field of a set that is not empty.
+func (s fieldSet) first() schema.Field { return schema.Field(bits.TrailingZeros64(uint64(s))) }
+
+// rest returns the set without its lowest field.
+func (s fieldSet) rest() fieldSet { return s & (s - 1) }
 
 // NewFields returns an extractor for the named columns.
 func NewFields(names [schema.NumFields]string) *Fields {
 	x := &Fields{names: names}
 	for f, name := range names {
-		if name == "" {
-			x.top[f] = -1
-		} else {
+		if name != "" {
+			x.top.fields |= 1 << f
 			x.used = f + 1
 		}
 	}
@@ -149,23 +159,21 @@ func ObjectKeys(object map[string]any) []string {
 	return all
 }
 
-// follow matches an object's key against the column names, continuing from the positions in at. found[f] is true if the
-// name of column f ends with this key. deeper is true if any name continues inside the key's value, and into holds the
-// positions to continue from.
-func (x *Fields) follow(at *paths, key string) (into paths, deeper bool, found [schema.NumFields]bool) {
-	for f, used := range at[:x.used] {
-		into[f] = -1
-		if used < 0 {
-			continue
-		}
-		rest, ok := strings.CutPrefix(x.names[f][used:], key)
+// follow matches an object's key against the column names, continuing from at. found has the columns whose name ends with
+// this key, and into has the columns whose name continues inside the key's value.
+func (x *Fields) follow(at *paths, key string) (into paths, found fieldSet) {
+	end := at.matched + len(key)
+	into.matched = end + 1
+	for set := at.fields; set != 0; set = set.rest() {
+		f := set.first()
+		name := x.names[f]
 		switch {
-		case !ok:
-		case rest == "":
-			found[f] = true
-		case rest[0] == '.':
-			into[f], deeper = used+int32(len(key))+1, true
+		case len(name) < end, key != "" && name[at.matched] != key[0]: // most names fail these cheap tests
+		case len(name) == end && name[at.matched:] == key:
+			found |= 1 << f
+		case len(name) > end && name[end] == '.' && name[at.matched:end] == key:
+			into.fields |= 1 << f
 		}
 	}
-	return into, deeper, found
+	return into, found
 }

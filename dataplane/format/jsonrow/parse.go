@@ -1,8 +1,10 @@
 package jsonrow
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"math/bits"
 	"strings"
 
 	"cohort/dataplane/table/schema"
@@ -49,7 +51,7 @@ func (p *parser) end() bool {
 
 // skipSpace skips white space.
 func (p *parser) skipSpace() {
-	for p.at < len(p.s) && (p.s[p.at] == ' ' || p.s[p.at] == '\n' || p.s[p.at] == '\t' || p.s[p.at] == '\r') {
+	for p.at < len(p.s) && p.s[p.at] <= ' ' && (p.s[p.at] == ' ' || p.s[p.at] == '\n' || p.s[p.at] == '\t' || p.s[p.at] == '\r') {
 		p.at++
 	}
 }
@@ -101,19 +103,20 @@ func (p *parser) member(depth int, look *paths, key string) bool {
 	if look == nil {
 		return p.skip(depth)
 	}
-	into, deeper, found := p.x.follow(look, key)
+	into, found := p.x.follow(look, key)
 	p.skipSpace()
 	start := p.at
-	text, group, ok := p.value(depth, deeper, &into)
+	text, group, ok := p.value(depth, into.fields != 0, &into)
 	if !ok {
 		return false
 	}
-	for f := range found[:p.x.used] {
-		if !found[f] || p.depth[f] != 0 && depth > p.depth[f] {
+	for set := found; set != 0; set = set.rest() {
+		f := set.first()
+		if p.depth[f] != 0 && depth > p.depth[f] {
 			continue
 		}
 		p.out[f], p.depth[f], p.composite[f], p.quoted[f] = text, depth, group, p.s[start] == '"'
-		if schema.Field(f) == schema.FieldSkill && p.s[start] == '[' {
+		if f == schema.FieldSkill && p.s[start] == '[' {
 			joined, flat := joinList(p.s[start:p.at])
 			p.out[f], p.composite[f] = joined, !flat
 		}
@@ -275,7 +278,7 @@ func (p *parser) parseString() (string, bool) {
 
 // skipString skips a string. escaped says whether it contains escapes.
 func (p *parser) skipString() (escaped, ok bool) {
-	for p.at++; p.at < len(p.s); p.at++ {
+	for p.at = skipPlainWords(p.s, p.at+1); p.at < len(p.s); p.at++ {
 		switch c := p.s[p.at]; {
 		case c == '"':
 			p.at++
@@ -289,6 +292,21 @@ func (p *parser) skipString() (escaped, ok bool) {
 		}
 	}
 	return escaped, p.fail("no end of a string")
+}
+
+// skipPlainWords skips eight bytes at a time, and returns the offset of the first quote, backslash or control character. Near the
+// end of s, it returns the offset of the remaining bytes instead.
+func skipPlainWords(s string, at int) int {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for ; at+8 <= len(s); at += 8 {
+		word := binary.LittleEndian.Uint64([]byte(s[at : at+8]))
+		// Subtracting n from a byte below n sets its high bit, and XOR turns an equal byte into 0.
+		special := ((word - ' '*ones) | ((word ^ '"'*ones) - ones) | ((word ^ '\\'*ones) - ones)) &^ word & highBits
+		if special != 0 {
+			return at + bits.TrailingZeros64(special)/8
+		}
+	}
+	return at
 }
 
 // escape validates an escape sequence and advances to its last character.

@@ -40,6 +40,9 @@ func (m *mapping) bindAlternatives(f *File, e expression, text string, outside p
 	if len(e.alternatives) == 0 && !schema.MayBeAbsent(text) {
 		return firstError
 	}
+	if len(e.alternatives) == 1 && len(e.alternatives[0]) == 1 && e.alternatives[0][0].kind == fromCell {
+		e.cell = e.alternatives[0][0].cell // a single column needs no computation
+	}
 	m.fields = append(m.fields, e)
 	return nil
 }
@@ -73,6 +76,9 @@ func (e *expression) computeAlternatives(b *Batch, out []string) {
 				values = append(values, strings.TrimSpace(operands[k].value(b, row)))
 			}
 			if slices.ContainsFunc(values, value.Missing) {
+				if len(values) == 1 && out[row] == "" {
+					out[row] = values[0] // data.columns.missing may declare that a marker such as NA is a value
+				}
 				continue
 			}
 			switch {

@@ -112,10 +112,10 @@ func (s *ActivitySurvey) Add(v *schema.Values) {
 	var shape keySet
 	site := ""
 	for k, key := range s.keys {
-		if v[k] != "" {
+		if !value.Missing(v[k]) {
 			shape |= 1 << k
 		}
-		if key == accountSite {
+		if key == accountSite && shape&(1<<k) != 0 {
 			site = v[k]
 		}
 	}
