@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math/bits"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"cohort/dataplane"
@@ -27,19 +27,40 @@ type Fields struct {
 	// HasKey is called when an object lacks a required column. It reports whether other objects have the column, in
 	// which case the value is treated as missing. If HasKey is nil, every object must have all required columns.
 	HasKey func(schema.Field) bool
+
+	lenient [schema.NumFields]bool // see SetLenient
 }
 
-// paths tracks how far each column name has been matched while the parser descends into nested objects. An entry is the
-// number of bytes of the name that the enclosing keys have matched, or −1 if the column cannot occur at this level.
-type paths [schema.NumFields]int32
+// SetLenient selects the fields whose value is empty if the key is missing, or if it holds an object or a list. Call it
+// before Values.
+func (x *Fields) SetLenient(fields [schema.NumFields]bool) {
+	x.lenient = fields
+	if x.Payload != nil {
+		x.Payload.lenient = fields
+	}
+}
+
+// paths tracks which column names still match while the parser descends into nested objects.
+type paths struct {
+	fields  fieldSet // the columns that can occur at this level
+	matched int      // number of bytes of their names that the enclosing keys have matched
+}
+
+// fieldSet has a bit for each schema.Field.
+type fieldSet uint64
+
+// first returns the lowest field of a set that is not empty.
+func (s fieldSet) first() schema.Field { return schema.Field(bits.TrailingZeros64(uint64(s))) }
+
+// rest returns the set without its lowest field.
+func (s fieldSet) rest() fieldSet { return s & (s - 1) }
 
 // NewFields returns an extractor for the named columns.
 func NewFields(names [schema.NumFields]string) *Fields {
 	x := &Fields{names: names}
 	for f, name := range names {
-		if name == "" {
-			x.top[f] = -1
-		} else {
+		if name != "" {
+			x.top.fields |= 1 << f
 			x.used = f + 1
 		}
 	}
@@ -85,6 +106,10 @@ func (p *parser) checkFields() *schema.Fault {
 	for f, name := range p.x.names[:p.x.used] {
 		switch {
 		case name == "":
+		case p.x.lenient[f]:
+			if p.composite[f] {
+				p.out[f] = ""
+			}
 		case p.composite[f]:
 			return p.explainObject(CompositeFault(schema.Field(f), name))
 		case p.depth[f] == 0 && !schema.IsOptional(schema.Field(f)) && (p.x.HasKey == nil || !p.x.HasKey(schema.Field(f))):
@@ -134,23 +159,21 @@ func ObjectKeys(object map[string]any) []string {
 	return all
 }
 
-// follow matches an object's key against the column names, continuing from the positions in at. found[f] is true if the
-// name of column f ends with this key. deeper is true if any name continues inside the key's value, and into holds the
-// positions to continue from.
-func (x *Fields) follow(at *paths, key string) (into paths, deeper bool, found [schema.NumFields]bool) {
-	for f, used := range at[:x.used] {
-		into[f] = -1
-		if used < 0 {
-			continue
-		}
-		rest, ok := strings.CutPrefix(x.names[f][used:], key)
+// follow matches an object's key against the column names, continuing from at. found has the columns whose name ends with
+// this key, and into has the columns whose name continues inside the key's value.
+func (x *Fields) follow(at *paths, key string) (into paths, found fieldSet) {
+	end := at.matched + len(key)
+	into.matched = end + 1
+	for set := at.fields; set != 0; set = set.rest() {
+		f := set.first()
+		name := x.names[f]
 		switch {
-		case !ok:
-		case rest == "":
-			found[f] = true
-		case rest[0] == '.':
-			into[f], deeper = used+int32(len(key))+1, true
+		case len(name) < end, key != "" && name[at.matched] != key[0]: // most names fail these cheap tests
+		case len(name) == end && name[at.matched:] == key:
+			found |= 1 << f
+		case len(name) > end && name[end] == '.' && name[at.matched:end] == key:
+			into.fields |= 1 << f
 		}
 	}
-	return into, deeper, found
+	return into, found
 }
