@@ -63,6 +63,9 @@ func (d *decoder) decodeSpec(root *yaml.Node) Spec {
 	setModelDefaults(root, &spec)
 	d.decode(root, &spec)
 	fillColumns(root, &spec)
+	if fieldAt(root, "data", "preset") != nil && fieldAt(root, "data", "lookup", "file") == nil {
+		spec.Data.FitPresetLookup()
+	}
 	return spec
 }
 
