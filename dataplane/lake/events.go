@@ -75,6 +75,7 @@ func (f *Found) add(o Found) {
 	f.Together += o.Together
 	f.Alike += o.Alike
 	f.Loose += o.Loose
+	f.Contradicting += o.Contradicting
 	if f.Repeated == 0 {
 		f.Repeat = o.Repeat
 	}

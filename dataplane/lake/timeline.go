@@ -31,6 +31,8 @@ type Counts struct {
 	// Loose counts events that have no ID or item, and that share their time with another such event. They may be one
 	// answer with several skills.
 	Loose int64
+	// Contradicting counts events that belong to the answer of the previous event, but have another skill and another outcome.
+	Contradicting int64
 }
 
 // eventValues has the fields in which two events have to agree to be counted in Alike.
@@ -52,6 +54,9 @@ func (t *Timeline) Add(e *dataplane.Event) {
 	} else if key, known := e.AnswerKey(); known {
 		lastKey, _ := t.last.AnswerKey()
 		isNext = key != lastKey
+		if !isNext && e.Correct != t.last.Correct && e.Skill != t.last.Skill {
+			t.Contradicting++
+		}
 	} else {
 		t.compareSimultaneous(e)
 	}

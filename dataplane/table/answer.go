@@ -39,10 +39,7 @@ func (m *Mapper) splitSkills(text string) *schema.Fault {
 			m.addSkill(part)
 			continue
 		}
-		part = strings.Trim(part, "[](){}") // Python writes lists as ['12', '45']
-		for skill := range strings.SplitSeq(part, m.c.SkillSeparator) {
-			m.addSkill(strings.Trim(skill, ` '"`))
-		}
+		m.addSeparated(part)
 	}
 	return nil
 }

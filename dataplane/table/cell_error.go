@@ -18,6 +18,13 @@ import (
 func (m *Mapper) explain(fault *schema.Fault, v *schema.Values) string {
 	text := reword.Stored(fault.Text)
 	f := schema.Field(slices.Index(m.names[:], fault.Column))
+	if strings.Contains(text, "number of fields than the header") {
+		return text + "; quote values that contain the separator. If the rows differ only after the mapped columns, " +
+			"remove the header row and set data.columns to positions, such as student: 1"
+	}
+	if v != nil && f == schema.FieldCorrect && !m.Sequences && strings.Contains(v[f], ",") && isAnswerList(v[f]) {
+		return "the value is a list of answers: if each row holds a student's answers as comma-separated lists, set data.layout: sequences"
+	}
 	if v == nil || f < 0 || fault.Column == "" {
 		return text
 	}

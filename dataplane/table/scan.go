@@ -3,10 +3,12 @@ package table
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/decode"
+	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 )
 
@@ -21,6 +23,7 @@ func ScanFile(ctx context.Context, f decode.File, to *Reader) error {
 // rejected and none is kept.
 func Check(ctx context.Context, f decode.File, m *Mapper, rows int64) error {
 	f.Encoding = m.Encoding
+	f.RawPoints = m.countsPoints()
 	to := &Reader{Mapper: m, Emit: func(dataplane.Event) error { return nil }, Reject: func(lake.Reject) error { return nil }}
 	_, err := decode.Batches(ctx, []decode.File{f}, to.FileNames(), m.Sequences, func(b *decode.Batch) error {
 		if err := to.takeBatch(b); err != nil {
@@ -45,6 +48,9 @@ func (r *Reader) takeBatch(b *decode.Batch) error {
 	if b.First == 1 {
 		r.beginFile()
 		r.beginColumns(b.Again, b.Semicolons)
+		if !r.inFile {
+			r.survey.header = b.Header()
+		}
 		r.inFile = true
 	}
 	r.addForm(b.Form)
@@ -93,10 +99,26 @@ func (r *Reader) takeRow(b *decode.Batch, k int, at func() string, v *schema.Val
 // ScanFiles is like ScanFile for several files, which it reads in order. It also returns the name of the file that it
 // was reading last. The name is empty if the last batch was only a format description.
 func ScanFiles(ctx context.Context, all []decode.File, to *Reader) (last string, err error) {
+	all = slices.Clone(all)
+	for k := range all {
+		all[k].RawPoints = to.countsPoints()
+	}
 	skipped, err := decode.Batches(ctx, all, to.FileNames(), to.Sequences, func(b *decode.Batch) error {
 		last = b.File
 		return to.takeBatch(b)
 	})
 	to.Stats.Skipped = addSkipped(to.Stats.Skipped, skipped)
+	if err == nil && len(all) > 0 {
+		to.surveyDates(ctx, all[0])
+	}
 	return last, err
+}
+
+// countsPoints reports whether data.columns.correct refers to scores as points, instead of fractions of the maximum.
+func (m *Mapper) countsPoints() bool {
+	c := m.c.Correct
+	return c.Threshold > 1 || c.Right != "" || slices.ContainsFunc(c.Drop, func(text string) bool {
+		points, ok := detect.ParsePoints(text)
+		return ok && points > 0
+	})
 }

@@ -18,14 +18,19 @@ const maxAnswers = 1 << 20
 func (r *Reader) takeSequence(at func() string, row int64, v *schema.Values) error {
 	var lists [schema.NumFields][]string
 	n := strings.Count(v[schema.FieldCorrect], ",") + 1
+	split := func(text string) []string { return strings.Split(text, ",") }
+	if strings.HasPrefix(v[schema.FieldCorrect], "[") && !r.Rules.Before(schema.IdentityRules) {
+		split = splitBracketed
+	}
 	for f, text := range v {
 		if field := schema.Field(f); field >= schema.FieldFilter && field < schema.FieldStatement && strings.Count(text, ",")+1 == n {
-			lists[f] = strings.Split(text, ",") // a filter column has either one value per answer or one value for the row
+			lists[f] = split(text) // a filter column has either one value per answer or one value for the row
 		}
 		if !schema.IsListed(schema.Field(f)) || strings.TrimSpace(text) == "" || r.builtIns[f] != "" {
 			continue
 		}
-		if lists[f] = strings.Split(text, ","); len(lists[f]) != n {
+		lists[f] = split(text)
+		if len(lists[f]) != n {
 			return r.Bad(at(), r.fault(schema.Field(f), "the list has %d elements, that of %s has %d", len(lists[f]), r.names[schema.FieldCorrect], n))
 		}
 	}

@@ -1,7 +1,6 @@
 package table
 
 import (
-	"hash/fnv"
 	"slices"
 	"strings"
 	"unicode"
@@ -21,6 +20,8 @@ type Findings struct {
 	CountingFiles   int          // number of files whose student IDs count up as 1, 2, 3; 0 unless there are several such files
 	SharingFiles    int          // number of files that use the same question numbers as another file
 	Shared          schema.Field // the field that holds the shared question numbers: FieldItem or FieldSkill
+	ReusedNumbers   bool         // the same question numbers seem to stand for different questions
+	UnusedDates     string       // an unmapped column of dates, if the times only give an order
 }
 
 // survey collects Findings while rows are read. It uses 8 bytes per student plus a bounded amount of memory.
@@ -30,6 +31,11 @@ type survey struct {
 	counting  int               // number of files whose student IDs count up; see countsUp
 	questions map[string]uint64 // numbered questions from all earlier files, in the form of fileSurvey.questions
 	sharing   int               // number of files that use the question numbers of an earlier file
+
+	numbers     numberSurvey
+	header      []string // of the first file; nil if its format has no header row
+	soughtDates bool     // surveyDates has examined a file
+	unusedDates string
 }
 
 // fileSurvey describes the first rows of a file.
@@ -55,6 +61,7 @@ const (
 func (r *Reader) surveyRow(v *schema.Values) {
 	s := &r.survey
 	s.countAnswers([]uint32{uint32(r.mask.Last())}, r.mask.Len())
+	s.numbers.add(v, r.skills)
 	if s.file.remaining > 0 {
 		s.file.remaining--
 		s.file.addStudent(v[schema.FieldStudent])
@@ -114,12 +121,7 @@ func (f *fileSurvey) addQuestion(name string, skills []string, wide bool) {
 		f.unnumbered = !wide
 		return
 	}
-	filter := f.questions[name]
-	for _, skill := range skills {
-		h := fnv.New32a()
-		_, _ = h.Write([]byte(skill)) // never fails
-		filter |= 1 << (h.Sum32() % 61)
-	}
+	filter := f.questions[name] | skillFilter(skills)
 	if filter != f.questions[name] {
 		f.questions[strings.Clone(name)] = filter
 	}
@@ -191,6 +193,8 @@ func (r *Reader) Findings() Findings {
 	s := &r.survey
 	found := Findings{CaseVariants: r.countCaseVariants(), Shared: r.questionField()}
 	found.Placeholder, found.PlaceholderRows = r.findPlaceholders()
+	found.ReusedNumbers = s.numbers.areReused()
+	found.UnusedDates = s.unusedDates
 	if s.counting > 1 {
 		found.CountingFiles = s.counting
 	}

@@ -31,6 +31,7 @@ func (i *importer) checkPlausibility(read *table.Reader, events *lake.Events, m 
 			read.TableWarning(),
 		},
 		i.warnOfSpellings(m.Skills, events.Items()), warnOfEmptyGroups(read),
+		i.checkMapping(found, events, m.Skills),
 	), func(w string) bool { return w == "" })
 }
 

@@ -75,6 +75,7 @@ func newDirectoryReader(ctx context.Context, of *File, names [schema.NumFields]s
 	for _, f := range of.directory.Files {
 		f.header, f.Keys, f.names, f.skipped = of.header, of.Keys, of.names, of.skipped
 		f.sequences = of.sequences
+		f.RawPoints = of.RawPoints
 		if f.Encoding == "" {
 			f.Encoding = of.Encoding
 		}

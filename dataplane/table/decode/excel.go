@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"cohort/dataplane"
 	"cohort/dataplane/format/excel"
 	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
@@ -28,6 +29,7 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 			if f.lacksHeader(rows.header(), s.names) {
 				rows.headerRow-- // the sheet has no header, so its first row is data
 			}
+			f.noteSheet(c, book.Name())
 			sheet := *f
 			if found++; found > 1 {
 				sheet.Name += "/" + book.Name()
@@ -50,19 +52,34 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 	return s.sendForm(leftOut("sheet", left))
 }
 
-// explainSheet handles a workbook in which no sheet has the mapped columns. It decodes the first sheet to produce the
-// error.
+// explainSheet handles a workbook in which no sheet has the mapped columns. It decodes the sheet that most resembles
+// a log to produce the error.
 func (f *File) explainSheet(s *sender, c *spooled) error {
+	closest, sheets, err := f.closestSheet(c, s.names)
+	if err != nil {
+		return f.fault("%v", err)
+	}
 	book, err := excel.Open(c, c.size)
 	if err != nil {
 		return f.fault("%v", err)
 	}
 	defer book.Close() //nolint:errcheck // read only
+	for range closest {
+		if err := book.NextSheet(); err != nil {
+			return f.fault("%v", err)
+		}
+	}
+	f.noteSheet(c, book.Name())
 	rows := &sheetRows{sheet: book, ignoreMerges: f.Rules.Before(schema.ExportRules)}
 	if err := rows.findHeader(f.headerScorer(s.names)); err != nil {
 		return f.textError(rows.number(), err)
 	}
-	return f.decodeTable(s, rows, func() string { return "" })
+	err = f.decodeTable(s, rows, func() string { return "" })
+	input, isInput := errors.AsType[*dataplane.InputError](err)
+	if isInput && len(sheets) > 1 {
+		input.Text = schema.EndSentence(input.Text) + " " + describeSheets(book.Name(), sheets)
+	}
+	return err
 }
 
 // hasColumns reports whether a table with this header has the columns of a log.

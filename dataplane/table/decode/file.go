@@ -29,6 +29,11 @@ type File struct {
 	Encoding  string       // character encoding; detected if empty
 	Rules     schema.Rules // version of the parsing rules; see table.Mapper.Rules
 
+	// RawPoints keeps the scores of a wide table as points, even if the column names state the maximum points.
+	RawPoints bool
+
+	inspected *Table // if set, receives the sheets of a workbook; see Inspect
+
 	header func([]string)           // if set, receives the column names, and decoding stops; see Header
 	Keys   [schema.NumFields]string // job file keys that name the columns, for messages; the default is data.columns
 	names  [schema.NumFields]string // all mapped columns; set only while ColumnScanner rereads a single column

@@ -39,6 +39,7 @@ func (f *File) bindTable(header []string, names [schema.NumFields]string) (*mapp
 	if err != nil {
 		return nil, err
 	}
+	m.allColumns = header
 	return m, f.checkRowIsAnswer(header, names, m.places)
 }
 

@@ -16,10 +16,11 @@ import (
 
 // mapping binds the column expressions to the columns of one table.
 type mapping struct {
-	columns   []int                   // the columns that the decoder supplies, in the order of a batch's cells
-	places    [schema.NumFields][]int // the columns that each field uses
-	questions []detect.Question       // the questions of a wide table, or nil; if set, each batch row has an extra cell with the score
-	fields    []expression
+	columns    []int                   // the columns that the decoder supplies, in the order of a batch's cells
+	places     [schema.NumFields][]int // the columns that each field uses
+	questions  []detect.Question       // the questions of a wide table, or nil; if set, each batch row has an extra cell with the score
+	fields     []expression
+	allColumns []string // the header of delimited text or a sheet; nil for other formats
 }
 
 // expression is the bound expression of a field.

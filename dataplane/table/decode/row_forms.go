@@ -13,6 +13,8 @@ type rowForms struct {
 	header   []string
 	headers  headerWords
 	students idForm
+	minWidth int  // see File.requiredWidth
+	ragged   bool // fitRagged has changed a row
 }
 
 // useHeader binds the mapping to a header for the rows that follow.
@@ -25,6 +27,7 @@ func (t *tableDecoder) useHeader(header []string) error {
 		return err
 	}
 	t.mapping, t.w.mapping, t.header, t.width = m, m, header, len(header)
+	t.minWidth = t.file.requiredWidth(header, t.w.s.names)
 	if !t.file.Rules.Before(schema.FormRules) && !detect.ArePositions(t.file.ownNames(t.w.s.names)) {
 		t.headers.add(header)
 	}
@@ -51,8 +54,11 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 	return t.addAnswer(row)
 }
 
-// layout returns text to append to the format description. It is empty unless the table is wide.
+// layout returns text to append to the format description. It is empty for an ordinary table.
 func (t *tableDecoder) layout() string {
+	if t.ragged {
+		return ", rows of different lengths"
+	}
 	if t.questions == nil {
 		return ""
 	}

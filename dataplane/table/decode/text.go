@@ -192,7 +192,7 @@ func (t *tableDecoder) addRow(row [][]byte) error {
 	case !t.file.Rules.Before(schema.FormRules) && isBlank(row):
 		return nil
 	case len(row) != t.width:
-		return t.w.addFault(t.rows.number(), &schema.Fault{Text: "the row has another number of fields than the header, which has " + strconv.Itoa(t.width)})
+		return t.w.addFault(t.rows.number(), t.widthFault())
 	}
 	return t.addAnswer(row)
 }
@@ -204,10 +204,13 @@ func (t *tableDecoder) addAnswer(row [][]byte) error {
 	return t.w.end()
 }
 
-// fit removes empty fields beyond the last column, which spreadsheets write.
+// fit removes empty fields beyond the last column, which spreadsheets write. See also fitRagged.
 func (t *tableDecoder) fit(row [][]byte) [][]byte {
 	if len(row) > t.width && isBlank(row[t.width:]) {
 		return row[:t.width]
+	}
+	if len(row) != t.width {
+		return t.fitRagged(row)
 	}
 	return row
 }

@@ -19,7 +19,7 @@ func (f *File) checkRowIsAnswer(header []string, names [schema.NumFields]string,
 		return nil
 	}
 	for _, q := range detect.FindQuestions(header) {
-		if q.Score == at[schema.FieldCorrect][0] {
+		if q.Score == at[schema.FieldCorrect][0] && !q.PointsInName { // a log may have several scores for each answer
 			return &dataplane.InputError{File: f.Name, Column: names[schema.FieldCorrect], Text: "is only one of several questions: " + detect.WideHint(header)}
 		}
 	}
@@ -31,15 +31,23 @@ func (f *File) checkRowIsAnswer(header []string, names [schema.NumFields]string,
 func (f *File) questionsOf(header []string, names [schema.NumFields]string, at [schema.NumFields][]int) (all []detect.Question, err error) {
 	if names[schema.FieldCorrect] != settings.ScoreColumn {
 		for _, k := range at[schema.FieldCorrect] {
-			all = append(all, detect.Question{Name: header[k], Score: k})
+			q := detect.ListedQuestion(header, k)
+			if f.RawPoints || f.Rules.Before(schema.IdentityRules) {
+				q.IgnoreNamedPoints()
+			}
+			all = append(all, q)
 		}
 		return all, nil
 	}
-	if all = detect.FindQuestions(header); len(all) == 0 {
+	all = detect.FindQuestions(header)
+	if len(all) == 0 || (all[0].PointsInName && f.Rules.Before(schema.IdentityRules)) {
 		err = &dataplane.InputError{File: f.Name, Text: "no column name looks like a question score, such as Q1: list the score columns, as in data.columns.correct: A + B + C. The file has " + strings.Join(header, ", ")}
 	}
 	for k := range all {
 		all[k].NoPoints = all[k].NoPoints && !f.Rules.Before(schema.ExportRules)
+		if f.RawPoints {
+			all[k].IgnoreNamedPoints()
+		}
 	}
 	return all, err
 }

@@ -1,6 +1,8 @@
 package detect
 
 import (
+	"cmp"
+
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table/schema"
 )
@@ -15,7 +17,11 @@ func GuessWide(header []string) (c settings.Columns, ok bool) {
 		"submitted", "Started on", "Started", "Begonnen am", "Begonnen", "Commencé le", "Comenzado el")); at != "" {
 		c.Time = at
 	}
-	return c, c.Student != "" && GuessColumns(header).Correct.Column == "" && len(FindQuestions(header)) > 0
+	questions := FindQuestions(header)
+	if c.Time == schema.ColumnRow && len(questions) > 0 && questions[0].PointsInName {
+		c.Time = cmp.Or(firstColumn(header, []string{"Submission Time"}), c.Time) // Gradescope
+	}
+	return c, c.Student != "" && GuessColumns(header).Correct.Column == "" && len(questions) > 0
 }
 
 // firstColumn tries the names in order, and returns the first matching column of the header, or "". A column that

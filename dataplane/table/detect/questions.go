@@ -14,6 +14,8 @@ type Question struct {
 	solution  int     // index of the answer key column, used to grade the response if there is no score column
 	maxPoints float64 // points for a correct answer; if 0, the maximum is 1 or is stated in each cell
 	NoPoints  bool    // the header says that the question is worth 0 points
+
+	PointsInName bool // the maximum comes from the end of the column's name; see cutPoints
 }
 
 // Patterns for the question columns of quiz tools.
@@ -41,7 +43,7 @@ func FindQuestions(header []string) []Question {
 	for k, name := range header {
 		names[k] = value.Name(name)
 	}
-	for _, find := range []func([]string) []Question{findCanvas, findMoodle, findForms, findScored, findCompared, findNumbered} {
+	for _, find := range []func([]string) []Question{findCanvas, findMoodle, findForms, findScored, findCompared, findNumbered, findWithPoints} {
 		if found := find(names); len(found) > 0 {
 			return found
 		}

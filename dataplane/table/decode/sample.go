@@ -1,0 +1,47 @@
+package decode
+
+import (
+	"context"
+	"strings"
+
+	"cohort/dataplane/table/schema"
+)
+
+// Sample returns the values of the named columns in the first valid rows of a file, up to a limit. all lists the mapped
+// columns, which identify the header and the logs of a directory. Sample ignores errors, because reading the log reports them.
+func (f *File) Sample(ctx context.Context, all, names [schema.NumFields]string, limit int) (rows []schema.Values) {
+	file := *f
+	file.names = all
+	fields := schema.NamedFields(names)
+	examined := 0
+	_ = decodeAhead(ctx, names, func(b *Batch) error {
+		for k := 0; k < b.N && examined < limit; k++ {
+			examined++
+			if b.Faults[k] != nil || b.Left[k] != "" {
+				continue
+			}
+			if rows == nil {
+				rows = make([]schema.Values, 0, min(limit, b.N))
+			}
+			rows = append(rows, schema.Values{})
+			v := &rows[len(rows)-1]
+			b.Values(k, v)
+			for _, field := range fields {
+				v[field] = strings.Clone(strings.TrimSpace(v[field]))
+			}
+		}
+		if examined == limit {
+			return ErrEnough
+		}
+		return nil
+	}, file.decode)
+	return rows
+}
+
+// Header returns the names of all columns in the batch's table, or nil if the format has no header row.
+func (b *Batch) Header() []string {
+	if b.mapping == nil {
+		return nil
+	}
+	return b.mapping.allColumns
+}

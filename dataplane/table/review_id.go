@@ -1,0 +1,101 @@
+package table
+
+import (
+	"cohort/dataplane"
+	"cohort/dataplane/table/literal"
+	"cohort/dataplane/table/schema"
+	"cohort/dataplane/table/value"
+)
+
+// answerIDNames returns the common names of a column that identifies an answer, the most reliable first.
+func answerIDNames() []string {
+	return []string{"answer_id", "attempt_id", "response_id", "interaction_id", "submission_id", "event_id", "transaction_id", "log_id"}
+}
+
+// bareID is a name that may also stand for a row number or a student.
+const bareID = "id"
+
+// FindID maps a column whose name and values say that it identifies an answer. If acceptBare is true, the name may be just "id".
+func (r *Review) FindID(acceptBare bool) {
+	names := answerIDNames()
+	if acceptBare {
+		names = append(names, bareID)
+	}
+	if r.isSortedBySkill() {
+		return
+	}
+	for _, field := range r.sampled(names) {
+		if !r.identifiesAnswers(field) || r.splitsSkills(field) {
+			continue
+		}
+		r.Columns.ID = r.spare[field-firstSpare]
+		if r.Columns.Order == "" && r.shufflesTies(field) {
+			r.Columns.Order = schema.ColumnRow
+		}
+		return
+	}
+}
+
+// identifiesAnswers reports whether every row has a valid ID in a field, and the rows with one ID have the same student,
+// time and item. That rules out attempt counters, the IDs of whole quiz attempts, and the IDs of chosen options.
+func (r *Review) identifiesAnswers(field schema.Field) bool {
+	answers := map[string]numberedAnswer{}
+	for k := range r.rows {
+		v := &r.rows[k]
+		id := v[field]
+		if value.Missing(id) || isShortened(id) || narrow.MatchString(id) || isRounded(id) {
+			return false
+		}
+		earlier, seen := answers[id]
+		if seen && earlier != timedAnswer(v) {
+			return false
+		}
+		answers[id] = timedAnswer(v)
+	}
+	return len(answers) > 1
+}
+
+// splitsSkills reports whether a field numbers the rows of a log that has a row for each skill of an answer. As an ID, it
+// would turn one answer into several, and the first would reveal the outcome of the others.
+func (r *Review) splitsSkills(field schema.Field) bool {
+	first := map[numberedAnswer]*schema.Values{}
+	for k := range r.rows {
+		v := &r.rows[k]
+		earlier := first[timedAnswer(v)]
+		if earlier == nil {
+			first[timedAnswer(v)] = v
+		} else if v[schema.FieldItem] != "" && earlier[field] != v[field] && earlier[schema.FieldSkill] != v[schema.FieldSkill] {
+			return true
+		}
+	}
+	return false
+}
+
+// shufflesTies reports whether IDs such as UUIDs, which say nothing about the order, would replace the file order of
+// answers with the same time.
+func (r *Review) shufflesTies(field schema.Field) bool {
+	last := map[numberedAnswer]string{}
+	for k := range r.rows {
+		v := &r.rows[k]
+		moment := numberedAnswer{student: v[schema.FieldStudent], time: v[schema.FieldTime]}
+		if !literal.IsWhole(v[field]) && dataplane.Shortlex(v[field], last[moment]) < 0 {
+			return true
+		}
+		last[moment] = v[field]
+	}
+	return false
+}
+
+// isSortedBySkill reports whether the log is longer than the sample and seems to be sorted by skill. The other rows of an
+// answer would then be outside the sample, where splitsSkills cannot see them.
+func (r *Review) isSortedBySkill() bool {
+	finished := map[string]bool{}
+	for k := 1; k < len(r.rows); k++ {
+		previous, skill := r.rows[k-1][schema.FieldSkill], r.rows[k][schema.FieldSkill]
+		if finished[skill] {
+			return false
+		}
+		finished[previous] = skill != previous
+	}
+	return len(r.rows) == surveyRows
+}

@@ -1,0 +1,152 @@
+package table
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"cohort/dataplane/table/decode"
+	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/literal"
+	"cohort/dataplane/table/schema"
+	"cohort/dataplane/table/timeparse"
+	"cohort/dataplane/table/value"
+)
+
+// A sample reads further columns into the fields from firstSpare on, which decoders treat as plain text.
+const (
+	firstSpare  = schema.FieldID
+	spareFields = int(schema.FieldSkillName - firstSpare)
+)
+
+const (
+	dateRows         = 200 // rows that are examined to find columns of dates
+	maxSampleColumns = 60  // columns that are examined in one file
+)
+
+// sampledColumn holds the first values of a column, and the student of each value.
+type sampledColumn struct {
+	name             string
+	values, students []string
+}
+
+// sampleColumns returns the first values of the named columns. all lists the mapped columns.
+func sampleColumns(ctx context.Context, f *decode.File, all [schema.NumFields]string, columns []string, limit int) (sampled []sampledColumn) {
+	for chunk := range slices.Chunk(columns[:min(len(columns), maxSampleColumns)], spareFields) {
+		names := [schema.NumFields]string{schema.FieldStudent: all[schema.FieldStudent]}
+		copy(names[firstSpare:], chunk)
+		rows := f.Sample(ctx, all, names, limit)
+		for k, name := range chunk {
+			if len(rows) == 0 && len(chunk) > 1 { // one unreadable column, such as a list of objects, invalidates whole rows
+				sampled = append(sampled, sampleColumns(ctx, f, all, []string{name}, limit)...)
+				continue
+			}
+			sampled = append(sampled, columnOf(name, rows, firstSpare+schema.Field(k)))
+		}
+	}
+	return sampled
+}
+
+// columnOf returns the values of a field that are not missing.
+func columnOf(name string, rows []schema.Values, field schema.Field) sampledColumn {
+	c := sampledColumn{name: name}
+	for k := range rows {
+		if !value.Missing(rows[k][field]) {
+			c.values = append(c.values, rows[k][field])
+			c.students = append(c.students, rows[k][schema.FieldStudent])
+		}
+	}
+	return c
+}
+
+// hasDates reports whether most values of the column are dates. Numbers count only if the column's name suggests
+// times, because an ID can have the magnitude of a Unix time.
+func (c *sampledColumn) hasDates() bool {
+	values := c.values[:min(len(c.values), dateRows)]
+	parser := NewTimeParser(slices.Values(values), time.UTC)
+	numbersCount := detect.SuggestsTime(c.name)
+	others := 0
+	for _, text := range values {
+		if !isDate(parser, text, numbersCount) {
+			others++
+		}
+		if 2*others >= len(values) {
+			return false
+		}
+	}
+	return len(values) > 0
+}
+
+func isDate(parser TimeParser, text string, numbersCount bool) bool {
+	if !numbersCount && literal.IsNumber(text) {
+		return false
+	}
+	at, fault := parser.Time(text)
+	if fault == nil {
+		return value.Clock(at)
+	}
+	text, _ = timeparse.CutZoneName(text)
+	return slices.ContainsFunc([]timeparse.DateOrder{timeparse.DayFirst, timeparse.MonthFirst}, func(order timeparse.DateOrder) bool {
+		_, fault := timeparse.Read(text, order, time.UTC, false)
+		return fault == timeparse.NoFault
+	})
+}
+
+// isConstantPerStudent reports whether students have several rows, and all rows of a student have the same value.
+func (c *sampledColumn) isConstantPerStudent() bool {
+	first := map[string]string{}
+	for k, student := range c.students {
+		earlier, seen := first[student]
+		if seen && earlier != c.values[k] {
+			return false
+		}
+		first[student] = c.values[k]
+	}
+	return len(first) < len(c.students)
+}
+
+// findDateColumns returns the columns that seem to hold the dates of the answers. Columns with the usual names come first.
+func findDateColumns(ctx context.Context, f *decode.File, all [schema.NumFields]string, columns []string) (found []sampledColumn) {
+	usual := detect.MatchColumns(columns, detect.FieldNames()[schema.FieldTime]...)
+	others := slices.DeleteFunc(slices.Clone(columns), func(name string) bool { return slices.Contains(usual, name) || detect.DescribesStudent(name) })
+	for _, c := range sampleColumns(ctx, f, all, slices.Concat(usual, others), dateRows) {
+		if c.hasDates() && (slices.Contains(usual, c.name) || !c.isConstantPerStudent()) {
+			found = append(found, c)
+		}
+	}
+	return found
+}
+
+// unmappedColumns returns the columns of a header that no expression uses. If the expressions name positions, the
+// header is a row of data, so the result names positions too.
+func unmappedColumns(header []string, names [schema.NumFields]string) []string {
+	operands := slices.DeleteFunc(schema.OperandNames(names[:]...), schema.IsVirtual)
+	if len(operands) > 0 && !slices.ContainsFunc(operands, func(name string) bool { return !literal.IsWhole(name) }) {
+		header = make([]string, len(header))
+		for k := range header {
+			header[k] = strconv.Itoa(k + 1)
+		}
+	}
+	mapped := detect.MatchColumns(header, append(operands, names[:]...)...)
+	return slices.DeleteFunc(detect.ValueColumns(header), func(name string) bool { return slices.Contains(mapped, name) })
+}
+
+// surveyDates looks for an unused column of dates in a file that has been read, if the times only give an order. It
+// examines only one file.
+func (r *Reader) surveyDates(ctx context.Context, f decode.File) {
+	s := &r.survey
+	if !r.ordered || r.Sequences || s.soughtDates {
+		return
+	}
+	s.soughtDates = true
+	names := r.FileNames()
+	header := s.header
+	if header == nil {
+		header, _ = decode.Header(ctx, f) // without a header, there is no column to suggest
+	}
+	found := findDateColumns(ctx, &f, names, unmappedColumns(header, names))
+	if len(found) > 0 {
+		s.unusedDates = found[0].name
+	}
+}
