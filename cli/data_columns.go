@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -42,14 +41,20 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 		s = known
 	}
 	s.Events = filepath.Clean(path)
+	s.FitPresetLookup()
 	given := setColumns(c, &s.Columns)
 	if c.String("preset") != "" || given == len(columnFields(&s.Columns)) || jobfile.Stored(path) {
 		return s, nil
 	}
-	header, err := headerOf(c.Context, path)
+	log, err := localLog(c.Context, path)
 	if err != nil {
 		return s, err
 	}
+	found, err := decode.Inspect(c.Context, log, givenColumns(c))
+	if err != nil {
+		return s, err
+	}
+	header := found.Header
 	s.Columns = detect.GuessOtherColumns(header, func(columns *jobfile.Columns) { setColumns(c, columns) })
 	isMatrix := c.IsSet("student") && s.Columns.Correct.Column == "" && detect.WideHint(header) != ""
 	if wide, ok := detect.GuessWide(header); ok || isMatrix || slices.Contains(c.StringSlice("set"), "data.layout="+jobfile.Wide) {
@@ -61,15 +66,18 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 		s.Columns.Student = table.GuessStudent(c.Context, decode.LocalFile(path), header, s.Columns)
 	}
 	setColumns(c, &s.Columns)
+	if s.Layout == "" && checkDetected(s, found) != nil {
+		guessSequences(c, log, header, &s)
+	}
 	setsCorrect := slices.ContainsFunc(c.StringSlice("set"), func(set string) bool { return strings.HasPrefix(set, "data.columns.correct") })
 	if s.Layout == "" && !setsCorrect {
 		s.Columns.Correct.Column = detect.WithMaximum(s.Columns.Correct.Column, header)
 	}
-	return s, checkDetected(s, header)
+	return s, checkDetected(s, found)
 }
 
 // checkDetected returns an error that lists every required column that was neither detected nor given by a flag.
-func checkDetected(s jobfile.DataSpec, header []string) error {
+func checkDetected(s jobfile.DataSpec, found decode.Table) error {
 	var fields, flags []string
 	for _, f := range columnFields(&s.Columns) {
 		if *f.column == "" && f.flag != "item" {
@@ -79,13 +87,16 @@ func checkDetected(s jobfile.DataSpec, header []string) error {
 	if len(fields) == 0 {
 		return nil
 	}
-	hint := "If each row holds all of a student's answers, pass --set data.layout=wide instead."
-	if s.Layout == jobfile.Wide || s.Columns.Student == "" && detect.WideHint(header) != "" {
+	hint := "If each row holds all of a student's answers, pass --set data.layout=wide (a column per question) or data.layout=sequences (lists in the cells)."
+	if s.Layout == jobfile.Sequences {
+		hint = "The cells hold lists of answers, so the file is read with data.layout: sequences."
+	}
+	if s.Layout == jobfile.Wide || (s.Columns.Student == "" && detect.WideHint(found.Header) != "") {
 		fields, flags = []string{"the student column"}, []string{"--student COLUMN"}
 		hint = "If each row is a student without an ID, pass --student '$row'."
 	}
-	return fmt.Errorf("%s: cannot detect %s from the column names: pass %s. %s The file has these columns: %s",
-		filepath.Base(s.Events), strings.Join(fields, " or "), strings.Join(flags, " "), hint, strings.Join(header, ", "))
+	return fmt.Errorf("%s: cannot detect %s from the column names: pass %s. %s %s",
+		filepath.Base(s.Events), strings.Join(fields, " or "), strings.Join(flags, " "), hint, found.DescribeColumns())
 }
 
 // columnField links a column flag to the field that it sets.
@@ -107,13 +118,4 @@ func setColumns(c *cli.Context, columns *jobfile.Columns) (n int) {
 		}
 	}
 	return n
-}
-
-// headerOf returns the column names of a file, or of the first log in a directory.
-func headerOf(ctx context.Context, path string) ([]string, error) {
-	log, err := localLog(ctx, path)
-	if err != nil {
-		return nil, err
-	}
-	return decode.Header(ctx, log)
 }

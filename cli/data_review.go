@@ -32,6 +32,7 @@ func (p *program) reviewColumns(c *cli.Context, s *jobfile.DataSpec) {
 	if err != nil {
 		return
 	}
+	p.reviewGuesses(c, log, header, s)
 	activity, models := detect.ActivityColumn(header), detect.SkillModels(header)
 	switch {
 	case c.IsSet("skill") || slices.ContainsFunc(c.StringSlice("set"), func(set string) bool { return strings.HasPrefix(set, "data.columns.skill=") }):

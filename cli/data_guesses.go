@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/jobfile"
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table"
+	"cohort/dataplane/table/decode"
+	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/schema"
+)
+
+// setsKey reports whether --set overrides a key, or a section that contains the key.
+func setsKey(c *cli.Context, wanted string) bool {
+	return slices.ContainsFunc(c.StringSlice("set"), func(set string) bool {
+		key, _, _ := strings.Cut(set, "=")
+		return key == wanted || strings.HasPrefix(wanted, key+".")
+	})
+}
+
+// isGiven reports whether the user has chosen a field's column, with its flag or with --set.
+func isGiven(c *cli.Context, field string) bool {
+	return c.IsSet(field) || setsKey(c, "data.columns."+field)
+}
+
+// givenColumns returns the values of the column flags that are set.
+func givenColumns(c *cli.Context) (columns []string) {
+	for _, f := range columnFields(&jobfile.Columns{}) {
+		if c.IsSet(f.flag) {
+			columns = append(columns, c.String(f.flag))
+		}
+	}
+	return columns
+}
+
+// reviewGuesses corrects the columns that were guessed from their names, if the first rows contradict them. It never
+// changes a column that the user has chosen.
+func (p *program) reviewGuesses(c *cli.Context, log decode.File, header []string, s *jobfile.DataSpec) {
+	if c.IsSet("preset") {
+		p.reviewPresetLookup(c, *s)
+		return
+	}
+	isComplete := len(givenColumns(c)) == len(columnFields(&s.Columns))
+	isKnownFormat := detect.ActivityColumn(header) != "" || len(detect.SkillModels(header)) > 0
+	if isComplete || isKnownFormat || s.Layout != "" || s.Lookup.File != "" {
+		return
+	}
+	review := table.NewReview(c.Context, log, header, &s.Columns)
+	if review.HasAnswerLists() {
+		guessSequences(c, log, header, s)
+		return
+	}
+	if !isGiven(c, "time") && s.Columns.TimeUnit == "" {
+		p.note(review.CorrectTime(c.Context))
+	}
+	if !isGiven(c, "item") {
+		p.note(review.CorrectItem())
+	}
+	// In a directory, IDs may restart in each file. An import does not need the IDs to be stable between runs, so it
+	// leaves out a column that is just named "id", and such a log keeps its dataset ID.
+	if !setsKey(c, "data.columns.id") && !isDirectory(s.Events) {
+		review.FindID(c.IsSet("from"))
+	}
+}
+
+func (p *program) note(text string) {
+	if text != "" {
+		p.talk("note: %s", text)
+	}
+}
+
+// reviewPresetLookup warns if a preset has several lookup files, and the log's name does not say which belongs to it.
+func (p *program) reviewPresetLookup(c *cli.Context, s jobfile.DataSpec) {
+	if !setsKey(c, "data.lookup.file") && !s.FitPresetLookup() {
+		p.talk("warning: the name of the log does not say to which task it belongs, so the skills are read from %s. For another task, set data.lookup.file",
+			s.Lookup.File)
+	}
+}
+
+// guessSequences selects the "sequences" layout and its columns, if the log's cells hold lists of answers.
+func guessSequences(c *cli.Context, log decode.File, header []string, s *jobfile.DataSpec) {
+	columns, ok := table.GuessSequences(c.Context, log, header, s.Columns)
+	if !ok {
+		return
+	}
+	s.Layout = jobfile.Sequences
+	s.Columns = columns
+	setColumns(c, &s.Columns)
+	// pyKT repeats an answer for each of its skills. Without times and items, the repetitions would count as further answers.
+	const repeats = "is_repeat"
+	if slices.Contains(header, repeats) && (s.Columns.Time == schema.ColumnRow || s.Columns.Item == "") {
+		s.Filter = append(s.Filter, settings.Filter{Column: repeats, Drop: []string{"1"}})
+	}
+}
