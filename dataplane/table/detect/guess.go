@@ -76,8 +76,15 @@ func guessByNames(header []string) settings.Columns {
 		return c
 	}
 	var found [schema.NumFields]string
+	present := map[string]bool{} // spares most calls of MatchColumn, which is slow
+	for _, name := range header {
+		present[LooseName(name)] = true
+	}
 	for f, names := range FieldNames() {
 		for _, name := range names {
+			if !present[LooseName(name)] {
+				continue
+			}
 			if k := MatchColumn(name, header); k >= 0 && !slices.Contains(found[:], jsonrow.UnwrapTyped(header[k], header)) {
 				found[f] = jsonrow.UnwrapTyped(header[k], header)
 				break

@@ -112,8 +112,9 @@ func MatchColumn(name string, all []string) int {
 		}
 	}
 	found := -1
+	loose := LooseName(name)
 	for k := range all {
-		if len(LooseName(name)) == 0 || LooseName(all[k]) != LooseName(name) {
+		if loose == "" || LooseName(all[k]) != loose {
 			continue
 		}
 		if found >= 0 {
