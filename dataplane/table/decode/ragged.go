@@ -1,6 +1,7 @@
 package decode
 
 import (
+	"slices"
 	"strconv"
 
 	"cohort/dataplane/table/schema"
@@ -41,7 +42,7 @@ func (t *tableDecoder) fitRagged(row [][]byte) [][]byte {
 	if len(row) > t.width {
 		return row[:t.width]
 	}
-	return append(row[:len(row):len(row)], make([][]byte, t.width-len(row))...)
+	return append(slices.Clip(row), make([][]byte, t.width-len(row))...)
 }
 
 // widthFault returns the fault of a row that has the wrong number of fields.
