@@ -8,9 +8,9 @@ import (
 	"log/slog"
 	"os"
 
-	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/packed"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/stream/fetch"
 	"cohort/dataplane/table"
@@ -72,7 +72,7 @@ func (p *pipeline) sequences(ctx context.Context, divide func(string) (sequence.
 	if err := p.loadShards(ctx); err != nil {
 		return d, err
 	}
-	sides, err := sequence.Divide(p.histories, divide)
+	sides, err := sequence.Divide(p.histories.Unpack(), divide)
 	if err != nil {
 		return d, err
 	}
@@ -110,7 +110,7 @@ type pipeline struct {
 	dataset   string
 	shards    string
 	set       *lake.ShardSet
-	histories []dataplane.History
+	histories *packed.Histories
 }
 
 func (p *pipeline) readCSV(ctx context.Context, file string, text []byte) error {

@@ -117,6 +117,7 @@ func (p *program) benchTrainCommand() *cli.Command {
 		&cli.BoolFlag{Name: "direct", Usage: "feed one-hot inputs to the LSTM instead of embeddings (model.embed: direct)"},
 		&cli.BoolFlag{Name: "lazy", Usage: "use lazy Adam, which updates only the embedding rows in each batch (train.lazy)"},
 		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "use `N` sequences per simulated epoch"},
+		&cli.IntFlag{Name: "batch", Usage: "use `N` sequences per step, and at least 8 steps per epoch; a rekt job on a large log uses 1280 (default: 64 for dkt, 32 for rekt)"},
 	)...)
 	c := p.benchSubcommand("train", "benchmark a training epoch, including the optimizer and validation", flags, p.benchTrain)
 	c.Description = "Trains on both dense (fixed-length) and ragged (variable-length) sequences, and reports where the time is spent.\n\n" + benchFormat
@@ -126,6 +127,11 @@ func (p *program) benchTrainCommand() *cli.Command {
 func (p *program) benchTrain(c *cli.Context) error {
 	if c.Int("skills") < 1 || c.Int("sequences") < 5 {
 		return usagef("--skills must be at least 1, and --sequences must be at least 5")
+	}
+	const maxBatch, minSteps = 1280, 8
+	batch := c.Int("batch")
+	if c.IsSet("batch") && (batch < 1 || batch > maxBatch) {
+		return usagef("--batch is %d; it must be between 1 and %d", batch, maxBatch)
 	}
 	if c.String("events") != "" && c.String("kind") == jobfile.ReKT {
 		return usagef("--events requires --kind dkt")
@@ -145,7 +151,7 @@ func (p *program) benchTrain(c *cli.Context) error {
 	}
 	var epochs []bench.Epoch
 	for k, l := range loads {
-		e, err := bench.NewEpoch(l, c.Int("sequences"))
+		e, err := bench.NewEpoch(l, max(c.Int("sequences"), minSteps*batch))
 		if err != nil {
 			return err
 		}
@@ -160,6 +166,10 @@ func (p *program) benchTrain(c *cli.Context) error {
 	}
 	for k := range epochs {
 		epochs[k].Config.Lazy = c.Bool("lazy")
+		if batch > 0 {
+			epochs[k].Config.Batch = batch
+			epochs[k].Name += fmt.Sprintf("/B=%d", batch)
+		}
 	}
 	scenarios, done, err := bench.Train(epochs, onOf(c))
 	if err != nil {

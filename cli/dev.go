@@ -46,6 +46,7 @@ func (p *program) dev(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	node.TightenCollector(c.Context)
 	dir := c.String("data-dir")
 	if c.Bool("temporary") {
 		if dir, err = os.MkdirTemp("", "cohort-dev-"); err != nil {

@@ -33,6 +33,7 @@ func (p *program) worker(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	node.TightenCollector(c.Context)
 	config := f.Worker()
 	if config.TLS.JoinToken, err = p.initialJoinToken(path, f.JoinToken, f.DataDir); err != nil {
 		return err

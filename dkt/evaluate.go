@@ -48,37 +48,64 @@ func Predict(b Predictor, p *kernels.Params, set *sequence.Set) ([]float32, erro
 
 // setShare is the part of a set that one member predicts.
 type setShare struct {
-	seqs   []kernels.Sequence
-	starts []int // for each sequence, the index of its first step among all steps of the set
-	steps  int   // number of steps in the whole set
+	set     *sequence.Set
+	indices []int32 // of the member's sequences
+	starts  []int   // for each of them, the index of its first step among all steps of the set
+	steps   int     // number of steps in the whole set
 }
 
 func shareOfSet(set *sequence.Set, seat Member) setShare {
-	all := setShare{seqs: set.Seqs, starts: make([]int, len(set.Seqs))}
-	for k := range set.Seqs {
+	all := setShare{set: set, indices: make([]int32, set.Len()), starts: make([]int, set.Len())}
+	for k := range set.Len() {
+		all.indices[k] = int32(k)
 		all.starts[k] = all.steps
-		all.steps += len(set.Seqs[k].In)
+		all.steps += set.Steps(k)
 	}
 	if seat.Size == 1 {
 		return all
 	}
-	own := setShare{steps: all.steps}
-	for _, k := range new(kernels.Partitioner).Deal(set.Seqs, seat.Size)[seat.Rank] {
-		own.seqs, own.starts = append(own.seqs, all.seqs[k]), append(own.starts, all.starts[k])
+	own := setShare{set: set, steps: all.steps}
+	for _, k := range new(kernels.Partitioner).Deal(outlinesOf(set), seat.Size)[seat.Rank] {
+		own.indices = append(own.indices, int32(k))
+		own.starts = append(own.starts, all.starts[k])
 	}
 	return own
 }
+
+// outlinesOf returns sequences that have only the lengths of a set's sequences, which is all that a partition depends on.
+func outlinesOf(set *sequence.Set) []kernels.Sequence {
+	outlines := make([]kernels.Sequence, set.Len())
+	var zeros []int32
+	for k := range outlines {
+		steps := set.Steps(k)
+		if steps > len(zeros) {
+			zeros = make([]int32, 2*steps)
+		}
+		outlines[k].In = zeros[:steps]
+	}
+	return outlines
+}
+
+// predictedAtOnce is the number of sequences that are expanded and predicted at a time.
+const predictedAtOnce = 4096
 
 // predict returns a logit for every step of the set, in order. The logits of other members' sequences are 0.
 func (s setShare) predict(b Predictor, p *kernels.Params) ([]float32, error) {
 	if err := b.Load(p); err != nil {
 		return nil, err
 	}
-	z, rows := make([]float32, s.steps), make([][]float32, len(s.seqs))
-	for k, start := range s.starts {
-		rows[k] = z[start:][:len(s.seqs[k].In)]
+	z := make([]float32, s.steps)
+	for from := 0; from < len(s.indices); from += predictedAtOnce {
+		seqs := s.set.Expand(s.indices[from:min(from+predictedAtOnce, len(s.indices))])
+		rows := make([][]float32, len(seqs))
+		for k := range seqs {
+			rows[k] = z[s.starts[from+k]:][:len(seqs[k].In)]
+		}
+		if err := b.Logits(seqs, rows); err != nil {
+			return nil, err
+		}
 	}
-	return z, b.Logits(s.seqs, rows)
+	return z, nil
 }
 
 // evaluator measures weights on one set together with the other members. It can be used repeatedly.

@@ -74,14 +74,15 @@ func TrainNetwork(
 	if err := c.Validate(); err != nil {
 		return err
 	}
-	if len(d.Train.Seqs) == 0 {
+	if d.Train.Len() == 0 {
 		return ErrNoTrain
 	}
-	if len(d.Valid.Seqs) == 0 {
+	if d.Valid.Len() == 0 {
 		return ErrNoValid
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	t := &trainer{c: c, d: d, n: n, seat: seat, r: r, st: st, o: o, queue: newReduceQueue(ctx, r)}
+	defer t.ahead.running.Wait()
 	defer t.queue.close()
 	defer cancel()
 	for !st.Done {
@@ -105,6 +106,7 @@ type trainer struct {
 	queue         *reduceQueue
 	dealer        kernels.Partitioner
 	current, next batch
+	ahead         lookahead
 	validator     *evaluator // nil until the first epoch ends
 }
 
@@ -126,10 +128,8 @@ func (b *batch) setShare(indices []int) {
 // default partition, it also selects this member's share. A custom Member.Deal is not called until the step begins.
 func (t *trainer) drawNext(order []int32) {
 	b := &t.next
-	b.all, b.own = b.all[:0], b.own[:0]
-	for _, at := range order[:min(len(order), t.c.Batch*t.c.Accumulate)] {
-		b.all = append(b.all, t.d.Train.Seqs[at])
-	}
+	b.all = t.ahead.take(t.d.Train, order, t.c.Batch*t.c.Accumulate)
+	b.own = b.own[:0]
 	if t.seat.Deal == nil && len(b.all) > 0 {
 		b.setShare(t.dealer.Deal(b.all, t.seat.Size)[t.seat.Rank])
 	}

@@ -14,8 +14,8 @@ import (
 	"cohort/coordinator/ops/metrics/machine"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dataplane/stream"
 	"cohort/dataplane/stream/fetch"
 	"cohort/worker/collective"
@@ -24,6 +24,8 @@ import (
 
 // Node is a running worker.
 type Node struct {
+	shards sharedShards
+
 	cfg          Config
 	log          *slog.Logger
 	kernels      string
@@ -280,12 +282,9 @@ func (n *Node) shardFetcher(ctx context.Context) *fetch.Fetcher {
 	return n.fetcher
 }
 
-// fetchedShards implements task.Shards. It connects to the stream only when a task reads shards.
-type fetchedShards struct{ n *Node }
-
-// Histories implements task.Shards.
-func (f fetchedShards) Histories(ctx context.Context, set string) (*lake.ShardSet, []dataplane.History, error) {
-	return f.n.shardFetcher(ctx).Histories(ctx, set)
+// fetchShards loads a shard set. The worker connects to the stream only when a task reads shards.
+func (n *Node) fetchShards(ctx context.Context, set string) (*lake.ShardSet, *packed.Histories, error) {
+	return n.shardFetcher(ctx).Histories(ctx, set)
 }
 
 // streamConn returns a connection to the cluster's stream, and dials it if necessary. It returns

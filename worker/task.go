@@ -117,12 +117,14 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 	}
 	requests := startRoundRequester(ctx, n.cfg.API, t.token())
 	defer requests.stop()
+	shards := &taskShards{shared: &n.shards, load: n.fetchShards}
+	defer shards.close()
 	return n.taskTable().Run(ctx, task.Env{
 		Logger:   slog.New(n.reports.handler(t.token(), log.Handler())),
 		Progress: func(p wire.Progress) { n.reports.setProgress(t.token(), p) },
 		Version:  n.cfg.Version, Kernels: n.kernels, Dir: n.execDir, TempDir: n.cfg.DataDir, Exec: n.cfg.Exec, GPU: n.gpuOpener(ctx, t),
 		GPUs: n.cfg.GPUs, CheckKernels: n.checkKernels,
-		Blobs: n.cfg.Blobs, Shards: fetchedShards{n}, Stream: n.streamConn, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents,
+		Blobs: n.cfg.Blobs, Shards: shards, Stream: n.streamConn, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents,
 		Hub: n.hub, Dial: n.cfg.Dial, Timings: n.cfg.Timings, Updates: t.updates,
 		Registry: &registry{n, t}, RequestRound: requests.set,
 		Commit:     func(ctx context.Context, plan string) (string, bool, error) { return n.commitPlan(ctx, t, plan) },

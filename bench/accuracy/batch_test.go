@@ -119,7 +119,7 @@ func trainInProcess(b *testing.B, students task.Shards, blobs *traintest.Blobs, 
 		b.Fatal(err)
 	}
 	part := corpus.Parts[sequence.Train].WithFirstAnswers()
-	batch, rate := train.BatchAndRate(s.Train, train.Size{Answers: part.Answers(), Sequences: len(part.Seqs)}, s.Window)
+	batch, rate := train.BatchAndRate(s.Train, train.Size{Answers: part.Answers(), Sequences: part.Len()}, s.Window)
 	fmt.Fprintf(os.Stdout, "%d training answers, batch %d, rate %g, seed %d: %d epochs, test AUC %.5f, log loss %.5f\n",
 		part.Answers(), batch, rate, s.Train.Seed, trained.Epochs, test.AUC, test.LogLoss)
 	return test

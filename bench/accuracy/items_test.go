@@ -82,7 +82,7 @@ func (r sizeRange) has(f *itemreport.Finding) bool { return r.from <= f.Students
 
 // itemsOf returns the sorted names of a log's items in the range.
 func (r sizeRange) itemsOf(data *lake.Answers) (items []string) {
-	for _, f := range itemreport.Analyze(itemreport.Count(data), nil) {
+	for _, f := range analyzeItems(data) {
 		if r.has(f) {
 			items = append(items, f.Item)
 		}
@@ -120,7 +120,7 @@ func plantAndAnalyze(data *lake.Answers, size sizeRange, kind int, firstSeed uin
 		log := plantKeys(data, planted, func(correct bool) bool {
 			return [...]bool{!correct, !correct && random.IntN(3) == 0, random.IntN(100) == 0}[kind]
 		})
-		for _, f := range itemreport.Analyze(itemreport.Count(log), nil) {
+		for _, f := range analyzeItems(log) {
 			if planted[f.Item] {
 				changed[f.Finding]++
 			} else if size.has(f) {
@@ -190,4 +190,12 @@ func readRealLog(t *testing.T, name string) [][]string {
 	rows, err := csv.NewReader(unzipped).ReadAll()
 	noError(t, err)
 	return rows
+}
+
+func analyzeItems(data *lake.Answers) []*itemreport.Finding {
+	answers, err := data.Pack()
+	if err != nil {
+		panic(err)
+	}
+	return itemreport.Analyze(itemreport.Count(answers), nil)
 }

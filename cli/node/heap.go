@@ -8,17 +8,24 @@ import (
 	"runtime/metrics"
 )
 
-// A coordinator's live heap is often only a few megabytes. With Go's default settings, the garbage collector would then
-// run many times a second under load, and scan the stacks of all connections each time.
+// Go's default lets a heap double between collections. That suits neither of our processes. A coordinator's live heap is often
+// only a few megabytes, so the collector would run many times a second under load. A worker's heap may hold gigabytes of
+// answers, which have no pointers and so cost a collection nothing.
 const (
-	heapHeadroom     = 128 << 20 // garbage that may accumulate between collections, in bytes
+	heapHeadroom     = 128 << 20 // garbage that may always accumulate between collections, in bytes
 	defaultGCPercent = 100
+	minGCPercent     = 20
 	maxGCPercent     = 800
 )
 
-// RelaxCollector lets a small heap grow by up to 128 MiB between garbage collections, until ctx ends. Larger heaps keep
-// Go's default. It affects the whole process, and does nothing if the environment sets GOGC.
-func RelaxCollector(ctx context.Context) {
+// RelaxCollector lets a small heap grow by up to 128 MiB between garbage collections, until ctx ends. A large heap grows by as
+// much as a collection must scan. It affects the whole process, and does nothing if the environment sets GOGC.
+func RelaxCollector(ctx context.Context) { tuneCollector(ctx, maxGCPercent) }
+
+// TightenCollector is like RelaxCollector, but a small heap keeps Go's default.
+func TightenCollector(ctx context.Context) { tuneCollector(ctx, defaultGCPercent) }
+
+func tuneCollector(ctx context.Context, maxPercent int) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
@@ -26,13 +33,16 @@ func RelaxCollector(ctx context.Context) {
 		debug.SetGCPercent(defaultGCPercent)
 		return
 	}
-	scanned := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
-	metrics.Read(scanned)
-	debug.SetGCPercent(gcPercent(scanned[0].Value.Uint64() + scanned[1].Value.Uint64()))
-	runtime.AddCleanup(new([64]byte), RelaxCollector, ctx) // runs after the next collection
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}, {Name: "/gc/scan/stack:bytes"}}
+	metrics.Read(samples)
+	live := samples[0].Value.Uint64()
+	scanned := min(samples[1].Value.Uint64(), live)
+	stacks := samples[2].Value.Uint64()
+	debug.SetGCPercent(min(gcPercent(live+stacks, scanned+stacks), maxPercent))
+	runtime.AddCleanup(new([64]byte), func(ctx context.Context) { tuneCollector(ctx, maxPercent) }, ctx) // runs after the next collection
 }
 
-// gcPercent returns the value of GOGC for a live heap of the given size.
-func gcPercent(live uint64) int {
-	return int(min(max(100*heapHeadroom/max(live, 1), defaultGCPercent), maxGCPercent))
+// gcPercent returns the value of GOGC for a live heap, of which the given number of bytes have pointers.
+func gcPercent(live, scanned uint64) int {
+	return int(min(max(100*max(heapHeadroom, scanned)/max(live, 1), minGCPercent), maxGCPercent))
 }

@@ -31,7 +31,7 @@ func SkillMeanLogits(train, test *sequence.Set, skills int) ([]float32, error) {
 	const imaginary = 5
 	right, asked := make([]float64, skills), make([]float64, skills)
 	var allRight, all float64
-	for _, s := range train.Seqs {
+	for _, s := range train.All() {
 		for t, k := range s.Ask {
 			if s.Right[t] == kernels.Unasked {
 				continue
@@ -71,17 +71,13 @@ func scorePredictor(set *sequence.Set, predict func(s *kernels.Sequence, z []flo
 // predictLogits returns the logits of the set's predicted answers. predict sets z to the logit of
 // each step of s.
 func predictLogits(set *sequence.Set, predict func(s *kernels.Sequence, z []float32)) ([]float32, error) {
-	steps := 0
-	for k := range set.Seqs {
-		steps += len(set.Seqs[k].Ask)
+	z := make([]float32, 0, set.TotalSteps())
+	for _, s := range set.All() {
+		steps := z[len(z) : len(z)+len(s.Ask)]
+		predict(s, steps)
+		z = sequence.AppendPredicted(z, s, steps)
 	}
-	z := make([]float32, 0, steps)
-	for k := range set.Seqs {
-		s, at := &set.Seqs[k], len(z)
-		z = z[:at+len(s.Ask)]
-		predict(s, z[at:])
-	}
-	if z = sequence.Predicted(set, z); len(z) == 0 {
+	if len(z) == 0 {
 		return nil, ErrEmpty
 	}
 	return z, nil

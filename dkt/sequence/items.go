@@ -12,13 +12,23 @@ const minAnswers = 3
 // embedding. A history's Item values are indices into names, and an empty name means no item.
 func KnownItems(train []dataplane.History, names []string) (known []string) {
 	answers := make([]int, len(names))
-	for _, h := range train {
-		for k, item := range h.Item {
-			if h.Again == nil || h.Again[k] == 0 {
-				answers[item]++
-			}
+	for k := range train {
+		CountItems(answers, &train[k])
+	}
+	return FrequentItems(answers, names)
+}
+
+// CountItems adds the answers of a history to each item's number of answers.
+func CountItems(answers []int, h *dataplane.History) {
+	for k, item := range h.Item {
+		if h.Again == nil || h.Again[k] == 0 {
+			answers[item]++
 		}
 	}
+}
+
+// FrequentItems is like KnownItems, but takes the result of CountItems.
+func FrequentItems(answers []int, names []string) (known []string) {
 	for item, n := range answers {
 		if n >= minAnswers && names[item] != "" {
 			known = append(known, names[item])

@@ -1,6 +1,9 @@
 package sequence
 
-import "cohort/kernels"
+import (
+	"cohort/dataplane"
+	"cohort/kernels"
+)
 
 // Place identifies a predicted answer by student and position.
 type Place struct {
@@ -13,11 +16,15 @@ type Place struct {
 func (s *Set) Places(window int) []Place {
 	all := make([]Place, 0, s.Answers())
 	student := int32(-1)
-	for k, q := range s.Seqs {
-		if k == 0 || s.keys[k].student != s.keys[k-1].student {
+	var h dataplane.Answered
+	for k, q := range s.All() {
+		if k == 0 || s.Student(k) != s.Student(k-1) {
 			student++
 		}
-		again, at := s.keys[k].again, int32(s.First(k, window))-s.keys[k].before
+		first, end := s.rowsOf(s.keys[k])
+		s.histories.Read(int(s.keys[k].history), first, end, &h)
+		again := h.Again
+		at := int32(s.First(k, window)) - s.keys[k].before
 		if again != nil && again[0] == 1 {
 			at--
 		}
@@ -38,4 +45,4 @@ func (s *Set) Places(window int) []Place {
 func (s *Set) First(k, window int) int { return int(s.keys[k].window) * window * max(s.cut.Windows, 1) }
 
 // Student returns the masked id of sequence k's student.
-func (s *Set) Student(k int) string { return s.keys[k].student }
+func (s *Set) Student(k int) string { return s.histories.Student(int(s.keys[k].history)) }

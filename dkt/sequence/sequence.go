@@ -13,15 +13,25 @@ import (
 	"sync"
 
 	"cohort/dataplane"
+	"cohort/dataplane/packed"
 	"cohort/kernels"
 )
 
 // Set is a list of sequences in canonical order: by masked student id, then by window.
 type Set struct {
-	Seqs []kernels.Sequence // Seqs[k].ID is k
-	keys []key
-	cut  Options
+	// Seqs holds the sequences; Seqs[k].ID is k. It is nil in a set from CutPacked, which expands sequences on demand. The methods
+	// work with both forms.
+	Seqs []kernels.Sequence
+
+	histories *packed.Histories
+	keys      []key
+	cut       Options
+	firstID   int                                 // ID of the first sequence
+	answers   int64                               // number of predicted answers of a packed set, or unknownAnswers
+	changes   []func(id int, q *kernels.Sequence) // applied to each expanded sequence; see Map
 }
+
+const unknownAnswers = -1
 
 // Options configure how histories are cut into sequences.
 type Options struct {
@@ -47,13 +57,13 @@ type Options struct {
 // rows returns the maximum number of rows in a sequence.
 func (o Options) rows() int { return o.Window * max(o.Windows, 1) }
 
-// key identifies a sequence independently of the set that it is in.
+// key locates a sequence in a set's histories.
 type key struct {
-	student string
-	hash    uint64  // StudentHash(student)
-	window  uint32  // number of the sequence in the student's history, from 0
-	again   []uint8 // History.Again from the sequence's first row on
-	before  int32   // number of rows before the sequence that have History.Again set
+	hash       uint64 // StudentHash of the student
+	history    int32
+	window     uint32 // number of the sequence in the student's history, from 0
+	before     int32  // number of rows before the sequence that have History.Again set
+	hasMoments bool   // the sequence needs kernels.Sequence.Known
 }
 
 // Build cuts each history into windows, with the given maximum number of rows. Every row is input to the model. A row
@@ -72,59 +82,90 @@ func BuildOf(histories []dataplane.History, window int, v kernels.Vocabulary) (*
 // Cut cuts each history into sequences. The set of predicted answers does not depend on o.Windows. Sequences without a
 // predicted answer are omitted.
 func Cut(histories []dataplane.History, o Options) (*Set, error) {
+	for k := range histories {
+		if err := o.check(&histories[k]); err != nil {
+			return nil, err
+		}
+	}
+	all, err := packed.Pack(histories)
+	if err != nil {
+		return nil, err
+	}
+	s, err := CutPacked(all.Sorted(), o)
+	if err == nil && s.Len() > 0 {
+		s.Seqs = s.Sequences()
+	}
+	return s, err
+}
+
+// CutPacked is like Cut, but the result takes only 24 bytes per sequence, because it has no Seqs. The histories must be sorted by
+// student.
+func CutPacked(histories *packed.Histories, o Options) (*Set, error) {
 	if o.Window < 2 {
 		return nil, fmt.Errorf("window is %d answers; it must be at least 2", o.Window)
 	}
-	byStudent := func(a, b dataplane.History) int { return cmp.Compare(a.Student, b.Student) }
-	if !slices.IsSortedFunc(histories, byStudent) {
-		histories = slices.Clone(histories)
-		slices.SortFunc(histories, byStudent)
-	}
-	// Each thread fills its own range of the set's memory. The ranges are then compacted.
-	limit, threads := o.maxSequences(histories), max(o.Threads, 1)
-	s := &Set{Seqs: slices.Grow([]kernels.Sequence(nil), limit), keys: make([]key, 0, limit), cut: o}
-	parts, errs, at := make([]Set, threads), make([]error, threads), 0
+	threads := max(o.Threads, 1)
+	parts := make([]Set, threads)
+	errs := make([]error, threads)
 	var running sync.WaitGroup
 	for k := range parts {
-		some := histories[k*len(histories)/threads : (k+1)*len(histories)/threads]
-		end := at + o.maxSequences(some)
-		parts[k], at = Set{Seqs: s.Seqs[at:at:end], keys: s.keys[at:at:end], cut: o}, end
-		running.Go(func() { errs[k] = parts[k].addHistories(some) })
+		parts[k] = Set{histories: histories, cut: o}
+		running.Go(func() { errs[k] = parts[k].addHistories(k*histories.Len()/threads, (k+1)*histories.Len()/threads) })
 	}
 	running.Wait()
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
-	for _, part := range parts {
-		s.Seqs, s.keys = append(s.Seqs, part.Seqs...), append(s.keys, part.keys...)
+	s := &Set{histories: histories, cut: o}
+	keys := make([][]key, threads)
+	for k := range parts {
+		keys[k] = parts[k].keys
+		s.answers += parts[k].answers
 	}
-	for k := range s.Seqs {
-		s.Seqs[k].ID = uint32(k)
-	}
-	if len(s.Seqs) == 0 {
-		s.Seqs = nil
-	}
+	s.keys = slices.Concat(keys...)
 	return s, nil
 }
 
-// maxSequences returns an upper bound on the number of sequences that the histories yield.
-func (o Options) maxSequences(histories []dataplane.History) (n int) {
-	for k := range histories {
-		n += (len(histories[k].Skill) + o.rows() - 2) / o.rows()
-	}
-	return n
-}
-
-// addHistories checks histories and adds their sequences to the set, without IDs.
-func (s *Set) addHistories(histories []dataplane.History) error {
-	for _, h := range histories {
-		if err := checkHistory(h, s.cut.Vocabulary); err != nil {
+// addHistories checks the histories [from, to), and adds the keys of their sequences.
+func (s *Set) addHistories(from, to int) error {
+	var h dataplane.Answered
+	var labels []uint8
+	s.keys = make([]key, 0, to-from)
+	for k := from; k < to; k++ {
+		s.histories.Read(k, 0, s.histories.Rows(k), &h)
+		if err := s.cut.check(&h.History); err != nil {
 			return err
 		}
-		if s.cut.Items != nil && len(h.Item) != len(h.Skill) {
-			return fmt.Errorf("student %s has %d answers and %d items", h.Student, len(h.Skill), len(h.Item))
+		labels = s.cut.appendAsked(labels[:0], &h.History)
+		s.addKeys(k, &h.History, labels)
+	}
+	return nil
+}
+
+// addKeys adds the keys of a history's sequences. labels is the result of Options.Asked.
+func (s *Set) addKeys(history int, h *dataplane.History, labels []uint8) {
+	next := key{hash: StudentHash(h.Student), history: int32(history), hasMoments: s.cut.Simultaneous && slices.Contains(h.Together, 1)}
+	for first := 0; first+1 < len(labels); first += s.cut.rows() {
+		end := min(first+s.cut.rows(), len(labels))
+		q := kernels.Sequence{Right: labels[first+1 : end]}
+		if answers := q.Answers(); answers > 0 {
+			s.keys = append(s.keys, next)
+			s.answers += int64(answers)
 		}
-		s.addSequences(h)
+		next.window++
+		if h.Again != nil {
+			next.before += int32(bytes.Count(h.Again[first:end], []byte{1}))
+		}
+	}
+}
+
+// check returns an error if a history does not fit the options.
+func (o Options) check(h *dataplane.History) error {
+	if err := checkHistory(*h, o.Vocabulary); err != nil {
+		return err
+	}
+	if o.Items != nil && len(h.Item) != len(h.Skill) {
+		return fmt.Errorf("student %s has %d answers and %d items", h.Student, len(h.Skill), len(h.Item))
 	}
 	return nil
 }
@@ -172,21 +213,26 @@ func Asked(h dataplane.History, window int) []uint8 { return Options{Window: win
 // predicted. These rows are not predicted: an answer's additional skills, a window's first row and the rows submitted
 // with it, and the rows that o.Only rejects. Unless o.Simultaneous is set, neither is any row that was submitted with
 // an earlier row.
-func (o Options) Asked(h dataplane.History) []uint8 {
-	all, window, moment := slices.Clone(h.Correct), 0, 0
+func (o Options) Asked(h dataplane.History) []uint8 { return o.appendAsked(nil, &h) }
+
+// appendAsked implements Asked, using the memory of an empty slice.
+func (o *Options) appendAsked(empty []uint8, h *dataplane.History) []uint8 {
+	labels := append(empty, h.Correct...) //nolint:gocritic // only the memory is reused
+	window := 0
+	moment := 0
 	for k := range h.Skill {
 		if k == window+o.Window {
 			window = k
 		}
-		if beginsMoment(&h, k) {
+		if beginsMoment(h, k) {
 			moment = k
 		}
 		further := h.Again != nil && h.Again[k] == 1
-		if moment <= window || further || moment < k && !o.Simultaneous || o.Only != nil && !o.Only(&h, k) {
-			all[k] = kernels.Unasked
+		if moment <= window || further || (moment < k && !o.Simultaneous) || (o.Only != nil && !o.Only(h, k)) {
+			labels[k] = kernels.Unasked
 		}
 	}
-	return all
+	return labels
 }
 
 // beginsMoment reports whether a row starts a new moment, which is a group of rows submitted together.
@@ -207,64 +253,6 @@ func MomentsOf(h dataplane.History) []int32 {
 	return all
 }
 
-// addSequences adds the sequences of a history to the set.
-func (s *Set) addSequences(h dataplane.History) {
-	hash, right, v := StudentHash(h.Student), s.cut.Asked(h), s.cut.Vocabulary
-	var moments []int32
-	if s.cut.Simultaneous && slices.Contains(h.Together, 1) {
-		moments = MomentsOf(h)
-	}
-	further := int32(0) // number of rows before the current sequence that have History.Again set
-	at := func(values []uint8, k int) uint8 {
-		if values == nil {
-			return 0
-		}
-		return values[k]
-	}
-	for first, n := 0, uint32(0); first+1 < len(h.Skill); first, n = first+s.cut.rows(), n+1 {
-		end := min(first+s.cut.rows(), len(h.Skill))
-		key := key{student: h.Student, hash: hash, window: n, before: further}
-		if h.Again != nil {
-			key.again = h.Again[first:end]
-			further += int32(bytes.Count(key.again, []byte{1}))
-		}
-		q := kernels.Sequence{
-			In: make([]int32, 0, end-1-first), Ask: h.Skill[first+1 : end], Right: right[first+1 : end],
-		}
-		if q.Answers() == 0 {
-			continue
-		}
-		if moments != nil {
-			q.Known = mapRows(moments[first+1:end], func(moment int32) int32 { return max(moment-int32(first), 0) })
-		}
-		for k := first; k < end-1; k++ {
-			q.In = append(q.In, v.Interaction(h.Skill[k], h.Correct[k], at(h.Level, k), at(h.Pace, k)))
-		}
-		if v.Levels > 0 {
-			q.Ask = make([]int32, 0, end-1-first)
-			for k := first + 1; k < end; k++ {
-				q.Ask = append(q.Ask, v.Ask(h.Skill[k], h.Level[k]))
-			}
-		}
-		if s.cut.Items != nil {
-			q.Items = mapRows(h.Item[first:end], func(item int32) int32 { return s.cut.Items[item] })
-		}
-		if s.cut.Clocks {
-			q.Answered, q.Asked = TimesOf(h, first, end)
-		}
-		s.Seqs, s.keys = append(s.Seqs, q), append(s.keys, key)
-	}
-}
-
-// mapRows applies f to each value and returns the results.
-func mapRows(values []int32, f func(int32) int32) []int32 {
-	mapped := make([]int32, len(values))
-	for k, v := range values {
-		mapped[k] = f(v)
-	}
-	return mapped
-}
-
 // TimesOf returns the answer times and question times of rows [first, end) of a history. Missing answer times are 0,
 // and missing question times default to the answer times.
 func TimesOf(h dataplane.History, first, end int) (answered, asked []int64) {
@@ -279,64 +267,16 @@ func TimesOf(h dataplane.History, first, end int) (answered, asked []int64) {
 	return answered, h.Asked[first:end]
 }
 
-// Plain converts the set for a model whose only inputs are skill and correctness. It removes the difficulty levels and
-// response-time bins from the ids, and clears Sequence.First. The sequences keep their items, and share unchanged
-// slices with s.
-func (s *Set) Plain(skills int) *Set {
-	out := &Set{Seqs: slices.Clone(s.Seqs), keys: s.keys, cut: s.cut}
-	for k := range out.Seqs {
-		q := &out.Seqs[k]
-		q.In, q.Ask, q.First = idsModulo(q.In, int32(2*skills)), idsModulo(q.Ask, int32(skills)), false
-	}
-	return out
-}
-
-// idsModulo returns the IDs modulo n. It copies them only if an ID changes.
-func idsModulo(ids []int32, n int32) []int32 {
-	if len(ids) == 0 || slices.Max(ids) < n {
-		return ids
-	}
-	reduced := make([]int32, len(ids))
-	for k, id := range ids {
-		reduced[k] = id % n
-	}
-	return reduced
-}
-
-// WithoutSimultaneous converts the set for a model that does not support Sequence.Known. In the result, only the first
-// answer of each group that was submitted together is predicted.
-func (s *Set) WithoutSimultaneous() *Set {
-	out := &Set{Seqs: slices.Clone(s.Seqs), keys: s.keys, cut: s.cut}
-	for k := range out.Seqs {
-		q := &out.Seqs[k]
-		if q.Known == nil {
-			continue
-		}
-		q.Right = slices.Clone(q.Right)
-		for t, known := range q.Known {
-			if int(known) <= t {
-				q.Right[t] = kernels.Unasked
-			}
-		}
-		q.Known = nil
-	}
-	return out
-}
-
-// WithFirstAnswers returns a training set in which each student's very first answer is predicted too (see
-// kernels.Sequence.First). The first answers of later windows stay unpredicted, because the student is not new there.
-func (s *Set) WithFirstAnswers() *Set {
-	out := &Set{Seqs: slices.Clone(s.Seqs), keys: s.keys, cut: s.cut}
-	for k := range out.Seqs {
-		out.Seqs[k].First = s.keys[k].window == 0
-	}
-	return out
-}
-
 // Answers returns the number of predicted answers of the set.
 func (s *Set) Answers() int64 {
-	var n int64
-	for _, q := range s.Seqs {
+	if s.isPacked() && s.answers != unknownAnswers {
+		return s.answers
+	}
+	return s.countAnswers()
+}
+
+func (s *Set) countAnswers() (n int64) {
+	for _, q := range s.All() {
 		n += int64(q.Answers())
 	}
 	return n
@@ -345,32 +285,37 @@ func (s *Set) Answers() int64 {
 // Predicted takes one value per step of the set's sequences, in order, and returns only the values for the predicted
 // answers. It reuses the slice's memory.
 func Predicted[T any](s *Set, steps []T) []T {
-	kept, at := 0, 0
-	for _, q := range s.Seqs {
-		for _, right := range q.Right {
-			if right != kernels.Unasked {
-				steps[kept] = steps[at]
-				kept++
-			}
-			at++
+	kept := steps[:0]
+	for _, q := range s.All() {
+		kept = AppendPredicted(kept, q, steps)
+		steps = steps[len(q.Right):]
+	}
+	return kept
+}
+
+// AppendPredicted appends the values of a sequence's predicted answers. steps begins with one value per step of q.
+func AppendPredicted[T any](all []T, q *kernels.Sequence, steps []T) []T {
+	for t, right := range q.Right {
+		if right != kernels.Unasked {
+			all = append(all, steps[t])
 		}
 	}
-	return steps[:kept]
+	return all
 }
 
 // Right returns the label, 1 or 0, of each predicted answer, in the order of the set's sequences.
 func (s *Set) Right() []uint8 {
-	var right []uint8
-	for _, q := range s.Seqs {
-		right = append(right, q.Right...)
+	right := slices.Grow([]uint8(nil), s.TotalSteps())
+	for _, q := range s.All() {
+		right = AppendPredicted(right, q, q.Right)
 	}
-	return Predicted(s, right)
+	return right
 }
 
-// Order returns the order of an epoch as indices into Seqs. Sequences are sorted by a 64-bit
+// Order returns the order of an epoch as indices of sequences. Sequences are sorted by a 64-bit
 // random key drawn from (epoch, student, window), then by student and window.
 func (s *Set) Order(seed, epoch uint32) []int32 {
-	draws := make([]uint64, len(s.Seqs))
+	draws := make([]uint64, s.Len())
 	for k, v := range s.keys {
 		ctr := [4]uint32{epoch, uint32(v.hash), uint32(v.hash >> 32), v.window}
 		w := kernels.Philox([2]uint32{seed, kernels.PurposeOrder}, ctr)

@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/baseline"
 	"cohort/dkt/checkpoint"
@@ -69,7 +70,7 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 
 // useStarterAsBaseline replaces the baseline's logits with those of a starter that has learned from the training answers
 // only. The starter in production has also learned from the test answers. answers is the result of readAnswers.
-func (c *comparison) useStarterAsBaseline(answers *lake.Answers) {
+func (c *comparison) useStarterAsBaseline(answers *lake.PackedAnswers) {
 	sets := c.plainSets(answers)
 	c.paired.Baseline = starterLogits(sets.training, sets.test, len(c.data.Skills))
 }
@@ -87,8 +88,7 @@ func (c *comparison) skillMeanLogits() ([]float32, error) {
 // overwriteLogits replaces the logits in z with a model's logits, for the test answers that the model can predict. The
 // model's vocabulary may differ from the data's. spec selects the engine.
 func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernels.Params, m checkpoint.Model, spec jobfile.ModelSpec) error {
-	t, err := c.translateTest(ctx, m)
-	if err != nil {
+	if err := c.checkSharedSkills(value.NewVocabulary(m.Skills)); err != nil {
 		return err
 	}
 	e, err := train.NewEngine(c.env, c.a, p.Shape, spec, c.s.Train)
@@ -96,19 +96,33 @@ func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernel
 		return err
 	}
 	defer e.Close() //nolint:errcheck // the engine has no unsaved state
-	logits, err := correctedLogits(e, p, t.set, train.CorrectionsOf(m, t.names, t.items))
-	if err != nil {
-		return err
+	defer func() { c.dataset = nil }()
+	rest := z
+	left := len(z)
+	for students := range c.data.Tested.Chunks(translatedAtOnce) {
+		t, err := c.translateTest(ctx, m, students)
+		if err != nil {
+			return err
+		}
+		logits, err := correctedLogits(e, p, t.set, train.CorrectionsOf(m, t.names, t.items))
+		if err != nil {
+			return err
+		}
+		for k, position := range t.positions {
+			rest[position] = logits[k]
+		}
+		rest = rest[t.answers:]
+		left -= len(t.positions)
 	}
-	for k, position := range t.positions {
-		z[position] = logits[k]
-	}
-	if left := len(z) - len(t.positions); left > 0 {
+	if left > 0 {
 		c.env.Logger.Info("a model does not know all skills: using the per-skill mean for the unknown skills",
 			"answers", left, "of", len(z))
 	}
 	return nil
 }
+
+// translatedAtOnce is the number of test answers that are converted to another vocabulary at a time.
+const translatedAtOnce = 1 << 21
 
 // engineSpec returns a ModelSpec that selects an engine for the model's weights. Only the graph engine supports cells
 // other than the LSTM.
@@ -119,13 +133,14 @@ func engineSpec(m checkpoint.Model) jobfile.ModelSpec {
 	return jobfile.ModelSpec{Engine: model.EngineGraph, Cell: m.Cell}
 }
 
-// translation is the test set converted to another model's vocabulary.
+// translation is a part of the test set, converted to another model's vocabulary.
 type translation struct {
 	vocabulary kernels.Vocabulary // the other model's vocabulary
 	names      []string           // item names, if the model reads items
 	items      []int32            // the model's number for each item; nil if it does not read items
 	set        *sequence.Set      // the converted sequences, without the answers on skills that the model does not know
-	positions  []int              // for each predicted answer of set, its index among the test set's predicted answers
+	positions  []int              // for each predicted answer of set, its index among the part's predicted answers
+	answers    int                // number of the part's predicted answers
 
 	simultaneous bool // true if the model predicts every answer of a group submitted together, not only the first
 }
@@ -142,15 +157,12 @@ type window struct {
 	predicted          []uint8 // each answer's label, or kernels.Unasked if it is not predicted
 }
 
-// translateTest converts the test answers to a model's vocabulary. It matches skills and items by name, and bins item
+// translateTest converts the answers of some test students to a model's vocabulary. It matches skills and items by name, and bins item
 // difficulties (levels) and response times (paces) with the model's own thresholds. It omits answers whose skill the
 // model does not know.
-func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model) (*translation, error) {
+func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model, students *packed.Histories) (*translation, error) {
 	ids := value.NewVocabulary(m.Skills)
 	known := make([]int32, len(c.data.Skills))
-	if err := c.checkSharedSkills(ids); err != nil {
-		return nil, err
-	}
 	for k, name := range c.data.Skills {
 		id, ok := ids.Find(name)
 		if known[k] = int32(id); !ok {
@@ -162,7 +174,7 @@ func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model) (*tr
 		return nil, err
 	}
 	t := &translation{vocabulary: input.Vocabulary(len(m.Skills), m.Inputs), set: &sequence.Set{}, simultaneous: train.PredictsSimultaneous(m.Shape)}
-	windows, items := c.testWindows(count*c.s.Window), c.data.ItemNames
+	windows, items := c.testWindows(students, count*c.s.Window), c.data.ItemNames
 	otherInputs := m.Inputs != nil && !reflect.DeepEqual(m.Inputs, c.data.Inputs)
 	if otherInputs || m.ReadsItems() && items == nil {
 		if items, err = c.addFromEvents(ctx, m.Inputs, known, windows); err != nil {
@@ -175,10 +187,9 @@ func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model) (*tr
 	if m.SkillsOnly {
 		clear(t.items)
 	}
-	first := 0
 	for _, w := range windows {
 		w.clearUnused(t.vocabulary)
-		first = t.appendWindow(w, known, first)
+		t.answers = t.appendWindow(w, known, t.answers)
 	}
 	return t, nil
 }
@@ -195,8 +206,8 @@ func (c *comparison) checkSharedSkills(known *value.Vocabulary) error {
 }
 
 // testWindows cuts the test histories into windows of the given number of rows.
-func (c *comparison) testWindows(rows int) (all []window) {
-	for _, h := range c.data.Tested {
+func (c *comparison) testWindows(students *packed.Histories, rows int) (all []window) {
+	for _, h := range students.Unpack() {
 		predicted, moments := c.data.Asked(h, c.s.Window, c.simultaneous), sequence.MomentsOf(h)
 		part := func(values []uint8, from, end int) []uint8 {
 			if values == nil {
@@ -281,22 +292,21 @@ func (t *translation) appendWindow(w window, known []int32, at int) int {
 func (c *comparison) addFromEvents(
 	ctx context.Context, in *dataplane.Inputs, known []int32, windows []window,
 ) (names []string, err error) {
-	answers, err := c.data.ReadAnswers(ctx, c.env.Blobs)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the answers needed to test the model in production: %w", err)
+	if c.dataset == nil {
+		if c.dataset, err = c.data.ReadAnswers(ctx, c.env.Blobs); err != nil {
+			return nil, fmt.Errorf("cannot read the answers needed to test the model in production: %w", err)
+		}
 	}
+	answers := c.dataset
 	mapping, err := c.mappingOf(ctx, in, answers.Items)
 	if err != nil {
 		return nil, err
 	}
-	byStudent := map[string]*dataplane.Answered{}
-	for k := range answers.Students {
-		byStudent[answers.Students[k].Student] = &answers.Students[k]
-	}
+	var h dataplane.Answered
 	for k := range windows {
 		w := &windows[k]
-		h, n := byStudent[w.student], len(w.skill)
-		if h == nil || len(h.Skill) < w.first+n {
+		n := len(w.skill)
+		if (h.Student != w.student && !answers.Students.ReadStudent(w.student, &h)) || len(h.Skill) < w.first+n {
 			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", w.student)
 		}
 		copy(w.item, h.Item[w.first:])

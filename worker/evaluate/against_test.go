@@ -97,9 +97,9 @@ func TestAnswersOfUnknownSkillsAreLeftOut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := &comparison{test: test, data: &train.Corpus{Skills: names, Tested: whole}}
+		c := &comparison{test: test, data: &train.Corpus{Skills: names, Tested: traintest.Pack(whole...)}}
 		c.s.Window = cut
-		got, err := c.translateTest(t.Context(), checkpoint.Model{Skills: model})
+		got, err := c.translateTest(t.Context(), checkpoint.Model{Skills: model}, c.data.Tested)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -218,9 +218,9 @@ func TestLevelsAndPacesAreReadAsTheModelDoes(t *testing.T) {
 			t.Fatal(err)
 		}
 		cmpr := &comparison{env: r.env(0), s: s, test: test, places: test.Places(s.Window), data: &train.Corpus{
-			Set: &lake.ShardSet{Dataset: id, MultiSkill: "combine"}, Skills: today.Skills, Inputs: current, Tested: tested,
+			Set: &lake.ShardSet{Dataset: id, MultiSkill: "combine"}, Skills: today.Skills, Inputs: current, Tested: traintest.Pack(tested...),
 		}}
-		got, err := cmpr.translateTest(t.Context(), m)
+		got, err := cmpr.translateTest(t.Context(), m, cmpr.data.Tested)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -229,7 +229,7 @@ func TestLevelsAndPacesAreReadAsTheModelDoes(t *testing.T) {
 		}
 		if name != "same" {
 			m.Inputs.Items = strings.Repeat("0", 64)
-			if _, err := cmpr.translateTest(t.Context(), m); err == nil || !strings.Contains(err.Error(), "items of the model") {
+			if _, err := cmpr.translateTest(t.Context(), m, cmpr.data.Tested); err == nil || !strings.Contains(err.Error(), "items of the model") {
 				t.Errorf("%s without its items: %v", name, err)
 			}
 		}

@@ -27,10 +27,6 @@ func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string][]st
 	if !p.withIDs || p.data.Set.Dataset == "" {
 		return ids, nil
 	}
-	isTested := make(map[string]bool, len(p.data.Tested))
-	for _, h := range p.data.Tested {
-		isTested[h.Student] = true
-	}
 	var (
 		student string
 		wanted  bool
@@ -45,7 +41,8 @@ func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string][]st
 	err := lake.ReadEventsWithIDs(ctx, b, p.data.Set.Dataset, func(e *dataplane.Event) error {
 		if e.Student != student {
 			endStudent()
-			student, wanted = e.Student, isTested[e.Student]
+			student = e.Student
+			_, wanted = p.data.Tested.Find(student)
 		}
 		if wanted {
 			events = append(events, *e)
@@ -56,9 +53,10 @@ func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string][]st
 		return nil, fmt.Errorf("read the IDs of the answers: %w", err)
 	}
 	endStudent()
-	for _, h := range p.data.Tested {
-		if found := ids[h.Student]; found != nil && len(found) < len(h.Skill) {
-			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", h.Student)
+	for k := range p.data.Tested.Len() {
+		student := p.data.Tested.Student(k)
+		if found := ids[student]; found != nil && len(found) < p.data.Tested.Rows(k) {
+			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", student)
 		}
 	}
 	return ids, nil

@@ -10,7 +10,7 @@ import (
 	"cohort/dkt/baseline"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
-	"cohort/worker/train"
+	"cohort/kernels"
 )
 
 // Names of the baselines in results.
@@ -61,17 +61,17 @@ type plainSets struct {
 
 // plainSets converts the sequences for the baselines. answers is the result of readAnswers, and is needed only if the shards
 // have no items.
-func (c *comparison) plainSets(answers *lake.Answers) plainSets {
+func (c *comparison) plainSets(answers *lake.PackedAnswers) plainSets {
 	skills := len(c.data.Skills)
 	sets := plainSets{training: c.data.Parts[sequence.Train].Plain(skills), test: c.test.Plain(skills), items: len(c.data.Items)}
 	if c.data.ItemNames == nil && answers != nil {
-		sets.items = addItems(c.data, answers, sets.training, sets.test)
+		sets.addItems(answers, c.data.Window)
 	}
 	return sets
 }
 
 // newBaselines returns baselines without metrics. answers is passed to plainSets.
-func newBaselines(c *comparison, answers *lake.Answers) *baselines {
+func newBaselines(c *comparison, answers *lake.PackedAnswers) *baselines {
 	return &baselines{sets: sync.OnceValue(func() plainSets { return c.plainSets(answers) })}
 }
 
@@ -100,32 +100,33 @@ func (b *baselines) measureStarter(c *comparison) (err error) {
 	return nil
 }
 
-// addItems sets the Items of the training and test sequences from the dataset's answers. The baseline needs them even
-// if the model does not read items. It returns the number of items that have enough training answers to get their own
-// weight.
-func addItems(c *train.Corpus, answers *lake.Answers, learnt, test *sequence.Set) (known int) {
-	byStudent := make(map[string][]int32, len(answers.Students))
-	for k := range answers.Students {
-		byStudent[answers.Students[k].Student] = answers.Students[k].Item
+// addItems gives the sequences the items of the dataset's answers. The baselines need them even if the model does not read
+// items.
+func (p *plainSets) addItems(answers *lake.PackedAnswers, window int) {
+	itemsOf := func(set *sequence.Set, k int) []int32 {
+		at, ok := answers.Students.Find(set.Student(k))
+		if !ok {
+			return nil
+		}
+		rows := answers.Students.Rows(at)
+		first := set.First(k, window)
+		var h dataplane.Answered
+		answers.Students.Read(at, min(first, rows), min(first+set.Steps(k)+1, rows), &h)
+		return h.Item
 	}
-	rows := func(set *sequence.Set, k int) []int32 {
-		items, first := byStudent[set.Student(k)], set.First(k, c.Window)
-		return items[min(first, len(items)):min(first+len(set.Seqs[k].In)+1, len(items))]
+	counts := make([]int, len(answers.Items))
+	for k := range p.training.Len() {
+		sequence.CountItems(counts, &dataplane.History{Item: itemsOf(p.training, k)})
 	}
-	var trained []dataplane.History
-	for k := range learnt.Seqs {
-		trained = append(trained, dataplane.History{Item: rows(learnt, k)})
-	}
-	names := sequence.KnownItems(trained, answers.Items)
-	numbers := sequence.NumberItems(answers.Items, names)
-	for _, set := range []*sequence.Set{learnt, test} {
-		for k := range set.Seqs {
-			q := &set.Seqs[k]
+	known := sequence.FrequentItems(counts, answers.Items)
+	numbers := sequence.NumberItems(answers.Items, known)
+	withItems := func(set *sequence.Set) *sequence.Set {
+		return set.Map(func(k int, q *kernels.Sequence) {
 			q.Items = make([]int32, len(q.In)+1)
-			for t, item := range rows(set, k) {
+			for t, item := range itemsOf(set, k) {
 				q.Items[t] = numbers[item]
 			}
-		}
+		})
 	}
-	return len(names)
+	*p = plainSets{training: withItems(p.training), test: withItems(p.test), items: len(known)}
 }

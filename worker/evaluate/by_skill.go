@@ -23,10 +23,7 @@ type jointPredictor interface {
 // items, or if the answers have no items.
 func predictWithBySkill(e dkt.Predictor, p *kernels.Params, test *sequence.Set) (z, bySkill []float32, err error) {
 	hider, ok := e.(itemHider)
-	hasItems := func(q kernels.Sequence) bool {
-		return slices.ContainsFunc(q.Items, func(n int32) bool { return n != 0 })
-	}
-	if !ok || !slices.ContainsFunc(test.Seqs, hasItems) {
+	if !ok || !hasItems(test) {
 		z, err = dkt.Predict(e, p, test)
 		return z, nil, err
 	}
@@ -34,10 +31,7 @@ func predictWithBySkill(e dkt.Predictor, p *kernels.Params, test *sequence.Set) 
 		if err := e.Load(p); err != nil {
 			return nil, nil, err
 		}
-		z, rows := newLogits(test)
-		bySkill, skillRows := newLogits(test)
-		err := joint.LogitsAndBySkill(test.Seqs, rows, skillRows)
-		return sequence.Predicted(test, z), sequence.Predicted(test, bySkill), err
+		return predictJointly(joint, test)
 	}
 	if z, err = dkt.Predict(e, p, test); err != nil {
 		return nil, nil, err
@@ -48,18 +42,42 @@ func predictWithBySkill(e dkt.Predictor, p *kernels.Params, test *sequence.Set) 
 	return z, bySkill, err
 }
 
+// hasItems reports whether any answer of a set has an item.
+func hasItems(set *sequence.Set) bool {
+	for _, q := range set.All() {
+		if slices.ContainsFunc(q.Items, func(n int32) bool { return n != 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
+// predictJointly implements predictWithBySkill for an engine that has loaded the weights.
+func predictJointly(e jointPredictor, test *sequence.Set) (z, bySkill []float32, err error) {
+	z = make([]float32, 0, test.Answers())
+	bySkill = make([]float32, 0, test.Answers())
+	for chunk := range test.Chunks() {
+		expanded := &sequence.Set{Seqs: chunk.Sequences()}
+		steps, rows := newLogits(expanded)
+		skillSteps, skillRows := newLogits(expanded)
+		if err := e.LogitsAndBySkill(expanded.Seqs, rows, skillRows); err != nil {
+			return nil, nil, err
+		}
+		z = append(z, sequence.Predicted(expanded, steps)...)
+		bySkill = append(bySkill, sequence.Predicted(expanded, skillSteps)...)
+	}
+	return z, bySkill, nil
+}
+
 // newLogits allocates one logit for each step of a set. It returns two views of the same memory: a flat slice, and one
 // row per sequence.
 func newLogits(set *sequence.Set) (all []float32, rows [][]float32) {
-	steps := 0
-	for k := range set.Seqs {
-		steps += len(set.Seqs[k].In)
-	}
-	all, rows = make([]float32, steps), make([][]float32, len(set.Seqs))
+	all = make([]float32, set.TotalSteps())
+	rows = make([][]float32, set.Len())
 	rest := all
-	for k := range set.Seqs {
-		n := len(set.Seqs[k].In)
-		rows[k], rest = rest[:n], rest[n:]
+	for k := range rows {
+		rows[k] = rest[:set.Steps(k)]
+		rest = rest[set.Steps(k):]
 	}
 	return all, rows
 }

@@ -95,7 +95,7 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	}
 	e.NewMasteryRule = c.newMasteryRule && a.Stage.CodeVersion() >= stagekind.VersionAt(stagekind.Evaluate, stagekind.MasteryEvidence)
 	out := evaluated{tested: newTested(data), Evaluation: e}
-	var answers *lake.Answers
+	var answers *lake.PackedAnswers
 	if a.Stage.CodeVersion() >= firsts || s.Baselines && data.ItemNames == nil {
 		if answers, err = readAnswers(ctx, env, data); err != nil {
 			return r, err
@@ -133,7 +133,7 @@ const maxEvaluationParts = 2
 
 // measureAll computes the metrics on all test students and stores the predictions. It skips the steps that the stage's
 // code version does not have. answers is the result of readAnswers.
-func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.Answers, outputs map[string]string) error {
+func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.PackedAnswers, outputs map[string]string) error {
 	e, z, version := out.Evaluation, c.paired.Candidate, c.a.Stage.CodeVersion()
 	var first wire.Evaluation // separate from e, because measure appends to e.Segments concurrently
 	b := newBaselines(c, answers)
@@ -217,7 +217,8 @@ type comparison struct {
 	data *train.Corpus
 	test *sequence.Set // the test split of c.data
 	// later holds the test answers that are newer than the production model's training data. See findTimeOverlap.
-	later *train.Corpus
+	later   *train.Corpus
+	dataset *lake.PackedAnswers // kept by addFromEvents until the whole test set is translated
 
 	paired metric.Paired    // both models' logits, and the labels
 	places []sequence.Place // student and position of each predicted answer

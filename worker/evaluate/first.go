@@ -9,7 +9,7 @@ import (
 
 // measureFirstAnswers measures both models on only each student's first answer to each question, and appends the result
 // to e.Segments. It appends nothing if no test student repeats a question.
-func (c *comparison) measureFirstAnswers(answers *lake.Answers, e *wire.Evaluation) {
+func (c *comparison) measureFirstAnswers(answers *lake.PackedAnswers, e *wire.Evaluation) {
 	if answers == nil {
 		return
 	}
@@ -60,19 +60,22 @@ func (c *comparison) compareWithMean(in []bool) *wire.MeanComparison {
 
 // ofFirstAnswers returns a flag for each predicted answer, which is true if the student had not answered that question
 // before. The second result reports whether any question was repeated.
-func (c *comparison) ofFirstAnswers(answers *lake.Answers) (in []bool, again bool) {
-	byStudent := studentsOf(answers)
-	var first [][]bool // by student number, then position
-	for k := range c.test.Seqs {
+func (c *comparison) ofFirstAnswers(answers *lake.PackedAnswers) (in []bool, again bool) {
+	in = make([]bool, 0, len(c.places))
+	var h dataplane.Answered
+	var first []bool // for the current student, by position
+	for k, q := range c.test.All() {
 		if k == 0 || c.test.Student(k) != c.test.Student(k-1) {
-			first = append(first, firstOnItems(byStudent[c.test.Student(k)], answers.Items))
+			first = nil
+			if answers.Students.ReadStudent(c.test.Student(k), &h) {
+				first = firstOnItems(&h, answers.Items)
+			}
 		}
-	}
-	in = make([]bool, len(c.places))
-	for k, at := range c.places {
-		of := first[at.Student]
-		in[k] = int(at.Position) >= len(of) || of[at.Position]
-		again = again || !in[k]
+		for _, at := range c.places[len(in):][:q.Answers()] {
+			isFirst := int(at.Position) >= len(first) || first[at.Position]
+			in = append(in, isFirst)
+			again = again || !isFirst
+		}
 	}
 	return in, again
 }
@@ -80,9 +83,6 @@ func (c *comparison) ofFirstAnswers(answers *lake.Answers) (in []bool, again boo
 // firstOnItems reports, for each of a student's answers, whether it is the student's first answer to its item. An
 // answer without an item always counts as first.
 func firstOnItems(a *dataplane.Answered, items []string) (first []bool) {
-	if a == nil {
-		return nil
-	}
 	seen := map[int32]bool{}
 	for k, item := range a.Item {
 		if a.Again != nil && a.Again[k] == 1 {

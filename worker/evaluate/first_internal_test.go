@@ -16,7 +16,7 @@ func TestAnAnswerIsTheFirstOnItsItem(t *testing.T) {
 	if got := firstOnItems(a, []string{"", "a", "b", "c"}); !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	if got := firstOnItems(nil, nil); got != nil {
+	if got := firstOnItems(&dataplane.Answered{}, nil); got != nil {
 		t.Errorf("a student without answers: %v", got)
 	}
 }

@@ -54,10 +54,10 @@ func measurePart(z []float32, right []uint8) (m wire.PartMeasures) {
 
 // eachPredicted calls visit for each predicted answer, in order, with the student's history and the answer's row in it.
 func (c *comparison) eachPredicted(visit func(h *dataplane.History, row int)) {
-	for k := range c.data.Tested {
-		for row, right := range c.data.Asked(c.data.Tested[k], c.s.Window, c.simultaneous) {
+	for _, h := range c.data.Tested.All() {
+		for row, right := range c.data.Asked(*h, c.s.Window, c.simultaneous) {
 			if right != kernels.Unasked {
-				visit(&c.data.Tested[k], row)
+				visit(h, row)
 			}
 		}
 	}
@@ -67,13 +67,14 @@ func (c *comparison) eachPredicted(visit func(h *dataplane.History, row int)) {
 // since the previous answer on the same skill. Answers that were given together do not count as earlier than each
 // other.
 func (c *comparison) groupByHistory() (earlier, pauses []int8) {
-	var of *dataplane.History
+	var student string
 	var moments []int32
 	var before, answers int // numbers of rows and of answers that precede the current group of answers given together
 	var last map[int32]int  // for each skill, its last row before the current group
 	c.eachPredicted(func(h *dataplane.History, row int) {
-		if h != of {
-			of, moments = h, sequence.MomentsOf(*h)
+		if moments == nil || h.Student != student {
+			student = h.Student
+			moments = sequence.MomentsOf(*h)
 			before, answers = 0, 0
 			last = map[int32]int{}
 		}
@@ -106,14 +107,15 @@ func groupOfPause(h *dataplane.History, previous, row int) int8 {
 // groupByQuestion groups the predicted answers by whether the student has seen the question before and, if not, by the
 // question's number of training answers. first is the result of ofFirstAnswers. groupByQuestion returns nil if no
 // answer has an item.
-func (c *comparison) groupByQuestion(answers *lake.Answers, first []bool) (groups []int8) {
-	items, trained := map[string][]int32{}, c.countByItem(answers)
-	for k := range answers.Students {
-		items[answers.Students[k].Student] = answers.Students[k].Item
-	}
+func (c *comparison) groupByQuestion(answers *lake.PackedAnswers, first []bool) (groups []int8) {
+	trained := c.countByItem(answers)
 	named := false
+	var source dataplane.Answered
 	c.eachPredicted(func(h *dataplane.History, row int) {
-		of := items[h.Student]
+		if source.Student != h.Student && !answers.Students.ReadStudent(h.Student, &source) {
+			source = dataplane.Answered{}
+		}
+		of := source.Item
 		switch k := len(groups); {
 		case row >= len(of) || answers.Items[of[row]] == "":
 			groups = append(groups, metric.UnknownQuestion)
@@ -132,16 +134,16 @@ func (c *comparison) groupByQuestion(answers *lake.Answers, first []bool) (group
 }
 
 // countByItem returns each item's number of training answers.
-func (c *comparison) countByItem(answers *lake.Answers) []int {
-	train, trains := c.data.Parts[sequence.Train], map[string]bool{}
-	for k := range train.Seqs {
-		trains[train.Student(k)] = true
-	}
+func (c *comparison) countByItem(answers *lake.PackedAnswers) []int {
+	train := c.data.Parts[sequence.Train]
 	counts := make([]int, len(answers.Items))
-	for k := range answers.Students {
-		h := &answers.Students[k]
+	var h dataplane.Answered
+	for k := range train.Len() {
+		if train.Student(k) == h.Student || !answers.Students.ReadStudent(train.Student(k), &h) {
+			continue
+		}
 		for row, item := range h.Item {
-			if trains[h.Student] && !c.data.IsAfterCut(h.Student, row) && (h.Again == nil || h.Again[row] == 0) {
+			if !c.data.IsAfterCut(h.Student, row) && (h.Again == nil || h.Again[row] == 0) {
 				counts[item]++
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/worker/train"
+	"cohort/worker/train/traintest"
 )
 
 const day = int64(24 * time.Hour / time.Millisecond)
@@ -25,7 +26,7 @@ func testedOn(t *testing.T, histories ...dataplane.History) *comparison {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &comparison{test: test, places: test.Places(100), data: &train.Corpus{Tested: histories, Clocks: kernels.TwoClocks}}
+	c := &comparison{test: test, places: test.Places(100), data: &train.Corpus{Tested: traintest.Pack(histories...), Clocks: kernels.TwoClocks}}
 	c.s.Window, c.paired.Right = 100, test.Right()
 	return c
 }
@@ -49,7 +50,7 @@ func TestAnswersAreGroupedByThoseBefore(t *testing.T) {
 		earlier  string // the expected group; empty if the answer is not predicted
 		pause    string
 	}
-	var h dataplane.History
+	h := dataplane.History{Student: "b"}
 	var earlier, pauses []string
 	for _, a := range []answer{
 		{skill: 0, hours: 1000},
@@ -127,12 +128,16 @@ func TestQuestionsAreGroupedByTheirTrainingAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	all.Students = append(all.Students, test...)
-	first, _ := c.ofFirstAnswers(all)
-	if d := cmp.Diff([]string{"rare", "known", "new", "seen before", "unknown", "seen before"}, names(metric.QuestionGroups(), c.groupByQuestion(all, first))); d != "" {
+	answers, err := all.Pack()
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, _ := c.ofFirstAnswers(answers)
+	if d := cmp.Diff([]string{"rare", "known", "new", "seen before", "unknown", "seen before"}, names(metric.QuestionGroups(), c.groupByQuestion(answers, first))); d != "" {
 		t.Error(d)
 	}
-	all.Items = make([]string, len(all.Items))
-	if groups := c.groupByQuestion(all, first); groups != nil {
+	answers.Items = make([]string, len(all.Items))
+	if groups := c.groupByQuestion(answers, first); groups != nil {
 		t.Errorf("answers without items have the groups %v", groups)
 	}
 }

@@ -77,7 +77,7 @@ func (c *comparison) findOverlap(ctx context.Context) (o *wire.Overlap, unseen m
 		o, err = c.findTimeOverlap(ctx)
 		return o, nil, err
 	}
-	o = &wire.Overlap{Students: len(c.data.Tested)}
+	o = &wire.Overlap{Students: c.data.Tested.Len()}
 	d, err := loadTrainingData(ctx, c.env.Blobs, c.a.Production)
 	switch {
 	case err != nil:
@@ -107,9 +107,10 @@ func (c *comparison) findOverlap(ctx context.Context) (o *wire.Overlap, unseen m
 func (c *comparison) unseenByID(ctx context.Context, d *trainingData) (map[string]bool, error) {
 	unseen := map[string]bool{}
 	var suspects []string
-	for _, h := range c.data.Tested {
-		if unseen[h.Student] = true; d.learned(h.Student) {
-			suspects = append(suspects, h.Student)
+	for student := range c.data.Tested.Students() {
+		unseen[student] = true
+		if d.learned(student) {
+			suspects = append(suspects, student)
 		}
 	}
 	seen, err := lake.FindStudents(ctx, c.env.Blobs, d.dataset, suspects)
@@ -131,10 +132,10 @@ func (c *comparison) comparedData(unseen map[string]bool) (*train.Corpus, error)
 // result replaces the comparison with the per-skill mean. compareUnseen returns the new comparison, or c if there are
 // too few such students.
 func (c *comparison) compareUnseen(
-	ctx context.Context, unseen map[string]bool, answers *lake.Answers, e *wire.Evaluation,
+	ctx context.Context, unseen map[string]bool, answers *lake.PackedAnswers, e *wire.Evaluation,
 ) (*comparison, error) {
 	data, err := c.comparedData(unseen)
-	if err != nil || len(data.Tested) < minCompared || !enoughForAUC(data.Parts[sequence.Test].WithoutSimultaneous().Right()) {
+	if err != nil || data.Tested.Len() < minCompared || !enoughForAUC(data.Parts[sequence.Test].WithoutSimultaneous().Right()) {
 		return c, err
 	}
 	part := &comparison{env: c.env, a: c.a, s: c.s, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}
@@ -149,7 +150,7 @@ func (c *comparison) compareUnseen(
 	if k := slices.IndexFunc(e.Segments, func(s wire.Segment) bool { return s.Name == wire.FirstAnswers }); k >= 0 {
 		e.Overlap.FirstAnswers = &e.Segments[k]
 	}
-	e.Overlap.Compared, e.Overlap.Of = len(data.Tested), &found.Of
+	e.Overlap.Compared, e.Overlap.Of = data.Tested.Len(), &found.Of
 	e.Against, e.Segments = found.Against, found.Segments
 	e.Gain, e.GainLow, e.GainHigh = found.Gain, found.GainLow, found.GainHigh
 	return part, nil

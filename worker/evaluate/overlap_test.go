@@ -13,6 +13,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/packed"
 	"cohort/dkt/sequence"
 	"cohort/worker/train/traintest"
 )
@@ -24,7 +25,7 @@ type maskedLog struct {
 	dataset string
 }
 
-func (l *maskedLog) Histories(ctx context.Context, id string) (*lake.ShardSet, []dataplane.History, error) {
+func (l *maskedLog) Histories(ctx context.Context, id string) (*lake.ShardSet, *packed.Histories, error) {
 	set, histories, err := l.Students.Histories(ctx, id)
 	set.Dataset, set.Mask, set.MultiSkill = l.dataset, l.masker.Fingerprint(), lake.Combine
 	return set, histories, err

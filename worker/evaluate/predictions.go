@@ -9,6 +9,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/format/predictions"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/worker/task"
@@ -26,19 +27,19 @@ const outputPredictions = "predictions"
 type prediction struct {
 	data    *train.Corpus
 	test    *sequence.Set
-	logits  []float32     // one for each predicted answer of test, in order
-	answers *lake.Answers // see readAnswers; not needed if the shards have items
-	fold    int           // cross-validation fold, or 0
-	withIDs bool          // see storesIDs
+	logits  []float32           // one for each predicted answer of test, in order
+	answers *lake.PackedAnswers // see readAnswers; not needed if the shards have items
+	fold    int                 // cross-validation fold, or 0
+	withIDs bool                // see storesIDs
 }
 
 // readAnswers reads the answers from the dataset, because the shards may lack their items and times. It returns nil if
 // the shards do not name a dataset.
-func readAnswers(ctx context.Context, env task.Env, data *train.Corpus) (*lake.Answers, error) {
+func readAnswers(ctx context.Context, env task.Env, data *train.Corpus) (*lake.PackedAnswers, error) {
 	if data.Set.Dataset == "" {
 		return nil, nil
 	}
-	answers, err := data.ReadAnswers(ctx, env.Blobs)
+	answers, err := data.ReadItems(ctx, env.Blobs)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the answers' items and times: %w", err)
 	}
@@ -69,37 +70,37 @@ func (p *prediction) store(ctx context.Context, b lake.Blobs) (hash string, err 
 	return hash, nil
 }
 
-// knownAnswers returns the test students' histories with items and times, and the item names. It returns nil if these
+// knownAnswers returns histories with the items and times of the test students, and the item names. It returns nil if these
 // are unavailable.
-func (p *prediction) knownAnswers() (known map[string]*dataplane.History, items []string, err error) {
-	known = make(map[string]*dataplane.History, len(p.data.Tested))
+func (p *prediction) knownAnswers() (known *packed.Histories, items []string, err error) {
+	tested := p.data.Tested
 	if p.data.ItemNames != nil {
-		for k := range p.data.Tested {
-			known[p.data.Tested[k].Student] = &p.data.Tested[k]
-		}
-		return known, p.data.ItemNames, nil
+		return tested, p.data.ItemNames, nil
 	}
 	if p.answers == nil {
 		return nil, nil, nil
 	}
-	byStudent := studentsOf(p.answers)
-	for _, h := range p.data.Tested {
-		a := byStudent[h.Student]
-		if a == nil || len(a.Skill) != len(h.Skill) {
-			return nil, nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", h.Student)
+	known = p.answers.Students
+	for k := range tested.Len() {
+		if at, ok := known.Find(tested.Student(k)); !ok || known.Rows(at) != tested.Rows(k) {
+			return nil, nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", tested.Student(k))
 		}
-		known[h.Student] = &a.History
 	}
 	return known, p.answers.Items, nil
 }
 
 // each returns the predicted answers in the order of the test's sequences.
-func (p *prediction) each(known map[string]*dataplane.History, items []string, ids map[string][]string) iter.Seq[predictions.Answer] {
+func (p *prediction) each(known *packed.Histories, items []string, ids map[string][]string) iter.Seq[predictions.Answer] {
 	return func(yield func(predictions.Answer) bool) {
 		next := 0
-		for k, q := range p.test.Seqs {
-			student, first := p.test.Student(k), p.test.First(k, p.data.Window)
-			h, id := known[student], ids[student]
+		var h dataplane.Answered
+		for k, q := range p.test.All() {
+			student := p.test.Student(k)
+			first := p.test.First(k, p.data.Window)
+			id := ids[student]
+			if h.Student != student {
+				known.ReadStudent(student, &h)
+			}
 			for t, right := range q.Right {
 				if right == kernels.Unasked {
 					continue
@@ -108,10 +109,10 @@ func (p *prediction) each(known map[string]*dataplane.History, items []string, i
 					Student: student, Skill: p.data.Skills[int(q.Ask[t])%len(p.data.Skills)],
 					Logit: p.logits[next], Right: right == 1, Fold: int32(p.fold),
 				}
-				if h != nil {
+				if h.Item != nil {
 					a.Item = items[h.Item[first+t+1]]
 				}
-				if h != nil && h.Answered != nil {
+				if h.Answered != nil {
 					a.Time = h.Answered[first+t+1]
 				}
 				if id != nil {
@@ -123,13 +124,4 @@ func (p *prediction) each(known map[string]*dataplane.History, items []string, i
 			}
 		}
 	}
-}
-
-// studentsOf indexes a dataset's students by masked ID.
-func studentsOf(a *lake.Answers) map[string]*dataplane.Answered {
-	all := make(map[string]*dataplane.Answered, len(a.Students))
-	for k := range a.Students {
-		all[a.Students[k].Student] = &a.Students[k]
-	}
-	return all
 }

@@ -16,6 +16,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/format/predictions"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dkt/metric"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
@@ -27,8 +28,8 @@ type storedData struct {
 	list []dataplane.History
 }
 
-func (s *storedData) Histories(context.Context, string) (*lake.ShardSet, []dataplane.History, error) {
-	return &s.set, s.list, nil
+func (s *storedData) Histories(context.Context, string) (*lake.ShardSet, *packed.Histories, error) {
+	return &s.set, traintest.Pack(s.list...), nil
 }
 
 // eventsOf converts simulated students to events. clock adds real dates, and items adds item names.
@@ -138,7 +139,7 @@ func TestThePredictionsAreThoseThatWereMeasured(t *testing.T) {
 				t.Fatal(err)
 			}
 			students := map[string]bool{}
-			for _, h := range corpus.Tested {
+			for _, h := range corpus.Tested.All() {
 				students[h.Student] = true
 			}
 			checkPredictions(t, r.blobs, result, wantedPredictions(events, students, c.clock, s.Window, int32(c.fold)))

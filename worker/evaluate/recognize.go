@@ -31,8 +31,8 @@ func (c *comparison) unseenByAnswers(ctx context.Context, d *trainingData) (map[
 		return nil, err
 	}
 	tested, unseen := map[string]bool{}, map[string]bool{}
-	for _, h := range c.data.Tested {
-		tested[h.Student] = true
+	for student := range c.data.Tested.Students() {
+		tested[student] = true
 	}
 	err = eachStudent(ctx, c.env.Blobs, c.data.Set.Dataset, func(student string, events []uint64, first, _ int64) {
 		if tested[student] && (value.Clock(latest) && first > latest || wasHeldOut(events, learned)) {

@@ -105,18 +105,19 @@ func (c *comparison) ofRareSkills() []bool {
 // askedSkills returns the skill of each predicted answer, as an index of c.data.Skills.
 func (c *comparison) askedSkills() []int32 {
 	asked := make([]int32, 0, len(c.paired.Right))
-	for _, q := range c.test.Seqs {
-		for _, ask := range q.Ask {
-			asked = append(asked, ask%int32(len(c.data.Skills)))
-		}
+	for _, q := range c.test.All() {
+		asked = sequence.AppendPredicted(asked, q, q.Ask)
 	}
-	return sequence.Predicted(c.test, asked)
+	for k := range asked {
+		asked[k] %= int32(len(c.data.Skills))
+	}
+	return asked
 }
 
 // countAnswers returns the number of predicted answers of each skill in a part of the data.
 func (c *comparison) countAnswers(part sequence.Part) []int64 {
 	n := make([]int64, len(c.data.Skills))
-	for _, q := range c.data.Parts[part].Seqs {
+	for _, q := range c.data.Parts[part].All() {
 		for t, ask := range q.Ask {
 			if q.Right[t] != kernels.Unasked {
 				n[int(ask)%len(n)]++

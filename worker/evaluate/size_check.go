@@ -36,9 +36,9 @@ func CheckSize(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Tas
 // describeLack says which part of the split is too small. It returns "" if there is enough data.
 func describeLack(data *train.Corpus) string {
 	answers := data.Parts[sequence.Test].Answers()
-	if answers < wire.MinTestAnswers || len(data.Tested) < minTestStudents {
+	if answers < wire.MinTestAnswers || data.Tested.Len() < minTestStudents {
 		return fmt.Sprintf("the test set is too small (answers: %d, students: %d); a comparison needs %d answers from %d students",
-			answers, len(data.Tested), wire.MinTestAnswers, minTestStudents)
+			answers, data.Tested.Len(), wire.MinTestAnswers, minTestStudents)
 	}
 	for part, set := range data.Parts {
 		right := set.Right()

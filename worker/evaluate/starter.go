@@ -50,7 +50,7 @@ func rateAnswers(set *sequence.Set, skillCount int, visit func(ratedAnswer)) {
 	var student rating.Student
 	skills := make([]rating.Rating, skillCount)
 	var practised []int32 // the skills whose ratings must be reset for the next student
-	for k := range set.Seqs {
+	for k, q := range set.All() {
 		if k > 0 && set.Student(k) != set.Student(k-1) {
 			student = rating.Student{}
 			for _, skill := range practised {
@@ -58,7 +58,6 @@ func rateAnswers(set *sequence.Set, skillCount int, visit func(ratedAnswer)) {
 			}
 			practised = practised[:0]
 		}
-		q := &set.Seqs[k]
 		for row := range len(q.In) + 1 {
 			a, hasOutcome := answerAt(q, row, int32(skillCount))
 			if !hasOutcome {

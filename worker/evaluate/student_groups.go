@@ -32,6 +32,9 @@ func measureStudentGroups(
 	if dataset == "" {
 		return nil, nil
 	}
+	if manifest, err := lake.ReadManifest(ctx, b, dataset); err == nil && len(manifest.Groups) == 0 {
+		return nil, nil
+	}
 	m := groupMeter{answers: answersByStudent(test, logits), seed: seed}
 	groups, err := lake.ReadStudentGroups(ctx, b, dataset, func(student string) bool { return m.answers[student] != nil })
 	if err != nil {
@@ -45,13 +48,13 @@ func measureStudentGroups(
 func answersByStudent(test *sequence.Set, logits []float32) map[string]*studentAnswers {
 	all, right := map[string]*studentAnswers{}, test.Right()
 	start, end := 0, 0
-	for k, q := range test.Seqs {
+	for k, q := range test.All() {
 		for _, label := range q.Right {
 			if label != kernels.Unasked {
 				end++
 			}
 		}
-		if isLast := k+1 == len(test.Seqs) || test.Student(k+1) != test.Student(k); isLast && end > start {
+		if isLast := k+1 == test.Len() || test.Student(k+1) != test.Student(k); isLast && end > start {
 			all[test.Student(k)], start = &studentAnswers{logits[start:end], right[start:end]}, end
 		}
 	}

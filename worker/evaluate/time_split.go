@@ -42,7 +42,10 @@ func cutOf(data *train.Corpus) *wire.TimeCut {
 
 // countNewSkillAnswers returns the number of test answers whose skill does not occur before the cutoff time.
 func countNewSkillAnswers(data *train.Corpus) (n int64) {
-	for _, h := range data.Tested {
+	if !data.ByTime() {
+		return 0
+	}
+	for _, h := range data.Tested.All() {
 		for row, skill := range h.Skill {
 			if data.IsAfterCut(h.Student, row) && int(skill) >= len(data.Set.Skills) && (h.Again == nil || h.Again[row] == 0) {
 				n++
@@ -56,7 +59,7 @@ func countNewSkillAnswers(data *train.Corpus) (n int64) {
 // returns nil if no test answer is affected. If the end of that data is known, it sets c.later to the test answers
 // after it.
 func (c *comparison) findTimeOverlap(ctx context.Context) (*wire.Overlap, error) {
-	o := &wire.Overlap{Cause: wire.OverlapTime, Students: len(c.data.Tested)}
+	o := &wire.Overlap{Cause: wire.OverlapTime, Students: c.data.Tested.Len()}
 	end, err := endOfTrainingData(ctx, c.env.Blobs, c.a.Production)
 	switch cut := c.data.Set.Cut.At; {
 	case errors.Is(err, lake.ErrNotFound):

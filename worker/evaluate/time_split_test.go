@@ -272,8 +272,8 @@ func TestTimeSplit_PredictsWithTheEarlierHistory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff(want, got.ByItem); d != "" || len(set.Seqs[0].In) != 39 {
-		t.Errorf("got %d steps in the first history, want 39; logits (-engine +replica):\n%s", len(set.Seqs[0].In), d)
+	if d := cmp.Diff(want, got.ByItem); d != "" || set.Steps(0) != 39 {
+		t.Errorf("got %d steps in the first history, want 39; logits (-engine +replica):\n%s", set.Steps(0), d)
 	}
 }
 

@@ -39,7 +39,7 @@ func changedSettings(s wire.TestSettings) []string {
 
 // sizeWarning returns a warning if the test set is too small to judge a model, and otherwise "".
 func (out *tested) sizeWarning(data *train.Corpus) string {
-	if out.Test.Answers >= wire.MinTestAnswers && len(data.Tested) >= minTestStudents {
+	if out.Test.Answers >= wire.MinTestAnswers && data.Tested.Len() >= minTestStudents {
 		return ""
 	}
 	advice := "hold out more students with split.test, or add data"
@@ -48,7 +48,7 @@ func (out *tested) sizeWarning(data *train.Corpus) string {
 			out.Cut.After, out.Cut.Before+out.Cut.After, out.Cut)
 	}
 	return fmt.Sprintf("the test set is too small (answers: %d, students: %d), so chance decides the metrics and gates: %s",
-		out.Test.Answers, len(data.Tested), advice)
+		out.Test.Answers, data.Tested.Len(), advice)
 }
 
 // orderWarning returns a warning if a split by time does not hold out later answers of known students, and otherwise "".
@@ -57,9 +57,9 @@ func (out *tested) orderWarning(ctx context.Context, c *comparison) (string, err
 		return "", nil
 	}
 	const advice = ": map data.columns.time to a column of dates, or set split.by: student"
-	students, newcomers := len(c.data.Tested), 0
-	for k := range c.data.Tested {
-		if c.data.IsAfterCut(c.data.Tested[k].Student, 0) {
+	students, newcomers := c.data.Tested.Len(), 0
+	for student := range c.data.Tested.Students() {
+		if c.data.IsAfterCut(student, 0) {
 			newcomers++
 		}
 	}

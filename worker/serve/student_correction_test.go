@@ -14,6 +14,7 @@ import (
 	"cohort/kernels"
 	"cohort/worker/serve"
 	"cohort/worker/train"
+	"cohort/worker/train/traintest"
 )
 
 // rektCapacity is the number of answers that the tests' rekt models remember.
@@ -108,7 +109,7 @@ func corpusOf(log []wire.StepAttempt) *train.Corpus {
 			h.Together[k] = 1
 		}
 	}
-	return &train.Corpus{Window: window, Skills: vocabulary(), ItemNames: items, Tested: []dataplane.History{h}}
+	return &train.Corpus{Window: window, Skills: vocabulary(), ItemNames: items, Tested: traintest.Pack(h)}
 }
 
 func TestStep_AgreesWithEvaluationOnACorrectedStudent(t *testing.T) {
@@ -125,7 +126,7 @@ func TestStep_AgreesWithEvaluationOnACorrectedStudent(t *testing.T) {
 	for _, z := range logits.ByItem {
 		got = append(got, kernels.Sigmoid(z))
 	}
-	for row, label := range data.Asked(data.Tested[0], window, true) {
+	for row, label := range data.Asked(data.Tested.At(0), window, true) {
 		if label != kernels.Unasked {
 			want = append(want, float32(served[row]))
 		}

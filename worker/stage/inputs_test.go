@@ -67,7 +67,7 @@ func TestShardsCarryTheInputsOfTheModel(t *testing.T) {
 	if err := json.Unmarshal(text, &items); err != nil || items["p0"].Answers != 40 || items["p0"].Value >= items["p1"].Value {
 		t.Errorf("items %v, %v", items, err)
 	}
-	for _, h := range histories {
+	for _, h := range histories.All() {
 		if len(h.Level) != 8 || h.Level[0] >= h.Level[1] || h.Pace[0] != 0 || h.Pace[1] != 1 || h.Pace[7] <= h.Pace[1] {
 			t.Errorf("student %s has levels %v, paces %v", h.Student, h.Level, h.Pace)
 		}

@@ -13,7 +13,7 @@ import (
 // runItems counts the students' first attempts at each item of a dataset, for the item report.
 func runItems(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	env.Progress(wire.Progress{Message: "counting the answers to each item"})
-	answers, err := lake.ReadAnswers(ctx, env.Blobs, a.Stage.Inputs["dataset"], lake.First)
+	answers, err := lake.ReadPackedAnswers(ctx, env.Blobs, a.Stage.Inputs["dataset"], lake.First, nil)
 	if err != nil {
 		return r, err
 	}

@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dataplane/source"
 	"cohort/dataplane/stream"
 	"cohort/kernels/cuda"
@@ -85,9 +86,10 @@ type Env struct {
 }
 
 // Shards gives access to shard sets. Histories returns the set with the given hash and the
-// histories of its students, sorted by masked student ID. It may block while it downloads.
+// histories of its students, sorted by masked student ID. It may block while it downloads. Tasks share the result, and must not
+// modify it.
 type Shards interface {
-	Histories(ctx context.Context, set string) (*lake.ShardSet, []dataplane.History, error)
+	Histories(ctx context.Context, set string) (*lake.ShardSet, *packed.Histories, error)
 }
 
 // Registry is the part of the coordinator's API that a promotion uses. The coordinator checks the gates. The methods

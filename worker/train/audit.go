@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cohort/dkt"
+	"cohort/dkt/sequence"
 	"cohort/kernels"
 )
 
@@ -138,8 +139,8 @@ func (a *auditor) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernel
 
 // close audits a few sequences with the state st, whose result is not used. It finds a fault that began after the last audited
 // step, before the faulty member leaves or delivers the result.
-func (a *auditor) close(st *dkt.State, c dkt.Config, train []kernels.Sequence) error {
-	sample := train[:min(len(train), closingSample*a.seat.Size, c.Batch*c.Accumulate)]
+func (a *auditor) close(st *dkt.State, c dkt.Config, train *sequence.Set) error {
+	sample := train.Slice(0, min(train.Len(), closingSample*a.seat.Size, c.Batch*c.Accumulate)).Sequences()
 	a.step = auditedStep{
 		params: st.Params, moment1: st.Moment1, moment2: st.Moment2, all: sample,
 		parts:   new(kernels.Partitioner).Deal(sample, a.seat.Size),

@@ -73,7 +73,7 @@ func (m *member) endAudits(a *auditor, err error) error {
 	if a == nil || (err != nil && !errors.Is(err, dkt.ErrTurn)) {
 		return err
 	}
-	if failure := a.close(m.st, m.j.config, m.j.data.Parts[sequence.Train].Seqs); failure != nil {
+	if failure := a.close(m.st, m.j.config, m.j.data.Parts[sequence.Train]); failure != nil {
 		return failure
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dkt/input"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
@@ -20,16 +21,17 @@ type Corpus struct {
 	Set    *lake.ShardSet
 	Window int
 	Skills []string
-	Inputs *dataplane.Inputs   // model inputs besides skill and correctness; nil if none
-	Items  []string            // items with their own embedding, if the model reads items
-	Parts  [3]*sequence.Set    // indexed by sequence.Part
-	Tested []dataplane.History // source histories of the test part, sorted by masked student ID
+	Inputs *dataplane.Inputs // model inputs besides skill and correctness; nil if none
+	Items  []string          // items with their own embedding, if the model reads items
+	Parts  [3]*sequence.Set  // indexed by sequence.Part
+	Tested *packed.Histories // source histories of the test part, sorted by masked student ID
 
-	validated []dataplane.History // source histories of the validation part
-	sampled   []dataplane.History // training students that supplement the validation students when fitting mastery thresholds; see fillSample
-	varied    []int32             // see checkpoint.Model.VariedSkills
-	untrained []int32             // see checkpoint.Model.UntrainedSkills
-	testCut   sequence.Options    // the options with which the test histories were cut into windows
+	all       *packed.Histories // histories of all students in the shards
+	validated *packed.Histories // source histories of the validation part
+	sampled   *packed.Histories // training students that supplement the validation students when fitting mastery thresholds; see fillSample
+	varied    []int32           // see checkpoint.Model.VariedSkills
+	untrained []int32           // see checkpoint.Model.UntrainedSkills
+	testCut   sequence.Options  // the options with which the test histories were cut into windows
 
 	// timed and until are set only for a split by time; see Corpus.After.
 	timed *timeSplit
@@ -73,15 +75,12 @@ func LoadCorpus(
 	if split.ByTime() != (set.Cut != nil) {
 		return nil, inputf("split: the shards %s were made for another kind of split", in["shards"])
 	}
-	c := &Corpus{Set: set, Window: window, Skills: set.Skills, Inputs: set.Inputs, Tested: parts[sequence.Test], validated: parts[sequence.Valid]}
+	c := &Corpus{Set: set, Window: window, Skills: set.Skills, Inputs: set.Inputs, all: histories, Tested: parts[sequence.Test], validated: parts[sequence.Valid]}
 	if m.ReadsItems() {
 		if c.ItemNames, err = set.ReadItems(ctx, env.Blobs); err != nil {
 			return nil, fmt.Errorf("load shards: %w", err)
 		}
-		c.Items = sequence.KnownItems(parts[sequence.Train], c.ItemNames)
-		c.numbers = sequence.NumberItems(c.ItemNames, c.Items)
-		c.varied = c.variedSkills(parts[sequence.Train])
-		c.untrained = untrainedSkills(parts[sequence.Train], len(c.Skills))
+		c.describeItems(parts[sequence.Train])
 	}
 	c.sampled = fillSample(c.validated, parts[sequence.Train])
 	if split.ByTime() && split.Folds == 0 {
@@ -99,24 +98,26 @@ func LoadCorpus(
 		if part == int(sequence.Test) {
 			c.testCut = cut
 		}
-		if c.Parts[part], err = sequence.Cut(parts[part], cut); err != nil {
+		if c.Parts[part], err = sequence.CutPacked(parts[part], cut); err != nil {
 			return nil, fmt.Errorf("cut windows: %w", err)
 		}
-		if len(c.Parts[part].Seqs) == 0 && (c.timed == nil || part != int(sequence.Test)) {
-			return nil, emptyPartError(sequence.Part(part), parts[part], len(histories), describePart(sequence.Part(part), in["folds"] != "", split))
+		if c.Parts[part].Len() == 0 && (c.timed == nil || part != int(sequence.Test)) {
+			return nil, emptyPartError(sequence.Part(part), parts[part], histories.Len(), describePart(sequence.Part(part), in["folds"] != "", split))
 		}
 	}
 	return c, nil
 }
 
 // emptyPartError explains why the histories of a part have no answer to predict. students is the number of students in all parts.
-func emptyPartError(part sequence.Part, histories []dataplane.History, students int, description string) error {
-	if slices.ContainsFunc(histories, func(h dataplane.History) bool { return slices.Contains(h.Together, 1) }) {
-		return inputf("split: the %s part has no answer to predict. Each student's answers are treated as simultaneous, "+
-			"because they have the same timestamp or arrived in one request without timestamps. Add timestamps, or set data.columns.together", part)
+func emptyPartError(part sequence.Part, histories *packed.Histories, students int, description string) error {
+	for _, h := range histories.All() {
+		if slices.Contains(h.Together, 1) {
+			return inputf("split: the %s part has no answer to predict. Each student's answers are treated as simultaneous, "+
+				"because they have the same timestamp or arrived in one request without timestamps. Add timestamps, or set data.columns.together", part)
+		}
 	}
 	return inputf("split: the %s part (%s) has no student with two or more answers: it contains %d of %d students",
-		part, description, len(histories), students)
+		part, description, histories.Len(), students)
 }
 
 // Asked returns the label of each row of h, or kernels.Unasked for a row that is not predicted. h must be a history
@@ -128,9 +129,9 @@ func (c *Corpus) Asked(h dataplane.History, window int, simultaneous bool) []uin
 // WithTested returns a copy of the corpus whose test part has only the given students.
 func (c *Corpus) WithTested(students map[string]bool) (*Corpus, error) {
 	part := *c
-	part.Tested = slices.DeleteFunc(slices.Clone(c.Tested), func(h dataplane.History) bool { return !students[h.Student] })
+	part.Tested = c.Tested.Select(func(k int) bool { return students[c.Tested.Student(k)] })
 	var err error
-	if part.Parts[sequence.Test], err = sequence.Cut(part.Tested, c.testCut); err != nil {
+	if part.Parts[sequence.Test], err = sequence.CutPacked(part.Tested, c.testCut); err != nil {
 		return nil, fmt.Errorf("cut windows: %w", err)
 	}
 	return &part, nil
@@ -138,11 +139,14 @@ func (c *Corpus) WithTested(students map[string]bool) (*Corpus, error) {
 
 // clocksOf returns which timestamps the histories have. All histories have the same columns, so it checks only the
 // first.
-func clocksOf(histories []dataplane.History) int {
-	switch {
-	case len(histories) == 0 || histories[0].Answered == nil:
+func clocksOf(histories *packed.Histories) int {
+	if histories.Len() == 0 {
 		return kernels.NoClock
-	case histories[0].Asked == nil:
+	}
+	switch first := histories.At(0); {
+	case first.Answered == nil:
+		return kernels.NoClock
+	case first.Asked == nil:
 		return kernels.OneClock
 	default:
 		return kernels.TwoClocks
@@ -204,22 +208,23 @@ func partInFold(
 
 // splitHistories returns the histories of each part. It returns a *model.InputError if any student has no fold.
 func splitHistories(
-	histories []dataplane.History, partOf func(student string) (sequence.Part, bool),
-) ([3][]dataplane.History, error) {
-	missing, example := 0, ""
-	parts, err := sequence.Divide(histories, func(student string) (sequence.Part, error) {
-		p, ok := partOf(student)
-		if !ok && missing == 0 {
-			example = student
-		}
+	histories *packed.Histories, partOf func(student string) (sequence.Part, bool),
+) (parts [3]*packed.Histories, err error) {
+	assigned := make([]sequence.Part, histories.Len())
+	var missing []string
+	for k := range assigned {
+		part, ok := partOf(histories.Student(k))
+		assigned[k] = part
 		if !ok {
-			missing++
+			missing = append(missing, histories.Student(k))
 		}
-		return p, nil
-	})
-	if missing > 0 {
-		return parts, inputf("split: %d of %d students have no fold in the fold file, including the student with the masked ID %s",
-			missing, len(histories), example)
 	}
-	return parts, err
+	if len(missing) > 0 {
+		return parts, inputf("split: %d of %d students have no fold in the fold file, including the student with the masked ID %s",
+			len(missing), histories.Len(), missing[0])
+	}
+	for part := range parts {
+		parts[part] = histories.Select(func(k int) bool { return assigned[k] == sequence.Part(part) })
+	}
+	return parts, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
@@ -15,9 +16,9 @@ import (
 // timeSplit holds the data that Corpus.After needs for a split by time.
 type timeSplit struct {
 	past      *Corpus             // the corpus as LoadCorpus returned it
-	trained   []dataplane.History // histories of the training part
+	trained   *packed.Histories   // histories of the training part
 	newSkills bool                // true if the model can predict answers on skills that it was not trained on
-	answers   *lake.Answers       // all answers in the dataset; nil until After reads them
+	answers   *lake.PackedAnswers // all answers in the dataset; nil until After reads them
 	untilCut  map[string]int      // per student, the number of rows up to the cutoff time
 }
 
@@ -33,11 +34,19 @@ func (c *Corpus) IsAfterCut(student string, row int) bool {
 
 // ReadAnswers returns the dataset's answers from which the corpus's histories were built. The caller must not modify
 // them.
-func (c *Corpus) ReadAnswers(ctx context.Context, b lake.Blobs) (*lake.Answers, error) {
+func (c *Corpus) ReadAnswers(ctx context.Context, b lake.Blobs) (*lake.PackedAnswers, error) {
 	if c.until != nil {
 		return c.timed.answers, nil
 	}
-	return lake.ReadAnswersBefore(ctx, b, c.Set.Dataset, c.Set.MultiSkill, c.Set.Cut)
+	return lake.ReadPackedAnswers(ctx, b, c.Set.Dataset, c.Set.MultiSkill, c.Set.Cut)
+}
+
+// ReadItems is like ReadAnswers for a caller that needs no response times. It reads nothing if the shards have the items.
+func (c *Corpus) ReadItems(ctx context.Context, b lake.Blobs) (*lake.PackedAnswers, error) {
+	if c.until == nil && c.ItemNames != nil && c.all != nil {
+		return &lake.PackedAnswers{Skills: c.Skills, Items: c.ItemNames, Students: c.all}, nil
+	}
+	return c.ReadAnswers(ctx, b)
 }
 
 // After returns a corpus for testing on the answers that are later than the given time, which must not be before the
@@ -68,7 +77,7 @@ func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (_ *Corpus, 
 		return row >= later.until[h.Student] && (t.newSkills || int(h.Skill[row]) < len(set.Skills))
 	}
 	later.Tested = later.laterHistories(numbers)
-	if later.Parts[sequence.Test], err = sequence.Cut(later.Tested, later.testCut); err != nil {
+	if later.Parts[sequence.Test], err = sequence.CutPacked(later.Tested, later.testCut); err != nil {
 		return nil, fmt.Errorf("cut windows: %w", err)
 	}
 	return &later, nil
@@ -79,7 +88,7 @@ func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (_ *Corpus, 
 func (t *timeSplit) readRowsUntil(ctx context.Context, b lake.Blobs, at int64) (_ map[string]int, err error) {
 	set := t.past.Set
 	if t.untilCut == nil {
-		if t.answers, err = lake.ReadAnswers(ctx, b, set.Dataset, set.MultiSkill); err != nil {
+		if t.answers, err = lake.ReadPackedAnswers(ctx, b, set.Dataset, set.MultiSkill, nil); err != nil {
 			return nil, err
 		}
 		if t.untilCut, err = lake.CountRowsUntil(ctx, b, set.Dataset, set.MultiSkill, set.Cut.At); err != nil {
@@ -109,27 +118,13 @@ func extendSkills(known, names []string) (skills []string, numbers []int32) {
 // plainTrainingPart cuts the training histories into windows, without difficulty levels and response-time bins. o holds
 // the test part's options.
 func (t *timeSplit) plainTrainingPart(o sequence.Options) (*sequence.Set, error) {
-	histories := slices.Clone(t.trained)
-	for k := range histories {
-		histories[k].Level, histories[k].Pace = nil, nil
-	}
 	o.Windows = 0
-	return sequence.Cut(histories, o)
+	return sequence.CutPacked(t.trained.WithoutInputs(), o)
 }
 
 // laterHistories returns the whole histories of the students who have test answers. numbers maps the dataset's skill
 // indexes to indexes in c.Skills.
-func (c *Corpus) laterHistories(numbers []int32) (histories []dataplane.History) {
-	for k := range c.timed.answers.Students {
-		h := c.timed.answers.Students[k].History
-		if c.until[h.Student] >= len(h.Skill) {
-			continue
-		}
-		h.Skill = slices.Clone(h.Skill)
-		for row, skill := range h.Skill {
-			h.Skill[row] = numbers[skill]
-		}
-		histories = append(histories, h)
-	}
-	return histories
+func (c *Corpus) laterHistories(numbers []int32) *packed.Histories {
+	all := c.timed.answers.Students
+	return all.Select(func(k int) bool { return c.until[all.Student(k)] < all.Rows(k) }).Renumbered(numbers, nil)
 }

@@ -1,12 +1,11 @@
 package train
 
 import (
-	"slices"
-
 	"cohort/coordinator/serving/mastery"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/packed"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
@@ -16,13 +15,13 @@ import (
 
 // predictTracks replays each history as a serving replica would, and returns its predictions as a mastery.Track.
 func predictTracks(
-	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c *Corpus, histories []dataplane.History,
+	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c *Corpus, histories *packed.Histories,
 ) ([]mastery.Track, error) {
-	tracks := make([]mastery.Track, len(histories))
+	tracks := make([]mastery.Track, histories.Len())
 	corrections := correctionsByIndex(m, c.ItemNames)
 	err := replayAll(p, m, path, threads, c.Window, len(tracks), func(r replayer, k int) {
-		h := &histories[k]
-		tracks[k] = mastery.NewTrack(*h, c.numbers, c.until[h.Student], p.Shape.Clocks != kernels.NoClock, c.readSkills(r, h, corrections))
+		h := histories.At(k)
+		tracks[k] = mastery.NewTrack(h, c.numbers, c.until[h.Student], p.Shape.Clocks != kernels.NoClock, c.readSkills(r, &h, corrections))
 	})
 	return tracks, err
 }
@@ -75,47 +74,18 @@ func isFullSample(students, answers int) bool {
 	return students >= mastery.SampleStudents || (students >= minFitStudents && answers >= fitAnswers)
 }
 
-func countAnswers(histories []dataplane.History) (answers int) {
-	for _, h := range histories {
-		answers += len(h.Skill)
-	}
-	return answers
-}
-
 // fillSample returns the training students to add to the validation students, so that the sample is large enough to fit
 // mastery thresholds. It takes the first students, who are a pseudo-random sample because histories are sorted by
 // masked ID.
-func fillSample(validated, trained []dataplane.History) []dataplane.History {
-	answers := countAnswers(validated)
-	for k, h := range trained {
-		if isFullSample(len(validated)+k, answers) {
-			return slices.Clone(trained[:k])
+func fillSample(validated, trained *packed.Histories) *packed.Histories {
+	answers := validated.TotalRows()
+	for k := range trained.Len() {
+		if isFullSample(validated.Len()+k, answers) {
+			return trained.Slice(0, k)
 		}
-		answers += len(h.Skill)
+		answers += trained.Rows(k)
 	}
 	return trained
-}
-
-// variedSkills returns, in ascending order, the skills that occur with more than one named item in the histories.
-func (c *Corpus) variedSkills(histories []dataplane.History) (varied []int32) {
-	const several = -1
-	items := make([]int32, len(c.Skills)) // for each skill: 0 (no item seen yet), the number of its only item, or -1 (several items)
-	for _, h := range histories {
-		for k, skill := range h.Skill {
-			switch item := c.numbers[h.Item[k]]; {
-			case items[skill] == 0:
-				items[skill] = item
-			case item != 0 && item != items[skill]:
-				items[skill] = several
-			}
-		}
-	}
-	for skill, item := range items {
-		if item == several {
-			varied = append(varied, int32(skill))
-		}
-	}
-	return varied
 }
 
 // promiseMastery fits mastery thresholds, so that the fraction of correct answers on mastered skills reaches target. It
@@ -126,7 +96,7 @@ func promiseMastery(
 ) (*wire.MasteryResult, error) {
 	rule, students := mastery.ThresholdsOnly(), c.validated
 	if version >= stagekind.VersionAt(stagekind.Train, stagekind.MasteryEvidence) {
-		rule, students = mastery.NewRule(nil, c.varied), slices.Concat(c.validated, c.sampled)
+		rule, students = mastery.NewRule(nil, c.varied), packed.Concat(c.validated, c.sampled)
 	}
 	tracks, err := predictTracks(p, m, path, threads, c, students)
 	if err != nil {
@@ -134,16 +104,23 @@ func promiseMastery(
 	}
 	promise, support := mastery.Fit(tracks, rule, target, threads)
 	if version >= stagekind.VersionAt(stagekind.Train, stagekind.UnmetTargets) {
-		support.Capped = isFullSample(len(students), countAnswers(students))
+		support.Capped = isFullSample(students.Len(), students.TotalRows())
 		if !promise.HasThreshold() {
 			lower := mastery.LowerTarget(tracks, rule, target, support, threads)
 			support.LowerTarget = &lower
 		}
 	}
-	if tracks, err = predictTracks(p, m, path, threads, tested, tested.Tested); err != nil {
-		return nil, err
+	measured := mastery.NewMeasurement(rule, promise)
+	for students := range tested.Tested.Chunks(replayedAtOnce) {
+		if !promise.HasThreshold() {
+			break // no skill counts as mastered
+		}
+		if tracks, err = predictTracks(p, m, path, threads, tested, students); err != nil {
+			return nil, err
+		}
+		measured.Add(tracks, threads)
 	}
-	result := mastery.Measure(tracks, rule, promise, threads)
+	result := measured.Result()
 	result.Support = support
 	result.Warning = mastery.Warning(result)
 	return result, nil

@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/packed"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/simulate"
 	"cohort/worker/train/traintest"
@@ -81,7 +82,11 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	slices.Reverse(c.validated)
+	reversed := c.validated.Unpack()
+	slices.Reverse(reversed)
+	if c.validated, err = packed.Pack(reversed); err != nil {
+		t.Fatal(err)
+	}
 	again, err := promiseMastery(p, m, "", 3, c, c, 0.85, a.Stage.Version)
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +104,7 @@ func TestAPromiseOfMasteryIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	portable, err := predictTracks(p, m, "portable", 3, c, c.Tested[:20])
+	portable, err := predictTracks(p, m, "portable", 3, c, c.Tested.Slice(0, 20))
 	if err != nil {
 		t.Fatal(err)
 	}

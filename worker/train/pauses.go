@@ -24,8 +24,7 @@ const (
 func supportedPauses(set *sequence.Set, skills int) *checkpoint.SupportedPauses {
 	var student, skill pauseSample
 	answered := make([]int64, skills) // for each skill, the time of its latest answer that the model has read in the current sequence
-	for n := range set.Seqs {
-		q := &set.Seqs[n]
+	for n, q := range set.All() {
 		if q.Answered == nil {
 			return nil
 		}

@@ -34,7 +34,7 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 	if t.Schedule == jobfile.Falling {
 		c.Rate.Falls = t.Epochs
 		part := data.Parts[sequence.Train]
-		c.Batch, c.Rate.Base = BatchAndRate(t, Size{part.Answers(), len(part.Seqs)}, s.Window)
+		c.Batch, c.Rate.Base = BatchAndRate(t, Size{part.Answers(), part.Len()}, s.Window)
 		if isLargeBatch(t, c.Batch) {
 			tuneForLargeBatch(&c)
 		}

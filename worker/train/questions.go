@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 
 	"cohort/dataplane/table/value"
 	"cohort/dkt"
@@ -28,15 +27,19 @@ func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, seat dkt.Member, 
 	if err != nil {
 		return nil, err
 	}
-	_, unpredicted := consecutivePart(c.Parts[sequence.Train].Seqs, seat)
+	_, trained := consecutivePart(c.Parts[sequence.Train], seat)
+	unpredicted := []*sequence.Set{trained}
 	served := j.servingRules().ServedWeights(st.Best)
-	if earlier, valid := consecutivePart(c.Parts[sequence.Valid].Seqs, seat); j.validation.Weights == st.BestHash && served == st.Best {
-		sums.add(valid, j.validation.Logits[(&sequence.Set{Seqs: earlier}).Answers():])
+	earlier, valid := consecutivePart(c.Parts[sequence.Valid], seat)
+	if j.validation.Weights == st.BestHash && served == st.Best {
+		sums.add(valid, j.validation.Logits[earlier.Answers():])
 	} else { // the best epoch was validated before this task joined or resumed, or with other embeddings for untrained skills
-		unpredicted = slices.Concat(unpredicted, valid)
+		unpredicted = append(unpredicted, valid)
 	}
-	if err := sums.predict(ctx, j.engine, served, &sequence.Set{Seqs: unpredicted}); err != nil {
-		return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
+	for _, set := range unpredicted {
+		if err := sums.predict(ctx, j.engine, served, set); err != nil {
+			return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
+		}
 	}
 	if err := sums.addOtherMembers(ctx, r); err != nil {
 		return nil, err
@@ -53,9 +56,10 @@ func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, seat dkt.Member, 
 
 // consecutivePart divides sequences into consecutive parts, and returns the sequences before a member's part and the part
 // itself. The sequences are sorted by masked student ID, so all parts have about the same number of answers.
-func consecutivePart(seqs []kernels.Sequence, seat dkt.Member) (earlier, own []kernels.Sequence) {
-	from, end := len(seqs)*seat.Rank/seat.Size, len(seqs)*(seat.Rank+1)/seat.Size
-	return seqs[:from], seqs[from:end]
+func consecutivePart(set *sequence.Set, seat dkt.Member) (earlier, own *sequence.Set) {
+	from := set.Len() * seat.Rank / seat.Size
+	end := set.Len() * (seat.Rank + 1) / seat.Size
+	return set.Slice(0, from), set.Slice(from, end)
 }
 
 // questionSums sums the prediction errors per item. The sums are in fixed point, so that they do not depend on the
@@ -80,29 +84,26 @@ func newQuestionSums(path vector.Path, numbers []int32) (*questionSums, error) {
 	return &questionSums{byNumber: make([]checkpoint.Question, largest+1), ops: ops}, nil
 }
 
-// predictChunk is the number of sequences that are predicted at a time, so that their logits are still in the CPU cache
-// when they are summed.
-const predictChunk = 4096
-
-// predict predicts a set with the weights p, and adds the predictions to the sums.
+// predict predicts a set with the weights p, and adds the predictions to the sums. It works in chunks, so that the logits
+// are still in the CPU cache when they are summed.
 func (s *questionSums) predict(ctx context.Context, e dkt.Predictor, p *kernels.Params, set *sequence.Set) error {
-	for seqs := range slices.Chunk(set.Seqs, predictChunk) {
+	for chunk := range set.Chunks() {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		z, err := dkt.Predict(e, p, &sequence.Set{Seqs: seqs})
+		expanded := &sequence.Set{Seqs: chunk.Sequences()}
+		z, err := dkt.Predict(e, p, expanded)
 		if err != nil {
 			return err
 		}
-		s.add(seqs, z)
+		s.add(expanded, z)
 	}
 	return nil
 }
 
-// add adds the logits z of the predicted answers of seqs.
-func (s *questionSums) add(seqs []kernels.Sequence, z []float32) {
-	for n := range seqs {
-		q := &seqs[n]
+// add adds the logits z of the predicted answers of a set.
+func (s *questionSums) add(set *sequence.Set, z []float32) {
+	for _, q := range set.All() {
 		answers := q.Answers()
 		s.p, z = append(s.p[:0], z[:answers]...), z[answers:]
 		s.p = append(s.p, make([]float32, vector.ScoreUnits-answers%vector.ScoreUnits)...) // pad to whole vectors, which avoids the slower scalar path
@@ -135,8 +136,10 @@ func (s *questionSums) addOtherMembers(ctx context.Context, r dkt.Reducer) error
 // longestPause returns the longest time between two consecutive answers of a sequence, in milliseconds, or 0 if there
 // are no timestamps.
 func longestPause(set *sequence.Set) (longest int64) {
-	for k := range set.Seqs {
-		q := &set.Seqs[k]
+	for _, q := range set.All() {
+		if q.Answered == nil {
+			return 0
+		}
 		for t := range q.Answered {
 			if t > 0 && q.Answered[t-1] > 0 {
 				longest = max(longest, q.Asked[t]-q.Answered[t-1])
@@ -176,8 +179,7 @@ func (c Corrections) Apply(set *sequence.Set, z []float32) {
 		return
 	}
 	k := 0
-	for n := range set.Seqs {
-		q := &set.Seqs[n]
+	for _, q := range set.All() {
 		for t, right := range q.Right {
 			if right != kernels.Unasked {
 				z[k] += c[q.Items[t+1]]

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -69,7 +70,7 @@ func sumOneByOne(t *testing.T, j *Job, p *kernels.Params) (_ []checkpoint.Questi
 			t.Fatal(err)
 		}
 		k := 0
-		for _, q := range set.Seqs {
+		for _, q := range set.All() {
 			for step, right := range q.Right {
 				if right != kernels.Unasked {
 					sums[q.Items[step+1]].Add(z[k], right == 1)
@@ -132,7 +133,10 @@ func TestSumQuestions_DividesTheWorkAmongTheMembers(t *testing.T) {
 
 func TestSumQuestions_SumsAllChunks(t *testing.T) {
 	t.Parallel()
-	j, st := questionsJob(t, predictChunk+3, 2)
+	j, st := questionsJob(t, 4500, 120)
+	if chunks := slices.Collect(j.data.Parts[sequence.Train].Chunks()); len(chunks) < 2 {
+		t.Fatalf("got %d chunks, want several", len(chunks))
+	}
 	want, _ := sumOneByOne(t, j, st.Best)
 	got, err := j.sumQuestions(t.Context(), st, dkt.Member{Size: 1}, dkt.Alone{})
 	if d := cmp.Diff(want, got); err != nil || d != "" {

@@ -8,6 +8,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
@@ -72,16 +73,29 @@ func (c *Corpus) PredictAsReplica(p *kernels.Params, m checkpoint.Model, path ve
 	}
 	rows := newRowReader(p.Shape, m, c.Skills, items)
 	corrections := correctionsByIndex(m, items)
-	found := make([]ReplicaLogits, len(c.Tested))
-	err = replayAll(p, m, path, threads, c.Window, len(found), func(r replayer, k int) {
-		h := &c.Tested[k]
-		found[k] = rows.predict(r, h, c.Asked(*h, c.Window, simultaneous), corrections)
-	})
-	for _, one := range found {
-		all.ByItem, all.BySkill = append(all.ByItem, one.ByItem...), append(all.BySkill, one.BySkill...)
+	if test := c.Parts[sequence.Test]; test != nil {
+		all.ByItem = make([]float32, 0, test.Answers())
+		all.BySkill = make([]float32, 0, test.Answers())
 	}
-	return all, err
+	for students := range c.Tested.Chunks(replayedAtOnce) {
+		found := make([]ReplicaLogits, students.Len())
+		err := replayAll(p, m, path, threads, c.Window, len(found), func(r replayer, k int) {
+			h := students.At(k)
+			found[k] = rows.predict(r, &h, c.Asked(h, c.Window, simultaneous), corrections)
+		})
+		if err != nil {
+			return all, err
+		}
+		for _, one := range found {
+			all.ByItem = append(all.ByItem, one.ByItem...)
+			all.BySkill = append(all.BySkill, one.BySkill...)
+		}
+	}
+	return all, nil
 }
+
+// replayedAtOnce is the number of answers whose histories and predictions are unpacked at a time.
+const replayedAtOnce = 1 << 20
 
 // WithItems returns a corpus whose test histories have items. It reads them from the dataset if c was loaded for a model
 // that ignores items.
@@ -93,20 +107,21 @@ func (c *Corpus) WithItems(ctx context.Context, b lake.Blobs) (*Corpus, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the answers' items: %w", err)
 	}
-	items := make(map[string][]int32, len(answers.Students))
-	for k := range answers.Students {
-		items[answers.Students[k].Student] = answers.Students[k].Item
+	var builder packed.Builder
+	var source dataplane.Answered
+	for _, h := range c.Tested.All() {
+		if !answers.Students.ReadStudent(h.Student, &source) || len(source.Item) != len(h.Skill) {
+			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", h.Student)
+		}
+		withItems := dataplane.Answered{History: *h}
+		withItems.Item = source.Item
+		if err := builder.Add(&withItems); err != nil {
+			return nil, err
+		}
 	}
 	with := *c
 	with.ItemNames = answers.Items
-	with.Tested = slices.Clone(c.Tested)
-	for k := range with.Tested {
-		h := &with.Tested[k]
-		h.Item = items[h.Student]
-		if len(h.Item) != len(h.Skill) {
-			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", h.Student)
-		}
-	}
+	with.Tested = builder.Finish()
 	return &with, nil
 }
 

@@ -99,7 +99,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	if e.Path() != model.PathGPU && s.Train.Precision == string(cuda.BF16) && !s.Train.BF16OnCPU() {
 		return nil, errors.Join(inputf("train.precision bf16 requires a GPU, but this worker has no free GPU"), e.Close())
 	}
-	env.Logger.Info("loaded", "skills", len(data.Skills), "train_sequences", len(data.Parts[sequence.Train].Seqs),
+	env.Logger.Info("loaded", "skills", len(data.Skills), "train_sequences", data.Parts[sequence.Train].Len(),
 		"train_answers", data.Parts[sequence.Train].Answers(), "valid_answers", data.Parts[sequence.Valid].Answers(),
 		"batch", config.Batch, "learning_rate", config.Rate.Base, "kernels", string(e.Path()), "threads", max(a.Task.Granted.Cores, 1))
 	return &Job{

@@ -2,7 +2,6 @@ package train
 
 import (
 	"cohort/coordinator/stagekind"
-	"cohort/dataplane"
 	"cohort/dkt/checkpoint"
 	"cohort/worker/model/kinds"
 )
@@ -14,20 +13,4 @@ func (j *Job) servingRules() checkpoint.Model {
 		return checkpoint.Model{}
 	}
 	return checkpoint.Model{CorrectsStudents: true, UntrainedSkills: j.data.untrained}
-}
-
-// untrainedSkills returns, in ascending order, the skills that do not occur in the training histories.
-func untrainedSkills(histories []dataplane.History, skills int) (untrained []int32) {
-	answered := make([]bool, skills)
-	for k := range histories {
-		for _, skill := range histories[k].Skill {
-			answered[skill] = true
-		}
-	}
-	for skill := range answered {
-		if !answered[skill] {
-			untrained = append(untrained, int32(skill))
-		}
-	}
-	return untrained
 }

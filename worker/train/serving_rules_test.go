@@ -67,8 +67,8 @@ func TestMasteryFit_UsesTheStudentCorrection(t *testing.T) {
 	}
 	var got, want []float32
 	bySkill := evaluated.BySkill
-	err = replayAll(p, m, "", 1, c.Window, len(c.Tested), func(r replayer, k int) {
-		h := &c.Tested[k]
+	err = replayAll(p, m, "", 1, c.Window, c.Tested.Len(), func(r replayer, k int) {
+		h := new(c.Tested.At(k))
 		read := c.readSkills(r, h, correctionsByIndex(m, c.ItemNames))
 		var fitted float32
 		for row, label := range c.Asked(*h, c.Window, true) {

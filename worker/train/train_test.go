@@ -385,7 +385,7 @@ func TestAFoldTableDealsTheStudents(t *testing.T) {
 		t.Fatal(err)
 	}
 	for part, want := range map[sequence.Part]int{sequence.Train: 29, sequence.Valid: 15, sequence.Test: 15} {
-		if got := len(c.Parts[part].Seqs); got != want {
+		if got := c.Parts[part].Len(); got != want {
 			t.Errorf("%d students in %s, want %d", got, part, want)
 		}
 	}

@@ -47,7 +47,7 @@ func LimitGrowth(
 				if memory[key] == nil {
 					memory[key] = &paces{since: now, bySize: map[int]wire.Pace{}}
 				}
-				c.Limit = memory[key].limitAfter(pace, s, now)
+				c.Limit = memory[key].limitAfter(pace, s, usesGPUs(v, s), now)
 				c.Recall = tasksBeyond(c.Limit, v, r, pace.Shares)
 			}
 			if c.Limit != s.Limit {
@@ -66,12 +66,24 @@ func isPartitioned(r *wire.Round, requests map[string]PendingRequest) bool {
 	})
 }
 
+// usesGPUs reports whether any task of a stage has a GPU.
+func usesGPUs(v *state.View, s *wire.Stage) bool {
+	for k := range v.Held(s.Job, s.Name) {
+		if k.Granted.GPUs != (wire.GPUs{}) {
+			return true
+		}
+	}
+	return false
+}
+
 // limitAfter records the pace of the current round, and returns the stage's limit, or 0 for no limit.
 //
-// Members that compute for at least half of a step cannot be faster with fewer members. Otherwise, the stage tries half
-// as many members for as long as that is no slower, and settles on the fastest number. If that is the largest number
-// measured, an existing limit doubles. Lifting it at once could preempt many tasks for nothing.
-func (p *paces) limitAfter(current wire.Pace, s *wire.Stage, now int64) int {
+// CPU members that compute for at least half of a step cannot be faster with fewer members. GPU members can, because they
+// launch the same kernels whatever their share. If fewer members may be faster, the stage tries half as many for as long as
+// that is no slower, and settles on the fastest number. If that is the largest number measured, an existing limit doubles.
+// Lifting it at once could preempt many tasks for nothing.
+func (p *paces) limitAfter(current wire.Pace, s *wire.Stage, onGPUs bool, now int64) int {
+	fewerMayHelp := func(size int) bool { return onGPUs || mostlyWaits(p.bySize[size]) }
 	size := len(current.Shares)
 	if now-p.since > paceLife {
 		p.since, p.round = now, 0
@@ -82,10 +94,10 @@ func (p *paces) limitAfter(current wire.Pace, s *wire.Stage, now int64) int {
 	}
 	sizes := slices.Sorted(maps.Keys(p.bySize))
 	largest, at := sizes[len(sizes)-1], slices.Index(sizes, size)
-	if mostlyWaits(p.bySize[largest]) {
+	if fewerMayHelp(largest) {
 		half := max((size+1)/2, s.Min)
 		isHalfKnown := half >= size || at > 0 && sizes[at-1] >= half
-		if !isHalfKnown && mostlyWaits(p.bySize[size]) && p.fastest(sizes[at:]) == size {
+		if !isHalfKnown && fewerMayHelp(size) && p.fastest(sizes[at:]) == size {
 			return half
 		}
 		if best := p.fastest(sizes); best < largest {

@@ -14,91 +14,110 @@ import (
 // happens in the first round.
 const fitRounds = 3
 
-// firstAnswers holds each student's first answer to each item of a dataset, grouped by student.
+// firstAnswers holds each student's first answer to each item of a dataset, grouped by student and then by skill. It takes 8
+// bytes per answer.
 type firstAnswers struct {
-	responses []Response
-	items     []int32
-	times     []int64
-	ends      []int // end index of each student's responses
+	answers   []firstAnswer
+	abilities []float32 // see Response.Ability
+	ends      []int     // end index of each student's answers
+	students  []int     // number of students of each item
+	hasTimes  bool
 }
 
+// firstAnswer is 4·item, plus 2 if it is the student's first answer on its skill, plus 1 if it is correct.
+type firstAnswer uint32
+
+func (a firstAnswer) item() int32       { return int32(a >> 2) }
+func (a firstAnswer) beginsSkill() bool { return a&2 != 0 }
+func (a firstAnswer) isCorrect() bool   { return a&1 != 0 }
+
 // Count fits a Rasch model to the first answers of a dataset, and counts them by item and ability.
-func Count(data *lake.Answers) *Counts {
+func Count(data *lake.PackedAnswers) *Counts {
 	items := make([]Item, len(data.Items))
 	f := collectFirstAnswers(data, items)
 	counts := &Counts{Items: map[string]*Item{}}
 	for range fitRounds {
 		counts.Easiness = f.fitItems(items)
-		from := 0
-		for _, end := range f.ends {
-			EstimateAbilities(f.responses[from:end])
-			from = end
+		f.estimateAbilities(items)
+	}
+	if f.hasTimes {
+		f.addInOrderOfTime(data, items, sortedAtOnce)
+	} else {
+		for k, a := range f.answers {
+			items[a.item()].Add(0, f.abilities[k], a.isCorrect())
 		}
 	}
-	byItem := make([][]int32, len(items))
-	for k, item := range f.items {
-		byItem[item] = append(byItem[item], int32(k))
-	}
-	for item, rows := range byItem {
-		slices.SortFunc(rows, func(a, b int32) int { return cmp.Or(cmp.Compare(f.times[a], f.times[b]), cmp.Compare(a, b)) })
-		for _, k := range rows {
-			items[item].Add(f.times[k], f.responses[k].Ability, f.responses[k].Correct)
-		}
+	for item := range items {
 		id := value.ID(data.Items[item])
 		if counts.Items[id] != nil { // the dataset has both 12 and 12.0
 			id += "\x00" + data.Items[item]
 		}
-		if len(rows) > 0 {
+		if f.students[item] > 0 {
 			counts.Items[id] = &items[item]
 		}
 	}
 	return counts
 }
 
-// collectFirstAnswers returns the first answers of a dataset. It also sets the name, the skill and the answer count of
-// each item.
-func collectFirstAnswers(data *lake.Answers, items []Item) *firstAnswers {
-	f := &firstAnswers{}
-	lastStudent := make([]int, len(items)) // the last student who answered each item, counted from 1
+// eachFirstAnswers calls visit with each student's history and the rows of its first answers to items, sorted by skill.
+func eachFirstAnswers(data *lake.PackedAnswers, visit func(h *dataplane.History, rows []int)) {
+	lastStudent := make([]int, len(data.Items)) // the last student who answered each item, counted from 1
 	var rows []int
-	for student := range data.Students {
-		h := &data.Students[student]
+	for student, h := range data.Students.All() {
 		rows = rows[:0]
 		for row, item := range h.Item {
-			if data.Items[item] == "" {
-				continue
-			}
-			if items[item].Answers++; lastStudent[item] != student+1 {
-				items[item].Name, items[item].Skill = data.Items[item], data.Skills[h.Skill[row]]
-				lastStudent[item], rows = student+1, append(rows, row)
+			if lastStudent[item] != student+1 && data.Items[item] != "" {
+				lastStudent[item] = student + 1
+				rows = append(rows, row)
 			}
 		}
 		slices.SortStableFunc(rows, func(a, b int) int { return cmp.Compare(h.Skill[a], h.Skill[b]) })
-		for _, row := range rows {
-			f.responses = append(f.responses, Response{Skill: h.Skill[row], Correct: h.Correct[row] == 1})
-			f.items = append(f.items, h.Item[row])
-			f.times = append(f.times, timeOf(h, row))
-		}
-		f.ends = append(f.ends, len(f.responses))
+		visit(h, rows)
 	}
+}
+
+// collectFirstAnswers returns the first answers of a dataset. It also sets the name, the skill and the answer count of
+// each item.
+func collectFirstAnswers(data *lake.PackedAnswers, items []Item) *firstAnswers {
+	f := &firstAnswers{answers: make([]firstAnswer, 0, data.Students.TotalRows()), students: make([]int, len(items))}
+	eachFirstAnswers(data, func(h *dataplane.History, rows []int) {
+		for _, item := range h.Item {
+			items[item].Answers++
+		}
+		for n, row := range rows {
+			item := h.Item[row]
+			items[item].Name = data.Items[item]
+			items[item].Skill = data.Skills[h.Skill[row]]
+			f.students[item]++
+			a := firstAnswer(item)<<2 | firstAnswer(h.Correct[row])
+			if n == 0 || h.Skill[row] != h.Skill[rows[n-1]] {
+				a |= 2
+			}
+			f.answers = append(f.answers, a)
+		}
+		f.ends = append(f.ends, len(f.answers))
+		f.hasTimes = f.hasTimes || h.Answered != nil
+	})
+	f.abilities = make([]float32, len(f.answers))
 	return f
 }
 
-// fitItems re-estimates each item's easiness from the current abilities, and copies it to the responses. It returns the
-// easiness of an average item.
+// fitItems re-estimates each item's easiness from the current abilities. It returns the easiness of an average item.
 func (f *firstAnswers) fitItems(items []Item) (average float32) {
 	correct := 1.0
-	for _, r := range f.responses {
-		correct += indicatorOf(r.Correct)
+	for _, a := range f.answers {
+		correct += indicatorOf(a.isCorrect())
 	}
-	center := math.Log(correct / (float64(len(f.responses)) + 2 - correct))
-	gradient, weight := make([]float64, len(items)), make([]float64, len(items))
+	center := math.Log(correct / (float64(len(f.answers)) + 2 - correct))
+	gradient := make([]float64, len(items))
+	weight := make([]float64, len(items))
 	for range 2 {
 		clear(gradient)
 		clear(weight)
-		for k, item := range f.items {
-			p := sigmoid(float64(items[item].Easiness + f.responses[k].Ability))
-			gradient[item] += indicatorOf(f.responses[k].Correct) - p
+		for k, a := range f.answers {
+			item := a.item()
+			p := sigmoid(float64(items[item].Easiness + f.abilities[k]))
+			gradient[item] += indicatorOf(a.isCorrect()) - p
 			weight[item] += p * (1 - p)
 		}
 		for k := range items {
@@ -106,13 +125,68 @@ func (f *firstAnswers) fitItems(items []Item) (average float32) {
 			items[k].Easiness += float32((gradient[k] + pull) / (weight[k] + 1/easinessVariance))
 		}
 	}
-	for k, item := range f.items {
-		f.responses[k].Easiness = items[item].Easiness
-	}
 	return float32(center)
 }
 
-func timeOf(h *dataplane.Answered, row int) int64 {
+// estimateAbilities re-estimates the abilities from the items' current easiness.
+func (f *firstAnswers) estimateAbilities(items []Item) {
+	var responses []Response
+	from := 0
+	for _, end := range f.ends {
+		responses = responses[:0]
+		skill := int32(0)
+		for _, a := range f.answers[from:end] {
+			if a.beginsSkill() {
+				skill++
+			}
+			responses = append(responses, Response{Skill: skill, Easiness: items[a.item()].Easiness, Correct: a.isCorrect()})
+		}
+		EstimateAbilities(responses)
+		for k := range responses {
+			f.abilities[from+k] = responses[k].Ability
+		}
+		from = end
+	}
+}
+
+// sortedAtOnce is the number of answers whose times are held and sorted at a time. Each such group takes a pass over the dataset.
+const sortedAtOnce = 1 << 24
+
+// timedAnswer is the index of a first answer, with its time.
+type timedAnswer struct {
+	at    int64
+	index int
+}
+
+// addInOrderOfTime adds the first answers to their items. It takes the items in groups of about groupSize answers.
+func (f *firstAnswers) addInOrderOfTime(data *lake.PackedAnswers, items []Item, groupSize int) {
+	for first := 0; first < len(items); {
+		var byItem [][]timedAnswer
+		end := first
+		for size := 0; end < len(items) && size < groupSize; end++ {
+			byItem = append(byItem, make([]timedAnswer, 0, f.students[end]))
+			size += f.students[end]
+		}
+		index := 0
+		eachFirstAnswers(data, func(h *dataplane.History, rows []int) {
+			for _, row := range rows {
+				if item := int(h.Item[row]); item >= first && item < end {
+					byItem[item-first] = append(byItem[item-first], timedAnswer{timeOf(h, row), index})
+				}
+				index++
+			}
+		})
+		for k, answers := range byItem {
+			slices.SortFunc(answers, func(a, b timedAnswer) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.index, b.index)) })
+			for _, a := range answers {
+				items[first+k].Add(a.at, f.abilities[a.index], f.answers[a.index].isCorrect())
+			}
+		}
+		first = end
+	}
+}
+
+func timeOf(h *dataplane.History, row int) int64 {
 	if h.Answered == nil {
 		return 0
 	}

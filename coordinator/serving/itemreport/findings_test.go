@@ -68,7 +68,11 @@ func (c *catalogue) train() *Counts {
 		}
 		data.Students = append(data.Students, dataplane.Answered{History: h})
 	}
-	return Count(data)
+	answers, err := data.Pack()
+	if err != nil {
+		panic(err)
+	}
+	return Count(answers)
 }
 
 // live adds the answers of simulated students to the live counts. Each student answers item 0 and about 30 other items.

@@ -42,16 +42,20 @@ func sumMastered(tracks []Track, rule *Rule, threads int) sums {
 	}
 	running.Wait()
 	total := parts[0]
-	for _, part := range parts[1:] {
-		for row := range total.rows {
-			total.rows[row].merge(part.rows[row])
-		}
-		total.all.merge(part.all)
-		total.early.merge(part.early)
-		total.late.merge(part.late)
-		total.cover(part.Coverage)
+	for k := range parts[1:] {
+		total.merge(&parts[1+k])
 	}
 	return total
+}
+
+func (s *sums) merge(other *sums) {
+	for row := range s.rows {
+		s.rows[row].merge(other.rows[row])
+	}
+	s.all.merge(other.all)
+	s.early.merge(other.early)
+	s.late.merge(other.late)
+	s.cover(other.Coverage)
 }
 
 func (s *sums) cover(c Coverage) {
@@ -194,13 +198,50 @@ func keepPromise(rows []clusters, thresholds []float64, target *big.Rat) bool {
 
 // Measure reports how well a promise holds for the students in tracks.
 func Measure(tracks []Track, rule *Rule, promise *wire.MasteryPromise, threads int) *wire.MasteryResult {
-	r := &wire.MasteryResult{MasteryPromise: *promise}
-	if !promise.HasThreshold() {
+	m := NewMeasurement(rule, promise)
+	m.Add(tracks, threads)
+	return m.Result()
+}
+
+// Measurement is like Measure for students who are added in several steps.
+type Measurement struct {
+	rule    *Rule
+	promise *wire.MasteryPromise
+	total   *sums // nil until students are added
+}
+
+// NewMeasurement returns a measurement without students.
+func NewMeasurement(rule *Rule, promise *wire.MasteryPromise) *Measurement {
+	return &Measurement{rule: rule, promise: promise}
+}
+
+// Add adds students.
+func (m *Measurement) Add(tracks []Track, threads int) {
+	if !m.promise.HasThreshold() {
+		return
+	}
+	s := sumMastered(tracks, m.rule.withThresholds(m.promise), threads)
+	if m.total == nil {
+		m.total = &s
+	} else {
+		m.total.merge(&s)
+	}
+}
+
+// Result reports how well the promise holds for the added students.
+func (m *Measurement) Result() *wire.MasteryResult {
+	r := &wire.MasteryResult{MasteryPromise: *m.promise}
+	s := m.total
+	if s == nil {
 		return r
 	}
-	s := sumMastered(tracks, rule.withThresholds(promise), threads)
-	r.Students, r.Answers, r.Correct = s.all.students, nextAnswers*s.all.moments, s.all.right
-	r.Early, r.Late = s.early.check(), s.late.check()
-	r.Practised, r.Earned, r.Unchecked = s.Practised, s.Earned, s.Unchecked
+	r.Students = s.all.students
+	r.Answers = nextAnswers * s.all.moments
+	r.Correct = s.all.right
+	r.Early = s.early.check()
+	r.Late = s.late.check()
+	r.Practised = s.Practised
+	r.Earned = s.Earned
+	r.Unchecked = s.Unchecked
 	return r
 }

@@ -4,7 +4,6 @@ package fetch
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/format/arrowipc"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/dataplane/stream"
 
 	"golang.org/x/sync/errgroup"
@@ -91,46 +91,57 @@ const maxParallel = 4
 
 // Histories returns a shard set's manifest and the histories of all its students, sorted by masked ID. It blocks until
 // all shards are loaded.
-func (f *Fetcher) Histories(ctx context.Context, set string) (*lake.ShardSet, []dataplane.History, error) {
+func (f *Fetcher) Histories(ctx context.Context, set string) (*lake.ShardSet, *packed.Histories, error) {
 	s, err := lake.ReadShardSet(ctx, f.blobs, set)
 	if err != nil {
 		return nil, nil, err
 	}
-	parts := make([][]dataplane.History, len(s.Shards))
+	parts := make([]*packed.Histories, len(s.Shards))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxParallel)
 	for k, info := range s.Shards {
 		if info.Hash == "" {
 			continue
 		}
-		g.Go(func() (err error) {
-			parts[k], err = f.fetchShard(ctx, set, k, info)
-			return err
+		g.Go(func() error {
+			messages, err := f.fetchMessages(ctx, set, k, info)
+			if err == nil {
+				parts[k], err = packMessages(messages)
+			}
+			if err != nil {
+				return fmt.Errorf("shard %d: %w", k, err)
+			}
+			return nil
 		})
 	}
 	if err := g.Wait(); err != nil {
 		return nil, nil, fmt.Errorf("shards of %s: %w", set, err)
 	}
-	all := slices.Concat(parts...)
-	slices.SortFunc(all, func(a, b dataplane.History) int { return cmp.Compare(a.Student, b.Student) })
-	return s, all, nil
+	return s, packed.Concat(parts...).Sorted(), nil
 }
 
-// fetchShard returns the histories of shard k.
-func (f *Fetcher) fetchShard(ctx context.Context, set string, k int, info lake.ShardInfo) ([]dataplane.History, error) {
-	messages, err := f.fetchMessages(ctx, set, k, info)
-	if err != nil {
-		return nil, fmt.Errorf("shard %d: %w", k, err)
-	}
-	var pieces []dataplane.History
-	for _, m := range messages {
-		h, err := arrowipc.DecodeHistories(m)
+// packMessages packs the histories of a shard, one message at a time.
+func packMessages(messages [][]byte) (*packed.Histories, error) {
+	var builder packed.Builder
+	var open []dataplane.History // the last history of a message may continue in the next message
+	for k, m := range messages {
+		pieces, err := arrowipc.DecodeHistories(m)
 		if err != nil {
-			return nil, fmt.Errorf("shard %d: %w", k, err)
+			return nil, err
 		}
-		pieces = append(pieces, h...)
+		whole := arrowipc.Join(append(open, pieces...))
+		open = nil
+		if last := len(whole) - 1; last >= 0 && k+1 < len(messages) {
+			open = []dataplane.History{whole[last]}
+			whole = whole[:last]
+		}
+		for _, h := range whole {
+			if err := builder.Add(&dataplane.Answered{History: h}); err != nil {
+				return nil, err
+			}
+		}
 	}
-	return arrowipc.Join(pieces), nil
+	return builder.Finish(), nil
 }
 
 // fetchMessages returns the messages of a shard after verifying their hashes.

@@ -56,8 +56,8 @@ func TestShardsComeFromTheCacheTheStreamOrTheLake(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(&said, nil))
 
 	s, want, err := fetch.New("", b, nil, log).Histories(t.Context(), id)
-	if err != nil || len(want) != 9 || s.Answers != set.Answers {
-		t.Fatalf("lake only: %d students, %v", len(want), err)
+	if err != nil || want.Len() != 9 || s.Answers != set.Answers {
+		t.Fatalf("lake only: %d students, %v", want.Len(), err)
 	}
 	cache := t.TempDir()
 	for name, c := range map[string]struct{ dir string }{"no-cache": {""}, "cache": {cache}} {
@@ -72,7 +72,7 @@ func TestShardsComeFromTheCacheTheStreamOrTheLake(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if d := cmp.Diff(want, got); d != "" {
+			if d := cmp.Diff(want.Unpack(), got.Unpack()); d != "" {
 				t.Errorf("%s, %s: %s", name, round, d)
 			}
 			refilled := strings.Contains(said.String(), "refilled from the lake")
@@ -103,8 +103,8 @@ func TestAStreamThatDoesNotAnswerIsLeftAloneForAWhile(t *testing.T) {
 		asks := func() bool {
 			t.Helper()
 			said.Reset()
-			if _, all, err := f.Histories(t.Context(), id); err != nil || len(all) != 9 {
-				t.Errorf("%d students, %v", len(all), err)
+			if _, all, err := f.Histories(t.Context(), id); err != nil || all.Len() != 9 {
+				t.Errorf("%d students, %v", all.Len(), err)
 			}
 			return said.Len() > 0
 		}
@@ -143,7 +143,7 @@ func TestACorruptCacheIsFetchedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff(want, got); d != "" {
+	if d := cmp.Diff(want.Unpack(), got.Unpack()); d != "" {
 		t.Error(d)
 	}
 	if _, _, err := fetch.New("/proc/no-such", b, nil, log).Histories(t.Context(), id); err != nil {

@@ -23,6 +23,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/packed"
 	"cohort/worker/collective"
 )
 
@@ -153,7 +154,7 @@ func NewStudents(students int) *Students {
 }
 
 // Histories implements task.Shards.
-func (s *Students) Histories(context.Context, string) (*lake.ShardSet, []dataplane.History, error) {
+func (s *Students) Histories(context.Context, string) (*lake.ShardSet, *packed.Histories, error) {
 	if s == nil {
 		return nil, nil, errors.New("no shards")
 	}
@@ -174,7 +175,16 @@ func (s *Students) Histories(context.Context, string) (*lake.ShardSet, []datapla
 	if s.Backwards {
 		slices.Reverse(set.Skills)
 	}
-	return set, s.List, nil
+	return set, Pack(s.List...), nil
+}
+
+// Pack packs histories and sorts them by student. It panics if a history's columns differ in length.
+func Pack(histories ...dataplane.History) *packed.Histories {
+	all, err := packed.Pack(histories)
+	if err != nil {
+		panic(err)
+	}
+	return all.Sorted()
 }
 
 // Settings returns the settings of a small job.

@@ -1,0 +1,112 @@
+package packed_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane"
+	"cohort/dataplane/packed"
+)
+
+// drawColumn returns nil, or values whose range has a random number of bits.
+func drawColumn[T uint8 | int32 | int64](random *rand.Rand, rows int) []T {
+	if random.IntN(4) == 0 {
+		return nil
+	}
+	low := random.Uint64()
+	mask := uint64(math.MaxUint64) >> random.IntN(65)
+	values := make([]T, rows)
+	for k := range values {
+		values[k] = T(low + random.Uint64()&mask)
+	}
+	return values
+}
+
+func drawHistory(random *rand.Rand) dataplane.Answered {
+	rows := 1 + random.IntN(300)
+	h := dataplane.Answered{Elapsed: drawColumn[int32](random, rows), History: dataplane.History{
+		Student: fmt.Sprint("same-prefix-"[:random.IntN(12)], random.Uint64()), Correct: drawColumn[uint8](random, rows),
+		Again: drawColumn[uint8](random, rows), Together: drawColumn[uint8](random, rows), Level: drawColumn[uint8](random, rows),
+		Pace: drawColumn[uint8](random, rows), Item: drawColumn[int32](random, rows),
+		Answered: drawColumn[int64](random, rows), Asked: drawColumn[int64](random, rows),
+	}}
+	for h.Skill == nil {
+		h.Skill = drawColumn[int32](random, rows)
+	}
+	return h
+}
+
+func cut[T any](column []T, from, to int) []T {
+	if column == nil {
+		return nil
+	}
+	return column[from:to]
+}
+
+func TestHistories_ReadReturnsAnyRangeOfWhatWasAdded(t *testing.T) {
+	t.Parallel()
+	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
+	if err != nil {
+		seed = rand.Uint64()
+	}
+	t.Logf("COHORT_SEED=%d", seed)
+	random := rand.New(rand.NewPCG(seed, 0))
+	var all []dataplane.Answered
+	var builders [2]packed.Builder
+	for k := range 6000 { // enough for several blocks
+		all = append(all, drawHistory(random))
+		if err := builders[k%2].Add(&all[k]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := packed.Concat(builders[0].Finish(), nil, builders[1].Finish()).Sorted()
+	slices.SortFunc(all, func(a, b dataplane.Answered) int { return strings.Compare(a.Student, b.Student) })
+	var got dataplane.Answered
+	for k, h := range all {
+		from := random.IntN(len(h.Skill))
+		to := from + 1 + random.IntN(len(h.Skill)-from)
+		want := dataplane.Answered{Elapsed: cut(h.Elapsed, from, to), History: dataplane.History{
+			Student: h.Student, Skill: h.Skill[from:to], Correct: cut(h.Correct, from, to), Again: cut(h.Again, from, to),
+			Together: cut(h.Together, from, to), Level: cut(h.Level, from, to), Pace: cut(h.Pace, from, to), Item: cut(h.Item, from, to),
+			Answered: cut(h.Answered, from, to), Asked: cut(h.Asked, from, to),
+		}}
+		p.Read(k, from, to, &got)
+		if !reflect.DeepEqual(want, got) {
+			t.Fatalf("history %d, rows %d to %d (-want +got):\n%s", k, from, to, cmp.Diff(want, got))
+		}
+		if found, ok := p.Find(h.Student); !ok || found != k {
+			t.Fatalf("Find(%q): got %d, %t, want %d", h.Student, found, ok, k)
+		}
+	}
+}
+
+func TestHistories_ViewsDoNotChangeTheOriginal(t *testing.T) {
+	t.Parallel()
+	histories := []dataplane.History{
+		{Student: "a", Skill: []int32{0, 1}, Item: []int32{1, 0}, Level: []uint8{3, 4}},
+		{Student: "b", Skill: []int32{1}, Item: []int32{1}, Pace: []uint8{2}},
+	}
+	p, err := packed.Pack(histories)
+	if err != nil {
+		t.Fatal(err)
+	}
+	view := p.Renumbered([]int32{2, 0}, nil).Renumbered([]int32{7, 8, 9}, []int32{5, 6}).WithoutInputs().Select(func(k int) bool { return k == 0 })
+	if diff := cmp.Diff([]dataplane.History{{Student: "a", Skill: []int32{9, 7}, Item: []int32{6, 5}}}, view.Unpack()); diff != "" {
+		t.Errorf("view (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(histories, p.Unpack()); diff != "" {
+		t.Errorf("original (-want +got):\n%s", diff)
+	}
+	if _, err := packed.Pack([]dataplane.History{{Skill: []int32{1}, Correct: []uint8{1, 0}}}); err == nil {
+		t.Error("got no error for columns of different lengths")
+	}
+}

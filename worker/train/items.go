@@ -1,0 +1,48 @@
+package train
+
+import (
+	"cohort/dataplane/packed"
+	"cohort/dkt/sequence"
+)
+
+// describeItems sets the fields of the corpus that a model with items derives from the training histories.
+func (c *Corpus) describeItems(trained *packed.Histories) {
+	answers := make([]int, len(c.ItemNames))
+	isAnswered := make([]bool, len(c.Skills))
+	for _, h := range trained.All() {
+		sequence.CountItems(answers, h)
+		for _, skill := range h.Skill {
+			isAnswered[skill] = true
+		}
+	}
+	c.Items = sequence.FrequentItems(answers, c.ItemNames)
+	c.numbers = sequence.NumberItems(c.ItemNames, c.Items)
+	c.varied = c.variedSkills(trained)
+	for skill := range isAnswered {
+		if !isAnswered[skill] {
+			c.untrained = append(c.untrained, int32(skill))
+		}
+	}
+}
+
+// variedSkills returns, in ascending order, the skills that occur with more than one named item in the histories.
+func (c *Corpus) variedSkills(histories *packed.Histories) (varied []int32) {
+	const several = -1
+	items := make([]int32, len(c.Skills)) // for each skill: 0 (no item seen yet), the number of its only item, or -1 (several items)
+	for _, h := range histories.All() {
+		for k, skill := range h.Skill {
+			switch item := c.numbers[h.Item[k]]; {
+			case items[skill] == 0:
+				items[skill] = item
+			case item != 0 && item != items[skill]:
+				items[skill] = several
+			}
+		}
+	}
+	for skill, item := range items {
+		if item == several {
+			varied = append(varied, int32(skill))
+		}
+	}
+	return varied
+}
