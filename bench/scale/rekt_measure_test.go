@@ -32,6 +32,17 @@ model: {kind: rekt}
 train: {workers: {min: %[2]d, max: %[2]d}, batch: %d, epochs: 9%s}
 `
 
+// rektPipeline takes the same arguments as rektJob. It trains briefly, because only its evaluation is measured.
+const rektPipeline = `name: scale
+kind: pipeline
+data:
+  events: %s
+  columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
+model: {kind: rekt}
+train: {workers: {min: 1, max: %d}, batch: %d, epochs: 1%s}
+register: {model: scale}
+`
+
 // writeEvents writes the log of simulated students into dir, and returns its path. Each skill has 40 items.
 func writeEvents(dir string, students, skills int) (string, error) {
 	f, err := os.Create(filepath.Join(dir, "events.csv"))
@@ -53,6 +64,8 @@ type Run struct {
 	FirstCore int       // all workers share the cores from this index on; see onCores
 	Throttle  *Throttle // if not nil, limits each worker to a fraction of a core
 	Network   Network
+	// Pipeline runs rektPipeline, and throttles the workers from its evaluate stage on. The cost is that of this stage.
+	Pipeline bool
 }
 
 // Cost is what a train stage took, from its start until the model was stored.
@@ -113,24 +126,36 @@ func (t *training) start(ctx context.Context) (err error) {
 		}
 	}
 	file := filepath.Join(t.Dir, "job.yaml")
-	if err := os.WriteFile(file, fmt.Appendf(nil, rektJob, t.run.Events, t.run.Workers, t.run.Batch, t.run.Keys), 0o600); err != nil {
+	format := rektJob
+	if t.run.Pipeline {
+		format = rektPipeline
+	}
+	if err := os.WriteFile(file, fmt.Appendf(nil, format, t.run.Events, t.run.Workers, t.run.Batch, t.run.Keys), 0o600); err != nil {
 		return fmt.Errorf("write job: %w", err)
 	}
 	t.job, err = t.Submit(ctx, file)
 	return err
 }
 
-// measure returns the cost of the train stage.
+// measure returns the cost of the train stage, or of a pipeline's evaluate stage.
 func (t *training) measure(ctx context.Context) (c Cost, err error) {
-	if _, err := t.awaitStage(ctx, "shard"); err != nil {
-		return c, err
+	previous := []string{"shard"}
+	measured := "train"
+	if t.run.Pipeline {
+		previous = []string{"features", "train"}
+		measured = "evaluate"
+	}
+	for _, name := range previous {
+		if _, err := t.awaitStage(ctx, name); err != nil {
+			return c, err
+		}
 	}
 	applyNetwork(t.net, t.run.Workers, t.run.Network)
 	for k := 0; k < t.run.Workers && t.run.Throttle != nil; k++ {
 		defer t.run.Throttle.Add(t.PID(chaos.WorkerID(k)))()
 	}
 	before := cpuTimeOf(t.Cluster, t.run.Workers)
-	stage, err := t.awaitStage(ctx, "train")
+	stage, err := t.awaitStage(ctx, measured)
 	if err != nil {
 		return c, err
 	}

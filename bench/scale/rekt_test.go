@@ -89,6 +89,24 @@ func BenchmarkScaleThrottled(b *testing.B) {
 	})
 }
 
+// BenchmarkScaleEvaluation measures a pipeline's evaluate stage on the workers and links of BenchmarkScaleThrottled. -students must
+// give at least wire.MinDividedEvents answers.
+func BenchmarkScaleEvaluation(b *testing.B) {
+	const slowdown = 2 * throttleSlots
+	links := Network{slowdown * tenGigabits.Latency, tenGigabits.Rate / slowdown}
+	release := thisRelease(b)
+	forEachLog(b, func(events string, f figures) {
+		var alone Cost
+		for _, w := range append([]int{1}, numbers(b, *workersFlag)...) {
+			run := Run{Release: release, Events: events, Workers: w, Cores: 1, Network: links, Pipeline: true}
+			c := measureThrottled(b, run)
+			alone = cmp.Or(alone, c)
+			f.add(c.Wall.Seconds(), "%d workers: seconds", w)
+			f.add(alone.Wall.Seconds()/c.Wall.Seconds(), "%d workers: speedup", w)
+		}
+	})
+}
+
 // thisRelease builds the working tree.
 func thisRelease(b *testing.B) Release {
 	b.Helper()

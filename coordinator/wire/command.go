@@ -56,6 +56,12 @@ const LevelCourses = 16
 // does not grow with the length of the attempt log.
 const LevelScale = 17
 
+// LevelDividedEvaluation is the first feature level at which several workers evaluate a model together.
+const LevelDividedEvaluation = 23
+
+// MinDividedEvents is the size of a dataset from which an evaluation takes longer than forming a round of workers.
+const MinDividedEvents = 1_000_000
+
 // levelOf returns the feature level that a graph of stages needs. Fan-out stages and model inputs need level 3, and
 // elastic stages need level 4. Older coordinators would run such stages as if they were ordinary ones.
 func levelOf(stages []Stage) int {

@@ -43,32 +43,59 @@ var ErrFewResamples = errors.New("cannot compute a confidence interval for the g
 // Bootstrap returns the gain with a percentile bootstrap interval. It resamples whole students, because a student's
 // answers are correlated, and uses the same resamples for both models. The resamples depend only on seed.
 func (p Paired) Bootstrap(seed uint32, resamples int) (Gain, error) {
-	students, err := p.students()
+	r, err := p.NewResampler()
 	if err != nil {
 		return Gain{}, err
 	}
-	m := modelPair{newRanking(p.Candidate, p), newRanking(p.Baseline, p)}
-	counts := make([]int32, students)
-	for k := range counts {
-		counts[k] = 1
+	return GainInterval(r.Gain(), r.Resample(seed, 0, resamples), resamples)
+}
+
+// Resampler computes the resamples of Paired.Bootstrap in any grouping. It is safe for concurrent use.
+type Resampler struct {
+	models   modelPair
+	students int
+	gain     float64
+}
+
+// NewResampler ranks the answers by both models.
+func (p Paired) NewResampler() (*Resampler, error) {
+	students, err := p.students()
+	if err != nil {
+		return nil, err
 	}
-	var g Gain
-	var ok bool
-	if g.Gain, ok = m.gain(counts); !ok {
-		return g, ErrOneClass
+	models := modelPair{newRanking(p.Candidate, p), newRanking(p.Baseline, p)}
+	gain, ok := models.gain(slices.Repeat([]int32{1}, students))
+	if !ok {
+		return nil, ErrOneClass
 	}
-	gains := make([]float64, 0, resamples)
-	for k := range resamples {
+	return &Resampler{models: models, students: students, gain: gain}, nil
+}
+
+// Gain returns the gain without resampling.
+func (r *Resampler) Gain() float64 { return r.gain }
+
+// Resample returns the gains of the usable resamples among those with the numbers [from, to).
+func (r *Resampler) Resample(seed uint32, from, to int) (gains []float64) {
+	counts := make([]int32, r.students)
+	for k := from; k < to; k++ {
 		drawStudents(counts, seed, uint32(k))
-		if gain, ok := m.gain(counts); ok {
+		if gain, ok := r.models.gain(counts); ok {
 			gains = append(gains, gain)
 		}
 	}
-	if g.Resamples = len(gains); g.Resamples == 0 || g.Resamples < resamples/2 {
+	return gains
+}
+
+// GainInterval returns a gain with its interval, given the gains of the usable resamples and the number of all resamples. It
+// sorts the gains.
+func GainInterval(gain float64, gains []float64, resamples int) (Gain, error) {
+	g := Gain{Gain: gain, Resamples: len(gains)}
+	if g.Resamples == 0 || g.Resamples < resamples/2 {
 		return g, ErrFewResamples
 	}
 	slices.Sort(gains)
-	g.Low, g.High = quantile(gains, 0.025), quantile(gains, 0.975)
+	g.Low = quantile(gains, 0.025)
+	g.High = quantile(gains, 0.975)
 	return g, nil
 }
 

@@ -49,7 +49,7 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.skillMean = slices.Clone(z)
+	c.skillMean = z
 	if c.production == nil {
 		return z, nil
 	}
@@ -57,15 +57,29 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 	if want := input.Vocabulary(len(m.Skills), m.Inputs).Shape(p.Shape); p.Shape != want || len(m.Items) != p.Shape.Items {
 		return nil, inputf("the production weights %s have shape %+v, but their vocabulary implies %+v", c.a.Stage.Inputs["production"], p.Shape, want)
 	}
-	if c.needsReplica(m) {
-		z, _, err = c.predictAsReplica(ctx, p, m, engineSpec(m))
-	} else {
-		err = c.overwriteLogits(ctx, z, p, m, engineSpec(m))
-	}
+	all, err := c.predictInParts(ctx, func(part *comparison) (found logits, err error) {
+		found.byItem, err = part.predictProduction(ctx)
+		return found, err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot test the model in production: %w", err)
 	}
-	return z, nil
+	return all.byItem, nil
+}
+
+// predictProduction returns the production model's logits, with the per-skill mean where it makes no prediction.
+func (c *comparison) predictProduction(ctx context.Context) ([]float32, error) {
+	p := c.production.weights
+	m := c.production.Model
+	if c.needsReplica(m) {
+		z, _, err := c.predictAsReplica(ctx, p, m, engineSpec(m))
+		return z, err
+	}
+	z, err := c.skillMeanLogits()
+	if err != nil {
+		return nil, err
+	}
+	return z, c.overwriteLogits(ctx, z, p, m, engineSpec(m))
 }
 
 // useStarterAsBaseline replaces the baseline's logits with those of a starter that has learned from the training answers
@@ -104,12 +118,12 @@ func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernel
 		if err != nil {
 			return err
 		}
-		logits, err := correctedLogits(e, p, t.set, train.CorrectionsOf(m, t.names, t.items))
+		found, err := correctedLogits(e, p, t.set, train.CorrectionsOf(m, t.names, t.items))
 		if err != nil {
 			return err
 		}
 		for k, position := range t.positions {
-			rest[position] = logits[k]
+			rest[position] = found[k]
 		}
 		rest = rest[t.answers:]
 		left -= len(t.positions)

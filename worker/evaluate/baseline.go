@@ -21,13 +21,8 @@ const (
 )
 
 // baselines holds the metrics of three simple predictors, which ignore model.inputs. They are fitted on the model's
-// sequences, so they depend on its history length, but that changes their AUC by less than 0.001. The measure methods
-// may run concurrently, and do nothing unless the settings enable baselines.
-type baselines struct {
-	skillMean, logistic, starter metric.Binary
-
-	sets func() plainSets // computes its result once
-}
+// sequences, so they depend on its history length, but that changes their AUC by less than 0.001.
+type baselines struct{ skillMean, logistic, starter metric.Binary }
 
 // byName returns the metrics by baseline name, or nil if the settings do not enable baselines.
 func (b *baselines) byName(c *comparison) map[string]metric.Binary {
@@ -37,20 +32,39 @@ func (b *baselines) byName(c *comparison) map[string]metric.Binary {
 	return map[string]metric.Binary{skillMean: b.skillMean, logistic: b.logistic, starter: b.starter}
 }
 
-func (b *baselines) measureSkillMean(c *comparison) (err error) {
+// addBaselines adds the parts that measure the baselines, if the settings enable them. answers is passed to plainSets.
+func (c *comparison) addBaselines(p *plan, answers *lake.PackedAnswers) *baselines {
+	b := &baselines{}
 	if !c.s.Baselines {
-		return nil
+		return b
 	}
+	sets := sync.OnceValue(func() plainSets { return c.plainSets(answers) })
+	addPart(p, costOfLogistic, &b.logistic, func() (metric.Binary, error) { return c.measureLogistic(sets()) })
+	addPart(p, costOfStarter, &b.starter, func() (metric.Binary, error) {
+		return measureLogits("starter model", starterLogits(sets().training, sets().test, len(c.data.Skills)), c.test.Right())
+	})
+	addPart(p, costOfMetrics, &b.skillMean, c.measureSkillMean)
+	return b
+}
+
+func (c *comparison) measureSkillMean() (m metric.Binary, err error) {
 	z := c.skillMean // already computed in an evaluate stage; nil in a test stage
 	if z == nil {
 		if z, err = c.skillMeanLogits(); err != nil {
-			return err
+			return m, err
 		}
 	}
-	if b.skillMean, err = metric.Compute(z, c.test.Right()); err != nil {
-		return fmt.Errorf("skill mean: %w", err)
+	return measureLogits("skill mean", z, c.test.Right())
+}
+
+func (c *comparison) measureLogistic(sets plainSets) (metric.Binary, error) {
+	c.env.Progress(wire.Progress{Message: "fitting the baselines"})
+	o := baseline.Options{Skills: len(c.data.Skills), Items: sets.items, Seed: c.s.Train.Seed}
+	m, err := baseline.Regression(sets.training, sets.test, o)
+	if err != nil {
+		return m, fmt.Errorf("logistic regression: %w", err)
 	}
-	return nil
+	return m, nil
 }
 
 // plainSets holds the training and test sequences as the logistic regression and the starter model read them.
@@ -68,36 +82,6 @@ func (c *comparison) plainSets(answers *lake.PackedAnswers) plainSets {
 		sets.addItems(answers, c.data.Window)
 	}
 	return sets
-}
-
-// newBaselines returns baselines without metrics. answers is passed to plainSets.
-func newBaselines(c *comparison, answers *lake.PackedAnswers) *baselines {
-	return &baselines{sets: sync.OnceValue(func() plainSets { return c.plainSets(answers) })}
-}
-
-func (b *baselines) measureLogistic(c *comparison) (err error) {
-	if !c.s.Baselines {
-		return nil
-	}
-	c.env.Progress(wire.Progress{Message: "fitting the baselines"})
-	sets := b.sets()
-	o := baseline.Options{Skills: len(c.data.Skills), Items: sets.items, Seed: c.s.Train.Seed}
-	if b.logistic, err = baseline.Regression(sets.training, sets.test, o); err != nil {
-		return fmt.Errorf("logistic regression: %w", err)
-	}
-	return nil
-}
-
-func (b *baselines) measureStarter(c *comparison) (err error) {
-	if !c.s.Baselines {
-		return nil
-	}
-	sets := b.sets()
-	logits := starterLogits(sets.training, sets.test, len(c.data.Skills))
-	if b.starter, err = metric.Compute(logits, sets.test.Right()); err != nil {
-		return fmt.Errorf("starter model: %w", err)
-	}
-	return nil
 }
 
 // addItems gives the sequences the items of the dataset's answers. The baselines need them even if the model does not read

@@ -1,7 +1,6 @@
 package evaluate
 
 import (
-	"fmt"
 	"slices"
 
 	"cohort/dkt"
@@ -82,16 +81,12 @@ func newLogits(set *sequence.Set) (all []float32, rows [][]float32) {
 	return all, rows
 }
 
-// addBySkill sets out.BySkill to the metrics of the candidate's predictions from skills alone, if there are such
+// addBySkill adds a part that sets out.BySkill to the metrics of the candidate's predictions from skills alone, if there are such
 // predictions.
-func (out *tested) addBySkill(c *comparison) error {
+func (out *tested) addBySkill(p *plan, c *comparison) {
 	if c.bySkill == nil {
-		return nil
+		return
 	}
-	m, err := metric.Compute(c.bySkill, c.test.Right())
-	if err != nil {
-		return fmt.Errorf("test by skill: %w", err)
-	}
-	out.BySkill = &m
-	return nil
+	out.BySkill = &metric.Binary{}
+	addPart(p, costOfMetrics, out.BySkill, func() (metric.Binary, error) { return measureLogits("test by skill", c.bySkill, c.test.Right()) })
 }

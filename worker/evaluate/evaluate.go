@@ -35,9 +35,6 @@ func inputf(format string, args ...any) error {
 	return &model.InputError{Text: fmt.Sprintf(format, args...)}
 }
 
-// resamples is the number of bootstrap samples for the confidence interval of a gain.
-const resamples = 1000
-
 // Code versions of the evaluate stage. Each constant is the first version with the feature.
 const (
 	modelKinds = 2 // the evaluation includes the logistic baseline's metrics
@@ -70,6 +67,19 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if err != nil {
 		return r, err
 	}
+	return runInTeam(ctx, env, a, func(ctx context.Context, t *team) (wire.TaskResult, error) {
+		c := &comparison{env: env, a: a, s: s, team: t, data: data, test: data.Parts[sequence.Test], productionWeights: in["production"]}
+		return c.evaluate(ctx, written)
+	})
+}
+
+// evaluate implements Evaluate once the data is loaded. written holds the settings of the job file, without tuned values.
+func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r wire.TaskResult, err error) {
+	env := c.env
+	a := c.a
+	s := c.s
+	data := c.data
+	in := a.Stage.Inputs
 	e := &wire.Evaluation{
 		ID: a.Stage.Job + "/" + a.Stage.Name, Job: a.Stage.Job, Model: s.Name, Candidate: in["weights"],
 		BaselineWeights: in["production"], Dataset: data.Set.Dataset, Shards: in["shards"], Split: s.Split, Quality: s.Quality, Gates: []wire.GateResult{},
@@ -78,7 +88,6 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if err := addEarlierFindings(ctx, env, in, e); err != nil {
 		return r, err
 	}
-	c := &comparison{env: env, a: a, s: s, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}
 	e.AgainstStarter = a.Production != nil && a.Production.Starter
 	if e.AgainstStarter {
 		c.productionWeights = "" // the starter's weights hold only settings; see useStarterAsBaseline
@@ -127,44 +136,37 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	return r, err
 }
 
-// maxEvaluationParts limits how many parts of an evaluation run at once, because each adds to the peak memory. The two
-// bootstraps take most of the time, so more would gain little.
-const maxEvaluationParts = 2
+// maxEvaluationParts limits how many parts of an evaluation run at once on a worker, because most add to the peak memory.
+const maxEvaluationParts = 4
+
+// run computes a plan with the comparison's team.
+func (c *comparison) run(ctx context.Context, p *plan) error {
+	return c.team.run(ctx, min(c.a.Task.Granted.Cores, maxEvaluationParts), p)
+}
 
 // measureAll computes the metrics on all test students and stores the predictions. It skips the steps that the stage's
 // code version does not have. answers is the result of readAnswers.
 func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.PackedAnswers, outputs map[string]string) error {
-	e, z, version := out.Evaluation, c.paired.Candidate, c.a.Stage.CodeVersion()
-	var first wire.Evaluation // separate from e, because measure appends to e.Segments concurrently
-	b := newBaselines(c, answers)
-	err := runParallel(ctx, min(c.a.Task.Granted.Cores, maxEvaluationParts),
-		func() (err error) {
-			out.Test, err = c.measure(e)
-			return err
-		},
-		func() error {
-			if version >= firsts {
-				c.measureFirstAnswers(answers, &first)
-			}
-			return nil
-		},
-		func() error { return b.measureLogistic(c) },
-		func() error { return b.measureStarter(c) },
-		func() (err error) {
-			if version >= predicted {
-				made := prediction{data: c.data, test: c.test, logits: z, answers: answers, withIDs: storesIDs(c.a.Stage)}
-				outputs[outputPredictions], err = made.store(ctx, c.env.Blobs)
-			}
-			return err
-		},
-		func() error { return out.addStudentGroups(ctx, c, z) },
-		func() error { return b.measureSkillMean(c) },
-		func() error { return out.addBySkill(c) },
-	)
-	if err != nil {
+	e := out.Evaluation
+	z := c.paired.Candidate
+	version := c.a.Stage.CodeVersion()
+	var p plan
+	c.addMetrics(&p, e, &out.Test)
+	b := c.addBaselines(&p, answers)
+	if version >= predicted {
+		made := prediction{data: c.data, test: c.test, logits: z, answers: answers, withIDs: storesIDs(c.a.Stage)}
+		made.addTo(ctx, &p, c.env.Blobs, outputs)
+	}
+	out.addStudentGroups(ctx, &p, c, z)
+	out.addBySkill(&p, c)
+	c.addGain(&p, e)
+	if version >= firsts {
+		c.addFirstAnswers(&p, answers, e)
+	}
+	if err := c.run(ctx, &p); err != nil {
 		return err
 	}
-	out.Baselines, e.Segments = b.byName(c), append(e.Segments, first.Segments...)
+	out.Baselines = b.byName(c)
 	if worst := wire.WorstCalibrated(out.StudentGroups); worst >= 0 {
 		e.WorstGroup = &out.StudentGroups[worst]
 	}
@@ -214,6 +216,7 @@ type comparison struct {
 	env  task.Env
 	a    wire.Assignment
 	s    wire.EvaluateSettings
+	team *team // nil if this task works alone
 	data *train.Corpus
 	test *sequence.Set // the test split of c.data
 	// later holds the test answers that are newer than the production model's training data. See findTimeOverlap.
@@ -225,7 +228,8 @@ type comparison struct {
 
 	bySkill   []float32 // see predictWithBySkill
 	skillMean []float32 // logits of the per-skill mean
-	questions []int8    // each predicted answer's index in metric.QuestionGroups; nil if unknown
+	// questions returns each predicted answer's index in metric.QuestionGroups, or nil if unknown. It may be nil.
+	questions func() []int8
 
 	productionWeights string      // hash of the production model's weights; if empty, the baseline is the per-skill mean
 	production        *production // nil if there is no production model
@@ -257,7 +261,7 @@ func (c *comparison) predict(ctx context.Context) error {
 		c.paired.Student[k] = at.Student
 	}
 	c.env.Progress(wire.Progress{Message: "testing"})
-	if c.paired.Candidate, c.bySkill, err = c.predictCandidate(ctx, p, m); err != nil {
+	if c.paired.Candidate, err = c.predictCandidate(ctx, p, m); err != nil {
 		return err
 	}
 	c.env.Progress(wire.Progress{Message: "testing the models to compare with"})

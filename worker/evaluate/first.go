@@ -7,55 +7,74 @@ import (
 	"cohort/dkt/metric"
 )
 
-// measureFirstAnswers measures both models on only each student's first answer to each question, and appends the result
-// to e.Segments. It appends nothing if no test student repeats a question.
-func (c *comparison) measureFirstAnswers(answers *lake.PackedAnswers, e *wire.Evaluation) {
+// addFirstAnswers adds the parts that measure both models on only each student's first answer to each question, and append the
+// result to e.Segments. It adds nothing if no test student repeats a question.
+func (c *comparison) addFirstAnswers(p *plan, answers *lake.PackedAnswers, e *wire.Evaluation) {
 	if answers == nil {
 		return
 	}
 	in, again := c.ofFirstAnswers(answers)
-	if c.a.Stage.CodeVersion() >= groups {
-		c.questions = c.groupByQuestion(answers, in)
+	hasGroups := c.a.Stage.CodeVersion() >= groups
+	if hasGroups {
+		c.questions = func() []int8 { return c.groupByQuestion(answers, in) }
 	}
 	if !again {
 		return
 	}
-	s := c.measureSegment(wire.FirstAnswers, in, "each question was answered before")
-	if s.Note == "" {
-		rights := 0
-		for k, is := range in {
-			if is {
-				rights += int(c.paired.Right[k])
-			}
-		}
-		s.AUCLow, s.AUCHigh = metric.AUCBounds(s.Candidate.AUC, rights, int(s.Candidate.Answers)-rights)
-		if c.a.Stage.CodeVersion() >= groups {
-			s.SkillMean = c.compareWithMean(in)
-		}
+	var s wire.Segment
+	addPart(p, 2*costOfMetrics, &s, func() (wire.Segment, error) { return c.measureFirstAnswers(in), nil })
+	if hasGroups {
+		c.addMeanComparison(p, in, &s)
 	}
-	e.Segments = append(e.Segments, s)
+	p.then(func() error {
+		e.Segments = append(e.Segments, s)
+		return nil
+	})
 }
 
-// compareWithMean compares the candidate with the per-skill mean on the answers k for which in[k] is true. It returns
-// nil if the bootstrap fails, for example because there are too few such answers.
-func (c *comparison) compareWithMean(in []bool) *wire.MeanComparison {
+// measureFirstAnswers measures both models on the answers k for which in[k] is true.
+func (c *comparison) measureFirstAnswers(in []bool) wire.Segment {
+	s := c.measureSegment(wire.FirstAnswers, in, "each question was answered before")
+	if s.Note != "" {
+		return s
+	}
+	rights := 0
+	for k, is := range in {
+		if is {
+			rights += int(c.paired.Right[k])
+		}
+	}
+	s.AUCLow, s.AUCHigh = metric.AUCBounds(s.Candidate.AUC, rights, int(s.Candidate.Answers)-rights)
+	return s
+}
+
+// addMeanComparison adds the parts that compare the candidate with the per-skill mean on the answers k for which in[k] is true.
+// They leave s.SkillMean nil if the bootstrap fails, for example because there are too few such answers.
+func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
 	answers := make([]int32, 0, len(in))
 	for k, is := range in {
 		if is {
 			answers = append(answers, int32(k))
 		}
 	}
-	p := c.paired
-	p.Baseline = c.skillMean
-	p = p.Part(answers)
-	gain, err := p.Bootstrap(c.s.Train.Seed, resamples)
-	if err != nil {
-		c.env.Logger.Warn("first answers are not compared with the mean of each skill", "reason", err)
+	all := c.paired
+	all.Baseline = c.skillMean
+	var auc float64
+	addPart(p, costOfMetrics, &auc, func() (float64, error) {
+		m, _ := metric.Part(all.Baseline, all.Right, in) // if it fails, so does the bootstrap
+		return m.AUC, nil
+	})
+	fraction := float64(len(answers)) / float64(len(in))
+	addBootstrap(p, func() metric.Paired { return all.Part(answers) }, fraction, c.s.Train.Seed, func(gain metric.Gain, err error) error {
+		switch {
+		case s.Note != "":
+		case err != nil:
+			c.env.Logger.Warn("first answers are not compared with the mean of each skill", "reason", err)
+		default:
+			s.SkillMean = &wire.MeanComparison{AUC: auc, Gain: gain.Gain, GainLow: gain.Low, GainHigh: gain.High}
+		}
 		return nil
-	}
-	m := &wire.MeanComparison{Gain: gain.Gain, GainLow: gain.Low, GainHigh: gain.High}
-	m.AUC, _ = metric.AUC(p.Baseline, p.Right) // cannot fail, because the bootstrap succeeded
-	return m
+	})
 }
 
 // ofFirstAnswers returns a flag for each predicted answer, which is true if the student had not answered that question

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/worker/task"
 )
@@ -41,16 +42,27 @@ func TestFirstAnswersAreComparedWithTheMeanOfEachSkill(t *testing.T) {
 		c.paired.Baseline = append(c.paired.Baseline, 0)
 		c.paired.Right, c.paired.Student = append(c.paired.Right, right), append(c.paired.Student, int32(k/20))
 	}
-	if m := c.compareWithMean(first); m == nil || m.AUC <= 0.6 || m.Gain != 0 || m.GainLow != 0 || m.GainHigh != 0 {
+	if m := compareWithMean(t, c, first); m == nil || m.AUC <= 0.6 || m.Gain != 0 || m.GainLow != 0 || m.GainHigh != 0 {
 		t.Errorf("it knows the skills alone: %+v", m)
 	}
 	for k, right := range c.paired.Right {
 		c.paired.Candidate[k] += float32(right)
 	}
-	if m := c.compareWithMean(first); m == nil || m.GainLow <= 0 {
+	if m := compareWithMean(t, c, first); m == nil || m.GainLow <= 0 {
 		t.Errorf("it knows more than the skills: %+v", m)
 	}
-	if m := c.compareWithMean(again); m != nil {
+	if m := compareWithMean(t, c, again); m != nil {
 		t.Errorf("all answers are right, and yet compared: %+v", m)
 	}
+}
+
+func compareWithMean(t *testing.T, c *comparison, in []bool) *wire.MeanComparison {
+	t.Helper()
+	var p plan
+	var s wire.Segment
+	c.addMeanComparison(&p, in, &s)
+	if err := c.run(t.Context(), &p); err != nil {
+		t.Fatal(err)
+	}
+	return s.SkillMean
 }

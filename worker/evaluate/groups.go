@@ -1,6 +1,8 @@
 package evaluate
 
 import (
+	"sync"
+
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -9,15 +11,27 @@ import (
 	"cohort/kernels"
 )
 
-// measureGroups measures both models on groups of the predicted answers.
-func (c *comparison) measureGroups() *wire.AnswerGroups {
-	earlier, pauses := c.groupByHistory()
-	g := &wire.AnswerGroups{EarlierAnswers: c.measureEach(metric.EarlierGroups(), earlier)}
+// addGroups adds the parts that measure both models on groups of the predicted answers.
+func (c *comparison) addGroups(p *plan) *wire.AnswerGroups {
+	g := &wire.AnswerGroups{}
+	byHistory := sync.OnceValues(c.groupByHistory)
+	addPart(p, costOfGroups, &g.EarlierAnswers, func() ([]wire.GroupMeasures, error) {
+		earlier, _ := byHistory()
+		return c.measureEach(metric.EarlierGroups(), earlier), nil
+	})
 	if c.data.Clocks != kernels.NoClock {
-		g.Pause = c.measureEach(metric.PauseGroups(), pauses)
+		addPart(p, costOfGroups, &g.Pause, func() ([]wire.GroupMeasures, error) {
+			_, pauses := byHistory()
+			return c.measureEach(metric.PauseGroups(), pauses), nil
+		})
 	}
 	if c.questions != nil {
-		g.Question = c.measureEach(metric.QuestionGroups(), c.questions)
+		addPart(p, costOfGroups, &g.Question, func() (list []wire.GroupMeasures, _ error) {
+			if questions := c.questions(); questions != nil {
+				list = c.measureEach(metric.QuestionGroups(), questions)
+			}
+			return list, nil
+		})
 	}
 	return g
 }

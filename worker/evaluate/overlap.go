@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/worker/train"
 )
@@ -138,15 +139,18 @@ func (c *comparison) compareUnseen(
 	if err != nil || data.Tested.Len() < minCompared || !enoughForAUC(data.Parts[sequence.Test].WithoutSimultaneous().Right()) {
 		return c, err
 	}
-	part := &comparison{env: c.env, a: c.a, s: c.s, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}
+	part := &comparison{env: c.env, a: c.a, s: c.s, team: c.team, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}
 	if err := part.predict(ctx); err != nil {
 		return nil, err
 	}
 	var found wire.Evaluation
-	if _, err := part.measure(&found); err != nil {
+	var p plan
+	part.addMetrics(&p, &found, &metric.Binary{})
+	part.addGain(&p, &found)
+	part.addFirstAnswers(&p, answers, &found)
+	if err := part.run(ctx, &p); err != nil {
 		return nil, err
 	}
-	part.measureFirstAnswers(answers, &found)
 	if k := slices.IndexFunc(e.Segments, func(s wire.Segment) bool { return s.Name == wire.FirstAnswers }); k >= 0 {
 		e.Overlap.FirstAnswers = &e.Segments[k]
 	}

@@ -46,6 +46,16 @@ func readAnswers(ctx context.Context, env task.Env, data *train.Corpus) (*lake.P
 	return answers, nil
 }
 
+// addTo adds a part that stores the predictions, and names them in outputs.
+func (p *prediction) addTo(ctx context.Context, to *plan, b lake.Blobs, outputs map[string]string) {
+	var hash string
+	addPart(to, costOfPredictions, &hash, func() (string, error) { return p.store(ctx, b) })
+	to.then(func() error {
+		outputs[outputPredictions] = hash
+		return nil
+	})
+}
+
 // store stores the per-answer predictions, and returns the file's hash.
 func (p *prediction) store(ctx context.Context, b lake.Blobs) (hash string, err error) {
 	known, items, err := p.knownAnswers()

@@ -12,16 +12,19 @@ import (
 
 // storeReport stores the evaluation together with both models' curves.
 func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation, studentGroups []wire.StudentGroup) error {
-	p, out := c.paired, wire.EvaluationReport{Evaluation: e}
+	out := wire.EvaluationReport{Evaluation: e}
 	out.StudentGroups = studentGroups
-	out.Calibration.Candidate = calibrationTable(p.Candidate, p.Right)
-	out.Calibration.Baseline = calibrationTable(p.Baseline, p.Right)
-	if c.a.Stage.CodeVersion() >= curves {
-		out.ROC = &wire.ROCCurves{Candidate: rocCurve(p.Candidate, p.Right), Baseline: rocCurve(p.Baseline, p.Right)}
-		out.Skills, out.SkillsLeftOut = c.measureSkills()
-	}
+	var p plan
 	if c.a.Stage.CodeVersion() >= groups {
-		out.Groups = c.measureGroups()
+		out.Groups = c.addGroups(&p)
+	}
+	if c.a.Stage.CodeVersion() >= curves {
+		c.addCurves(&p, &out)
+	}
+	c.addCalibration(&p, &out.Calibration.Candidate, c.paired.Candidate)
+	c.addCalibration(&p, &out.Calibration.Baseline, c.paired.Baseline)
+	if err := c.run(ctx, &p); err != nil {
+		return err
 	}
 	text, err := json.Marshal(out)
 	if err != nil {
@@ -31,6 +34,27 @@ func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation, studen
 		return fmt.Errorf("store evaluation: %w", err)
 	}
 	return nil
+}
+
+// addCurves adds the parts that compute the ROC curves and the metrics of each skill.
+func (c *comparison) addCurves(p *plan, out *wire.EvaluationReport) {
+	var bySkill wire.EvaluationReport
+	addPart(p, costOfGroups, &bySkill, func() (r wire.EvaluationReport, _ error) {
+		r.Skills, r.SkillsLeftOut = c.measureSkills()
+		return r, nil
+	})
+	p.then(func() error {
+		out.Skills = bySkill.Skills
+		out.SkillsLeftOut = bySkill.SkillsLeftOut
+		return nil
+	})
+	out.ROC = &wire.ROCCurves{}
+	addPart(p, costOfMetrics, &out.ROC.Candidate, func() ([]wire.ROCPoint, error) { return rocCurve(c.paired.Candidate, c.paired.Right), nil })
+	addPart(p, costOfMetrics, &out.ROC.Baseline, func() ([]wire.ROCPoint, error) { return rocCurve(c.paired.Baseline, c.paired.Right), nil })
+}
+
+func (c *comparison) addCalibration(p *plan, table *[]wire.CalibrationBin, z []float32) {
+	addPart(p, costOfMetrics/3, table, func() ([]wire.CalibrationBin, error) { return calibrationTable(z, c.paired.Right), nil })
 }
 
 func calibrationTable(z []float32, right []uint8) []wire.CalibrationBin {

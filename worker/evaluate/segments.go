@@ -17,37 +17,42 @@ const (
 	rareShare  = 0.05 // the rare skills together have at most this fraction of the test answers
 )
 
-// measure adds both models' metrics to e, overall and by segment. It returns the candidate's overall metrics.
-func (c *comparison) measure(e *wire.Evaluation) (metric.Binary, error) {
-	p := c.paired
-	candidate, err := metric.Compute(p.Candidate, p.Right)
-	if err != nil {
-		return candidate, fmt.Errorf("test: %w", err)
-	}
-	baseline, err := metric.Compute(p.Baseline, p.Right)
-	if err != nil {
-		return candidate, fmt.Errorf("cannot compute the baseline's test metrics: %w", err)
-	}
-	e.Of, e.Against = wire.Measures(candidate), wire.Measures(baseline)
-	gain, err := p.Bootstrap(c.s.Train.Seed, resamples)
-	switch {
-	case errors.Is(err, metric.ErrFewResamples):
-		c.env.Logger.Warn("cannot compute a confidence interval for the gain, so the gain may be due to chance", "reason", err)
-	case err != nil:
-		return candidate, fmt.Errorf("compare: %w", err)
-	}
-	e.Gain, e.GainLow, e.GainHigh = gain.Gain, gain.Low, gain.High
-	for _, part := range []struct {
-		name string
-		in   []bool
-		none string
-	}{
-		{"new students", c.ofNewStudents(), fmt.Sprintf("no answer is among a student's first %d", newAnswers)},
-		{"rare skills", c.ofRareSkills(), fmt.Sprintf("no skill has less than %g %% of the test answers", 100*rareShare)},
-	} {
-		e.Segments = append(e.Segments, c.measureSegment(part.name, part.in, part.none))
-	}
-	return candidate, nil
+// addMetrics adds the parts that measure both models, overall and by segment. They fill e and candidate.
+func (c *comparison) addMetrics(p *plan, e *wire.Evaluation, candidate *metric.Binary) {
+	var baseline metric.Binary
+	var newStudents, rareSkills wire.Segment
+	addPart(p, costOfMetrics, candidate, func() (metric.Binary, error) { return measureLogits("test", c.paired.Candidate, c.paired.Right) })
+	addPart(p, costOfMetrics, &baseline, func() (metric.Binary, error) {
+		return measureLogits("cannot compute the baseline's test metrics", c.paired.Baseline, c.paired.Right)
+	})
+	addPart(p, costOfMetrics, &newStudents, func() (wire.Segment, error) {
+		return c.measureSegment("new students", c.ofNewStudents(), fmt.Sprintf("no answer is among a student's first %d", newAnswers)), nil
+	})
+	addPart(p, costOfMetrics, &rareSkills, func() (wire.Segment, error) {
+		return c.measureSegment("rare skills", c.ofRareSkills(), fmt.Sprintf("no skill has less than %g %% of the test answers", 100*rareShare)), nil
+	})
+	p.then(func() error {
+		e.Of = wire.Measures(*candidate)
+		e.Against = wire.Measures(baseline)
+		e.Segments = append(e.Segments, newStudents, rareSkills)
+		return nil
+	})
+}
+
+// addGain adds the parts that set the candidate's gain over the baseline in e.
+func (c *comparison) addGain(p *plan, e *wire.Evaluation) {
+	addBootstrap(p, func() metric.Paired { return c.paired }, 1, c.s.Train.Seed, func(gain metric.Gain, err error) error {
+		switch {
+		case errors.Is(err, metric.ErrFewResamples):
+			c.env.Logger.Warn("cannot compute a confidence interval for the gain, so the gain may be due to chance", "reason", err)
+		case err != nil:
+			return fmt.Errorf("compare: %w", err)
+		}
+		e.Gain = gain.Gain
+		e.GainLow = gain.Low
+		e.GainHigh = gain.High
+		return nil
+	})
 }
 
 // measureSegment measures both models on the answers k for which in[k] is true. If that is not possible, the segment's

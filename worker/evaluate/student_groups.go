@@ -152,11 +152,13 @@ func (m groupMeter) measure(g *wire.StudentGroup, students []string) error {
 	return nil
 }
 
-// addStudentGroups measures the candidate's logits z on each group of test students. It does nothing in a
+// addStudentGroups adds a part that measures the candidate's logits z on each group of test students. It does nothing in a
 // cross-validation fold.
-func (out *tested) addStudentGroups(ctx context.Context, c *comparison, z []float32) (err error) {
-	if c.s.Split.Folds == 0 {
-		out.StudentGroups, err = measureStudentGroups(ctx, c.env.Blobs, c.data.Set.Dataset, c.test, z, c.s.Train.Seed)
+func (out *tested) addStudentGroups(ctx context.Context, p *plan, c *comparison, z []float32) {
+	if c.s.Split.Folds > 0 {
+		return
 	}
-	return err
+	addPart(p, costOfGroups, &out.StudentGroups, func() ([]wire.StudentGroup, error) {
+		return measureStudentGroups(ctx, c.env.Blobs, c.data.Set.Dataset, c.test, z, c.s.Train.Seed)
+	})
 }

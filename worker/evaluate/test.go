@@ -61,61 +61,84 @@ func Test(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResu
 	if err != nil {
 		return r, err
 	}
-	env.Progress(wire.Progress{Message: "testing"})
-	out, set := newTested(data), data.Parts[sequence.Test]
-	c := &comparison{env: env, a: a, s: wire.EvaluateSettings{TestSettings: s}, data: data, test: set, simultaneous: train.PredictsSimultaneous(p.Shape)}
-	var z []float32
-	if z, c.bySkill, err = c.predictCandidate(ctx, p, m); err != nil {
+	return runInTeam(ctx, env, a, func(ctx context.Context, t *team) (wire.TaskResult, error) {
+		c := &comparison{
+			env: env, a: a, s: wire.EvaluateSettings{TestSettings: s}, team: t, data: data, test: data.Parts[sequence.Test],
+			simultaneous: train.PredictsSimultaneous(p.Shape),
+		}
+		return c.runTest(ctx, p, m, written)
+	})
+}
+
+// runTest implements Test once the data and the weights are loaded. written holds the settings of the job file, without tuned
+// values.
+func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m checkpoint.Model, written wire.TestSettings) (r wire.TaskResult, err error) {
+	c.env.Progress(wire.Progress{Message: "testing"})
+	z, err := c.predictCandidate(ctx, weights, m)
+	if err != nil {
 		return r, err
 	}
-	made := prediction{data: data, test: set, logits: z, fold: s.Split.Fold, withIDs: storesIDs(a.Stage)}
-	storesPredictions := a.Stage.CodeVersion() >= testPredictions
-	if data.ItemNames == nil && (s.Baselines || storesPredictions) {
-		if made.answers, err = readAnswers(ctx, env, data); err != nil {
+	made := prediction{data: c.data, test: c.test, logits: z, fold: c.s.Split.Fold, withIDs: storesIDs(c.a.Stage)}
+	storesPredictions := c.a.Stage.CodeVersion() >= testPredictions
+	if c.data.ItemNames == nil && (c.s.Baselines || storesPredictions) {
+		if made.answers, err = readAnswers(ctx, c.env, c.data); err != nil {
 			return r, err
 		}
 	}
+	out := newTested(c.data)
 	r.Outputs = map[string]string{}
-	b := newBaselines(c, made.answers)
-	err = runParallel(ctx, a.Task.Granted.Cores,
-		func() error { return out.addTest(c, z) },
-		func() error { return b.measureLogistic(c) },
-		func() error { return b.measureStarter(c) },
-		func() (err error) {
-			if storesPredictions {
-				r.Outputs[outputPredictions], err = made.store(ctx, env.Blobs)
-			}
-			return err
-		},
-		func() error { return out.addStudentGroups(ctx, c, z) },
-		func() error { return b.measureSkillMean(c) },
-		func() error { return out.addBySkill(c) },
-	)
-	if err != nil {
+	var p plan
+	out.addTest(&p, c, z)
+	b := c.addBaselines(&p, made.answers)
+	if storesPredictions {
+		made.addTo(ctx, &p, c.env.Blobs, r.Outputs)
+	}
+	out.addStudentGroups(ctx, &p, c, z)
+	out.addBySkill(&p, c)
+	if err := c.run(ctx, &p); err != nil {
 		return r, err
 	}
 	out.Baselines = b.byName(c)
 	if err := out.addDiagnosis(ctx, c, written); err != nil {
 		return r, err
 	}
-	if r.Result, err = json.Marshal(out); err == nil && s.Split.Folds > 0 { // the cross stage collects the folds' results
-		r.Outputs["test"], err = lake.Write(ctx, env.Blobs, r.Result)
+	if r.Result, err = json.Marshal(out); err == nil && c.s.Split.Folds > 0 { // the cross stage collects the folds' results
+		r.Outputs["test"], err = lake.Write(ctx, c.env.Blobs, r.Result)
 	}
 	return r, err
 }
 
-// addTest measures the candidate's logits for the test answers.
-func (out *tested) addTest(c *comparison, z []float32) (err error) {
-	if out.Test, err = metric.Compute(z, c.test.Right()); err != nil {
-		return fmt.Errorf("test: %w", err)
-	}
-	c.env.Logger.Info("tested", "auc", out.Test.AUC, "accuracy", out.Test.Accuracy, "f1", out.Test.F1,
-		"log_loss", out.Test.LogLoss, "answers", out.Test.Answers)
-	return nil
+// addTest adds the measurement of the candidate's logits for the test answers.
+func (out *tested) addTest(p *plan, c *comparison, z []float32) {
+	addPart(p, costOfMetrics, &out.Test, func() (metric.Binary, error) { return measureLogits("test", z, c.test.Right()) })
+	p.then(func() error {
+		c.env.Logger.Info("tested", "auc", out.Test.AUC, "accuracy", out.Test.Accuracy, "f1", out.Test.F1,
+			"log_loss", out.Test.LogLoss, "answers", out.Test.Answers)
+		return nil
+	})
 }
 
-// predictCandidate returns the candidate's logits for the test answers, with and without items (see predictWithBySkill).
-func (c *comparison) predictCandidate(ctx context.Context, p *kernels.Params, m checkpoint.Model) (z, bySkill []float32, err error) {
+// measureLogits is metric.Compute with an error that begins with the given text.
+func measureLogits(what string, z []float32, right []uint8) (metric.Binary, error) {
+	m, err := metric.Compute(z, right)
+	if err != nil {
+		return m, fmt.Errorf("%s: %w", what, err)
+	}
+	return m, nil
+}
+
+// predictCandidate returns the candidate's logits for the test answers, and sets c.bySkill.
+func (c *comparison) predictCandidate(ctx context.Context, p *kernels.Params, m checkpoint.Model) ([]float32, error) {
+	all, err := c.predictInParts(ctx, func(part *comparison) (found logits, err error) {
+		found.byItem, found.bySkill, err = part.predictAlone(ctx, p, m)
+		return found, err
+	})
+	c.bySkill = all.bySkill
+	return all.byItem, err
+}
+
+// predictAlone returns the candidate's logits for the test answers, with and without items (see predictWithBySkill).
+func (c *comparison) predictAlone(ctx context.Context, p *kernels.Params, m checkpoint.Model) (z, bySkill []float32, err error) {
 	if c.needsReplica(m) {
 		return c.predictAsReplica(ctx, p, m, c.s.Model)
 	}

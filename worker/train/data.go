@@ -128,8 +128,17 @@ func (c *Corpus) Asked(h dataplane.History, window int, simultaneous bool) []uin
 
 // WithTested returns a copy of the corpus whose test part has only the given students.
 func (c *Corpus) WithTested(students map[string]bool) (*Corpus, error) {
+	return c.withTested(c.Tested.Select(func(k int) bool { return students[c.Tested.Student(k)] }))
+}
+
+// WithTestedRange is like WithTested for the students [from, to) of Tested.
+func (c *Corpus) WithTestedRange(from, to int) (*Corpus, error) {
+	return c.withTested(c.Tested.Slice(from, to))
+}
+
+func (c *Corpus) withTested(histories *packed.Histories) (*Corpus, error) {
 	part := *c
-	part.Tested = c.Tested.Select(func(k int) bool { return students[c.Tested.Student(k)] })
+	part.Tested = histories
 	var err error
 	if part.Parts[sequence.Test], err = sequence.CutPacked(part.Tested, c.testCut); err != nil {
 		return nil, fmt.Errorf("cut windows: %w", err)

@@ -37,11 +37,7 @@ func (t *tx) putStages(job string, stages []wire.Stage) *wire.Error {
 		s.Code = t.codeVersion(&s)
 		s.CreateIndex = t.index
 		t.resetStage(&s, nil)
-		for k := range s.Tasks {
-			task := wire.Task{ID: TaskID(job, s.Name, k), Job: job, Stage: s.Name, Index: k, Status: wire.Pending}
-			task.CreateIndex, task.ModifyIndex = t.index, t.index
-			t.put(tableTasks, &task)
-		}
+		t.putTasks(&s, 0, s.Tasks)
 		if s.Waits == 0 {
 			ready = append(ready, s.Name)
 		}
@@ -89,6 +85,7 @@ func (t *tx) makeReady(job, name string) {
 	s.Waits = 0
 	keyed := t.resolveInputs(&s)
 	t.prepareScoring(&s)
+	t.divideIfLarge(&s)
 	if s.Version > 0 && !readsSource(&s) {
 		s.Key = resultKey(&s, keyed)
 	}

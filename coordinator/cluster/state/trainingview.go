@@ -10,7 +10,8 @@ import (
 func (v *View) trainingView(w *Watch, stages []*wire.Stage) *wire.TrainingView {
 	var stage *wire.Stage
 	for _, s := range stages {
-		if s.Run == jobfile.Elastic && s.Of == "" && s.Round > 0 && (stage == nil || stage.Status != wire.Running) {
+		trains := s.Run == jobfile.Elastic && s.MaxTasks == 0
+		if trains && s.Of == "" && s.Round > 0 && (stage == nil || stage.Status != wire.Running) {
 			stage = s
 		}
 	}

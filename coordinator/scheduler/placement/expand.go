@@ -33,15 +33,33 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if err != nil {
 		return nil, err
 	}
+	divideEvaluations(stages, spec, run.Level)
 	size := spec.SearchSize()
 	for _, s := range stages {
-		size.AddStage(s.Tasks, len(s.After))
+		size.AddStage(max(s.Tasks, s.MaxTasks), len(s.After))
 	}
 	if err := size.Check(); err != nil {
 		return nil, err
 	}
 	return stages, nil
 }
+
+// divideEvaluations lets the test of a large log use as many workers as the training. The folds of a cross-validation already run
+// side by side.
+func divideEvaluations(stages []wire.Stage, spec jobfile.Spec, level int) {
+	if level < wire.LevelDividedEvaluation || spec.Train.Workers.Max < 2 {
+		return
+	}
+	for k := range stages {
+		s := &stages[k]
+		if s.Of == "" && (s.Kind == stagekind.Test || s.Kind == stagekind.Evaluate) {
+			s.MaxTasks = min(spec.Train.Workers.Max, maxEvaluationTasks)
+		}
+	}
+}
+
+// maxEvaluationTasks limits the workers of an evaluation. More would only wait for the logistic baseline, which is sequential.
+const maxEvaluationTasks = 8
 
 // expandKind returns the stages for the job's kind, if the cluster's feature level supports the job.
 func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {

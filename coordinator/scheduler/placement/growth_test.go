@@ -123,3 +123,24 @@ func TestSubmit_MarksAStageThatGrowsAlways(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitGrowth_TriesFewerGPUsAlthoughTheyMostlyCompute(t *testing.T) {
+	step := func(members float64) (total, compute float64) { return 10 + members/2, 10 } // launches take the same time for any share
+	for name, c := range map[string]struct {
+		gpu, minTasks int
+		sizes         []int
+	}{"GPUs": {100, 1, []int{8, 4, 2, 1}}, "GPUs with a minimum": {100, 3, []int{8, 4, 3}}, "CPUs": {0, 1, []int{8}}} {
+		t.Run(name, func(t *testing.T) {
+			r := &roundTest{newCluster(t), map[string]placement.PendingRequest{}, placement.Rounds{}}
+			for k := range 8 {
+				r.gpuNode(string(rune('a'+k)), 2, 1)
+			}
+			s := elastic(c.minTasks, 8)
+			s.GPU = c.gpu
+			r.submit("j", 0, s)
+			g := &growthTest{r, placement.Growth{}, step, func(string) int { return 1 }}
+			sizes, _ := g.settle()
+			g.expect("sizes", c.sizes, sizes)
+		})
+	}
+}

@@ -170,6 +170,7 @@ func (r *retraining) build(quality string) error {
 	b.addAfter(r.registerStage(inputs), after...)
 	b.addPromotion(spec, wire.PromoteSettings{AfterErasure: spec.Gates.Starter})
 	b.addItemReport(spec, r.level, r.old.Remaining.Dataset)
+	divideEvaluations(b.stages, spec, r.level)
 	for k := range b.stages {
 		if s := &b.stages[k]; stagekind.Of(s.Kind).Reusable {
 			s.Version = r.run.version(s.Kind)

@@ -1,0 +1,100 @@
+package evaluate
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+	"cohort/worker/collective"
+	"cohort/worker/task"
+	"cohort/worker/train"
+)
+
+// errReplaced ends a member's work in a round that a newer round has replaced.
+var errReplaced = errors.New("another round follows")
+
+// teamWork is the work of a task after it has loaded its data. It may be called again from the start.
+type teamWork func(ctx context.Context, t *team) (wire.TaskResult, error)
+
+// runInTeam does the work together with the other tasks of an elastic stage, in successive rounds until it succeeds. A task of
+// any other stage works alone.
+func runInTeam(ctx context.Context, env task.Env, a wire.Assignment, work teamWork) (wire.TaskResult, error) {
+	if a.Stage.Run != jobfile.Elastic {
+		return work(ctx, nil)
+	}
+	t := &team{maxSize: a.Stage.Tasks}
+	var request wire.RoundRequest // its Round is the latest round that this task has taken part in
+	for {
+		round, err := awaitRound(ctx, env, a.Task, request)
+		if err != nil {
+			return wire.TaskResult{}, err
+		}
+		result, hasJoined, err := workInRound(ctx, env, round, round.Rank(a.Task.ID), t, work)
+		request = wire.RoundRequest{Round: round.Number, Steps: t.plans}
+		lost, isLost := errors.AsType[*collective.PeerLostError](err)
+		if isLost && !hasJoined {
+			request.Accused = lost.Task
+		}
+		canContinue := isLost || errors.Is(err, errReplaced) || errors.Is(err, collective.ErrStale)
+		if !canContinue || ctx.Err() != nil {
+			return result, err
+		}
+		env.Logger.Info("the evaluation continues in another round", "round", round.Number, "reason", err)
+	}
+}
+
+// awaitRound returns the first round after last.Round that includes the task, and requests one until then. It returns a
+// *train.RecalledError if the task is recalled.
+func awaitRound(ctx context.Context, env task.Env, own wire.Task, last wire.RoundRequest) (wire.Round, error) {
+	defer env.RequestRound(nil)
+	for {
+		round, recalled, changed := env.Updates.Latest()
+		rank := round.Rank(own.ID)
+		isMember := rank >= 0 && round.Members[rank].Token == own.Token
+		if isMember && round.Number > last.Round {
+			return round, nil
+		}
+		if !isMember && recalled != "" {
+			return round, &train.RecalledError{Reason: recalled}
+		}
+		request := wire.RoundRequest{Round: round.Number}
+		if round.Number == last.Round {
+			request = last
+		}
+		env.RequestRound(&request)
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return round, ctx.Err()
+		}
+	}
+}
+
+// workInRound connects to the members of a round, and does the work until it is done or the round ends.
+func workInRound(
+	ctx context.Context, env task.Env, round wire.Round, rank int, t *team, work teamWork,
+) (result wire.TaskResult, hasJoined bool, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+	watching.Go(func() {
+		if env.Updates.AwaitRoundAfter(ctx, round.Number) {
+			cancel(errReplaced)
+		}
+	})
+	t.plans = 0
+	group, err := collective.Join(ctx, collective.Config{Round: round, Rank: rank, Hub: env.Hub, Dial: env.Dial, Timings: env.Timings, Logger: env.Logger})
+	hasJoined = err == nil
+	if hasJoined {
+		defer group.Close() //nolint:errcheck // it always returns nil
+		t.beginRound(group, rank, len(round.Members))
+		result, err = work(ctx, t)
+	}
+	if err != nil && errors.Is(context.Cause(ctx), errReplaced) {
+		err = errReplaced
+	}
+	return result, hasJoined, err
+}

@@ -1,0 +1,167 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"cohort/dkt"
+)
+
+// team computes plans together with the other members of a round. A nil team computes them alone.
+//
+// A member keeps the encoded results of all parts. After a change of round, the evaluation starts again from its first plan, and
+// the members compute only the parts that none of them has.
+type team struct {
+	reducer    dkt.Reducer
+	rank, size int
+	maxSize    int        // the stage's number of tasks
+	results    [][][]byte // by plan and part; nil if this member lacks the result
+	plans      int        // number of plans that the team has completed in this round
+}
+
+// beginRound makes the team continue with other members.
+func (t *team) beginRound(r dkt.Reducer, rank, size int) {
+	t.reducer = r
+	t.rank = rank
+	t.size = size
+	t.plans = 0
+}
+
+// run sets the results of all parts of a plan, and finishes it. This member computes up to the given number of parts at once.
+func (t *team) run(ctx context.Context, cores int, p *plan) error {
+	var err error
+	if t == nil {
+		err = computeAlone(ctx, cores, p.parts)
+	} else {
+		err = t.share(ctx, cores, p.parts)
+	}
+	for _, finish := range p.finishes {
+		if err == nil {
+			err = finish()
+		}
+	}
+	return err
+}
+
+func computeAlone(ctx context.Context, cores int, parts []part) error {
+	functions := make([]func() error, len(parts))
+	for k := range parts {
+		functions[k] = parts[k].compute
+	}
+	return runParallel(ctx, cores, functions...)
+}
+
+// share computes this member's parts, and exchanges the results with the other members.
+func (t *team) share(ctx context.Context, cores int, parts []part) error {
+	if len(t.results) == t.plans {
+		t.results = append(t.results, make([][]byte, len(parts)))
+	}
+	results := t.results[t.plans]
+	holders, err := t.findHolders(ctx, results)
+	if err != nil {
+		return err
+	}
+	senders := assignParts(parts, holders, t.size)
+	var own []func() error
+	for k, p := range parts {
+		if senders[k] == t.rank && results[k] == nil {
+			own = append(own, func() (err error) {
+				if err = p.compute(); err == nil {
+					results[k], err = p.encode()
+				}
+				return err
+			})
+		}
+	}
+	if err := runParallel(ctx, cores, own...); err != nil {
+		return err
+	}
+	for k, p := range parts {
+		if len(holders[k]) < t.size {
+			received, err := t.broadcast(ctx, senders[k], results[k])
+			if err != nil {
+				return err
+			}
+			results[k] = received
+		}
+		if err := p.decode(results[k]); err != nil {
+			return fmt.Errorf("decode the result of another worker: %w", err)
+		}
+	}
+	t.plans++
+	return nil
+}
+
+// sum adds a vector up across the members.
+func (t *team) sum(ctx context.Context, v []int64) error {
+	return t.reducer.Reduce(ctx, 0, uint32(t.plans), v)
+}
+
+// findHolders returns the ranks of the members that have the result of each part.
+func (t *team) findHolders(ctx context.Context, results [][]byte) ([][]int, error) {
+	has := make([]int64, len(results)*t.size)
+	for k := range results {
+		if results[k] != nil {
+			has[k*t.size+t.rank] = 1
+		}
+	}
+	if err := t.sum(ctx, has); err != nil {
+		return nil, err
+	}
+	holders := make([][]int, len(results))
+	for at, flag := range has {
+		if flag != 0 {
+			holders[at/t.size] = append(holders[at/t.size], at%t.size)
+		}
+	}
+	return holders, nil
+}
+
+// assignParts returns the rank that sends each part's result. That is a member that has the result already, if there is one. The
+// other parts go to the member with the least work, most costly part first.
+func assignParts(parts []part, holders [][]int, members int) []int {
+	senders := make([]int, len(parts))
+	var missing []int
+	for k := range parts {
+		if len(holders[k]) > 0 {
+			senders[k] = holders[k][0]
+		} else {
+			missing = append(missing, k)
+		}
+	}
+	slices.SortStableFunc(missing, func(a, b int) int { return cmp.Compare(parts[b].cost, parts[a].cost) })
+	work := make([]int, members)
+	for _, k := range missing {
+		senders[k] = slices.Index(work, slices.Min(work))
+		work[senders[k]] += parts[k].cost
+	}
+	return senders
+}
+
+// broadcast returns the data of the sender on every member. The other members contribute zeros to a sum, which the protocol
+// does not transmit. Each element carries 4 bytes, as a signed number, because the protocol sends such elements as 32 bits.
+func (t *team) broadcast(ctx context.Context, sender int, data []byte) ([]byte, error) {
+	if sender != t.rank {
+		data = nil
+	}
+	size := []int64{int64(len(data))}
+	if err := t.sum(ctx, size); err != nil {
+		return nil, err
+	}
+	words := make([]int64, (size[0]+3)/4)
+	padded := make([]byte, 4*len(words))
+	copy(padded, data)
+	for k := range words {
+		words[k] = int64(int32(binary.LittleEndian.Uint32(padded[4*k:])))
+	}
+	if err := t.sum(ctx, words); err != nil {
+		return nil, err
+	}
+	for k, word := range words {
+		binary.LittleEndian.PutUint32(padded[4*k:], uint32(word))
+	}
+	return padded[:size[0]], nil
+}
