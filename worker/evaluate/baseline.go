@@ -10,7 +10,7 @@ import (
 	"cohort/dkt/baseline"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
-	"cohort/worker/train"
+	"cohort/kernels"
 )
 
 // Names of the baselines in results.
@@ -21,13 +21,8 @@ const (
 )
 
 // baselines holds the metrics of three simple predictors, which ignore model.inputs. They are fitted on the model's
-// sequences, so they depend on its history length, but that changes their AUC by less than 0.001. The measure methods
-// may run concurrently, and do nothing unless the settings enable baselines.
-type baselines struct {
-	skillMean, logistic, starter metric.Binary
-
-	sets func() plainSets // computes its result once
-}
+// sequences, so they depend on its history length, but that changes their AUC by less than 0.001.
+type baselines struct{ skillMean, logistic, starter metric.Binary }
 
 // byName returns the metrics by baseline name, or nil if the settings do not enable baselines.
 func (b *baselines) byName(c *comparison) map[string]metric.Binary {
@@ -37,20 +32,39 @@ func (b *baselines) byName(c *comparison) map[string]metric.Binary {
 	return map[string]metric.Binary{skillMean: b.skillMean, logistic: b.logistic, starter: b.starter}
 }
 
-func (b *baselines) measureSkillMean(c *comparison) (err error) {
+// addBaselines adds the parts that measure the baselines, if the settings enable them. answers is passed to plainSets.
+func (c *comparison) addBaselines(p *plan, answers *lake.PackedAnswers) *baselines {
+	b := &baselines{}
 	if !c.s.Baselines {
-		return nil
+		return b
 	}
+	sets := sync.OnceValue(func() plainSets { return c.plainSets(answers) })
+	addPart(p, costOfLogistic, &b.logistic, func() (metric.Binary, error) { return c.measureLogistic(sets()) })
+	addPart(p, costOfStarter, &b.starter, func() (metric.Binary, error) {
+		return measureLogits("starter model", starterLogits(sets().training, sets().test, len(c.data.Skills)), c.test.Right())
+	})
+	addPart(p, costOfMetrics, &b.skillMean, c.measureSkillMean)
+	return b
+}
+
+func (c *comparison) measureSkillMean() (m metric.Binary, err error) {
 	z := c.skillMean // already computed in an evaluate stage; nil in a test stage
 	if z == nil {
 		if z, err = c.skillMeanLogits(); err != nil {
-			return err
+			return m, err
 		}
 	}
-	if b.skillMean, err = metric.Compute(z, c.test.Right()); err != nil {
-		return fmt.Errorf("skill mean: %w", err)
+	return measureLogits("skill mean", z, c.test.Right())
+}
+
+func (c *comparison) measureLogistic(sets plainSets) (metric.Binary, error) {
+	c.env.Progress(wire.Progress{Message: "fitting the baselines"})
+	o := baseline.Options{Skills: len(c.data.Skills), Items: sets.items, Seed: c.s.Train.Seed}
+	m, err := baseline.Regression(sets.training, sets.test, o)
+	if err != nil {
+		return m, fmt.Errorf("logistic regression: %w", err)
 	}
-	return nil
+	return m, nil
 }
 
 // plainSets holds the training and test sequences as the logistic regression and the starter model read them.
@@ -61,71 +75,42 @@ type plainSets struct {
 
 // plainSets converts the sequences for the baselines. answers is the result of readAnswers, and is needed only if the shards
 // have no items.
-func (c *comparison) plainSets(answers *lake.Answers) plainSets {
+func (c *comparison) plainSets(answers *lake.PackedAnswers) plainSets {
 	skills := len(c.data.Skills)
 	sets := plainSets{training: c.data.Parts[sequence.Train].Plain(skills), test: c.test.Plain(skills), items: len(c.data.Items)}
 	if c.data.ItemNames == nil && answers != nil {
-		sets.items = addItems(c.data, answers, sets.training, sets.test)
+		sets.addItems(answers, c.data.Window)
 	}
 	return sets
 }
 
-// newBaselines returns baselines without metrics. answers is passed to plainSets.
-func newBaselines(c *comparison, answers *lake.Answers) *baselines {
-	return &baselines{sets: sync.OnceValue(func() plainSets { return c.plainSets(answers) })}
-}
-
-func (b *baselines) measureLogistic(c *comparison) (err error) {
-	if !c.s.Baselines {
-		return nil
+// addItems gives the sequences the items of the dataset's answers. The baselines need them even if the model does not read
+// items.
+func (p *plainSets) addItems(answers *lake.PackedAnswers, window int) {
+	itemsOf := func(set *sequence.Set, k int) []int32 {
+		at, ok := answers.Students.Find(set.Student(k))
+		if !ok {
+			return nil
+		}
+		rows := answers.Students.Rows(at)
+		first := set.First(k, window)
+		var h dataplane.Answered
+		answers.Students.Read(at, min(first, rows), min(first+set.Steps(k)+1, rows), &h)
+		return h.Item
 	}
-	c.env.Progress(wire.Progress{Message: "fitting the baselines"})
-	sets := b.sets()
-	o := baseline.Options{Skills: len(c.data.Skills), Items: sets.items, Seed: c.s.Train.Seed}
-	if b.logistic, err = baseline.Regression(sets.training, sets.test, o); err != nil {
-		return fmt.Errorf("logistic regression: %w", err)
+	counts := make([]int, len(answers.Items))
+	for k := range p.training.Len() {
+		sequence.CountItems(counts, &dataplane.History{Item: itemsOf(p.training, k)})
 	}
-	return nil
-}
-
-func (b *baselines) measureStarter(c *comparison) (err error) {
-	if !c.s.Baselines {
-		return nil
-	}
-	sets := b.sets()
-	logits := starterLogits(sets.training, sets.test, len(c.data.Skills))
-	if b.starter, err = metric.Compute(logits, sets.test.Right()); err != nil {
-		return fmt.Errorf("starter model: %w", err)
-	}
-	return nil
-}
-
-// addItems sets the Items of the training and test sequences from the dataset's answers. The baseline needs them even
-// if the model does not read items. It returns the number of items that have enough training answers to get their own
-// weight.
-func addItems(c *train.Corpus, answers *lake.Answers, learnt, test *sequence.Set) (known int) {
-	byStudent := make(map[string][]int32, len(answers.Students))
-	for k := range answers.Students {
-		byStudent[answers.Students[k].Student] = answers.Students[k].Item
-	}
-	rows := func(set *sequence.Set, k int) []int32 {
-		items, first := byStudent[set.Student(k)], set.First(k, c.Window)
-		return items[min(first, len(items)):min(first+len(set.Seqs[k].In)+1, len(items))]
-	}
-	var trained []dataplane.History
-	for k := range learnt.Seqs {
-		trained = append(trained, dataplane.History{Item: rows(learnt, k)})
-	}
-	names := sequence.KnownItems(trained, answers.Items)
-	numbers := sequence.NumberItems(answers.Items, names)
-	for _, set := range []*sequence.Set{learnt, test} {
-		for k := range set.Seqs {
-			q := &set.Seqs[k]
+	known := sequence.FrequentItems(counts, answers.Items)
+	numbers := sequence.NumberItems(answers.Items, known)
+	withItems := func(set *sequence.Set) *sequence.Set {
+		return set.Map(func(k int, q *kernels.Sequence) {
 			q.Items = make([]int32, len(q.In)+1)
-			for t, item := range rows(set, k) {
+			for t, item := range itemsOf(set, k) {
 				q.Items[t] = numbers[item]
 			}
-		}
+		})
 	}
-	return len(names)
+	*p = plainSets{training: withItems(p.training), test: withItems(p.test), items: len(known)}
 }

@@ -32,6 +32,9 @@ func measureStudentGroups(
 	if dataset == "" {
 		return nil, nil
 	}
+	if manifest, err := lake.ReadManifest(ctx, b, dataset); err == nil && len(manifest.Groups) == 0 {
+		return nil, nil
+	}
 	m := groupMeter{answers: answersByStudent(test, logits), seed: seed}
 	groups, err := lake.ReadStudentGroups(ctx, b, dataset, func(student string) bool { return m.answers[student] != nil })
 	if err != nil {
@@ -45,13 +48,13 @@ func measureStudentGroups(
 func answersByStudent(test *sequence.Set, logits []float32) map[string]*studentAnswers {
 	all, right := map[string]*studentAnswers{}, test.Right()
 	start, end := 0, 0
-	for k, q := range test.Seqs {
+	for k, q := range test.All() {
 		for _, label := range q.Right {
 			if label != kernels.Unasked {
 				end++
 			}
 		}
-		if isLast := k+1 == len(test.Seqs) || test.Student(k+1) != test.Student(k); isLast && end > start {
+		if isLast := k+1 == test.Len() || test.Student(k+1) != test.Student(k); isLast && end > start {
 			all[test.Student(k)], start = &studentAnswers{logits[start:end], right[start:end]}, end
 		}
 	}
@@ -149,11 +152,13 @@ func (m groupMeter) measure(g *wire.StudentGroup, students []string) error {
 	return nil
 }
 
-// addStudentGroups measures the candidate's logits z on each group of test students. It does nothing in a
+// addStudentGroups adds a part that measures the candidate's logits z on each group of test students. It does nothing in a
 // cross-validation fold.
-func (out *tested) addStudentGroups(ctx context.Context, c *comparison, z []float32) (err error) {
-	if c.s.Split.Folds == 0 {
-		out.StudentGroups, err = measureStudentGroups(ctx, c.env.Blobs, c.data.Set.Dataset, c.test, z, c.s.Train.Seed)
+func (out *tested) addStudentGroups(ctx context.Context, p *plan, c *comparison, z []float32) {
+	if c.s.Split.Folds > 0 {
+		return
 	}
-	return err
+	addPart(p, costOfGroups, &out.StudentGroups, func() ([]wire.StudentGroup, error) {
+		return measureStudentGroups(ctx, c.env.Blobs, c.data.Set.Dataset, c.test, z, c.s.Train.Seed)
+	})
 }
