@@ -20,7 +20,7 @@ type Spec struct {
 	// Kind is the kind of job: `train`, `import`, `pipeline` (all steps from extraction to deployment), `score` (batch
 	// scoring) or `graph` (custom stages).
 	Kind string `yaml:"kind" json:"kind"`
-	// Priority is the scheduling priority. A higher-priority job preempts only lower-priority training.
+	// Priority is the scheduling priority. A higher-priority job preempts only lower-priority training and large evaluations.
 	Priority int `yaml:"priority" json:"priority,omitempty"`
 	// Fresh disables caching in a pipeline: all stages run and all events are extracted again, even if nothing has
 	// changed.

@@ -14,5 +14,5 @@ var _ = define(Items, Definition{
 	Levels:  []int{ItemReports},
 	Inputs:  contents{"dataset": ContentDataset},
 	Outputs: contents{ItemCounts: ContentGeneral},
-	Memory:  Memory{First: 160, Event: 70},
+	Memory:  Memory{First: 160, Event: 70, Packed: 20},
 })

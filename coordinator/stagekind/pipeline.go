@@ -174,7 +174,7 @@ var (
 		Levels: []int{1, 5, ModelKinds, SimultaneousAnswers, Clocks, StudentGroups, CheckedSplits}, Reusable: true,
 		Inputs:  contents{"dataset": ContentDataset, "folds": ContentFolds},
 		Outputs: contents{"shards": ContentShards},
-		Memory:  Memory{First: 160, Event: 40, Skill: 1200},
+		Memory:  Memory{First: 160, Event: 40, Packed: 20, Skill: 1200},
 	})
 	_ = define(Train, Definition{
 		Levels: []int{
@@ -183,13 +183,13 @@ var (
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
 		Outputs:  contents{"weights": ContentLearned, "length": ContentGeneral, "batch": ContentGeneral},
-		Memory:   Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
+		Memory:   Memory{First: 100, Event: 40, Packed: 12, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = define(Test, Definition{
 		Levels: []int{1, ModelKinds, Clocks, ReliablePredictions, StudentGroups, CheckedSplits}, Reusable: true, AllCores: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned},
 		Outputs: contents{"test": ContentGeneral, "predictions": ContentDerived},
-		Memory:  Memory{First: 150, Event: 120, Model: 16, Unit: 1500},
+		Memory:  Memory{First: 150, Event: 120, Packed: 18, Model: 16, Unit: 1500},
 	})
 
 	_ = define(Tune, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
@@ -197,7 +197,7 @@ var (
 		Levels: []int{1, ModelKinds, Clocks, GraphSteps, ReliablePredictions, TimeSplits, LargeBatches, CheckedSplits}, Reusable: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "state": ContentLearned},
 		Outputs: contents{"state": ContentLearned, "trial": ContentGeneral},
-		Memory:  Memory{First: 100, Event: 40, Model: 42, Table: 34, Unit: 1500},
+		Memory:  Memory{First: 100, Event: 40, Packed: 12, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = define(Cross, Definition{Levels: []int{1}, Reusable: true, Outputs: contents{"cross": ContentGeneral}})
 
@@ -211,7 +211,7 @@ var (
 			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral,
 		},
 		Outputs: contents{"report": ContentGeneral, "predictions": ContentDerived},
-		Memory:  Memory{First: 150, Event: 120, Model: 16, Unit: 1500},
+		Memory:  Memory{First: 150, Event: 120, Packed: 24, Model: 16, Unit: 1500},
 	})
 	_ = define(Register, Definition{
 		Levels: []int{1, ModelKinds, ReliablePredictions, TimeSplits, LargeBatches, CheckedSplits, Curricula},

@@ -54,7 +54,14 @@ type Memory struct {
 	Model int64 // per model parameter
 	Table int64 // per entry of the input table that the model computes from its parameters
 	Unit  int64 // per hidden unit and position in a window
+
+	// Packed replaces Event from the feature level PackedHistories on, unless it is 0. It was measured with 10 and
+	// 100 million events.
+	Packed int64
 }
+
+// PackedHistories is the first feature level at which all workers keep histories in the form of package packed.
+const PackedHistories = 23
 
 // Settings are the settings of a stage of one kind, decoded from a job file.
 type Settings interface {

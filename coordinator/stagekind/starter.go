@@ -20,6 +20,6 @@ var (
 	_ = define(SizeCheck, Definition{
 		Levels: []int{Starters}, Reusable: true,
 		Inputs: contents{"shards": ContentShards, "folds": ContentFolds},
-		Memory: Memory{First: 150, Event: 120},
+		Memory: Memory{First: 150, Event: 120, Packed: 12},
 	})
 )

@@ -30,11 +30,14 @@ const million = 1_000_000
 const negligible = 64 << 20
 
 // Estimate returns how many MB a task of the stage adds to its worker's memory use, or 0 if the amount is negligible or
-// unknown. It calls data only if the stage's memory use depends on the input.
-func Estimate(s *wire.Stage, data func() Data) int64 {
+// unknown. level is the cluster's feature level. Estimate calls data only if the stage's memory use depends on the input.
+func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	n := stagekind.Of(s.Kind).Memory
 	if n == (stagekind.Memory{}) {
 		return 0
+	}
+	if n.Packed > 0 && level >= stagekind.PackedHistories {
+		n.Event = n.Packed
 	}
 	d := data()
 	if d.Trained == nil {
@@ -72,6 +75,9 @@ func toMegabytes(bytes int64) int64 {
 // keep growing with the file.
 const ofFile, importBuffers = 8, 80 << 20
 
+// Beyond largeImport bytes, an import's memory grows by less than half of the file's size.
+const largeImport = 1 << 30
+
 // spillLevel is the feature level below which a worker may hold all events of an import in memory.
 const spillLevel = 12
 
@@ -84,7 +90,11 @@ func OfFile(size int64, level int) int64 {
 	if level < spillLevel {
 		return (size*ofFile + negligible) >> 20
 	}
-	return (min(size*ofFile, importBuffers+size*3/2) + negligible) >> 20
+	bytes := min(size*ofFile, importBuffers+size*3/2)
+	if level >= stagekind.PackedHistories {
+		bytes = min(bytes, largeImport+size/2)
+	}
+	return (bytes + negligible) >> 20
 }
 
 // ofModel returns the part of a task's memory use that depends on the model, in bytes. If trains is true, it counts

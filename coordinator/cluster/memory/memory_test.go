@@ -43,11 +43,29 @@ func TestEstimatesAreAboveWhatWasMeasured(t *testing.T) {
 		}},
 	} {
 		for kind, measured := range c.measured {
-			got := memory.Estimate(&wire.Stage{Kind: kind, Settings: c.settings}, func() memory.Data { return c.data })
+			got := memory.Estimate(&wire.Stage{Kind: kind, Settings: c.settings}, stagekind.PackedHistories-1, func() memory.Data { return c.data })
 			if got+idle < measured+idle || got+idle > 2*(measured+idle) {
 				t.Errorf("%s, %s: estimated %d MB, measured %d", name, kind, got, measured)
 			}
 		}
+	}
+}
+
+// The peaks are those of a whole dev cluster with 100 million answers, minus the 350 MB that it uses between stages.
+func TestEstimate_FallsOnceHistoriesArePacked(t *testing.T) {
+	t.Parallel()
+	data := func() memory.Data { return memory.Data{Events: 101e6, Skills: 30} }
+	for kind, measured := range map[stagekind.Kind]int64{stagekind.Test: 1190, stagekind.Evaluate: 1980, stagekind.Items: 1340} {
+		stage := wire.Stage{Kind: kind}
+		if got := memory.Estimate(&stage, stagekind.PackedHistories, data); got < measured || got > 2*measured {
+			t.Errorf("%s: estimated %d MB, measured %d", kind, got, measured)
+		}
+		if got := memory.Estimate(&stage, stagekind.PackedHistories-1, data); got < 4*measured {
+			t.Errorf("%s: estimated only %d MB for a worker of an earlier release", kind, got)
+		}
+	}
+	if got := memory.OfFile(10<<30, stagekind.PackedHistories); got > 7<<10 {
+		t.Errorf("an import of 10 GiB needs %d MB", got)
 	}
 }
 
@@ -63,14 +81,14 @@ func TestWhatIsSmallOrUnknownNeedsNothing(t *testing.T) {
 		"newer settings":   {wire.Stage{Kind: stagekind.Serve, Settings: []byte(`{"model":[]}`)}, memory.Data{Events: 1e9, Skills: 1e6}},
 		"a kind that adds": {wire.Stage{Kind: stagekind.Cross}, memory.Data{Events: 1e12, Skills: 1e6}},
 	} {
-		if got := memory.Estimate(&c.stage, func() memory.Data { return c.data }); got != 0 {
+		if got := memory.Estimate(&c.stage, wire.FeatureLevel, func() memory.Data { return c.data }); got != 0 {
 			t.Errorf("%s: %d MB", name, got)
 		}
 	}
 	if before := memory.OfFile(1<<30, 11); before != 8256 {
 		t.Errorf("beside workers that hold all events, a file of 1 GiB needs %d MB", before)
 	}
-	if small, large := memory.OfFile(1<<20, wire.FeatureLevel), memory.OfFile(1<<30, wire.FeatureLevel); small != 0 || large != 1680 {
+	if small, large := memory.OfFile(1<<20, wire.FeatureLevel), memory.OfFile(1<<30, wire.FeatureLevel); small != 0 || large != 1600 {
 		t.Errorf("import of 1 MB: %d MB, of 1 GB: %d MB", small, large)
 	}
 }
@@ -79,7 +97,7 @@ func TestADirectModelHasLargerRows(t *testing.T) {
 	t.Parallel()
 	estimate := func(embed jobfile.Embed) int64 {
 		s := wire.Stage{Kind: stagekind.Train, Settings: settings(t, jobfile.ModelSpec{Embed: embed, Hidden: 200, Layers: 1}, 200, 64)}
-		return memory.Estimate(&s, func() memory.Data { return memory.Data{Events: 1e6, Skills: 50_000} })
+		return memory.Estimate(&s, wire.FeatureLevel, func() memory.Data { return memory.Data{Events: 1e6, Skills: 50_000} })
 	}
 	if direct, embedded := estimate(jobfile.Direct), estimate(200); direct < 2*embedded {
 		t.Errorf("direct %d MB, embedded %d MB", direct, embedded)
@@ -91,7 +109,7 @@ func TestEachKindOfModelHasItsOwnSize(t *testing.T) {
 	t.Parallel()
 	estimate := func(kind string, hidden int) int64 {
 		s := wire.Stage{Kind: stagekind.Train, Settings: settings(t, jobfile.ModelSpec{Kind: kind, Embed: 64, Hidden: hidden, Layers: 1}, 200, 64)}
-		return memory.Estimate(&s, func() memory.Data { return memory.Data{Events: 1e6, Skills: 50_000} })
+		return memory.Estimate(&s, wire.FeatureLevel, func() memory.Data { return memory.Data{Events: 1e6, Skills: 50_000} })
 	}
 	for _, kind := range jobfile.ModelKinds() {
 		if small, large := estimate(kind, 32), estimate(kind, 1024); small >= large {
@@ -107,7 +125,7 @@ func TestEstimate_CountsReplicaCache(t *testing.T) {
 	t.Parallel()
 	data := memory.Data{Events: 1e6, Skills: 50_000, Trained: settings(t, jobfile.ModelSpec{Embed: 64, Hidden: 64, Layers: 1}, 200, 64)}
 	estimate := func(settings string) int64 {
-		return memory.Estimate(&wire.Stage{Kind: stagekind.Serve, Settings: []byte(settings)}, func() memory.Data { return data })
+		return memory.Estimate(&wire.Stage{Kind: stagekind.Serve, Settings: []byte(settings)}, wire.FeatureLevel, func() memory.Data { return data })
 	}
 	if without, with := estimate(`{}`), estimate(`{"cache_mb":1024}`); with != without+1024 {
 		t.Errorf("got %d MB with a cache of 1024 MB, want %d", with, without+1024)

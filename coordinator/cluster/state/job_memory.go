@@ -17,7 +17,7 @@ func (v *View) MemoryFor(s *wire.Stage) int64 {
 	if s.Resources.MemoryMB > 0 || v.Level() < memory.Level {
 		return s.Resources.MemoryMB
 	}
-	return memory.Estimate(s, func() memory.Data { return v.dataOf(s) })
+	return memory.Estimate(s, v.Level(), func() memory.Data { return v.dataOf(s) })
 }
 
 // dataOf returns the size of the data that a stage reads. For a serve stage, it uses the model's training data.

@@ -80,20 +80,7 @@ func tables() []table {
 		newTable[wire.Dataset](tableDatasets, newIndex("id", true, func(d *wire.Dataset) []byte { return textKey(d.ID) })),
 		jobTable(),
 		stageTable(),
-		newTable[wire.Task](tableTasks,
-			newIndex("id", true, func(t *wire.Task) []byte { return textKey(t.ID) }),
-			indexTasks("stage", func(wire.Status) bool { return true }),
-			indexTasks("undone", func(s wire.Status) bool { return s != wire.Done }),
-			indexTasks("pending", func(s wire.Status) bool { return s == wire.Pending }),
-			indexTasks("held", func(s wire.Status) bool { return s == wire.Running }),
-			indexTasks("done", func(s wire.Status) bool { return s == wire.Done }),
-			indexTasks("failed", func(s wire.Status) bool { return s == wire.Failed }),
-			newIndex("node", false, func(t *wire.Task) []byte {
-				if t.Node == "" || t.Status != wire.Running {
-					return nil
-				}
-				return textKey(t.Node)
-			})),
+		taskTable(),
 		newTable[wire.Round](tableRounds, newIndex("id", true, func(r *wire.Round) []byte { return textKey(r.Job, r.Stage) })),
 		newTable[wire.Schedule](tableSchedules, newIndex("id", true, func(s *wire.Schedule) []byte { return textKey(s.Name) })),
 		newTable[wire.Backfill](tableBackfills,
@@ -155,6 +142,23 @@ func tables() []table {
 		newTable[wire.CourseResolutions](tableResolutions,
 			newIndex("id", true, func(c *wire.CourseResolutions) []byte { return textKey(c.Course, c.Model) })),
 	}
+}
+
+func taskTable() table {
+	return newTable[wire.Task](tableTasks,
+		newIndex("id", true, func(t *wire.Task) []byte { return textKey(t.ID) }),
+		indexTasks("stage", func(wire.Status) bool { return true }),
+		indexTasks("undone", func(s wire.Status) bool { return s != wire.Done }),
+		indexTasks("pending", func(s wire.Status) bool { return s == wire.Pending }),
+		indexTasks("held", func(s wire.Status) bool { return s == wire.Running }),
+		indexTasks("done", func(s wire.Status) bool { return s == wire.Done }),
+		indexTasks("failed", func(s wire.Status) bool { return s == wire.Failed }),
+		newIndex("node", false, func(t *wire.Task) []byte {
+			if t.Node == "" || t.Status != wire.Running {
+				return nil
+			}
+			return textKey(t.Node)
+		}))
 }
 
 func jobTable() table {

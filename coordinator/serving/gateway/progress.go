@@ -48,55 +48,55 @@ func (a *modelAnswer) progress() (*wire.StudentProgress, error) {
 		names = a.student.Practised()
 	}
 	result := &wire.StudentProgress{Skills: map[string]wire.SkillProgress{}, Struggle: a.student.Struggle(), Timeless: a.Timeless}
-	for k, tally := range tallySkills(names, answers) {
+	for k, counts := range countAnswers(names, answers) {
 		name := names[k]
 		result.Skills[name] = wire.SkillProgress{
-			Status:  tally.status(masteries[name], p[name], a.student.IsStuck(name)),
-			Answers: tally.Answers, Correct: tally.Correct, Streak: tally.streak, LastTime: tally.lastTime,
+			Status:  counts.status(masteries[name], p[name], a.student.IsStuck(name)),
+			Answers: counts.Answers, Correct: counts.Correct, Streak: counts.streak, LastTime: counts.lastTime,
 		}
 	}
 	return result, nil
 }
 
-// skillTally counts a student's answers on one skill.
-type skillTally struct {
+// skillCounts counts a student's answers on one skill.
+type skillCounts struct {
 	mastery.Evidence
 	streak   int   // see wire.SkillProgress
 	lastTime int64 // in Unix microseconds; 0 if unknown
 }
 
-// tallySkills returns a tally for each of the named skills.
-func tallySkills(names []string, answers []attempts.Answer) []skillTally {
+// countAnswers returns the counts of each of the named skills.
+func countAnswers(names []string, answers []attempts.Answer) []skillCounts {
 	skills := value.NewVocabulary(names)
-	tallies := make([]skillTally, len(names))
+	counts := make([]skillCounts, len(names))
 	for k := range answers {
 		if at, ok := skills.Find(answers[k].Skill); ok {
-			tallies[at].add(&answers[k])
+			counts[at].add(&answers[k])
 		}
 	}
-	return tallies
+	return counts
 }
 
-func (t *skillTally) add(a *attempts.Answer) {
-	t.Add(a.Correct)
+func (c *skillCounts) add(a *attempts.Answer) {
+	c.Add(a.Correct)
 	if a.Correct {
-		t.streak = max(t.streak, 0) + 1
+		c.streak = max(c.streak, 0) + 1
 	} else {
-		t.streak = min(t.streak, 0) - 1
+		c.streak = min(c.streak, 0) - 1
 	}
 	if value.Clock(a.Time) {
-		t.lastTime = a.Time
+		c.lastTime = a.Time
 	}
 }
 
 // status returns wire.SkillProgress.Status. m is zero if the model reports no mastery, and p is P(correct).
-func (t *skillTally) status(m wire.Mastery, p float64, isStuck bool) string {
+func (c *skillCounts) status(m wire.Mastery, p float64, isStuck bool) string {
 	switch {
 	case isStuck:
 		return wire.StatusStuck
 	case m.Status != "":
 		return m.Status
-	case p >= mastery.DefaultThreshold && provesMastery(&t.Evidence):
+	case p >= mastery.DefaultThreshold && provesMastery(&c.Evidence):
 		return wire.StatusLearned
 	}
 	return wire.StatusLearning

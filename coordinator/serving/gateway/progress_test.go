@@ -59,11 +59,11 @@ func TestProgress_StatusWithoutMasteryNeedsEvidence(t *testing.T) {
 		{"00100", 0.9, "", wire.StatusLearning},
 		{"1111", 0.9, wire.StatusDue, wire.StatusDue},
 	} {
-		var tally skillTally
+		var counts skillCounts
 		for _, outcome := range c.outcomes {
-			tally.Add(outcome == '1')
+			counts.Add(outcome == '1')
 		}
-		if got := tally.status(wire.Mastery{Status: c.reported}, c.p, false); got != c.want {
+		if got := counts.status(wire.Mastery{Status: c.reported}, c.p, false); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}
