@@ -2,8 +2,8 @@ package packed
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
-	"slices"
 )
 
 // columnSet has a bit for each column, in the order in which a record stores the columns.
@@ -33,11 +33,7 @@ type integer interface{ uint8 | int32 | int64 }
 
 // appendColumn appends the minimum of the values, their width in bits, and each value's distance from the minimum.
 func appendColumn[T integer](out []byte, values []T) []byte {
-	var low, high int64
-	if len(values) > 0 {
-		low = int64(slices.Min(values))
-		high = int64(slices.Max(values))
-	}
+	low, high := rangeOf(values)
 	width := uint(bits.Len64(uint64(high - low)))
 	if width > maxShiftedWidth {
 		width = 64
@@ -61,6 +57,19 @@ func appendColumn[T integer](out []byte, values []T) []byte {
 		}
 	}
 	return binary.LittleEndian.AppendUint64(out, word)[:end]
+}
+
+// rangeOf returns the minimum and the maximum, or zeros if there are no values.
+func rangeOf[T integer](values []T) (low, high int64) {
+	if len(values) == 0 {
+		return 0, 0
+	}
+	low, high = math.MaxInt64, math.MinInt64
+	for _, v := range values {
+		low = min(low, int64(v))
+		high = max(high, int64(v))
+	}
+	return low, high
 }
 
 func columnBytes(rows int, width uint) int { return (rows*int(width) + 7) / 8 }

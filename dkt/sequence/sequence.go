@@ -218,6 +218,12 @@ func (o Options) Asked(h dataplane.History) []uint8 { return o.appendAsked(nil, 
 // appendAsked implements Asked, using the memory of an empty slice.
 func (o *Options) appendAsked(empty []uint8, h *dataplane.History) []uint8 {
 	labels := append(empty, h.Correct...) //nolint:gocritic // only the memory is reused
+	if o.Only == nil && o.Window > 0 && isAllZero(h.Again) && isAllZero(h.Together) {
+		for first := 0; first < len(labels); first += o.Window {
+			labels[first] = kernels.Unasked
+		}
+		return labels
+	}
 	window := 0
 	moment := 0
 	for k := range h.Skill {
@@ -234,6 +240,8 @@ func (o *Options) appendAsked(empty []uint8, h *dataplane.History) []uint8 {
 	}
 	return labels
 }
+
+func isAllZero(column []uint8) bool { return bytes.Count(column, []byte{0}) == len(column) }
 
 // beginsMoment reports whether a row starts a new moment, which is a group of rows submitted together.
 func beginsMoment(h *dataplane.History, row int) bool {

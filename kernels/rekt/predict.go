@@ -112,6 +112,12 @@ func (m *Memory) KeepItems() { m.items = map[int64]itemMemory{} }
 // ForgetItems drops the cache that KeepItems enabled.
 func (m *Memory) ForgetItems() { m.items = nil }
 
+// Clear removes all answers, and keeps the allocated memory and the effect of KeepItems. m must have no clone that is still in use.
+func (m *Memory) Clear() {
+	clear(m.items)
+	*m = Memory{Answers: m.Answers[:0], skills: m.skills[:0], items: m.items}
+}
+
 // cell is the state of an LSTM after an answer. Clones of a Memory share their cells, so a Memory may modify a cell in
 // place only if their generations are equal. Otherwise it must make a copy.
 type cell struct {

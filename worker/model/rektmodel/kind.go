@@ -76,8 +76,11 @@ type reader struct {
 }
 
 func (r *reader) Reset() {
-	r.memory = &rekt.Memory{}
-	r.memory.KeepItems()
+	if r.memory == nil {
+		r.memory = &rekt.Memory{}
+		r.memory.KeepItems()
+	}
+	r.memory.Clear()
 }
 
 func (r *reader) Add(a model.Row) { r.lane.Add(r.memory, rekt.Answer(a)) }
