@@ -49,7 +49,9 @@ func (f *File) decodeJSON(s *sender, text *bufio.Reader) (err error) {
 
 // decodeObjects sends a row for each object.
 func (f *File) decodeObjects(s *sender, objects jsonObjects) (err error) {
-	columns, w, header := &jsonColumns{file: f, names: s.names}, newBatchBuilder(s, f), f.shape.keys
+	columns := &jsonColumns{file: f, names: s.names}
+	w := newBatchBuilder(s, f)
+	header := f.shape.keys
 	if f.Rules.Before(schema.ExportRules) {
 		header = append(slices.Clone(header), s.names[:]...) // before schema.ExportRules, "a + b" is a single key instead of an expression
 	}
