@@ -125,14 +125,14 @@ func readColumn[T integer](r *rowReader, column columnSet, buffer []T) []T {
 	mask := uint64(1)<<width - 1
 	bit := uint(r.from) * width
 	for k := range values {
-		values[k] = T(low + int64(load(data[bit/8:])>>(bit%8)&mask))
+		values[k] = T(low + int64(loadUint64(data[bit/8:])>>(bit%8)&mask))
 		bit += width
 	}
 	return values
 }
 
-// load returns the first 8 bytes of s as a little-endian number. It compiles to one instruction.
-func load(s string) uint64 {
+// loadUint64 returns the first 8 bytes of s as a little-endian number. It compiles to one instruction.
+func loadUint64(s string) uint64 {
 	_ = s[7]
 	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
 		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56

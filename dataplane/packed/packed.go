@@ -136,11 +136,11 @@ func (p *Histories) Read(k, from, to int, h *dataplane.Answered) {
 	for row := range min(len(h.Asked), len(h.Answered)) {
 		h.Asked[row] += h.Answered[row]
 	}
-	renumber(h.Skill, p.blocks[e.block].skills)
-	renumber(h.Item, p.blocks[e.block].items)
+	renumberColumn(h.Skill, p.blocks[e.block].skills)
+	renumberColumn(h.Item, p.blocks[e.block].items)
 }
 
-func renumber(column, numbers []int32) {
+func renumberColumn(column, numbers []int32) {
 	if numbers == nil {
 		return
 	}
@@ -203,14 +203,14 @@ func (p *Histories) Renumbered(skills, items []int32) *Histories {
 	}
 	blocks := slices.Clone(p.blocks)
 	for k := range blocks {
-		blocks[k].skills = compose(blocks[k].skills, skills)
-		blocks[k].items = compose(blocks[k].items, items)
+		blocks[k].skills = composeRenumberings(blocks[k].skills, skills)
+		blocks[k].items = composeRenumberings(blocks[k].items, items)
 	}
 	return &Histories{blocks: blocks, entries: p.entries, hidden: p.hidden}
 }
 
-// compose returns the renumbering that applies first and then second.
-func compose(first, second []int32) []int32 {
+// composeRenumberings returns the renumbering that applies first and then second.
+func composeRenumberings(first, second []int32) []int32 {
 	switch {
 	case first == nil:
 		return second
@@ -218,7 +218,7 @@ func compose(first, second []int32) []int32 {
 		return first
 	}
 	both := slices.Clone(first)
-	renumber(both, second)
+	renumberColumn(both, second)
 	return both
 }
 

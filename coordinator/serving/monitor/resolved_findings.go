@@ -63,7 +63,7 @@ func applyResolutions(findings []*itemreport.Finding, resolutions []wire.ItemRes
 		r := &resolutions[n]
 		id := value.ID(r.Item)
 		k, isReported := indexes[id]
-		isSettled := isReported && settles(r, &findings[k].ItemReport, runTime)
+		isSettled := isReported && settlesFinding(r, &findings[k].ItemReport, runTime)
 		if isSettled {
 			report.findings[k] = withoutFinding(findings[k])
 		}
@@ -83,8 +83,8 @@ func applyResolutions(findings []*itemreport.Finding, resolutions []wire.ItemRes
 	return report
 }
 
-// settles reports whether a resolution accounts for an item's current finding.
-func settles(r *wire.ItemResolution, now *wire.ItemReport, runTime int64) bool {
+// settlesFinding reports whether a resolution accounts for an item's current finding.
+func settlesFinding(r *wire.ItemResolution, now *wire.ItemReport, runTime int64) bool {
 	if r.Dismissed != nil {
 		return !hasEvidenceChanged(r.Dismissed, now)
 	}
@@ -100,11 +100,11 @@ func hasEvidenceChanged(then *wire.DismissedFinding, now *wire.ItemReport) bool 
 		return false
 	}
 	hasMoved := now.Correct.Value < then.Correct.Low || now.Correct.Value > then.Correct.High
-	isWeaker := urgency(now.Finding) < urgency(then.Finding)
+	isWeaker := urgencyOf(now.Finding) < urgencyOf(then.Finding)
 	return hasMoved || (now.Finding != then.Finding && !isWeaker)
 }
 
-func urgency(finding string) int {
+func urgencyOf(finding string) int {
 	return slices.Index([]string{wire.ItemSuspect, wire.ItemWrongKey}, finding)
 }
 

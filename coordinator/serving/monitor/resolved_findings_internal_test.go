@@ -30,7 +30,7 @@ func TestSettles_UntilTheEvidenceChanges(t *testing.T) {
 		"the key broke again":    {excluded, report(wire.ItemWrongKey, 0.1, "2025-07-01"), 50, false},
 		"a later run finds more": {excluded, report(wire.ItemWrongKey, 0.1, ""), 200, false},
 	} {
-		if got := settles(c.resolution, c.now, c.runTime); got != c.want {
+		if got := settlesFinding(c.resolution, c.now, c.runTime); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
