@@ -179,6 +179,7 @@ type Lane struct {
 	c         []float32 // copy of the previous c
 	start     []float32 // initial value of the head's hidden units for one question
 	sigmoids  vector.Sigmoids
+	inputs    *inputCache // nil without CacheInputs
 
 	// Buffers for AskAllAt.
 	heads, met, begins rows
@@ -217,26 +218,20 @@ func NewLane(p *Predictor) *Lane {
 // step advances the LSTM of stream k by answer a, and returns the new state. If m owns the old state (see cell), it is
 // updated in place.
 func (l *Lane) step(m *Memory, k int, a Answer, before cell) cell {
-	t, w, h := l.t, &l.p.e.w, l.p.e.shape.Hidden
-	x, right := l.x.at(0), 0
-	if a.Right {
-		right = 1
-	}
-	t.sum(x, l.p.skillRow(a.Skill), l.p.itemRow(a.Item))
-	t.sum(x, x, w.params.a[right*h:])
+	t := l.t
+	h := l.p.e.shape.Hidden
 	after := before
 	if before.units == nil || before.generation != m.generation {
 		after = cell{m.generation, make([]float32, 2*h)}
 	}
-	z := rows{4 * h, l.gates}
-	t.starts = append(t.starts[:0], unsafe.Pointer(&w.params.lstm[k][2*h*4*h]))
-	t.multiply(1, l.x, w.lstm[k].x, t.starts, z)
+	input := l.inputTerm(k, a)
 	t.forwards = vector.ForwardArgs{
-		Z: &l.gates[0], Stride: 4 * h, N: h, Gates: &l.gates[0], C: &after.c()[0], Tc: &l.tc[0], H: &after.h()[0],
+		Z: &input[0], Stride: 4 * h, N: h, Gates: &l.gates[0], C: &after.c()[0], Tc: &l.tc[0], H: &after.h()[0],
 	}
 	if before.units != nil {
-		t.starts[0] = unsafe.Pointer(&l.gates[0])
-		t.multiply(1, rows{h, before.h()}, w.lstm[k].h, t.starts, z)
+		t.starts = append(t.starts[:0], unsafe.Pointer(&input[0]))
+		t.multiply(1, rows{h, before.h()}, l.p.e.w.lstm[k].h, t.starts, rows{4 * h, l.gates})
+		t.forwards.Z = &l.gates[0]
 		copy(l.c, before.c()) // before and after may be the same
 		t.forwards.Before = &l.c[0]
 	}

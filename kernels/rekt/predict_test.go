@@ -94,6 +94,9 @@ func compareWithTraining(t *testing.T, s kernels.Shape) {
 		ok(t, err)
 		lane := NewLane(predictor)
 		for k := range seqs {
+			if k == len(seqs)/2 {
+				lane.CacheInputs() // must not change the results
+			}
 			q := &seqs[k]
 			want, bySkill := make([]float32, len(q.In)), make([]float32, len(q.In))
 			ok(t, e.Logits([]kernels.Sequence{*q}, [][]float32{want}))

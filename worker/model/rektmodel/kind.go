@@ -66,7 +66,12 @@ func (Kind) WriteONNX(w io.Writer, p *kernels.Params, m checkpoint.Model, window
 // Readers implements model.Replayer.
 func (Kind) Readers(p *kernels.Params, path vector.Path) (func() model.Reader, error) {
 	predictor, err := rekt.NewPredictor(p, path)
-	return func() model.Reader { return &reader{lane: rekt.NewLane(predictor)} }, err
+	newReader := func() model.Reader {
+		lane := rekt.NewLane(predictor)
+		lane.CacheInputs()
+		return &reader{lane: lane}
+	}
+	return newReader, err
 }
 
 // reader implements model.CorrectingReader.
