@@ -22,8 +22,8 @@ func storesIDs(s wire.Stage) bool {
 
 // readIDs returns the answer IDs of each test student, keyed by masked student ID, with one ID per history row.
 // Students whose answers have no IDs are omitted. Shards do not have IDs, so it reads the dataset.
-func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string][]string, error) {
-	ids := map[string][]string{}
+func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string]answerIDs, error) {
+	ids := map[string]answerIDs{}
 	if !p.withIDs || p.data.Set.Dataset == "" {
 		return ids, nil
 	}
@@ -34,7 +34,7 @@ func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string][]st
 	)
 	endStudent := func() {
 		if slices.ContainsFunc(events, func(e dataplane.Event) bool { return e.ID != "" }) {
-			ids[strings.Clone(events[0].Student)] = idsOf(lake.Steps(events, p.data.Set.MultiSkill))
+			ids[strings.Clone(events[0].Student)] = packIDs(lake.Steps(events, p.data.Set.MultiSkill))
 		}
 		events = events[:0]
 	}
@@ -55,18 +55,38 @@ func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string][]st
 	endStudent()
 	for k := range p.data.Tested.Len() {
 		student := p.data.Tested.Student(k)
-		if found := ids[student]; found != nil && len(found) < p.data.Tested.Rows(k) {
+		if found, ok := ids[student]; ok && len(found.ends) < p.data.Tested.Rows(k) {
 			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", student)
 		}
 	}
 	return ids, nil
 }
 
-// idsOf returns the events' IDs. It clones them, because the originals share memory with many other events.
-func idsOf(events []dataplane.Event) []string {
-	ids := make([]string, len(events))
+// answerIDs holds the IDs of a student's rows in one string, which halves their memory. The zero value has no IDs.
+type answerIDs struct {
+	joined string
+	ends   []uint32 // where each ID ends in joined
+}
+
+// packIDs returns a copy of the events' IDs.
+func packIDs(events []dataplane.Event) answerIDs {
+	var joined []byte
+	ends := make([]uint32, len(events))
 	for k := range events {
-		ids[k] = strings.Clone(events[k].ID)
+		joined = append(joined, events[k].ID...)
+		ends[k] = uint32(len(joined))
 	}
-	return ids
+	return answerIDs{joined: string(joined), ends: ends}
+}
+
+// at returns the ID of a row, or "" if the student's answers have no IDs.
+func (a answerIDs) at(row int) string {
+	if a.ends == nil {
+		return ""
+	}
+	start := uint32(0)
+	if row > 0 {
+		start = a.ends[row-1]
+	}
+	return a.joined[start:a.ends[row]]
 }

@@ -100,7 +100,7 @@ func (p *prediction) knownAnswers() (known *packed.Histories, items []string, er
 }
 
 // each returns the predicted answers in the order of the test's sequences.
-func (p *prediction) each(known *packed.Histories, items []string, ids map[string][]string) iter.Seq[predictions.Answer] {
+func (p *prediction) each(known *packed.Histories, items []string, ids map[string]answerIDs) iter.Seq[predictions.Answer] {
 	return func(yield func(predictions.Answer) bool) {
 		next := 0
 		var h dataplane.Answered
@@ -125,9 +125,7 @@ func (p *prediction) each(known *packed.Histories, items []string, ids map[strin
 				if h.Answered != nil {
 					a.Time = h.Answered[first+t+1]
 				}
-				if id != nil {
-					a.ID = id[first+t+1]
-				}
+				a.ID = id.at(first + t + 1)
 				if next++; !yield(a) {
 					return
 				}
